@@ -90,12 +90,12 @@ function domain_name(node, variable,    known) {
     return known == "" ? node : substr(known, 2)
 }
 
-# Answers whether a token is free for a node: yes, or what to do and the sum.
+# Answers whether a token is free for a node: yes; or no or unknown, then the advice and the numbers.
 function put_loss(counted, key, service, budget, number, variable, words, node,    held, others, away, stay) {
     put_error(counted)
     if (count_loss(key, budget, number, variable, node)) put("yes")
     if (member_blind != "")
-        put(@find_out_why() "\n" @unknown_members(service, member_blind))
+        put("unknown\n" @find_out_why() "\n" @unknown_members(service, member_blind))
     held = "N" sort_nodes(token_held[key])
     if (held != "N") away = @away_by_run(show(held))
     others = nodes_difference(nodes_difference(member_down, held), "N" node)
@@ -107,7 +107,7 @@ function put_loss(counted, key, service, budget, number, variable, words, node, 
         stay = @domains_missing(node, service, loss_away, variable) "; " stay away
     else
         stay = @too_few_left(node, (loss_members - (loss_away < loss_members ? loss_away : loss_members)), loss_members, service) "; " stay away
-    put(@start_missing() "\n" stay)
+    put("no\n" @start_missing() "\n" stay)
 }
 
 # Answers which of the members that this run has out the cluster itself shows as gone.
@@ -118,11 +118,11 @@ function put_gone(counted, key,    held, gone) {
     put(member_blind == "" ? substr(nodes_intersection(held, gone), 2) : "")
 }
 
-# Answers whether a role is within its budget now: yes, or who is away.
+# Answers whether a role is within its budget now: yes; or no or unknown, then the missing members.
 function put_within(counted, key, budget, number, variable) {
     put_error(counted)
     if (count_loss(key, budget, number, variable, "")) put("yes")
-    put((member_blind != "" ? "make the cluster answer" : "-") "\n" @members_away(loss_away, loss_members, show(loss_nodes), loss_may))
+    put((member_blind != "" ? "unknown" : "no") "\n" @members_away(loss_away, loss_members, show(loss_nodes), loss_may))
 }
 
 # Answers whether one more stop takes a role below its budget. Where nobody can tell any more who is up, the

@@ -235,6 +235,7 @@ may_lose() {
         if [ "$value" = yes ]; then return 0; fi
     fi
     take_line
+    take_line
     loss_help=$line
     about_service "$1"
     refuse "may-lose:$name" "$value" "$loss_help"
@@ -246,7 +247,7 @@ may_lose() {
 give_back() {
     refusal=$value
     case $value in
-    'make the cluster answer'*) return 0 ;;
+    unknown*) return 0 ;;
     esac
     about_service "$1"
     list_tokens
