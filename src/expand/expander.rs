@@ -36,6 +36,14 @@ pub(super) struct Expander<'a> {
     pub domains: Vec<String>,
     /// What is known of each service, as rows of a `case`.
     pub service_rows: Vec<String>,
+    /// The commands that `command_of` knows, by service and purpose.
+    pub service_commands: BTreeMap<String, String>,
+    /// The hooks that have a function: the kind of hook, and the service.
+    pub hooks: Vec<(&'static str, String)>,
+    /// The functions that `run_turn` calls.
+    pub turns: Vec<String>,
+    /// Whether a command may leave a daemon behind.
+    pub leaves_daemons: bool,
     /// Whether the statement at hand names instances of a service.
     pub names_instances: bool,
     /// Functions of the shell that were written for this runbook.
@@ -65,6 +73,10 @@ impl<'a> Expander<'a> {
             cleanups: Vec::new(),
             domains: Vec::new(),
             service_rows: Vec::new(),
+            service_commands: BTreeMap::new(),
+            hooks: Vec::new(),
+            turns: Vec::new(),
+            leaves_daemons: false,
             names_instances: false,
             shell_functions: Vec::new(),
             count: 0,

@@ -98,12 +98,28 @@ pub(super) fn short_block(open: &str, lines: Vec<String>, close: &str) -> Vec<St
     }
 }
 
-/// A body that owns its undos and finallys.
-pub(super) fn scope(lines: Vec<String>) -> Vec<String> {
+/// A body that owns its undos and finallys. Its status shows whether it succeeded.
+pub(super) fn scope(mut lines: Vec<String>) -> Vec<String> {
+    if !has_cleanup(&lines) {
+        lines.push("is_well".to_owned());
+    }
+    scope_without_status(lines)
+}
+
+/// The same where nothing reads its status.
+pub(super) fn scope_without_status(lines: Vec<String>) -> Vec<String> {
+    if !has_cleanup(&lines) {
+        return lines;
+    }
     let mut all = vec!["begin_scope".to_owned()];
-    all.extend(block("{", lines, "}"));
+    all.extend(lines);
     all.push("end_scope".to_owned());
     all
+}
+
+/// Whether the lines may call `owe`. A false alarm costs two lines.
+fn has_cleanup(lines: &[String]) -> bool {
+    lines.iter().any(|line| line.contains("owe "))
 }
 
 /// A text as one word of a shell, between quotes also where it needs none.

@@ -80,7 +80,8 @@ impl Expander<'_> {
             return Vec::new();
         }
         let mut lines = vec![
-            "# What keeps the maintenance lock on a node; `quorate run` sends the same.".to_owned(),
+            "# The program that keeps the maintenance lock on a node; `quorate run` sends the same."
+                .to_owned(),
             "lock_program() {".to_owned(),
             "    cat <<'END_OF_PROGRAM'".to_owned(),
         ];

@@ -34,6 +34,7 @@ mod pipeline;
 mod role;
 mod script;
 mod service;
+mod service_lines;
 mod step;
 mod verb;
 mod word;
@@ -83,6 +84,7 @@ fn shell_library(features: ShellFeatures) -> Vec<String> {
         include_str!("shell/person.sh"),
         include_str!("shell/questions.sh"),
         include_str!("shell/remote.sh"),
+        include_str!("shell/service_steps.sh"),
         include_str!("shell/services.sh"),
         include_str!("shell/start.sh"),
     ];

@@ -66,11 +66,11 @@ impl Names {
     pub fn take(&mut self, wanted: &str) -> String {
         let mut plain = plain_name(wanted);
         // `x_1` is where an outer `on` keeps its `x`, and `value_x` the value behind the words of `x`.
+        // `of_x` has the instances of the service `x`.
+        let has_reserved_prefix = plain.starts_with("value_") || plain.starts_with("of_");
         let (_, last) = plain.rsplit_once('_').unwrap_or(("", "x"));
-        if self.is_shell
-            && (plain.starts_with("value_") || last.chars().all(|letter| letter.is_ascii_digit()))
-        {
-            plain = if plain.starts_with("value_") {
+        if self.is_shell && (has_reserved_prefix || last.chars().all(|letter| letter.is_ascii_digit())) {
+            plain = if has_reserved_prefix {
                 format!("own_{plain}")
             } else {
                 format!("{plain}_own")
@@ -420,6 +420,7 @@ mod tests {
         assert_eq!(names.take("mounts-of-cs"), "mounts_of_cs");
         assert_eq!(names.take("mounts_of-cs"), "mounts_of_cs_n2");
         assert_eq!(names.take("value-1"), "own_value_1");
+        assert_eq!(names.take("of-web"), "own_of_web");
         assert_eq!(names.take("node-1"), "node_1_own");
         assert!(names.has("node") && names.has("ssh"));
     }

@@ -2,7 +2,7 @@ use super::ExpandError;
 use super::codegen_context::{CodegenContext, ShellVariable, Target};
 use super::encode::awk_string;
 use super::expander::Expander;
-use super::lines::{all_of, block, comment, indent, scope, single};
+use super::lines::{all_of, block, comment, indent, scope_without_status, single};
 use super::own::function;
 use crate::inventory::{NodeName, NodeSet};
 use crate::plan::{DEFAULT_FAN_OUT, OnStep, Step, batches};
@@ -74,29 +74,42 @@ impl Expander<'_> {
         };
         let number = step.id.0;
         let rooted = if inner.as_root { " sudo" } else { "" };
-        let begin = match is_empty_known {
-            true => format!("begin_on {number} {} '{all}'{rooted}", options.tolerating),
-            false => format!("begin_on {number} {} \"{all}\"{rooted}", options.tolerating),
+        let listed = match is_empty_known {
+            true => format!("'{all}'"),
+            false => format!("\"{all}\""),
         };
-        let mut lines = vec![begin];
-        if !on.any && on.tries_all() {
-            lines.push("ask_all".to_owned());
-        }
-        if on.any {
-            lines.extend(self.any_node(&inner, on, &all, gives)?);
+        let unrolled = match &nodes {
+            Some(nodes) if !on.any && options.last.is_none() => {
+                self.unrolled(&inner, on, nodes, &options, gives)?
+            }
+            _ => None,
+        };
+        let tolerated = &options.tolerating;
+        let is_plain = !on.any && !on.tries_all() && options.last.is_none() && unrolled.is_none();
+        let mut opened = if is_plain && matches!(on.mode, Mode::Serially | Mode::InParallel) {
+            let turn = self.turn(&inner, on, gives)?;
+            self.turns.push(turn.clone());
+            vec![match on.mode {
+                Mode::Serially => format!("serially {listed} {turn} tolerating {tolerated}{rooted}"),
+                _ => format!(
+                    "in_parallel {listed} {turn} tolerating {tolerated} at-most {}{rooted}",
+                    self.width(&options)
+                ),
+            }]
         } else {
-            let body = match &nodes {
-                Some(nodes) if options.last.is_none() => self.unrolled(&inner, on, nodes, &options, gives)?,
-                _ => None,
-            };
-            let body = match body {
-                Some(body) => body,
-                None => self.looped(&inner, on, nodes.as_ref(), &options, gives)?,
-            };
-            lines.extend(body);
-            lines.push("end_on".to_owned());
-        }
-        let mut opened = block("{", lines, "}");
+            let mut lines = vec![format!("begin_on {number} {tolerated} {listed}{rooted}")];
+            if on.any {
+                lines.extend(self.any_node(&inner, on, &all, gives)?);
+            } else {
+                lines.extend(on.tries_all().then(|| "ask_all".to_owned()));
+                lines.extend(match unrolled {
+                    Some(body) => body,
+                    None => self.looped(&inner, on, nodes.as_ref(), &options, gives)?,
+                });
+                lines.push("end_on".to_owned());
+            }
+            block("{", lines, "}")
+        };
         if gives && !on.any {
             opened = all_of(vec![opened, vec![format!("gather_values \"{all}\"")]]);
         }
@@ -186,8 +199,16 @@ impl Expander<'_> {
             }
         }
         let lines = self.steps(&inner, &on.body, gives)?;
-        before.extend(scope(lines));
+        before.extend(scope_without_status(lines));
         Ok(before)
+    }
+
+    /// On how many nodes the body runs at once, as a word of the script.
+    fn width(&self, options: &Options) -> String {
+        options
+            .width
+            .clone()
+            .unwrap_or_else(|| self.fan_out().to_string())
     }
 
     fn fan_out(&self) -> usize {
@@ -315,10 +336,7 @@ impl Expander<'_> {
                 next = format!("{}next_size && next_batch \"$size\"", next);
             }
         }
-        let width = match &options.width {
-            Some(width) => width.clone(),
-            None => self.fan_out().to_string(),
-        };
+        let width = self.width(options);
         let hand = format!("(while :; do {turn}; claim_node || break; done) &");
         let inside = vec![
             "hands=0".to_owned(),

@@ -37,28 +37,40 @@ impl Expander<'_> {
 
     /// Functions that call one of several by name, so that none is called in a hidden way.
     pub fn dispatchers(&self) -> Vec<Vec<String>> {
-        let names: Vec<&str> = self.services.iter().map(|(_, name)| name.as_str()).collect();
         let mut texts = Vec::new();
-        if !names.is_empty() {
+        if !self.services.is_empty() {
             let mut lines = vec!["case $1 in".to_owned()];
             lines.extend(self.service_rows.iter().cloned());
             lines.push("esac".to_owned());
-            texts.push(function("What is known of a service.", "about_service", lines));
-            for hook in ["may_go", "hook_after_stop", "hook_after_start"] {
-                let calls = names
+            texts.push(function(
+                "The name, group and budget of a service.",
+                "about_service",
+                lines,
+            ));
+            for hook in ["may_go", "needs_of", "hook_after_stop", "hook_after_start"] {
+                let calls = self
+                    .hooks
                     .iter()
-                    .map(|name| (*name, format!("{hook}_{name}")))
+                    .filter(|(kind, _)| *kind == hook)
+                    .map(|(_, name)| (name.as_str(), format!("{hook}_{name}")))
                     .collect();
                 texts.push(dispatcher(
-                    "What is asked of a service, by its name.",
+                    "Calls this function of a service, if it has one.",
                     hook,
                     calls,
                 ));
             }
         }
+        texts.extend(self.service_tables());
+        let calls = self.turns.iter().map(|name| (name.as_str(), name.clone()));
+        texts.push(dispatcher(
+            "Runs the body of an `on` on the current node.",
+            "run_turn",
+            calls.collect(),
+        ));
         let calls = self.cleanups.iter().map(|name| (name.as_str(), name.clone()));
         texts.push(dispatcher(
-            "Runs what a block owes.",
+            "Runs an `undo` or `finally`.",
             "run_cleanup",
             calls.collect(),
         ));
@@ -101,7 +113,7 @@ impl Expander<'_> {
         lines.push("*) return 1 ;;".to_owned());
         lines.push("esac".to_owned());
         function(
-            "Puts what a command finds in its environment on a node before it: leaves $command.",
+            "Adds the environment of a node to a command: sets $command.",
             "add_environment",
             lines,
         )
@@ -141,11 +153,7 @@ impl Expander<'_> {
         let usual: String = words.iter().map(|word| format!("{word} ")).collect();
         lines.push(format!("*) client {usual}\"$1\" \"$2\" ;;"));
         lines.push("esac".to_owned());
-        function(
-            "Logs in to a node and carries a command out there.",
-            "log_in",
-            lines,
-        )
+        function("Logs in to a node and runs a command there.", "log_in", lines)
     }
 }
 
@@ -156,7 +164,7 @@ pub(super) fn secrets_function(secrets: &[String]) -> Vec<String> {
         lines.push(":".to_owned());
     }
     function(
-        "Takes the script's secrets out of what a host printed.",
+        "Removes the script's secrets from the output of a host.",
         "hide_secrets",
         lines,
     )

@@ -61,21 +61,29 @@ impl Expander<'_> {
             instances: Instances::All,
         };
         let context = self.hook_here(&one);
-        lines.extend(self.may_go(&context, &one, &hooks.before_stop)?);
+        let may_go = self.may_go(&context, &one, &hooks.before_stop)?;
+        if !may_go.is_empty() {
+            lines.extend(self.hook_function("may_go", name, all_of(may_go)));
+        }
         for (hook, steps) in [
             ("hook_after_stop", &hooks.after_stop),
             ("hook_after_start", &hooks.after_start),
         ] {
-            let body = match steps.is_empty() {
-                true => vec![":".to_owned()],
-                false => scope(self.steps(&context, steps, false)?),
-            };
-            lines.extend(block(&format!("{hook}_{name}() {{"), body, "}"));
+            if !steps.is_empty() {
+                let body = scope(self.steps(&context, steps, false)?);
+                lines.extend(self.hook_function(hook, name, body));
+            }
         }
         if !service.needs.is_empty() {
+            self.hooks.push(("needs_of", name.to_owned()));
             lines.extend(self.needs_function(&context, &one)?);
         }
         Ok(lines)
+    }
+
+    fn hook_function(&mut self, hook: &'static str, service: &str, body: Vec<String>) -> Vec<String> {
+        self.hooks.push((hook, service.to_owned()));
+        block(&format!("{hook}_{service}() {{"), body, "}")
     }
 
     /// The frame of a service's hooks: the node in hand, and the instances of the statement.
@@ -87,13 +95,13 @@ impl Expander<'_> {
         context
     }
 
-    /// The function that asks whether a member may be taken away: its budget, its guards, what needs it.
+    /// The statements that check whether a member may be taken away: its budget, its guards, what needs it.
     fn may_go(
         &mut self,
         context: &CodegenContext,
         one: &Use,
         before_stop: &[Step],
-    ) -> Result<Vec<String>, ExpandError> {
+    ) -> Result<Vec<Vec<String>>, ExpandError> {
         let mut guarded = Vec::new();
         guarded.extend(self.budget_lines(context, one)?);
         if !before_stop.is_empty() {
@@ -105,8 +113,7 @@ impl Expander<'_> {
             all.push(super::service::when("[ -z \"$outage\" ]", all_of(guarded)));
         }
         all.extend(self.dependents(context, one)?);
-        let lines = all_of(all);
-        Ok(block(&format!("may_go_{}() {{", one.name), lines, "}"))
+        Ok(all)
     }
 
     /// The lines that ask whether a token is free.

@@ -5,7 +5,7 @@ use super::ExpandError;
 use super::codegen_context::{CodegenContext, ShellVariable, Target};
 use super::encode::{awk_string, encode_type};
 use super::expander::Expander;
-use super::lines::{all_of, block, comment, scope, single};
+use super::lines::{all_of, block, comment, scope_without_status, single};
 use super::lock::check_lock;
 use super::names::Library;
 use super::own::{function, secrets_function};
@@ -13,7 +13,7 @@ use super::step::is_single;
 use super::{ShellFeatures, inventory_tables, library_for, shell_library};
 use crate::diagnostic::SourceMap;
 use crate::inventory::{NodeName, NodeSet, SshSettings};
-use crate::library::{RELAY_PROGRAM, may_leave_daemon};
+use crate::library::RELAY_PROGRAM;
 use crate::plan::{Plan, Step, StepKind};
 use crate::syntax::ServiceAction;
 use crate::value::{Type, Value};
@@ -118,8 +118,13 @@ pub fn expand_plan(plan: &Plan, sources: &SourceMap, options: &Expansion) -> Res
     let parameters = expander.parameters_of(&mut context)?;
     let compared = expander.compare_inventory()?;
     let steps = expander.steps(&context, &plan.steps, false)?;
+    let steps = scope_without_status(steps);
     let mut body = compared;
-    body.push(block("{", scope(steps), "}"));
+    body.push(if body.is_empty() {
+        steps
+    } else {
+        block("{", steps, "}")
+    });
     let mut body = all_of(body);
     if takes_down(&plan.steps) {
         body.push("end_stops".to_owned());
@@ -129,20 +134,13 @@ pub fn expand_plan(plan: &Plan, sources: &SourceMap, options: &Expansion) -> Res
     Ok(expander.put_together(&parameters, runbook, &services))
 }
 
-/// Whether a line of the script has a node carry out what may leave a daemon behind.
-fn starts_daemon(line: &str) -> bool {
-    let line = line.trim_start().trim_end_matches(" &&");
-    line.strip_prefix("ssh ")
-        .is_some_and(|command| command.contains(" -- ") || may_leave_daemon(command))
-}
-
 /// The program that reads on for a daemon.
 fn relay_function(is_needed: bool) -> String {
     if !is_needed {
         return String::new();
     }
     format!(
-        "# Reads on for a daemon that a command leaves behind; `quorate run` sends the same.\n\
+        "# Keeps reading the output of a daemon that a command starts; `quorate run` sends the same.\n\
          relay_program() {{\n    cat <<'END_OF_PROGRAM'\n{RELAY_PROGRAM}END_OF_PROGRAM\n}}"
     )
 }
@@ -270,11 +268,7 @@ impl Expander<'_> {
         own.extend(self.dispatchers());
         own.extend(self.shell_functions.clone());
         let mut main = self.main(parameters);
-        let leaves_daemons = done
-            .iter()
-            .chain(services)
-            .flatten()
-            .any(|line| starts_daemon(line));
+        let leaves_daemons = self.leaves_daemons;
         let texts = shell_library(ShellFeatures::of(self.plan, self.options, leaves_daemons));
         let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
         let parts = [
@@ -310,7 +304,11 @@ impl Expander<'_> {
             head.join("\n"),
             title("What is done, in order"),
             runbook,
-            title("The budgets of services and their hooks"),
+            if services.is_empty() {
+                String::new()
+            } else {
+                title("The budgets of services and their hooks")
+            },
             services,
             awk(title(
                 "Facts, guards and conditions: an awk program and its numbered questions",
@@ -392,8 +390,9 @@ impl Expander<'_> {
                 "# How it ends: 0 done, 1 a step failed, 2 usage, 4 a guard refused, 5 a node could not be reached,".to_owned(),
                 "#   6 an outcome is unknown, 8 declined, 9 parked at a manual step, 130 interrupted.".to_owned(),
                 "#".to_owned(),
-                "# Each line `ssh NODE 'command'` runs on that node, in the order given here;".to_owned(),
+                "# Each `ssh NODE 'command'` runs on that node, in the order given here;".to_owned(),
                 "# a line `limit=...` before it sets its time limit. Steps are listed under FILE:LINE of the runbook.".to_owned(),
+                "# `goes_on` ends the script between two steps if you have pressed Ctrl-C.".to_owned(),
                 "# `require N` and `wait_until N` evaluate question N with the facts and guards below.".to_owned(),
             ],
         );
@@ -403,9 +402,8 @@ impl Expander<'_> {
             .flatten()
             .any(|line| line.starts_with("turn_"));
         lines.extend(
-            has_turns.then(|| {
-                "# What an `on` does on each of its nodes is a function below: `turn_N`.".to_owned()
-            }),
+            has_turns
+                .then(|| "# Each function `turn_N` below has the steps of an `on` for one node.".to_owned()),
         );
         lines.extend([
             "LC_ALL=C".to_owned(),

@@ -55,6 +55,13 @@ impl Expander<'_> {
         if uses.is_empty() {
             return Ok(Vec::new());
         }
+        if let Some(lines) = self.service_lines(context, action, &uses)? {
+            let skipped = all
+                .swap_remove(0)
+                .into_iter()
+                .filter(|line| line.starts_with('#'));
+            return Ok(skipped.chain(lines).collect());
+        }
         match action {
             ServiceAction::Stop => all.extend(self.stop(context, &uses)?),
             ServiceAction::Start => {
@@ -235,7 +242,7 @@ impl Expander<'_> {
     }
 
     /// A command of a service in its own frame: `$action`, and the instances that were named.
-    fn service_template(
+    pub fn service_template(
         &mut self,
         context: &CodegenContext,
         one: &Use,
@@ -483,7 +490,7 @@ impl Expander<'_> {
     pub fn enter(&self, uses: &[Use]) -> Vec<String> {
         let guarded: Vec<&str> = uses
             .iter()
-            .filter(|one| one.service.budget.is_some() || !one.service.before_stop.is_empty())
+            .filter(|one| is_guarded(&one.service))
             .map(|one| one.name.as_str())
             .collect();
         match guarded.is_empty() {
@@ -541,6 +548,11 @@ impl Expander<'_> {
         all.push(vec![format!("has_started {}", one.name)]);
         Ok(block(&format!("if is_due {}; then", one.name), all_of(all), "fi"))
     }
+}
+
+/// Whether anything is checked before a service stops.
+pub(super) fn is_guarded(service: &ServiceDefinition) -> bool {
+    service.budget.is_some() || !service.before_stop.is_empty()
 }
 
 pub(super) fn names_of(uses: &[Use]) -> String {

@@ -1,11 +1,12 @@
 use super::ExpandError;
 use super::codegen_context::{CodegenContext, ShellVariable, Target};
 use super::expander::Expander;
-use super::lines::{ShellStatement, all_of, block, chain, comment, scope, single};
+use super::lines::{ShellStatement, all_of, block, chain, comment, scope, scope_without_status, single};
 use super::own::function;
 use super::word::Word;
 use crate::check::find_power_command;
 use crate::diagnostic::Spanned;
+use crate::library::may_leave_daemon;
 use crate::plan::{Step, StepKind, describe_step, describe_test, describe_undo};
 use crate::syntax::{CommandCall, Expression, SimpleWord, Written};
 use crate::value::{Type, Value};
@@ -24,8 +25,10 @@ impl Expander<'_> {
         for (index, step) in steps.iter().enumerate() {
             let gives = gives && index + 1 == steps.len();
             let mut code = self.step(&mut context, step, gives)?;
-            if !context.has_node() && !code.is_empty() {
-                code = all_of(vec![vec!["goes_on".to_owned()], code]);
+            if !context.has_node()
+                && let Some(first) = code.iter_mut().find(|line| !line.starts_with('#'))
+            {
+                first.insert_str(0, "goes_on && ");
             }
             let words = describe_step(&step.kind);
             let place = self.place_of(step.span);
@@ -105,9 +108,7 @@ impl Expander<'_> {
             StepKind::Try(body, otherwise) => {
                 let body = self.steps(context, body, gives)?;
                 let otherwise = self.steps(context, otherwise, gives)?;
-                let mut all = vec!["begin_scope".to_owned()];
-                all.extend(block("{", body, "}"));
-                all.push("end_scope".to_owned());
+                let mut all = scope_without_status(body);
                 all.push("if catches_failure try; then".to_owned());
                 all.extend(super::lines::indent(otherwise));
                 all.push("fi".to_owned());
@@ -169,13 +170,14 @@ impl Expander<'_> {
     }
 
     /// The line of a command that goes to the node in hand, or is carried out on this machine.
-    pub fn command_line(&self, context: &CodegenContext, command: &str) -> String {
+    pub fn command_line(&mut self, context: &CodegenContext, command: &str) -> String {
         match &context.target {
             Target::Local => format!("locally {command}"),
             _ => {
                 let sudo = if context.as_root { " sudo" } else { "" };
                 // Values stand in it as they are now; `--` shows that this is meant.
                 let values = if command.starts_with('"') { " --" } else { "" };
+                self.leaves_daemons |= !values.is_empty() || may_leave_daemon(command);
                 format!("ssh {}{sudo}{values} {command}", context.node_word())
             }
         }
@@ -362,7 +364,7 @@ impl Expander<'_> {
             // The place is gone when the block has ended.
             all.push(format!("{outer}=$local local=@"));
         }
-        all.extend(block("{", lines, "}"));
+        all.extend(lines);
         if context.target == Target::Local {
             all.push(format!("local=${outer}"));
         }
@@ -395,7 +397,7 @@ impl Expander<'_> {
         let body = self.steps(context, body, gives)?;
         let mut before = times.before;
         before.extend(pause.before);
-        let mut turn = scope(body);
+        let mut turn = scope_without_status(body);
         turn.push("tries_again || break".to_owned());
         let mut all = vec![format!("begin_retry {} {}", times.text, pause.text)];
         all.extend(block("while :; do", turn, "done"));
@@ -485,7 +487,7 @@ impl Expander<'_> {
             format!("bind {variable} \"${{{turns}%%\"$newline\"*}}\" || break"),
             format!("{turns}=${{{turns}#*\"$newline\"}}"),
         ];
-        turn.extend(scope(body));
+        turn.extend(scope_without_status(body));
         turn.push("is_well || break".to_owned());
         let mut loop_lines = block(&format!("while [ -n \"${turns}\" ]; do"), turn, "done");
         loop_lines.push("is_well".to_owned());

@@ -113,19 +113,21 @@ fn compare_dry_run() -> Result<(), Failed> {
             let number = rest.split(|letter: char| !letter.is_ascii_digit()).next();
             let head = format!("\nturn_{}() {{\n", number.unwrap_or_default());
             let body = script.split_once(&head).map_or("", |(_, body)| body);
-            body.split("\n}\n").next().unwrap_or_default().lines().collect()
+            let body = body.split("\n}\n").next().unwrap_or_default();
+            std::iter::once(line).chain(body.lines()).collect()
         }
         None => vec![line],
     });
     for line in turns.map(str::trim) {
-        if let Some(begun) = line.strip_prefix("begin_on ") {
+        let line = line.trim_start_matches("goes_on && ");
+        if let Some(("begin_on" | "serially" | "in_parallel", begun)) = line.split_once(' ') {
             let names = begun.split('\'').nth(1).ok_or("an `on` without nodes")?;
             nodes = names.split(' ').collect();
         }
         let Some((_, sent)) = line.split_once("ssh ") else {
             continue;
         };
-        let sent = sent.strip_suffix("; fi &&").unwrap_or(sent);
+        let sent = sent.trim_end_matches(" &&").trim_end_matches("; fi");
         match sent.strip_prefix("\"$node\" ") {
             Some(command) => written.extend(nodes.iter().map(|node| format!("{node} {command}"))),
             None => written.push(sent.to_owned()),

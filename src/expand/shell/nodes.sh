@@ -1,3 +1,25 @@
+# Runs a function on one node after another: `serially NODES FUNCTION tolerating COUNT [sudo]`.
+serially() {
+    begin_on "$2" "$4" "$1" "${5-}"
+    last_nodes=''
+    while next_batch 1; do
+        if next_node "$batch"; then run_turn "$2"; fi
+    done
+    end_on
+}
+
+# Runs a function on several nodes at once: `in_parallel NODES FUNCTION tolerating COUNT at-most COUNT [sudo]`.
+in_parallel() {
+    begin_on "$2" "$4" "$1" "${7-}"
+    last_nodes=''
+    while next_batch 1000000; do
+        hands=0
+        while next_hand "$6"; do (while :; do run_turn "$2"; claim_node || break; done) & done
+        wait_for_nodes
+    done
+    end_on
+}
+
 # Begins an `on`: its number, how many nodes may fail, its nodes, and `sudo` when commands go as root.
 begin_on() {
     depth=$((depth + 1))
