@@ -1,10 +1,11 @@
 //! Command texts: as much of a shell as runbooks use, and the table of programs.
 
 use std::cell::RefCell;
-use std::collections::HashMap;
 use std::rc::Rc;
 use std::time::Duration;
 use std::vec::IntoIter;
+
+use foldhash::HashMap;
 
 use super::tools::{clients, copies, edits, filters, host, network, packages, services, storage, trees};
 use super::world::World;

@@ -4,8 +4,11 @@
 //! of a metadata server, the tag other than `[OK]`, the words of a server that is not
 //! good, `list-services`, `get-event`, `get-config` and `view-license`.
 
+use std::cell::RefCell;
 use std::fmt::Write;
 use std::time::Duration;
+
+use foldhash::HashMap;
 
 use super::world::MetadataServer;
 use super::world::World;
@@ -195,29 +198,62 @@ fn write_server_table(world: &World, text: &mut String) {
         "7" => " CSID  STATUS      SPACE    FREE REPLICAS IOWAIT IOLAT(ms) QDEPTH HOST\n",
         _ => " CSID  STATUS      SPACE   AVAIL REPLICAS   UNIQUE IOWAIT IOLAT(ms) QDEPTH HOST            FLAGS\n",
     });
-    let space = write_bytes(DISK_SIZE);
     for (index, server) in world.storage.servers.iter().enumerate() {
         if !server.is_configured() {
             continue;
         }
-        let _ = write!(
-            text,
-            " {:<5} {:<9} {space:>7} {:>7} {:>8}",
-            server.id,
-            server_word(server),
-            write_bytes(free_space(world, server)),
-            server.replica_count
-        );
+        let row = ServerRow {
+            id: server.id,
+            status: server_word(server),
+            free: free_space(world, server),
+            replicas: server.replica_count,
+        };
+        SERVER_ROWS.with_borrow_mut(|rows| {
+            if rows.len() >= MOST_SERVER_ROWS {
+                rows.clear();
+            }
+            text.push_str(rows.entry(row).or_insert_with_key(ServerRow::write));
+        });
         if edition == "4.7" {
             let _ = write!(text, " {:>8}", world.unique_replicas(index));
         }
         let address = &world.hosts[server.host].address;
-        let _ = write!(text, "     0%       0/0    0.0 {address}");
+        text.extend(["     0%       0/0    0.0 ", address]);
         if edition != "7" {
-            let width = 16usize.saturating_sub(address.len()).max(1);
-            let _ = write!(text, "{:width$}{}", "", flags_of(server));
+            text.extend(std::iter::repeat_n(
+                ' ',
+                16usize.saturating_sub(address.len()).max(1),
+            ));
+            write_flags(server, text);
         }
         text.push('\n');
+    }
+}
+
+/// The first columns of a chunk server in `stat`.
+#[derive(PartialEq, Eq, Hash)]
+struct ServerRow {
+    id: u32,
+    status: &'static str,
+    free: u64,
+    replicas: usize,
+}
+
+/// The cache of rows is emptied at this size.
+const MOST_SERVER_ROWS: usize = 50_000;
+
+thread_local! {
+    /// Each guard prints all rows again, and few of them have changed.
+    static SERVER_ROWS: RefCell<HashMap<ServerRow, String>> = RefCell::default();
+}
+
+impl ServerRow {
+    fn write(&self) -> String {
+        let (space, free) = (write_bytes(DISK_SIZE), write_bytes(self.free));
+        format!(
+            " {:<5} {:<9} {space:>7} {free:>7} {:>8}",
+            self.id, self.status, self.replicas
+        )
     }
 }
 
@@ -231,11 +267,11 @@ fn server_word(server: &ChunkServer) -> &'static str {
     }
 }
 
-fn flags_of(server: &ChunkServer) -> String {
+fn write_flags(server: &ChunkServer, text: &mut String) {
     match server.flaw {
-        Some(flaw) => flaw.to_string(),
-        None if server.journal.is_some() => "JCc".to_owned(),
-        None => "CD".to_owned(),
+        Some(flaw) => text.push(flaw),
+        None if server.journal.is_some() => text.push_str("JCc"),
+        None => text.push_str("CD"),
     }
 }
 
@@ -334,7 +370,7 @@ fn write_bytes(bytes: u64) -> String {
     }
     let one = 1_u128 << (10 * unit);
     let bytes = u128::from(bytes);
-    let digits = match bytes / one {
+    let digits = match bytes >> (10 * unit) {
         _ if unit == 0 => 0,
         100.. => 0,
         10.. => 1,
@@ -342,7 +378,10 @@ fn write_bytes(bytes: u64) -> String {
     };
     // Rounded to the nearest, and of two that are as near to the even one.
     let parts = 10_u128.pow(digits);
-    let (mut number, rest) = (bytes * parts / one, bytes * parts % one);
+    let (mut number, rest) = (
+        ((bytes * parts) >> (10 * unit)) as u64,
+        (bytes * parts) & (one - 1),
+    );
     if rest * 2 > one || (rest * 2 == one && number % 2 == 1) {
         number += 1;
     }

@@ -14,6 +14,9 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// How often something that hangs is looked at.
 const LOOK_AGAIN: Duration = Duration::from_secs(1);
 
+/// The same while nothing is due in the cluster: such a command may hang for hours.
+const LOOK_AT_REST: Duration = Duration::from_secs(60);
+
 /// What stands before the sub-command.
 #[derive(Debug, Default)]
 struct Options<'a> {
@@ -127,7 +130,7 @@ fn act(world: &mut World, task: &Task, action: &Action, server: u32) -> Progress
         "stat" | "top" => Ok(format::write_stat(world, action.has("-n"))),
         "rm-cs" => match remove_chunk_server(world, task, action) {
             Ok(Some(text)) => Ok(text),
-            Ok(None) => return Progress::Wait(LOOK_AGAIN),
+            Ok(None) => return Progress::Wait(until_next_look(world)),
             Err(why) => Err(why),
         },
         "rm-mds" => remove_metadata_server(world, action),
@@ -149,6 +152,12 @@ fn act(world: &mut World, task: &Task, action: &Action, server: u32) -> Progress
         Ok(text) if action.options.is_quiet || action.name == "auth-node" => print(text),
         Ok(text) => print(format!("connected to MDS#{server}\n{text}")),
     }
+}
+
+/// How long a release surely continues, in whole seconds: only something that is due can end it.
+fn until_next_look(world: &World) -> Duration {
+    let seconds = world.until_next_due().map_or(u64::MAX, |left| left.as_secs());
+    Duration::from_secs(seconds).clamp(LOOK_AGAIN, LOOK_AT_REST)
 }
 
 /// Releases or drops a server; nothing yet while `--wait` waits.

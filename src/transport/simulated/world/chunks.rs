@@ -4,6 +4,7 @@ use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use super::chunk_list::{Chunk, ChunkList};
 use super::servers::{Activity, ChunkServer};
 use super::state::World;
 
@@ -84,7 +85,7 @@ pub(in crate::transport::simulated) type ChunkCounts = [usize; 11];
 #[derive(Debug, Clone, Default)]
 pub(in crate::transport::simulated) struct Storage {
     pub servers: Vec<ChunkServer>,
-    pub chunks: Vec<Chunk>,
+    pub chunks: ChunkList,
     /// What each replica of a chunk takes of its disk, in bytes.
     pub chunk_size: u64,
     /// The least id that no chunk server has had.
@@ -96,13 +97,6 @@ pub(in crate::transport::simulated) struct Storage {
     pub(super) is_recovering: bool,
     pub(super) has_cleanup: bool,
     pub(super) counts: Cell<Option<ChunkCounts>>,
-}
-
-/// A chunk and the places of the servers that hold a replica.
-#[derive(Debug, Clone)]
-pub(in crate::transport::simulated) struct Chunk {
-    pub replicas: Vec<usize>,
-    pub(super) is_deleting: bool,
 }
 
 /// A copy in hand.
@@ -158,21 +152,15 @@ impl World {
 
     /// Remembers when a chunk first had fewer live replicas than the least.
     pub(super) fn watch_least(&mut self) {
-        if self.storage.below_least_at.is_some() {
-            return;
-        }
-        let servers = &self.storage.servers;
-        let is_low = |chunk: &Chunk| {
-            chunk
-                .replicas
-                .iter()
-                .filter(|server| servers[**server].is_truly_live())
-                .count()
-                < self.least
-        };
-        if self.storage.chunks.iter().any(is_low) {
+        if self.storage.below_least_at.is_none() && self.chunks_below_least() > 0 {
             self.storage.below_least_at = Some(self.now);
         }
+    }
+
+    /// How many chunks have fewer live replicas than the least, whatever the view shows.
+    pub(super) fn chunks_below_least(&self) -> usize {
+        let Storage { chunks, servers, .. } = &self.storage;
+        chunks.count_below(self.least, servers, ChunkServer::is_truly_live)
     }
 
     /// Tells everything that hangs on the chunks that something about them changed.
@@ -295,26 +283,19 @@ impl World {
     }
 
     pub(super) fn replicas_of(&self, chunk: &Chunk) -> (usize, usize) {
-        let servers = &self.storage.servers;
-        let live = chunk
-            .replicas
-            .iter()
-            .filter(|server| servers[**server].is_live())
-            .count();
-        let away = chunk
-            .replicas
-            .iter()
-            .filter(|server| servers[**server].is_away_shortly())
-            .count();
-        (live, away)
+        let servers = chunk.replicas.iter().map(|server| &self.storage.servers[*server]);
+        servers.fold((0, 0), |(live, away), server| {
+            (
+                live + usize::from(server.is_live()),
+                away + usize::from(server.is_away_shortly()),
+            )
+        })
     }
 
     /// How many chunks have no replica left that could ever be read again.
     pub fn lost_chunks(&self) -> usize {
-        let servers = self.storage.servers.iter();
-        let is_readable: Vec<bool> = servers.map(|server| server.is_readable()).collect();
-        let is_lost = |chunk: &&Chunk| !chunk.replicas.iter().any(|server| is_readable[*server]);
-        self.storage.chunks.iter().filter(is_lost).count()
+        let Storage { chunks, servers, .. } = &self.storage;
+        chunks.count_below(1, servers, ChunkServer::is_readable)
     }
 
     /// How many chunks have their only live replica on a server.

@@ -100,10 +100,7 @@ impl World {
             self.chunk_counts().map(|count| count > 0).hash(hasher);
             return;
         }
-        for chunk in &self.storage.chunks {
-            chunk.is_deleting.hash(hasher);
-            chunk.replicas.hash(hasher);
-        }
+        self.storage.chunks.fingerprint().hash(hasher);
         self.storage.job.map(|job| (job.chunk, job.target)).hash(hasher);
         (self.storage.is_recovering, self.storage.has_cleanup).hash(hasher);
     }

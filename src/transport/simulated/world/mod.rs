@@ -1,5 +1,6 @@
 //! What is true of a simulated cluster, and how commands and time change it.
 
+mod chunk_list;
 mod chunks;
 mod clients;
 mod declared;

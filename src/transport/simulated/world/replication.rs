@@ -18,7 +18,19 @@ impl World {
         if self.storage.job.is_some() || self.metadata.master.is_none() || is_suppressed {
             return;
         }
+        let servers = self.storage.servers.iter();
+        let stays: Vec<bool> = servers
+            .map(|it| it.is_away_shortly() || (it.is_live() && !it.is_releasing))
+            .collect();
+        let staying = |number: usize| {
+            self.storage.chunks[number]
+                .replicas
+                .iter()
+                .filter(|it| stays[**it])
+                .count()
+        };
         let mut wanting: Vec<(usize, usize)> = (0..self.storage.chunks.len())
+            .filter(|number| staying(*number) < self.normal)
             .filter_map(|number| Some((self.want_of(number)?, number)))
             .collect();
         wanting.sort_unstable();
@@ -173,7 +185,7 @@ impl World {
     pub fn drop_server(&mut self, server: usize) {
         self.storage.servers[server].is_dropped = true;
         self.storage.servers[server].replica_count = 0;
-        for chunk in &mut self.storage.chunks {
+        for chunk in self.storage.chunks.iter_mut() {
             chunk.replicas.retain(|replica| *replica != server);
         }
         self.refresh_server(server);
@@ -187,7 +199,7 @@ impl World {
             .storage
             .chunks
             .iter()
-            .any(|chunk| self.replicas_of(chunk).0 > self.normal);
+            .any(|chunk| chunk.replicas.len() > self.normal && self.replicas_of(chunk).0 > self.normal);
         if has_surplus && !self.storage.has_cleanup {
             self.storage.has_cleanup = true;
             self.schedule(SURPLUS_TIME, Due::CleanupBegins);

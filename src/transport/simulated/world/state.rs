@@ -1,8 +1,11 @@
 //! The world: everything that is true of a simulated cluster, and what is due to happen.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet, BinaryHeap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
+use std::rc::Rc;
 use std::time::Duration;
+
+use foldhash::HashMap;
 
 use super::chunks::Storage;
 use super::host::Host;
@@ -69,7 +72,7 @@ pub(in crate::transport::simulated) struct World {
     pub hosts: Vec<Host>,
     pub metadata: Metadata,
     pub storage: Storage,
-    pub log: Vec<LogLine>,
+    pub log: Vec<Rc<LogLine>>,
     /// How many acts were asked for so far.
     pub act_count: usize,
     /// What goes wrong with which act.
@@ -88,7 +91,7 @@ pub(in crate::transport::simulated) struct World {
     /// The services that go by another name on the nodes, by that name.
     pub units: BTreeMap<String, String>,
     pub(super) planned: Vec<Fault>,
-    names: HashMap<String, usize>,
+    names: Rc<HashMap<String, usize>>,
     pub(super) queue: BinaryHeap<Reverse<(Duration, u64, Due)>>,
     next_sequence: u64,
 }
@@ -121,7 +124,7 @@ impl World {
             passed_over: PassedOver::default(),
             units: BTreeMap::new(),
             planned: Vec::new(),
-            names: HashMap::new(),
+            names: Rc::default(),
             queue: BinaryHeap::new(),
             next_sequence: 0,
             settings,
@@ -147,7 +150,7 @@ impl World {
         let nodes = shape.node_names();
         for (place, (name, node)) in nodes.iter().enumerate() {
             let host = Host::build(place, name, node, &self.settings);
-            self.names.insert(name.clone(), place);
+            Rc::make_mut(&mut self.names).insert(name.clone(), place);
             self.hosts.push(host);
         }
         let given = nodes.iter().flat_map(|(_, node)| &node.chunk_servers);
@@ -161,7 +164,7 @@ impl World {
                 self.add_built_chunk_server(host, number, id, node.ssd && node.journals);
             }
         }
-        self.names.insert("localhost".to_owned(), self.hosts.len());
+        Rc::make_mut(&mut self.names).insert("localhost".to_owned(), self.hosts.len());
         self.hosts.push(Host::operator(&self.settings));
         for host in 0..self.hosts.len() {
             self.start_built_services(host);
@@ -203,6 +206,12 @@ impl World {
         self.next_sequence += 1;
     }
 
+    /// The time until the next thing is due.
+    pub fn until_next_due(&self) -> Option<Duration> {
+        let Reverse((at, ..)) = self.queue.peek()?;
+        Some(at.saturating_sub(self.now))
+    }
+
     /// Lets everything happen that is due until `now`, in order.
     pub fn advance(&mut self, now: Duration) {
         while let Some(Reverse((at, _, _))) = self.queue.peek() {
@@ -239,12 +248,12 @@ impl World {
 
     /// Writes a line into the cluster's event log.
     pub fn note(&mut self, system: &'static str, severity: &'static str, message: String) {
-        self.log.push(LogLine {
+        self.log.push(Rc::new(LogLine {
             at: self.now,
             system,
             severity,
             message,
-        });
+        }));
     }
 
     /// Whether a node takes part in the storage network.

@@ -26,14 +26,9 @@ pub struct Vitals {
 impl World {
     /// Tells what is well, and what is not.
     pub(in crate::transport::simulated) fn vitals(&self) -> Vitals {
-        // This is asked at each step of a rehearsal, and few servers hold many chunks.
-        let servers = self.storage.servers.iter();
-        let is_live: Vec<bool> = servers.map(|server| server.is_truly_live()).collect();
-        let live = |replicas: &[usize]| replicas.iter().filter(|server| is_live[**server]).count();
-        let chunks = self.storage.chunks.iter();
         Vitals {
             has_majority: self.metadata.servers.is_empty() || self.answering() >= self.majority(),
-            below_least: chunks.filter(|chunk| live(&chunk.replicas) < self.least).count(),
+            below_least: self.chunks_below_least(),
             lost_chunks: self.lost_chunks(),
             journal_consistent: self.metadata.is_journal_consistent,
             master_was_early: self.metadata.was_master_early,
