@@ -207,7 +207,7 @@ fn make_program(mut declared: Declared, learned: Learned, main: &Module, body: B
         verbs: declared.verbs.into_map(),
         constants: declared.constants.into_map(),
         models: models.map(Arc::new).collect(),
-        groups: declared.groups,
+        groups: declared.groups.into_iter().collect(),
         bypasses: declared.bypasses,
         looking: learned.looking,
         judged: Arc::default(),

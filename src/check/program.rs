@@ -1,5 +1,7 @@
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashSet};
 use std::sync::{Arc, RwLock};
+
+use foldhash::HashMap;
 
 use super::bypass::Bypasses;
 use super::model::ModelDefinition;

@@ -1,4 +1,6 @@
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
+
+use foldhash::HashMap;
 
 use super::program::Module;
 use crate::diagnostic::{Span, Spanned};
@@ -33,8 +35,8 @@ impl<T> Default for SymbolTable<T> {
     fn default() -> Self {
         SymbolTable {
             entries: Vec::new(),
-            full: HashMap::new(),
-            short: HashMap::new(),
+            full: HashMap::default(),
+            short: HashMap::default(),
         }
     }
 }
@@ -119,7 +121,7 @@ impl<T> SymbolTable<T> {
             .filter(|meant| meant.len() == 1)
             .map(|meant| meant[0])
             .collect();
-        let mut map = HashMap::new();
+        let mut map = HashMap::default();
         for (index, entry) in self.entries.into_iter().enumerate() {
             let item = std::sync::Arc::new(entry.item);
             if single.contains(&index) {

@@ -1,6 +1,10 @@
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
+use std::hash::{BuildHasher, Hash, Hasher};
 use std::rc::Rc;
 use std::sync::Arc;
+
+use foldhash::quality::FixedState;
 
 use super::Measured;
 use crate::check::Program;
@@ -23,7 +27,7 @@ pub struct Context<'a> {
 }
 
 /// A member whose token somebody else holds: its view lags, so it is not believed.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Mask {
     /// The fact whose rows are masked, as `module.fact`.
     pub fact: Rc<str>,
@@ -35,6 +39,7 @@ pub struct Mask {
 #[derive(Debug, Clone, Default)]
 pub struct Groups {
     changed: BTreeMap<String, NodeSet>,
+    key: OnceCell<String>,
 }
 
 impl Groups {
@@ -48,6 +53,7 @@ impl Groups {
         let mut nodes = self.of(inventory, group).cloned().unwrap_or_default();
         nodes.insert(node);
         self.changed.insert(group.to_owned(), nodes);
+        self.key.take();
     }
 
     /// Takes a node out of a group.
@@ -55,6 +61,15 @@ impl Groups {
         let mut nodes = self.of(inventory, group).cloned().unwrap_or_default();
         nodes.remove(node);
         self.changed.insert(group.to_owned(), nodes);
+        self.key.take();
+    }
+
+    /// The changed groups as a text, for the keys of caches.
+    pub fn key(&self) -> &str {
+        self.key.get_or_init(|| {
+            let groups = self.changed().map(|(group, nodes)| format!(" {group}={nodes}"));
+            groups.collect()
+        })
     }
 
     /// The groups that differ from the inventory's, as they are now.
@@ -64,7 +79,7 @@ impl Groups {
 }
 
 /// Where a command would run.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Hash)]
 pub enum ExecutionTarget {
     /// Outside any `on`.
     #[default]
@@ -136,6 +151,36 @@ struct Binding {
     name: String,
     value: Value,
     older: Scope,
+    /// Of this variable and all older ones.
+    fingerprint: OnceCell<u64>,
+}
+
+impl Hash for Scope {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let fingerprint = self.0.as_ref().map(|binding| {
+            *binding.fingerprint.get_or_init(|| {
+                let mut hasher = FixedState::default().build_hasher();
+                (&binding.name, &binding.older).hash(&mut hasher);
+                binding.value.fingerprint(&mut hasher);
+                hasher.finish()
+            })
+        });
+        fingerprint.hash(hasher);
+    }
+}
+
+impl Hash for Frame {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        // The row is in the scope as well, as `$it`.
+        (
+            &self.module,
+            &self.scope,
+            &self.place,
+            self.row.is_some(),
+            &self.subject,
+        )
+            .hash(hasher);
+    }
 }
 
 impl Scope {
@@ -146,6 +191,7 @@ impl Scope {
             name: name.to_owned(),
             value,
             older: self.clone(),
+            fingerprint: OnceCell::new(),
         })))
     }
 

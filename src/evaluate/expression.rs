@@ -153,8 +153,10 @@ impl Context<'_> {
         written: &Spanned<Expression>,
         wanted: &Type,
     ) -> Result<Value, Stop> {
-        let value = self.evaluate_for(frame, written, wanted)?;
-        self.known(value, &describe(&written.node), written.span)
+        match self.evaluate_for(frame, written, wanted)? {
+            Value::Unknown(why) => Err(unknown(&describe(&written.node), &why, written.span)),
+            value => Ok(value),
+        }
     }
 
     pub(super) fn name(&self, frame: &Frame, name: &str, at: Span) -> Result<Value, Stop> {

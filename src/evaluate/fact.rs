@@ -71,10 +71,7 @@ impl Context<'_> {
         for mask in self.masks {
             text.extend([" ", &mask.fact, "!", mask.node.as_str()]);
         }
-        for (group, nodes) in self.groups.changed() {
-            text.push_str(&format!(" {group}={nodes}"));
-        }
-        text
+        text + self.groups.key()
     }
 
     fn measure(

@@ -1,5 +1,4 @@
 use std::cell::RefCell;
-use std::collections::HashMap;
 use std::fmt;
 use std::hash::BuildHasher;
 use std::rc::Rc;
@@ -65,8 +64,11 @@ impl From<EvaluateError> for Stop {
     }
 }
 
-/// The replies to probes. They are looked up at each step, by long texts.
-type Replies = HashMap<Ask, Rc<Reply>, FixedState>;
+/// These maps are read at each step, and their keys are long texts.
+type HashMap<K, V> = std::collections::HashMap<K, V, FixedState>;
+
+/// The replies to probes.
+type Replies = HashMap<Ask, Rc<Reply>>;
 
 /// What one statement has measured so far: facts are measured anew for each statement that
 /// asks, and once within it.
@@ -102,8 +104,11 @@ impl Measured {
     /// Nothing measured yet; `memo` knows what the same replies have come to before.
     pub fn with(memo: &Rc<Memo>) -> Measured {
         Measured {
+            replies: RefCell::default(),
+            source: None,
+            facts: RefCell::default(),
+            asked: RefCell::default(),
             memo: Rc::clone(memo),
-            ..Measured::default()
         }
     }
 

@@ -39,6 +39,14 @@ impl fmt::Display for NodeName {
 
 impl Ord for NodeName {
     fn cmp(&self, other: &Self) -> Ordering {
+        // Most names that are compared differ in their last digit at most.
+        if let ([stem @ .., left], [other_stem @ .., right]) = (self.0.as_bytes(), other.0.as_bytes())
+            && left.is_ascii_digit()
+            && right.is_ascii_digit()
+            && stem == other_stem
+        {
+            return left.cmp(right);
+        }
         natural(&self.0, &other.0).then_with(|| self.0.cmp(&other.0))
     }
 }

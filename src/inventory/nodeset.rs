@@ -9,7 +9,7 @@ use super::{InventoryError, NodeName};
 /// A set of nodes, in the order people count; printed folded: `node[1-3]`.
 ///
 /// A clone shares the nodes; they are copied only when one of the clones is changed.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Hash)]
 pub struct NodeSet(Arc<BTreeSet<NodeName>>);
 
 impl NodeSet {

@@ -1,7 +1,8 @@
-use std::cell::{OnceCell, RefCell};
+use std::cell::RefCell;
 use std::rc::Rc;
 
-use super::{Entry, JournalError, RunHistory, RunJournal};
+use super::{Entry, EventKind, JournalError, RunHistory, RunJournal};
+use crate::transport::StepPath;
 
 /// Where the entries of one run are written down.
 pub trait JournalStore {
@@ -9,7 +10,7 @@ pub trait JournalStore {
     fn name(&self) -> &str;
 
     /// Adds an entry; it is written with the next [`JournalStore::commit`].
-    fn push(&mut self, entry: &Entry);
+    fn push(&mut self, entry: Entry);
 
     /// Whether entries wait to be written.
     fn has_pending(&self) -> bool;
@@ -26,7 +27,17 @@ pub trait JournalStore {
     /// # Errors
     ///
     /// [`JournalError::Damaged`] when they cannot be read.
-    fn past(&self) -> Result<RunHistory, JournalError>;
+    fn past(&self) -> Result<Rc<RunHistory>, JournalError>;
+
+    /// Whether events of this kind are written.
+    fn keeps(&self, _event: &EventKind) -> bool {
+        true
+    }
+
+    /// The step at which the run continues as if it had never been interrupted, if this is a checkpoint.
+    fn checkpoint(&self) -> Option<StepPath> {
+        None
+    }
 }
 
 impl JournalStore for RunJournal {
@@ -34,8 +45,8 @@ impl JournalStore for RunJournal {
         RunJournal::name(self)
     }
 
-    fn push(&mut self, entry: &Entry) {
-        RunJournal::push(self, entry);
+    fn push(&mut self, entry: Entry) {
+        RunJournal::push(self, &entry);
     }
 
     fn has_pending(&self) -> bool {
@@ -46,61 +57,38 @@ impl JournalStore for RunJournal {
         RunJournal::commit(self, is_synced)
     }
 
-    fn past(&self) -> Result<RunHistory, JournalError> {
-        Ok(RunHistory::read(&self.whole().entries(RunJournal::name(self))?))
+    fn past(&self) -> Result<Rc<RunHistory>, JournalError> {
+        Ok(RunHistory::read(&self.whole().entries(RunJournal::name(self))?).into())
     }
 }
 
 /// The journal of a run that is only rehearsed: it lives in memory.
 #[derive(Debug, Clone, Default)]
 pub struct MemoryPages {
-    entries: Vec<Rc<Entry>>,
-    /// All that the first of them say, without what the last resume has forgotten, and how many those are. The
-    /// others are read once somebody asks: many runs are never resumed.
-    past: RefCell<(RunHistory, usize)>,
-    /// What is known from all of them, once that was asked.
-    known: OnceCell<RunHistory>,
+    /// Entries are read only on demand: many runs are never resumed.
+    unread: RefCell<Vec<Entry>>,
+    /// What the other entries say, and how many they are.
+    read: RefCell<(Rc<RunHistory>, usize)>,
+    checkpoint: Option<StepPath>,
 }
 
 impl MemoryPages {
-    /// How many entries there are.
-    pub fn entry_count(&self) -> usize {
-        self.entries.len()
+    /// A copy from which a run continues at `step`. Unlike a resume, it measures nothing again.
+    pub fn checkpoint_at(&self, step: &StepPath) -> MemoryPages {
+        self.read_all();
+        MemoryPages {
+            checkpoint: Some(step.clone()),
+            ..self.clone()
+        }
     }
 
-    /// The beginnings of so many entries each, the shortest first.
-    pub fn beginnings(&self, lengths: impl IntoIterator<Item = usize>) -> Vec<MemoryPages> {
-        let mut pages = MemoryPages::default();
-        let mut left = self.entries.iter();
-        let lengths = lengths.into_iter();
-        let cut = lengths.map(|length| {
-            let missing = length.saturating_sub(pages.entry_count());
-            left.by_ref().take(missing).for_each(|entry| pages.add(entry));
-            // What they share is read once.
-            pages.read_on();
-            pages.clone()
-        });
-        cut.collect()
-    }
-
-    /// Whether a resume goes by all of it, and measures nothing anew.
-    pub fn is_all_known(&self) -> bool {
-        let past = self.past();
-        past.is_ok_and(|past| past.row_count() == self.past.borrow().0.row_count())
-    }
-
-    fn add(&mut self, entry: &Rc<Entry>) {
-        self.known.take();
-        self.entries.push(Rc::clone(entry));
-    }
-
-    /// Reads the entries that were not read yet.
-    fn read_on(&self) {
-        let (past, count) = &mut *self.past.borrow_mut();
-        for entry in &self.entries[*count..] {
-            past.take(*count, entry);
+    fn read_all(&self) -> Rc<RunHistory> {
+        let (past, count) = &mut *self.read.borrow_mut();
+        for entry in self.unread.take() {
+            Rc::make_mut(past).take(*count, &entry);
             *count += 1;
         }
+        Rc::clone(past)
     }
 }
 
@@ -109,8 +97,9 @@ impl JournalStore for MemoryPages {
         "rehearsal"
     }
 
-    fn push(&mut self, entry: &Entry) {
-        self.add(&Rc::new(entry.clone()));
+    fn push(&mut self, entry: Entry) {
+        self.checkpoint = None;
+        self.unread.get_mut().push(entry);
     }
 
     fn has_pending(&self) -> bool {
@@ -121,13 +110,19 @@ impl JournalStore for MemoryPages {
         Ok(())
     }
 
-    fn past(&self) -> Result<RunHistory, JournalError> {
-        let known = self.known.get_or_init(|| {
-            self.read_on();
-            let mut past = self.past.borrow().0.clone();
-            past.forget_what_nothing_followed();
-            past
-        });
-        Ok(known.clone())
+    fn past(&self) -> Result<Rc<RunHistory>, JournalError> {
+        let mut past = self.read_all();
+        if self.checkpoint.is_none() && !past.is_pruned() {
+            Rc::make_mut(&mut past).forget_what_nothing_followed();
+        }
+        Ok(past)
+    }
+
+    fn keeps(&self, event: &EventKind) -> bool {
+        !RunHistory::ignores(event)
+    }
+
+    fn checkpoint(&self) -> Option<StepPath> {
+        self.checkpoint.clone()
     }
 }

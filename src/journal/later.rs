@@ -66,7 +66,7 @@ impl Later {
     /// what other nodes did meanwhile does not count.
     fn is_followed_in_line(&self, row: &Row) -> bool {
         let body = row.bodies.last().unwrap_or(&self.root);
-        let mut around = std::iter::once(&self.root).chain(&row.bodies);
+        let mut around = std::iter::once(&self.root).chain(row.bodies.iter());
         self.around.contains(body) || around.any(|body| self.bodies.contains(body))
     }
 
@@ -96,12 +96,13 @@ impl Later {
             }
             what if what.is_deed() => {
                 let body = row.bodies.last().unwrap_or(&self.root);
-                if !self.bodies.contains(body) {
-                    self.bodies.insert(body.clone());
-                    self.around.insert(self.root.clone());
-                    self.around.extend(row.bodies.iter().cloned());
+                if self.bodies.contains(body) {
+                    return;
                 }
-                for body in &row.bodies {
+                self.bodies.insert(body.clone());
+                self.around.insert(self.root.clone());
+                self.around.extend(row.bodies.iter().cloned());
+                for body in row.bodies.iter() {
                     let statement = body.parent();
                     let known = self.statements.entry(statement.body()).or_default();
                     if known.len() < 2 && !known.contains(&statement) {

@@ -1,3 +1,4 @@
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::event::NO_STEP;
@@ -71,5 +72,9 @@ impl Recorder for WithOverridden<'_> {
 
     fn recall(&mut self, event: &Event) {
         self.inner.recall(event);
+    }
+
+    fn recall_cached(&mut self, events: &[Arc<Event>]) {
+        self.inner.recall_cached(events);
     }
 }

@@ -1,3 +1,4 @@
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::Event;
@@ -12,6 +13,11 @@ pub trait Recorder {
 
     /// Takes in one event that happened before the run was interrupted, and was told of then.
     fn recall(&mut self, _event: &Event) {}
+
+    /// The same for the events of a cached step, which a recorder can keep without copying them.
+    fn recall_cached(&mut self, events: &[Arc<Event>]) {
+        events.iter().for_each(|event| self.recall(event));
+    }
 }
 
 impl Recorder for Vec<Event> {
@@ -36,6 +42,10 @@ impl<R: Recorder + ?Sized> Recorder for &mut R {
     fn recall(&mut self, event: &Event) {
         (**self).recall(event);
     }
+
+    fn recall_cached(&mut self, events: &[Arc<Event>]) {
+        (**self).recall_cached(events);
+    }
 }
 
 impl<R: Recorder + ?Sized> Recorder for Box<R> {
@@ -49,6 +59,10 @@ impl<R: Recorder + ?Sized> Recorder for Box<R> {
 
     fn recall(&mut self, event: &Event) {
         (**self).recall(event);
+    }
+
+    fn recall_cached(&mut self, events: &[Arc<Event>]) {
+        (**self).recall_cached(events);
     }
 }
 

@@ -1,14 +1,13 @@
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, VecDeque};
 use std::future::Future;
 use std::pin::Pin;
 use std::rc::Rc;
-use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use foldhash::HashMap;
 
+use super::pending_answers::PendingAnswers;
 use super::row::{OperationKey, Row};
 use super::run_history::{DebtName, RunHistory, TellerName};
 use super::{EventKind, StepResult};
@@ -37,12 +36,7 @@ pub(super) struct Replay {
     pub now: Cell<Duration>,
     /// The place in the journal behind all that was given, and when the last of that came.
     given: Cell<(usize, Duration)>,
-    /// What lies before this place in the journal is not to be given any more.
-    followed_to: Cell<usize>,
-    /// What is known and was not asked for yet, by the path of its step.
-    known: RefCell<HashMap<StepPath, VecDeque<Arc<Row>>>>,
-    /// What is known and was not given yet, by its place in the journal.
-    left: RefCell<BTreeMap<usize, Arc<Row>>>,
+    left: RefCell<PendingAnswers>,
     waiting: RefCell<Vec<Waiting>>,
     held: RefCell<Vec<Held>>,
     /// Probes that nothing is known of and that are being asked all the same.
@@ -51,7 +45,7 @@ pub(super) struct Replay {
     retold: RefCell<HashMap<DebtName, usize>>,
     /// How many notes and the like the walk has shown of each step.
     shown: RefCell<HashMap<TellerName, usize>>,
-    past: RunHistory,
+    past: Rc<RunHistory>,
 }
 
 /// A command that the journal does not know, which waits until the run is live.
@@ -64,8 +58,8 @@ struct Held {
 /// Something that waits for its turn.
 struct Waiting {
     at: Duration,
-    /// Its place in the journal; a pause has none.
-    order: Option<usize>,
+    /// The index of its row; a pause has none.
+    row: Option<usize>,
     slot: Rc<Slot>,
 }
 
@@ -103,15 +97,7 @@ impl Future for Turn {
 
 impl Replay {
     /// Begins to replay; without a past the run is live at once.
-    pub fn new(past: RunHistory) -> Replay {
-        let mut known: HashMap<StepPath, VecDeque<Arc<Row>>> = HashMap::default();
-        for row in past.answers() {
-            known
-                .entry(row.path.clone())
-                .or_default()
-                .push_back(Arc::clone(row));
-        }
-        let left = past.answers().map(|row| (row.order, Arc::clone(row))).collect();
+    pub fn new(past: Rc<RunHistory>) -> Replay {
         let phase = match past.is_empty() {
             true => Phase::Live,
             false => Phase::Replaying,
@@ -120,9 +106,7 @@ impl Replay {
             phase: Cell::new(phase),
             now: Cell::new(Duration::ZERO),
             given: Cell::default(),
-            followed_to: Cell::new(0),
-            known: RefCell::new(known),
-            left: RefCell::new(left),
+            left: RefCell::new(PendingAnswers::new(Rc::clone(&past))),
             waiting: RefCell::default(),
             held: RefCell::default(),
             asked: Cell::new(0),
@@ -147,10 +131,13 @@ impl Replay {
     /// Goes on behind a place in the journal, to which the run had come at this time.
     pub fn follow_to(&self, position: usize, at: Duration) {
         self.given.set((position, at));
-        self.followed_to.set(position);
         self.now.set(at);
-        let mut left = self.left.borrow_mut();
-        *left = left.split_off(&position);
+        self.left.borrow_mut().skip_to(position);
+    }
+
+    /// Whether all known answers were given.
+    pub fn is_exhausted(&self) -> bool {
+        self.left.borrow().iter().next().is_none()
     }
 
     /// What is known of a command, when its turn has come; `None` once the run is live for it.
@@ -167,33 +154,21 @@ impl Replay {
         self.wait_for(Row::answer, key, true).await
     }
 
-    /// The next of what is known of this, and what it comes to.
-    fn take<T>(&self, what: fn(&Row) -> Option<T>, key: &OperationKey) -> Option<(Arc<Row>, T)> {
-        let mut known = self.known.borrow_mut();
-        let all = known.get_mut(&key.path)?;
-        while all.front().is_some_and(|row| row.order < self.followed_to.get()) {
-            all.pop_front();
-        }
-        let found = all.iter().enumerate().find_map(|(index, row)| {
-            let is_it = row.node() == key.node.as_ref() && row.words() == key.words;
-            Some((index, is_it.then(|| what(row)).flatten()?))
-        });
-        let (index, what) = found?;
-        Some((all.remove(index)?, what))
-    }
-
     async fn wait_for<T>(&self, what: fn(&Row) -> Option<T>, key: &OperationKey, changes: bool) -> Option<T> {
-        let known = self.take(what, key);
+        let known = self.left.borrow_mut().claim(key, what);
+        let rows = self.past.rows();
         if self.is_live() {
             // Past something that is new, as in an edited runbook, guards are measured anew.
-            return known.filter(|(row, _)| row.is_kept()).map(|(_, what)| what);
+            return known
+                .filter(|(row, _)| rows[*row].is_kept())
+                .map(|(_, what)| what);
         }
         let slot = Rc::new(Slot::default());
         match known {
             Some((row, what)) => {
                 self.waiting.borrow_mut().push(Waiting {
-                    at: row.time(),
-                    order: Some(row.order),
+                    at: rows[row].time(),
+                    row: Some(row),
                     slot: slot.clone(),
                 });
                 Turn(slot).await;
@@ -234,7 +209,7 @@ impl Replay {
         let slot = Rc::new(Slot::default());
         self.waiting.borrow_mut().push(Waiting {
             at,
-            order: None,
+            row: None,
             slot: slot.clone(),
         });
         Turn(slot).await;
@@ -244,22 +219,21 @@ impl Replay {
     pub fn give_next(&self) -> bool {
         let mut left = self.left.borrow_mut();
         let mut waiting = self.waiting.borrow_mut();
-        let has_pauses = waiting.iter().any(|one| one.order.is_none());
-        let until = has_pauses
-            .then(|| left.values().map(|row| row.time()).max())
-            .flatten();
+        let has_pauses = waiting.iter().any(|one| one.row.is_none());
+        let until = has_pauses.then(|| left.latest()).flatten();
         let next = waiting
             .iter()
             .enumerate()
             // A pause that reaches beyond all that is known goes on in real time.
-            .filter(|(_, one)| one.order.is_some() || until.is_some_and(|until| one.at <= until))
-            .min_by_key(|(_, one)| (one.at, one.order.is_none(), one.order))
+            .filter(|(_, one)| one.row.is_some() || until.is_some_and(|until| one.at <= until))
+            .min_by_key(|(_, one)| (one.at, one.row.is_none(), one.row))
             .map(|(index, _)| index);
         let Some(next) = next else { return false };
         let next = waiting.swap_remove(next);
         let now = self.now.get().max(next.at);
-        if let Some(order) = next.order {
-            left.remove(&order);
+        if let Some(row) = next.row {
+            left.mark_given(row);
+            let order = self.past.rows()[row].order;
             self.given.set((self.given.get().0.max(order + 1), now));
         }
         self.now.set(now);
@@ -302,9 +276,9 @@ impl Replay {
     /// Acts of which nobody knows whether they were done, and that the walk has not come to.
     pub fn open_left(&self) -> Vec<OperationKey> {
         let left = self.left.borrow();
-        left.values()
+        left.iter()
             .filter(|row| row.is_unsettled())
-            .map(|row| row.key())
+            .map(Row::key)
             .collect()
     }
 
@@ -320,11 +294,11 @@ impl Replay {
     /// those acts of which nobody knows whether they were done.
     pub fn passed_over(&self, may_pass_over: bool) -> Vec<String> {
         let (left, held) = (self.left.borrow(), self.held.borrow());
-        let is_hindering = |row: &&Arc<Row>| {
+        let is_hindering = |row: &&Row| {
             let waits = || held.iter().any(|held| are_side_by_side(&held.path, &row.path));
             row.is_weighty() && (row.is_unsettled() || !(may_pass_over || waits()))
         };
-        let hindering = left.values().filter(is_hindering);
+        let hindering = left.iter().filter(is_hindering);
         hindering.map(|row| describe(&row.key())).collect()
     }
 

@@ -13,7 +13,8 @@ use super::entry::{Answered, Replied, Reply, Sent, Settled};
 use super::replay::{Phase, Replay, Slot, Turn};
 use super::row::{OperationKey, seconds_now};
 use super::run_history::RunHistory;
-use super::{Entry, Event, EventKind, JournalError, JournalStore, Record, Recorder};
+use super::written::milliseconds;
+use super::{Entry, Event, EventKind, JournalError, JournalStore, Record};
 use crate::diagnostic::SourceMap;
 use crate::transport::{
     Answer, Clock, Decision, Failure, Io, Outcome, Person, Purpose, Question, QuestionKind, Request,
@@ -30,7 +31,9 @@ pub struct ReplayingIo<'d> {
     io: Io<'d>,
     sources: &'d SourceMap,
     journal: &'d RefCell<dyn JournalStore>,
-    replay: Replay,
+    pub(super) replay: Replay,
+    /// The step at which a run from a checkpoint goes live.
+    checkpoint: Option<StepPath>,
     /// The time of the clock at which the run went live.
     opened_at: Cell<Duration>,
     /// Acts that wait until they are on disk.
@@ -110,14 +113,15 @@ impl<'d> ReplayingIo<'d> {
         io: Io<'d>,
         sources: &'d SourceMap,
         journal: &'d RefCell<dyn JournalStore>,
-        past: RunHistory,
+        past: impl Into<Rc<RunHistory>>,
         stop_requested: Rc<StopRequest>,
     ) -> ReplayingIo<'d> {
         ReplayingIo {
             io,
             sources,
             journal,
-            replay: Replay::new(past),
+            replay: Replay::new(past.into()),
+            checkpoint: journal.borrow().checkpoint(),
             opened_at: Cell::new(io.clock.now()),
             unwritten: RefCell::default(),
             acting: Cell::new(0),
@@ -155,9 +159,13 @@ impl<'d> ReplayingIo<'d> {
     /// `may_pass_over`: acts in the journal that it does not come to are no obstacle.
     pub async fn drive<T>(&self, walk: impl Future<Output = T>, may_pass_over: bool) -> ReplayOutcome<T> {
         let mut walk = pin!(walk);
+        let mut noting = Noting::of(Waker::noop());
+        let mut waker = Waker::from(Arc::clone(&noting));
         poll_fn(|context| {
-            let noting = Noting::of(context.waker());
-            let waker = Waker::from(Arc::clone(&noting));
+            if !noting.other.will_wake(context.waker()) {
+                noting = Noting::of(context.waker());
+                waker = Waker::from(Arc::clone(&noting));
+            }
             loop {
                 noting.is_woken.store(false, Ordering::Relaxed);
                 if let Poll::Ready(ended) = walk.as_mut().poll(&mut Context::from_waker(&waker)) {
@@ -193,13 +201,17 @@ impl<'d> ReplayingIo<'d> {
                 if !acts.is_empty() {
                     return Advance::Diverged(acts);
                 }
-                self.opened_at.set(self.io.clock.now());
-                self.replay.release_all();
+                self.go_live();
                 Advance::Again
             }
             Phase::Settling => self.advance_settling(),
             Phase::Live => self.write_what_waits(),
         }
+    }
+
+    fn go_live(&self) {
+        self.opened_at.set(self.io.clock.now());
+        self.replay.release_all();
     }
 
     fn advance_settling(&self) -> Advance {
@@ -260,10 +272,10 @@ impl<'d> ReplayingIo<'d> {
         written
     }
 
-    fn push(&self, entry: &Entry) {
+    fn push(&self, entry: Entry) {
         let mut journal = self.journal.borrow_mut();
         match self.hides_values {
-            true => journal.push(&without_paths(entry)),
+            true => journal.push(without_paths(&entry)),
             false => journal.push(entry),
         }
     }
@@ -273,13 +285,16 @@ impl<'d> ReplayingIo<'d> {
         u64::try_from(at.as_millis()).unwrap_or(u64::MAX)
     }
 
-    fn journal_event(&self, event: &Event) {
-        let mut event = event.clone();
-        event.at += self.since;
-        if let (true, EventKind::Named { value, .. }) = (self.hides_values, &mut event.what) {
+    pub(super) fn journal_event(&self, event: &Event) {
+        if !self.journal.borrow().keeps(&event.what) {
+            return;
+        }
+        let mut record = Record::of(event, self.sources);
+        record.at_ms = milliseconds::of(event.at + self.since);
+        if let (true, EventKind::Named { value, .. }) = (self.hides_values, &mut record.what) {
             "***".clone_into(value);
         }
-        self.push(&Entry::Happened(Record::of(&event, self.sources)));
+        self.push(Entry::Happened(record));
     }
 
     /// Writes an act down before it leaves.
@@ -290,7 +305,7 @@ impl<'d> ReplayingIo<'d> {
             true => request.limit.min(AFTER_INPUT),
             false => request.limit,
         };
-        self.push(&Entry::Sent(Sent {
+        self.push(Entry::Sent(Sent {
             at_ms: self.now_ms(),
             path: key.path.as_str().to_owned(),
             node: key.node.clone(),
@@ -316,18 +331,18 @@ impl<'d> ReplayingIo<'d> {
         Turn(slot).await;
     }
 
-    fn write_reply(&self, key: &OperationKey, request: &Request, replied: &Result<Outcome, TransportError>) {
+    fn write_reply(&self, key: OperationKey, request: &Request, replied: &Result<Outcome, TransportError>) {
         if self.replay.phase.get() != Phase::Live {
             return;
         }
         let Some(reply) = reply_of(replied, request.may_disconnect) else {
             return;
         };
-        self.push(&Entry::Replied(Replied {
+        self.push(Entry::Replied(Replied {
             at_ms: self.now_ms(),
             path: key.path.as_str().to_owned(),
-            node: key.node.clone(),
-            command: key.words.clone(),
+            node: key.node,
+            command: key.words,
             acts: request.purpose == Purpose::Act,
             is_kept: request.is_kept,
             reply,
@@ -370,7 +385,7 @@ impl Transport for ReplayingIo<'_> {
     async fn carry_out(&self, request: &Request) -> Result<Outcome, TransportError> {
         let key = OperationKey {
             path: request.path.clone(),
-            node: request.node.as_ref().map(ToString::to_string),
+            node: request.node.as_ref().map(|node| node.as_str().to_owned()),
             words: request.command.as_str().to_owned(),
         };
         let acts = request.purpose == Purpose::Act;
@@ -392,8 +407,16 @@ impl Transport for ReplayingIo<'_> {
         self.acting.set(self.acting.get() - usize::from(acts));
         self.owes_sync.set(self.owes_sync.get() || acts);
         self.replay.note_answered(&key.path);
-        self.write_reply(&key, request, &replied);
+        self.write_reply(key, request, &replied);
         replied
+    }
+
+    fn begin_step(&self, path: &StepPath) {
+        if self.replay.is_live() {
+            self.io.transport.begin_step(path);
+        } else if self.checkpoint.as_ref() == Some(path) && self.replay.is_exhausted() {
+            self.go_live();
+        }
     }
 
     async fn begin_settling(&self, path: &StepPath) {
@@ -403,7 +426,7 @@ impl Transport for ReplayingIo<'_> {
     async fn settle(&self, request: &Request, settlement: &Settlement) -> Result<Outcome, TransportError> {
         let node = request.node.as_ref().map(ToString::to_string);
         match settlement.is_done {
-            Some(is_done) => self.push(&Entry::Settled(Settled {
+            Some(is_done) => self.push(Entry::Settled(Settled {
                 at_ms: self.now_ms(),
                 path: request.path.as_str().to_owned(),
                 node,
@@ -448,7 +471,7 @@ impl Person for ReplayingIo<'_> {
                 Answer::CouldNot(why) => ("could_not", Some(why.clone())),
                 Answer::Nobody => ("nobody", None),
             };
-            self.push(&Entry::Answered(Answered {
+            self.push(Entry::Answered(Answered {
                 at_ms: self.now_ms(),
                 path: key.path.as_str().to_owned(),
                 name: question.name.clone(),
@@ -502,41 +525,6 @@ impl Clock for ReplayingIo<'_> {
         if !left.is_zero() {
             self.io.clock.sleep(left).await;
         }
-    }
-}
-
-/// Writes events down on their way to whoever is told of them; those of a replay are there already.
-pub struct JournalingRecorder<'k, 'd, R> {
-    keeper: &'k ReplayingIo<'d>,
-    inner: R,
-}
-
-impl<'k, 'd, R: Recorder> JournalingRecorder<'k, 'd, R> {
-    /// Stands before a recorder.
-    pub fn new(keeper: &'k ReplayingIo<'d>, inner: R) -> Self {
-        JournalingRecorder { keeper, inner }
-    }
-}
-
-impl<R: Recorder> Recorder for JournalingRecorder<'_, '_, R> {
-    fn record(&mut self, event: &Event) {
-        if self.keeper.replay.is_live() || self.keeper.replay.is_unseen(&event.what) {
-            self.keeper.journal_event(event);
-            self.inner.record(event);
-        } else {
-            if self.keeper.replay.is_news(&event.what) {
-                self.keeper.journal_event(event);
-            }
-            self.inner.recall(event);
-        }
-    }
-
-    fn pass(&mut self, at: Duration) {
-        self.inner.pass(at);
-    }
-
-    fn recall(&mut self, event: &Event) {
-        self.inner.recall(event);
     }
 }
 

@@ -1,5 +1,6 @@
 //! One thing that is known of a run.
 
+use std::sync::Arc;
 use std::time::Duration;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -15,7 +16,7 @@ pub(super) struct Row {
     pub at: u64,
     pub path: StepPath,
     /// The bodies of `on`s on a node that it lies in or is itself, outermost first.
-    pub bodies: Vec<StepPath>,
+    pub bodies: Arc<[StepPath]>,
     pub what: What,
 }
 
@@ -131,6 +132,11 @@ impl Row {
         }
     }
 
+    /// Whether it is the reply to a command or a question.
+    pub fn is_answer(&self) -> bool {
+        matches!(self.what, What::Command(_) | What::Answer(_))
+    }
+
     /// Whether nobody knows whether it was done.
     pub fn is_unsettled(&self) -> bool {
         matches!(&self.what, What::Command(command) if command.fate == Fate::Unsettled)
@@ -174,13 +180,10 @@ impl What {
 }
 
 fn reply_of(command: &Command) -> Result<Outcome, TransportError> {
-    let node = command
-        .node
-        .clone()
-        .unwrap_or_else(|| "the local machine".to_owned());
+    let node = || command.node.as_deref().unwrap_or("the local machine").to_owned();
     match &command.fate {
         Fate::Unsettled => Err(TransportError::Unsettled {
-            node,
+            node: node(),
             may_run: may_run(command),
         }),
         Fate::Settled => Err(TransportError::Settled),
@@ -194,11 +197,11 @@ fn reply_of(command: &Command) -> Result<Outcome, TransportError> {
             ..Outcome::of(*status, output.clone(), errors.clone())
         }),
         Fate::Replied(Reply::Unreachable(why)) => Err(TransportError::Unreachable {
-            node,
+            node: node(),
             why: why.clone(),
         }),
         Fate::Replied(Reply::Unknown { why, is_late }) => Err(TransportError::Unknown {
-            node,
+            node: node(),
             why: why.clone(),
             is_late: *is_late,
         }),

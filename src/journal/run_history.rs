@@ -30,7 +30,12 @@ pub struct RunHistory {
     told: HashMap<TellerName, usize>,
     last_at: u64,
     exit_code: Option<u8>,
+    /// Whether there is nothing more to forget.
+    is_pruned: bool,
 }
+
+/// How many of the latest rows are searched for a path to share.
+const RECENT_ROWS: usize = 8;
 
 /// What tells a debt from others: the path of its step, its node, what it is, and whether it is put right.
 pub(super) type DebtName = (StepPath, Option<NodeName>, String, bool);
@@ -82,6 +87,7 @@ impl RunHistory {
 
     /// Takes in an entry at its place in the journal; [`RunHistory::forget_what_nothing_followed`] belongs at the end.
     pub(super) fn take(&mut self, order: usize, entry: &Entry) {
+        self.is_pruned = false;
         match entry {
             Entry::Opened(_) | Entry::HandedOver(_) => {}
             Entry::Resumed(_) => {
@@ -92,8 +98,12 @@ impl RunHistory {
             Entry::Sent(sent) => self.take_sent(order, sent),
             Entry::Replied(replied) => self.take_reply(order, replied),
             Entry::Answered(answered) => {
-                let path = StepPath::read(&answered.path);
-                self.add(order, answered.at_ms, path, What::Answer(answered.clone()));
+                self.add(
+                    order,
+                    answered.at_ms,
+                    &answered.path,
+                    What::Answer(answered.clone()),
+                );
             }
             Entry::Settled(settled) => self.take_settled(settled),
             Entry::Marked(marked) => self.take_mark(marked),
@@ -109,15 +119,38 @@ impl RunHistory {
         }
     }
 
-    fn add(&mut self, order: usize, at: u64, path: StepPath, what: What) {
+    fn add(&mut self, order: usize, at: u64, path: &str, what: What) {
         self.last_at = self.last_at.max(at);
+        let mut recent = self.rows.iter().rev().take(RECENT_ROWS);
+        let (bodies, path) = match recent.find(|row| row.path.as_str() == path) {
+            Some(row) => (row.bodies.clone(), row.path.clone()),
+            None => {
+                let path = StepPath::read(path);
+                (path.bodies().collect(), path)
+            }
+        };
         self.rows.push(Arc::new(Row {
             order,
             at,
-            bodies: path.bodies().collect(),
+            bodies,
             path,
             what,
         }));
+    }
+
+    /// Whether an event is one of the frequent ones that a resume does not need.
+    pub(super) fn ignores(event: &EventKind) -> bool {
+        matches!(
+            event,
+            EventKind::StepStarted { .. }
+                | EventKind::PassedOver { .. }
+                | EventKind::Asked { .. }
+                | EventKind::Waiting { .. }
+                | EventKind::Waited { .. }
+                | EventKind::Named { .. }
+                | EventKind::TokenTaken { .. }
+                | EventKind::TokenReturned { .. }
+        )
     }
 
     fn take_record(&mut self, order: usize, record: &Record) {
@@ -129,17 +162,17 @@ impl RunHistory {
         }
         match &record.what {
             EventKind::NodeStarted { path, .. } => {
-                self.add(order, at, path.clone(), What::BodyBegan);
+                self.add(order, at, path.as_str(), What::BodyBegan);
             }
             EventKind::NodeEnded { path, result, .. } if *result != StepResult::NotReached => {
                 let is_well = matches!(result, StepResult::Done | StepResult::Skipped(_));
                 if is_well {
                     self.ended_well.insert(path.clone());
                 }
-                self.add(order, at, path.clone(), What::BodyEnded(is_well));
+                self.add(order, at, path.as_str(), What::BodyEnded(is_well));
             }
             EventKind::CleaningUp { place, .. } => {
-                self.add(order, at, place.path.clone(), What::CleaningUp);
+                self.add(order, at, place.path.as_str(), What::CleaningUp);
             }
             EventKind::StepEnded { place, result, .. } => {
                 self.take_judgement(place, *result == StepResult::Done);
@@ -210,17 +243,12 @@ impl RunHistory {
             is_well: None,
             is_skipped: false,
         };
-        self.add(
-            order,
-            sent.at_ms,
-            StepPath::read(&sent.path),
-            What::Command(command),
-        );
+        self.add(order, sent.at_ms, &sent.path, What::Command(command));
     }
 
     fn take_reply(&mut self, order: usize, replied: &Replied) {
-        let path = StepPath::read(&replied.path);
-        let command = Command {
+        let path = replied.path.as_str();
+        let mut command = Command {
             node: replied.node.clone(),
             command: replied.command.clone(),
             acts: replied.acts,
@@ -231,11 +259,10 @@ impl RunHistory {
             is_well: None,
             is_skipped: false,
         };
-        let mut command = command;
         if replied.acts {
             // The intent was only ever the beginning of this.
             let sent = self.rows.iter().rposition(|row| {
-                row.path == path
+                row.path.as_str() == path
                     && matches!(&row.what, What::Command(sent) if sent.acts
                         && sent.fate == Fate::Unsettled
                         && sent.node == command.node
@@ -299,8 +326,11 @@ impl RunHistory {
         let cleaned = bodies_of(|what| matches!(what, What::CleaningUp));
         let mut later = Later::new(cleaned, bodies_of(What::is_deed));
         let mut kept = Vec::with_capacity(self.rows.len());
+        self.is_pruned = true;
         for mut row in std::mem::take(&mut self.rows).into_iter().rev() {
             if !later.keeps(&row) {
+                // Without a change that is forgotten now, other rows may be forgotten next time.
+                self.is_pruned &= !row.what.is_deed();
                 continue;
             }
             let is_open = matches!(&row.what, What::Command(command) if command.is_open());
@@ -335,9 +365,9 @@ impl RunHistory {
         self.exit_code
     }
 
-    /// How much is known.
-    pub(super) fn row_count(&self) -> usize {
-        self.rows.len()
+    /// Whether there is nothing more to forget.
+    pub(super) fn is_pruned(&self) -> bool {
+        self.is_pruned
     }
 
     /// Whether nothing is known.
@@ -406,10 +436,9 @@ impl RunHistory {
         found
     }
 
-    /// The known answers to commands and questions, in the order in which they came.
-    pub(super) fn answers(&self) -> impl Iterator<Item = &Arc<Row>> {
-        let rows = self.rows.iter();
-        rows.filter(|row| matches!(row.what, What::Command(_) | What::Answer(_)))
+    /// All that is known, in the order in which it came.
+    pub(super) fn rows(&self) -> &[Arc<Row>] {
+        &self.rows
     }
 
     /// Whether it is written that a body has ended well.

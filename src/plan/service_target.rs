@@ -1,3 +1,4 @@
+use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use super::order::order_services;
@@ -13,6 +14,13 @@ pub struct ServiceTarget {
     pub service: Arc<ServiceDefinition>,
     /// Which instances; an empty list means all on the node.
     pub instances: Value,
+}
+
+impl Hash for ServiceTarget {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        (&self.service.module, &self.service.name).hash(hasher);
+        self.instances.fingerprint(hasher);
+    }
 }
 
 /// `module.name` of a service.

@@ -1,18 +1,20 @@
 //! One run of a schedule, from its beginning to its end, and the resume after it.
 
 use std::cell::{OnceCell, RefCell};
-use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::pin;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
+
+use foldhash::HashMap;
 
 use super::baseline_run::BaselineRun;
 use super::control_cluster::ControlCluster;
 use super::ending::{judge_done, judge_ending, judge_habits, would_recover};
-use super::fault_injector::{Act, Cut, FaultInjector, Known};
+use super::fault_injector::{Act, Cut, Done, FaultInjector, Known};
 use super::fault_plan::{Point, Schedule};
 use super::invariant::{Broken, Cause};
 use super::promise::Promise;
@@ -23,7 +25,9 @@ use crate::evaluate::Memo;
 use crate::inventory::NodeSet;
 use crate::journal::{Entry, Event, JournalStore, MemoryPages, Resumption};
 use crate::plan::Plan;
-use crate::run::{Ending, JournalOptions, Override, RunOptions, RunOutcome, StepCache, run_journaled};
+use crate::run::{
+    Ending, EvaluationCache, JournalOptions, Override, RunOptions, RunOutcome, StepCache, run_journaled,
+};
 use crate::transport::simulated::{Inspection, PassedOver, SimulatedCluster};
 use crate::transport::{Clock, Io};
 
@@ -48,9 +52,10 @@ pub struct Scene<'s> {
 }
 
 impl Scene<'_> {
-    fn options(&self, memo: &Rc<Memo>, step_cache: Option<&Rc<StepCache>>) -> RunOptions {
+    fn options(&self, start: &Start, step_cache: Option<&Rc<StepCache>>) -> RunOptions {
         RunOptions {
-            memo: Some(Rc::clone(memo)),
+            memo: Some(Rc::clone(&start.memo)),
+            evaluation_cache: start.evaluation_cache.clone(),
             step_cache: step_cache.cloned(),
             limit: self.limit.cloned(),
             overrides: self.overrides.to_vec(),
@@ -66,8 +71,10 @@ impl Scene<'_> {
             promised: Promised::all_of(self.plan, &cluster),
             usual: OnceCell::new(),
             control: ControlCluster::new(&cluster),
+            inspection: cluster.inspect(),
             cluster,
             memo: Rc::default(),
+            evaluation_cache: None,
             baseline: None,
         }
     }
@@ -75,6 +82,7 @@ impl Scene<'_> {
     /// The same, with what they share of the baseline run.
     pub(super) fn start_with_baseline(self) -> Start {
         let mut start = self.start();
+        start.evaluation_cache = Some(Rc::default());
         start.baseline = BaselineRun::grow(self, &start);
         start
     }
@@ -83,6 +91,8 @@ impl Scene<'_> {
 /// What all attempts of one worker begin with.
 pub(super) struct Start {
     pub cluster: SimulatedCluster,
+    /// The state of that cluster.
+    pub inspection: Inspection,
     /// The same cluster without any run, to compare with.
     pub control: ControlCluster,
     /// What the runbook promises.
@@ -90,6 +100,7 @@ pub(super) struct Start {
     /// What held before, and is to hold again after a run; it is asked only where a run ends well.
     usual: OnceCell<Vec<Promised>>,
     memo: Rc<Memo>,
+    evaluation_cache: Option<Rc<EvaluationCache>>,
     /// What they share of the baseline run.
     pub baseline: Option<BaselineRun>,
 }
@@ -109,10 +120,10 @@ impl Start {
 #[derive(Debug)]
 pub(super) struct Attempt {
     pub schedule: Schedule,
-    pub points: Vec<Point>,
+    pub points: Vec<Arc<Point>>,
     /// How many commands, probes and questions, with those of its resumes.
     pub steps: usize,
-    pub events: Vec<Event>,
+    pub events: Vec<Arc<Event>>,
     pub broken: Option<Broken>,
     /// The exit code of the run, unless it was cut.
     pub exit_code: Option<u8>,
@@ -121,9 +132,9 @@ pub(super) struct Attempt {
     pub passed_over: PassedOver,
     /// Promises of the runbook that have not held at any time.
     pub never_held: Vec<String>,
-    pub done: BTreeMap<Act, Vec<usize>>,
-    /// The cluster where the promise broke, or at the end.
-    pub cluster: Inspection,
+    pub done: Vec<Done>,
+    /// The cluster at the end of a run without faults.
+    pub cluster: Option<Inspection>,
     /// Whether it waited in vain for a cluster that is well an hour later.
     pub recovers_later: bool,
 }
@@ -132,15 +143,21 @@ pub(super) struct Attempt {
 #[derive(Debug, Clone)]
 pub(super) struct BaselineResult {
     pub exit_code: u8,
-    pub done: BTreeMap<Act, Vec<usize>>,
+    pub done: Vec<Done>,
 }
 
 impl BaselineResult {
-    /// Whether an act was done more often than in the baseline run, if it is `count` times up to where
-    /// that run comes to the point `joined_at`.
-    fn is_exceeded(&self, act: &Act, count: usize, joined_at: usize) -> bool {
-        let points = self.done.get(act).map(Vec::as_slice).unwrap_or_default();
-        count > points.iter().filter(|point| **point < joined_at).count()
+    /// An act that was done more often than in the baseline run before its point `joined_at`.
+    fn find_repeated<'d>(&self, done: &'d [Done], joined_at: usize) -> Option<&'d Act> {
+        let mut allowed: HashMap<&Act, isize> = HashMap::default();
+        for (act, _) in self.done.iter().filter(|(_, point)| *point < joined_at) {
+            *allowed.entry(act).or_default() += 1;
+        }
+        done.iter().map(|(act, _)| &**act).find(|act| {
+            let left = allowed.entry(act).or_default();
+            *left -= 1;
+            *left < 0
+        })
     }
 }
 
@@ -190,10 +207,7 @@ pub(super) fn attempt(
         let passed = injector.passed.take();
         good.write().expect("no worker fails").extend(passed);
     }
-    let cluster = match &broken {
-        Some(broken) => broken.cluster.clone(),
-        None => injector.cluster.inspect(),
-    };
+    let cluster = schedule.0.is_empty().then(|| injector.cluster.inspect());
     let judge = injector.judge.borrow();
     let never_held = judge.never_held(&start.promised);
     let events = std::mem::take(&mut seen.borrow_mut().events);
@@ -224,10 +238,10 @@ fn set_out<'s>(
     let injector = |cluster| FaultInjector::new(cluster, schedule, &start.promised, known, seen);
     let baseline = start.baseline.as_ref();
     match baseline.and_then(|baseline| Some((baseline, baseline.last_before(schedule.first())?))) {
-        Some((baseline, (checkpoint, pages))) => {
+        Some((baseline, checkpoint)) => {
             let injector = injector(checkpoint.cluster());
             injector.begin_at(checkpoint, &baseline.course);
-            (injector, pages.clone())
+            (injector, checkpoint.journal.clone())
         }
         None => (injector(start.cluster.fork()), MemoryPages::default()),
     }
@@ -283,7 +297,7 @@ pub(super) fn walk(
         overridden: &[],
         watch: None,
     };
-    let options = scene.options(&start.memo, step_cache);
+    let options = scene.options(start, step_cache);
     let going = async {
         let mut walk = pin!(run_journaled(
             scene.plan,
@@ -338,7 +352,7 @@ fn resume(
     for _ in 0..MOST_RESUMES {
         listener.0.borrow_mut().begin_anew();
         injector.resumes.set(injector.resumes.get() + 1);
-        pages.borrow_mut().push(&Entry::Resumed(Resumption::default()));
+        pages.borrow_mut().push(Entry::Resumed(Resumption::default()));
         let last = walk(scene, scene.1.step_cache(), injector, pages, listener.clone());
         let is_open = matches!(&last, AttemptEnd::ResumeBlocked(RunOutcome::StillUnknown(_)));
         walked = Some(last);
@@ -361,9 +375,8 @@ fn resume(
     let done = injector.done.borrow();
     let twice = || {
         let joined_at = injector.joined_at.get().unwrap_or(usize::MAX);
-        let mut all = done.iter();
-        let twice = all.find(|(act, points)| baseline_result.is_exceeded(act, points.len(), joined_at));
-        twice.and_then(|(act, _)| wrong(format!("`{}` is done twice", act.command)))
+        let act = baseline_result.find_repeated(&done, joined_at)?;
+        wrong(format!("`{}` is done twice", act.command))
     };
     match walked? {
         AttemptEnd::Cut(Cut::MetBaseline) if injector.is_only_killed() => twice(),

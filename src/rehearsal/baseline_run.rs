@@ -7,16 +7,17 @@ use super::attempt::{AttemptEnd, Scene, Start, walk};
 use super::fault_injector::{Checkpoint, Course, FaultInjector, Known};
 use super::fault_plan::Schedule;
 use super::seen::Listener;
-use crate::journal::{JournalStore, MemoryPages};
+use crate::journal::MemoryPages;
 use crate::run::StepCache;
+use crate::transport::StepPath;
 
 /// How many checkpoints are kept at most: each has a cluster of its own.
 const MOST_CHECKPOINTS: usize = 400;
 
 /// What others share of the baseline run instead of going over it once more.
 pub(super) struct BaselineRun {
-    /// Where others can set out, in order, and what is written of them there.
-    checkpoints: Vec<(Checkpoint, MemoryPages)>,
+    /// Where others can set out, in order.
+    checkpoints: Vec<Checkpoint>,
     /// All that it has gone through.
     pub course: Course,
     /// What its steps have come to.
@@ -41,27 +42,15 @@ impl BaselineRun {
         let AttemptEnd::Ended(_) = walk((scene, start), None, &injector, &pages, listener.clone()) else {
             return None;
         };
-        let checkpoints: Vec<Checkpoint> = noted.take();
-        let lengths = checkpoints.iter().map(|checkpoint| checkpoint.entry_count);
-        let lengths = lengths.chain([pages.borrow().entry_count()]);
-        let mut beginnings = pages.borrow().beginnings(lengths);
-        // From here on all have the very same rows, which are compared at a glance.
-        pages.replace(beginnings.pop().unwrap_or_default());
-        let mut checkpoints: Vec<_> = checkpoints.into_iter().zip(beginnings).collect();
-        // A run that is taken up stands where the last thing that is known of it came, and measures
-        // anew what is not known any more: it is like one that was never broken off only where
-        // neither makes a difference.
-        checkpoints.retain(|(checkpoint, pages)| {
-            let past = pages.past();
-            let is_like =
-                past.is_ok_and(|past| past.open_acts().is_empty() && past.length() == checkpoint.at);
-            is_like && pages.is_all_known()
-        });
+        let mut checkpoints: Vec<Checkpoint> = noted.take();
+        checkpoints.pop_if(|last| last.unconfirmed.is_some());
         let one_in = checkpoints.len().div_ceil(MOST_CHECKPOINTS).max(1);
         let checkpoints = checkpoints.into_iter().step_by(one_in).collect();
         injector.noted = None;
         let course = injector.course();
-        walk((scene, start), Some(&step_cache), &injector, &pages, listener);
+        // A replay of the whole journal fills the step cache.
+        let whole = RefCell::new(pages.borrow().checkpoint_at(&StepPath::default()));
+        walk((scene, start), Some(&step_cache), &injector, &whole, listener);
         Some(BaselineRun {
             checkpoints,
             course,
@@ -69,9 +58,9 @@ impl BaselineRun {
         })
     }
 
-    /// Where a run sets out whose first fault is at this point, and what is written of it there.
-    pub fn last_before(&self, point: usize) -> Option<&(Checkpoint, MemoryPages)> {
-        let is_before = |(checkpoint, _): &(Checkpoint, MemoryPages)| checkpoint.point_count < point;
+    /// Where a run sets out whose first fault is at this point.
+    pub fn last_before(&self, point: usize) -> Option<&Checkpoint> {
+        let is_before = |checkpoint: &Checkpoint| checkpoint.point_count < point;
         self.checkpoints[..self.checkpoints.partition_point(is_before)].last()
     }
 }

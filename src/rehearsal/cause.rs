@@ -1,5 +1,6 @@
 //! Why a promise broke, as far as the cluster and what was told before show it.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::promise::Promise;
@@ -12,7 +13,7 @@ use crate::value::write_duration;
 const OLD: Duration = Duration::from_secs(60);
 
 /// The causes in a few words; empty where nothing shows them. `events` are those before the promise broke.
-pub(super) fn explain(promise: &Promise, cluster: &Inspection, events: &[Event]) -> String {
+pub(super) fn explain(promise: &Promise, cluster: &Inspection, events: &[Arc<Event>]) -> String {
     let mut causes = match promise {
         Promise::Majority => explain_majority(cluster),
         Promise::Replicas => explain_replicas(cluster),
@@ -70,7 +71,7 @@ fn explain_replicas(cluster: &Inspection) -> Vec<String> {
 }
 
 /// The last guard that held, if the cluster had time to change since.
-fn find_old_answer(events: &[Event], now: Duration) -> Option<String> {
+fn find_old_answer(events: &[Arc<Event>], now: Duration) -> Option<String> {
     let (at, what) = events.iter().rev().find_map(|event| match &event.what {
         EventKind::Asked {
             what,

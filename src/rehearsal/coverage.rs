@@ -1,4 +1,7 @@
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use foldhash::HashSet;
 
 use super::attempt::Attempt;
 use super::fault_plan::FaultKind;
@@ -50,7 +53,12 @@ impl Coverage {
             *self.faults.entry(planned.fault).or_default() += 1;
         }
         self.passed_over.add(attempt.passed_over.clone());
-        for event in &attempt.events {
+        // Only events of the baseline run have other owners, and they were counted with it.
+        for event in attempt
+            .events
+            .iter()
+            .filter(|event| Arc::strong_count(event) == 1)
+        {
             if let EventKind::NodeEnded {
                 step,
                 result: StepResult::Skipped(_),

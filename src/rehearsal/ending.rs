@@ -1,15 +1,17 @@
 //! What an ending must be: told as it is, and clean.
 
-use std::collections::BTreeMap;
+use std::cell::LazyCell;
+use std::ops::Deref;
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::attempt::{Start, broken_promise};
 use super::control_cluster::{ControlCluster, count_missing};
-use super::fault_injector::{Act, FaultInjector};
+use super::fault_injector::{Act, Done, FaultInjector};
 use super::invariant::{AFTERMATH, Broken, NOTICE, Progress};
 use super::promise::Promise;
 use super::promised::Promised;
-use crate::journal::{Event, EventKind, RunFailureKind, StepResult};
+use crate::journal::{DebtKind, Event, EventKind, RunFailureKind, StepResult};
 use crate::report::Ledger;
 use crate::run::Ending;
 use crate::transport::Clock;
@@ -21,12 +23,13 @@ const RECOVERY: Duration = Duration::from_secs(3600);
 /// What is wrong with how a run ended that nobody has taken up again.
 pub(super) fn judge_ending(
     ending: &Ending,
-    events: &[Event],
+    events: &[Arc<Event>],
     start: &Start,
     injector: &FaultInjector<'_>,
 ) -> Option<Broken> {
-    let ledger = Ledger::of(events);
-    if let Some(why) = untold(events, &ledger, start, injector) {
+    // It reads all events, and most endings can be judged without it.
+    let ledger = LazyCell::new(|| Ledger::of(events));
+    if let Some(why) = untold(ending, events, &ledger, start, injector) {
         return Some(broken_promise(injector, Promise::Report, why));
     }
     match ending.exit_code {
@@ -39,7 +42,7 @@ pub(super) fn judge_ending(
 /// What is wrong with a run that says that it is done.
 pub(super) fn judge_done(
     ending: &Ending,
-    events: &[Event],
+    events: &[Arc<Event>],
     start: &Start,
     injector: &FaultInjector<'_>,
 ) -> Option<Broken> {
@@ -50,12 +53,10 @@ pub(super) fn judge_done(
         let why = format!("it reports success, and {why}");
         return Some(broken_promise(injector, Promise::Ending, why));
     }
-    // What it leaves stopped on purpose it says itself.
-    if !Ledger::of(events).left_stopped.is_empty() {
-        return None;
-    }
     let why = format!("it reports success, while {}", worse(start, injector, true)?);
-    Some(broken_promise(injector, Promise::Ending, why))
+    // The run itself reports services that it leaves stopped on purpose.
+    let is_unreported = Ledger::of(events).left_stopped.is_empty();
+    is_unreported.then(|| broken_promise(injector, Promise::Ending, why))
 }
 
 /// What the cluster can bear less of than before the run, for good.
@@ -74,7 +75,7 @@ fn weakened(start: &Start, injector: &FaultInjector<'_>) -> Option<String> {
 /// What held before a run with no fault, and does not hold long after it: a setting that was not taken back.
 pub(super) fn judge_habits(
     ending: &Ending,
-    events: &[Event],
+    events: &[Arc<Event>],
     usual: &[Promised],
     injector: &FaultInjector<'_>,
 ) -> Option<Broken> {
@@ -89,7 +90,7 @@ pub(super) fn judge_habits(
 }
 
 /// Whether a run waited in vain at last for a storage that is well some time later.
-pub(super) fn would_recover(events: &[Event], injector: &FaultInjector<'_>) -> bool {
+pub(super) fn would_recover(events: &[Arc<Event>], injector: &FaultInjector<'_>) -> bool {
     let waited = events.iter().rev().find_map(|event| match &event.what {
         EventKind::Waited { came, .. } => Some(*came),
         _ => None,
@@ -139,8 +140,8 @@ fn is_down_alone(start: &Start, injector: &FaultInjector<'_>, node: &str, servic
 
 /// What is wrong with a run that gave up, with nothing wrong that it had to leave it for.
 fn judge_giving_up(
-    events: &[Event],
-    ledger: &Ledger,
+    events: &[Arc<Event>],
+    ledger: &impl Deref<Target = Ledger>,
     start: &Start,
     injector: &FaultInjector<'_>,
 ) -> Option<Broken> {
@@ -169,13 +170,13 @@ fn judge_giving_up(
 }
 
 /// Whether a run went through all its steps, and fails only for what it has left behind.
-fn has_come_to_its_end(events: &[Event]) -> bool {
+fn has_come_to_its_end(events: &[Arc<Event>]) -> bool {
     let mut last = events.iter().rev();
     let failure = last.find_map(|event| match &event.what {
         EventKind::RunEnded { failure, .. } => failure.as_ref(),
         _ => None,
     });
-    let is_same = |event: &Event| match &event.what {
+    let is_same = |event: &Arc<Event>| match &event.what {
         EventKind::StepEnded {
             result: StepResult::RunFailure(caught),
             ..
@@ -190,7 +191,11 @@ fn has_come_to_its_end(events: &[Event]) -> bool {
 }
 
 /// What ran before, and an `undo` or `finally` has stopped.
-fn stopped_by_undo(events: &[Event], start: &Start, injector: &FaultInjector<'_>) -> Option<Broken> {
+fn stopped_by_undo(events: &[Arc<Event>], start: &Start, injector: &FaultInjector<'_>) -> Option<Broken> {
+    let owes_cleanup = |event: &Arc<Event>| matches!(event.what, EventKind::Owes { ref debt, .. } if matches!(debt.kind, DebtKind::Undo | DebtKind::Finally));
+    if !events.iter().any(owes_cleanup) {
+        return None;
+    }
     let broken = left_stopped(events, start, injector)?;
     let point = injector
         .points
@@ -204,8 +209,8 @@ fn stopped_by_undo(events: &[Event], start: &Start, injector: &FaultInjector<'_>
 }
 
 /// What it has stopped and not started again.
-fn left_stopped(events: &[Event], start: &Start, injector: &FaultInjector<'_>) -> Option<Broken> {
-    let (before, now) = (start.cluster.inspect(), injector.cluster.inspect());
+fn left_stopped(events: &[Arc<Event>], start: &Start, injector: &FaultInjector<'_>) -> Option<Broken> {
+    let (before, now) = (&start.inspection, injector.cluster.inspect());
     let (done, hit) = (injector.done.borrow(), injector.hit.borrow());
     for (name, node) in before.nodes.iter().filter(|(name, _)| !hit.contains(*name)) {
         for (service, ran) in &node.services {
@@ -213,9 +218,12 @@ fn left_stopped(events: &[Event], start: &Start, injector: &FaultInjector<'_>) -
                 .nodes
                 .get(name)
                 .and_then(|node| node.services.get(service).copied());
+            if !ran || runs == Some(true) {
+                continue;
+            }
             // Who did it, rather than where it ended.
             let stopped_at = last_touch(&done, service, name).filter(|(_, is_stop)| *is_stop);
-            let Some((point, _)) = stopped_at.filter(|_| *ran && !runs.unwrap_or_default()) else {
+            let Some((point, _)) = stopped_at else {
                 continue;
             };
             if has_left(events, name) || is_down_alone(start, injector, name, service) {
@@ -238,26 +246,26 @@ fn left_stopped(events: &[Event], start: &Start, injector: &FaultInjector<'_>) -
 }
 
 /// Whether a node has left a role; who has, has no service of it any more.
-fn has_left(events: &[Event], node: &str) -> bool {
+fn has_left(events: &[Arc<Event>], node: &str) -> bool {
     events.iter().any(|event| {
         matches!(&event.what, EventKind::GroupChanged { node: left, joined: false, .. } if left.as_str() == node)
     })
 }
 
 /// The last point at which the run did something with a service on a node, and whether it stopped it.
-fn last_touch(done: &BTreeMap<Act, Vec<usize>>, service: &str, node: &str) -> Option<(usize, bool)> {
+fn last_touch(done: &[Done], service: &str, node: &str) -> Option<(usize, bool)> {
     last_act(done, |act| is_touch(act, service, node))
 }
 
 /// The last point at which the run did such an act, and whether it was a stop.
-fn last_act(done: &BTreeMap<Act, Vec<usize>>, is_meant: impl Fn(&Act) -> bool) -> Option<(usize, bool)> {
+fn last_act(done: &[Done], is_meant: impl Fn(&Act) -> bool) -> Option<(usize, bool)> {
     let touching = done.iter().filter(|(act, _)| is_meant(act));
-    let last = touching.filter_map(|(act, points)| {
+    let last = touching.map(|(act, point)| {
         let is_stop = match &act.service {
             Some((_, action)) => action == "stop",
             None => act.command.split_whitespace().any(|word| word == "stop"),
         };
-        Some((points.iter().max().copied()?, is_stop))
+        (*point, is_stop)
     });
     last.max()
 }
@@ -276,18 +284,24 @@ fn is_outage_open(ledger: &Ledger) -> bool {
 }
 
 /// What the report does not say: a service that the run stopped, and that does not run.
-fn untold(events: &[Event], ledger: &Ledger, start: &Start, injector: &FaultInjector<'_>) -> Option<String> {
-    let (before, now) = (start.cluster.inspect(), injector.cluster.inspect());
-    let hit = injector.hit.borrow();
-    let is_unknown = ledger.failure.as_ref().is_some_and(|failure| {
+fn untold(
+    ending: &Ending,
+    events: &[Arc<Event>],
+    ledger: &impl Deref<Target = Ledger>,
+    start: &Start,
+    injector: &FaultInjector<'_>,
+) -> Option<String> {
+    let is_unknown = ending.failure.as_ref().is_some_and(|failure| {
         matches!(
             failure.kind,
             RunFailureKind::Unknown | RunFailureKind::Unreachable
         )
     });
-    if is_unknown || is_outage_open(ledger) {
+    if is_unknown {
         return None;
     }
+    let (before, now) = (&start.inspection, injector.cluster.inspect());
+    let hit = injector.hit.borrow();
     for (name, node) in &before.nodes {
         let Some(after) = now.nodes.get(name).filter(|_| !hit.contains(name)) else {
             continue;
@@ -298,13 +312,23 @@ fn untold(events: &[Event], ledger: &Ledger, start: &Start, injector: &FaultInje
         }
         for (service, ran) in &node.services {
             let runs = after.services.get(service).copied().unwrap_or_default();
+            if !ran
+                || runs
+                || has_left(events, name)
+                || was_stopped_last(&injector.done.borrow(), service, name)
+            {
+                continue;
+            }
+            if is_outage_open(ledger) {
+                return None;
+            }
             let is_away = ledger.still_away.get(service);
             let is_told = is_away.is_some_and(|away| away.iter().any(|node| node.as_str() == name))
-                || tells_of(events, ledger, &injector.done.borrow(), service, name);
+                || tells_of(ledger, service, name);
             // What went wrong by itself is told by nobody.
             let is_own =
-                injector.is_faultless() || last_touch(&injector.done.borrow(), service, name).is_some();
-            if *ran && !runs && !is_told && is_own && !is_down_alone(start, injector, name, service) {
+                || injector.is_faultless() || last_touch(&injector.done.borrow(), service, name).is_some();
+            if !is_told && is_own() && !is_down_alone(start, injector, name, service) {
                 return Some(format!(
                     "{service} does not run on {name}, and the report does not mention it"
                 ));
@@ -315,13 +339,7 @@ fn untold(events: &[Event], ledger: &Ledger, start: &Start, injector: &FaultInje
 }
 
 /// Whether the report says that something went wrong on that node, or that the service is left stopped.
-fn tells_of(
-    events: &[Event],
-    ledger: &Ledger,
-    done: &BTreeMap<Act, Vec<usize>>,
-    service: &str,
-    node: &str,
-) -> bool {
+fn tells_of(ledger: &Ledger, service: &str, node: &str) -> bool {
     let is_left = ledger
         .left_stopped
         .iter()
@@ -330,9 +348,12 @@ fn tells_of(
         .failures
         .iter()
         .any(|(_, nodes)| nodes.iter().any(|it| it.as_str() == node));
-    // A run that just ends with its services stopped says so by its last act on them. An `undo` is to put right
-    // what was done, not to stop more.
-    let is_own = |act: &Act| !act.path.is_cleanup() && is_touch(act, service, node);
-    let is_stopped_last = last_act(done, is_own).is_some_and(|(_, is_stop)| is_stop);
-    is_left || has_failed || has_left(events, node) || is_stopped_last
+    is_left || has_failed
+}
+
+/// Whether the last command for a service was a stop, which the report shows. A stop in an `undo` does not count: an
+/// `undo` is meant to repair, not to stop more.
+fn was_stopped_last(done: &[Done], service: &str, node: &str) -> bool {
+    let is_own = |act: &Act| is_touch(act, service, node) && !act.path.is_cleanup();
+    last_act(done, is_own).is_some_and(|(_, is_stop)| is_stop)
 }

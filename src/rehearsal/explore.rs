@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::BuildHasher;
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Mutex, RwLock};
+use std::sync::{Arc, Mutex, RwLock};
 use std::thread;
 use std::time::Duration;
 
@@ -57,7 +57,7 @@ struct Search<'s> {
     scene: Scene<'s>,
     effort: &'s Effort,
     baseline_result: BaselineResult,
-    baseline: Vec<Point>,
+    baseline: Vec<Arc<Point>>,
     joins: HashMap<u64, usize>,
     good: RwLock<HashSet<u64>>,
     queue: Mutex<Vec<Schedule>>,
@@ -229,7 +229,7 @@ fn fails_unbroken(baseline: &Attempt) -> Broken {
             ),
             false => super::story::describe_ending(&baseline.events),
         },
-        cluster: baseline.cluster.clone(),
+        cluster: baseline.cluster.clone().expect("this run has no faults"),
     }
 }
 
@@ -286,6 +286,7 @@ impl Search<'_> {
         let keys = tried
             .points
             .iter()
+            .skip(schedule.last())
             .map(|point| point.exact)
             .filter(|key| *key != 0);
         found.states.extend(keys);
@@ -316,7 +317,7 @@ impl Search<'_> {
             if point.number <= tried.schedule.last() {
                 continue;
             }
-            let next = tried.points.get(index + 1);
+            let next = tried.points.get(index + 1).map(Arc::as_ref);
             for fault in point.faults() {
                 let is_same = fault.is_elsewhere() && is_same_at_next(point, next, fault);
                 if !is_same && known.insert((key_of(point, fault), fault, left)) {

@@ -4,11 +4,11 @@ mod checkpoint;
 mod io;
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::pin::Pin;
 use std::rc::Rc;
-use std::sync::RwLock;
+use std::sync::{Arc, RwLock};
 use std::time::Duration;
 
 use foldhash::quality::FixedState;
@@ -48,7 +48,7 @@ pub(super) enum Cut {
 }
 
 /// An act: where in the runbook, on which node, and what.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct Act {
     pub path: StepPath,
     pub node: Option<NodeName>,
@@ -56,6 +56,9 @@ pub(super) struct Act {
     /// The service that it manages, and what it does with it.
     pub service: Option<(String, String)>,
 }
+
+/// An act that succeeded, and at which point.
+pub(super) type Done = (Arc<Act>, usize);
 
 /// What a search knows while one of its runs goes on.
 #[derive(Debug, Clone, Copy, Default)]
@@ -84,11 +87,11 @@ pub(super) struct FaultInjector<'s> {
     promised: &'s [Promised],
     known: Known<'s>,
     seen: Rc<RefCell<Seen>>,
-    pub points: RefCell<Vec<Point>>,
+    pub points: RefCell<Vec<Arc<Point>>>,
     pub judge: RefCell<Judge>,
     pub cut: Cell<Option<Cut>>,
-    /// The points at which each act went well.
-    pub done: RefCell<BTreeMap<Act, Vec<usize>>>,
+    /// The acts that succeeded, in order.
+    pub done: RefCell<Vec<Done>>,
     /// The point of the baseline run that this one has come to.
     pub joined_at: Cell<Option<usize>>,
     /// The states that it came through after its last fault.
@@ -114,10 +117,8 @@ pub(super) struct FaultInjector<'s> {
     was_outage: Cell<bool>,
     /// By how much sleeps are lengthened while nothing is due in the simulated cluster.
     sleep_factor: Cell<u32>,
-    /// Whether something was done since the last point.
-    has_acted: Cell<bool>,
-    /// Whether something may yet show that the last checkpoint is none.
-    is_unproven: Cell<bool>,
+    /// When the last command or question was answered.
+    answered_at: Cell<Option<Duration>>,
     /// The journal, and where it is noted how the run stood in between.
     pub noted: Option<(&'s RefCell<MemoryPages>, &'s RefCell<Vec<Checkpoint>>)>,
 }
@@ -154,8 +155,7 @@ impl<'s> FaultInjector<'s> {
             is_resumed: Cell::new(false),
             was_outage: Cell::new(false),
             sleep_factor: Cell::new(1),
-            has_acted: Cell::new(false),
-            is_unproven: Cell::new(false),
+            answered_at: Cell::new(None),
             noted: None,
         }
     }
@@ -271,7 +271,7 @@ impl<'s> FaultInjector<'s> {
         node: Option<&NodeName>,
         words: &str,
     ) -> Arrival {
-        self.note_checkpoint(crossing == Crossing::Act);
+        self.confirm_checkpoint(path);
         self.steps.set(self.steps.get() + 1);
         self.look(Cause::Time);
         if crossing == Crossing::Act {
@@ -291,8 +291,8 @@ impl<'s> FaultInjector<'s> {
             true => self.position(crossing, path, node, words),
             false => 0,
         };
-        let join = self.known.joins.and_then(|joins| joins.get(&exact));
-        if let Some(at) = join.filter(|_| is_new && is_steady(crossing, path)) {
+        let joins = self.known.joins.filter(|_| exact != 0);
+        if let Some(at) = joins.and_then(|joins| joins.get(&exact)) {
             self.joined_at.set(Some(*at));
             return self.leave(Cut::MetBaseline).await;
         }
@@ -318,7 +318,9 @@ impl<'s> FaultInjector<'s> {
             path: path.clone(),
             node: node.cloned(),
             words: words.to_owned(),
-            starts: self.started_service(words).filter(|_| crossing == Crossing::Act),
+            starts: (crossing == Crossing::Act)
+                .then(|| self.started_service(words))
+                .flatten(),
             coarse,
             exact,
             killed: match is_told_apart {
@@ -333,7 +335,7 @@ impl<'s> FaultInjector<'s> {
         };
         let faults = self.schedule.at(number);
         arrival.faults = faults.filter(|fault| fault.fits(&point)).collect();
-        self.points.borrow_mut().push(point);
+        self.points.borrow_mut().push(Arc::new(point));
         for fault in &arrival.faults {
             self.let_happen(*fault, node);
         }
@@ -458,10 +460,9 @@ impl<'s> FaultInjector<'s> {
         self.going
             .borrow_mut()
             .retain(|(other, _)| !Shared::ptr_eq(other, &going));
-        self.prove_checkpoint();
+        self.answered_at.set(Some(self.now()));
         if is_act {
             self.written.set(self.written.get() + 1);
-            self.has_acted.set(true);
             self.note_act(request, &replied, command_fault.is_some(), arrival.number);
         }
         if let (Some(fault), Some(node)) = (power, &request.node) {
@@ -522,9 +523,7 @@ impl<'s> FaultInjector<'s> {
         if went_well {
             self.done
                 .borrow_mut()
-                .entry(self.act_of(request))
-                .or_default()
-                .push(point);
+                .push((Arc::new(self.act_of(request)), point));
         }
     }
 
@@ -540,7 +539,7 @@ impl<'s> FaultInjector<'s> {
 
     /// Whether an act of which nobody knows was done; a person who looked there tells it.
     fn was_done(&self, question: &Question) -> bool {
-        self.done.borrow().keys().any(|act| {
+        self.done.borrow().iter().any(|(act, _)| {
             question.path.is_in(&act.path)
                 && act.node == question.node
                 && question.text.contains(&format!("`{}`", act.command))

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::str::FromStr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use thiserror::Error;
@@ -311,7 +312,7 @@ impl Schedule {
     }
 
     /// Without what could not go wrong at its point, or whose point never came.
-    pub(super) fn as_it_came(&self, points: &[Point]) -> Schedule {
+    pub(super) fn as_it_came(&self, points: &[Arc<Point>]) -> Schedule {
         let mut all = self.0.clone();
         all.retain(|planned| {
             let point = planned.point.checked_sub(1).and_then(|index| points.get(index));
@@ -321,7 +322,7 @@ impl Schedule {
     }
 
     /// What cannot go wrong at the point where it is to, and what is done there.
-    pub(super) fn find_misfit(&self, points: &[Point]) -> Option<(Planned, String)> {
+    pub(super) fn find_misfit(&self, points: &[Arc<Point>]) -> Option<(Planned, String)> {
         let at = |planned: &Planned| points.get(planned.point.checked_sub(1)?);
         self.0.iter().find_map(|planned| {
             let point = at(planned).filter(|point| !planned.fault.fits(point))?;

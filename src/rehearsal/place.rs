@@ -1,5 +1,7 @@
 //! Where in the runbook a finding is.
 
+use std::sync::Arc;
+
 use super::attempt::{Attempt, Scene};
 use super::coverage::{place_of, span_of};
 use super::fault_plan::Point;
@@ -57,7 +59,7 @@ pub(super) fn find_place(
 }
 
 /// Where a statement is written, and those around it of which something was told, the innermost first.
-fn find_spans(plan: &Plan, events: &[Event], path: &StepPath) -> Vec<Span> {
+fn find_spans(plan: &Plan, events: &[Arc<Event>], path: &StepPath) -> Vec<Span> {
     let mut found = find_verbs(plan, path);
     for event in events {
         if let Some(told) = place_of(&event.what).filter(|told| path.is_in(&told.path)) {

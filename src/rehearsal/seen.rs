@@ -3,8 +3,9 @@
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use std::sync::Arc;
 
-use crate::inventory::NodeName;
+use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{Event, EventKind, Recorder, StepResult};
 use crate::transport::StepPath;
 
@@ -12,7 +13,7 @@ use crate::transport::StepPath;
 #[derive(Debug, Default)]
 pub(super) struct Seen {
     /// Everything, in order.
-    pub events: Vec<Event>,
+    pub events: Vec<Arc<Event>>,
     /// What comes of it.
     pub memory: Memory,
     /// How many of the events that a walk is going to tell are here already.
@@ -25,14 +26,14 @@ pub(super) struct Memory {
     /// The outages that are open; one that failed stays open, whoever goes on with the run.
     outages: BTreeSet<StepPath>,
     tokens: BTreeSet<(String, NodeName)>,
-    groups: BTreeMap<String, String>,
+    groups: BTreeMap<String, NodeSet>,
     named: BTreeMap<(String, Option<NodeName>), String>,
     /// What went wrong on its way, by the path of what caught it or of the node's body.
     failed: BTreeSet<StepPath>,
 }
 
 impl Seen {
-    fn take(&mut self, event: &Event) {
+    fn take(&mut self, event: Arc<Event>) {
         match &event.what {
             EventKind::Outage {
                 place, opens: true, ..
@@ -51,7 +52,7 @@ impl Seen {
                 self.memory.tokens.remove(&(service.clone(), node.clone()));
             }
             EventKind::GroupChanged { group, now, .. } => {
-                self.memory.groups.insert(group.clone(), now.to_string());
+                self.memory.groups.insert(group.clone(), now.clone());
             }
             EventKind::Named { place, name, value } => {
                 self.memory
@@ -70,7 +71,7 @@ impl Seen {
             }
             _ => {}
         }
-        self.events.push(event.clone());
+        self.events.push(event);
     }
 
     /// Whether an outage is open.
@@ -99,14 +100,23 @@ pub(super) struct Listener(pub Rc<RefCell<Seen>>);
 
 impl Recorder for Listener {
     fn record(&mut self, event: &Event) {
-        self.0.borrow_mut().take(event);
+        self.0.borrow_mut().take(Arc::new(event.clone()));
     }
 
     fn recall(&mut self, event: &Event) {
         let mut seen = self.0.borrow_mut();
         match seen.known_count.checked_sub(1) {
             Some(left) => seen.known_count = left,
-            None => seen.take(event),
+            None => seen.take(Arc::new(event.clone())),
         }
+    }
+
+    fn recall_cached(&mut self, events: &[Arc<Event>]) {
+        let mut seen = self.0.borrow_mut();
+        let known = seen.known_count.min(events.len());
+        seen.known_count -= known;
+        events[known..]
+            .iter()
+            .for_each(|event| seen.take(Arc::clone(event)));
     }
 }

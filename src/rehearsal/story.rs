@@ -1,6 +1,7 @@
 //! A finding as a short story.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::json;
@@ -30,7 +31,9 @@ pub(super) fn tell_attempt(scene: Scene<'_>, attempt: &Attempt, others: usize) -
     let told = broken.map_or(usize::MAX, |broken| broken.progress.told);
     let point = broken
         .and_then(|broken| broken.progress.point.checked_sub(1))
-        .and_then(|index| attempt.points.get(index));
+        .and_then(|index| attempt.points.get(index))
+        .map(Arc::as_ref);
+    let cluster = broken.map(|broken| &broken.cluster).or(attempt.cluster.as_ref());
     Finding {
         at: find_place(scene, attempt, &promise, point),
         promised_at: find_promise(scene, &promise),
@@ -48,7 +51,7 @@ pub(super) fn tell_attempt(scene: Scene<'_>, attempt: &Attempt, others: usize) -
             false => broken.why.clone(),
         }),
         story: tell_lines(attempt, told),
-        cluster: describe_cluster(&attempt.cluster),
+        cluster: cluster.map(describe_cluster).unwrap_or_default(),
         others,
         promise,
     }
@@ -65,7 +68,7 @@ fn node_in_hand(point: &Point) -> Option<String> {
 fn tell_lines(attempt: &Attempt, told: usize) -> Vec<StoryLine> {
     let planned = attempt.schedule.0.iter();
     let mut faults = planned
-        .filter_map(|planned| Some((attempt.points.get(planned.point - 1)?, planned.fault)))
+        .filter_map(|planned| Some((&**attempt.points.get(planned.point - 1)?, planned.fault)))
         .peekable();
     let mut lines = Vec::new();
     for (index, event) in attempt.events.iter().enumerate().take(told) {
@@ -183,7 +186,7 @@ fn describe_storage(cluster: &Inspection) -> [String; 2] {
 }
 
 /// How a run ended, in words.
-pub(super) fn describe_ending(events: &[Event]) -> String {
+pub(super) fn describe_ending(events: &[Arc<Event>]) -> String {
     let ended = events.iter().rev().find_map(|event| match &event.what {
         EventKind::RunEnded { failure, exit_code } => Some((failure, exit_code)),
         _ => None,

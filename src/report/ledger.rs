@@ -1,3 +1,4 @@
+use std::borrow::Borrow;
 use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 
@@ -10,9 +11,10 @@ use crate::journal::{
 use crate::plan::StepId;
 
 /// Where each body on a node ended last: of a run that was taken up again, a body may end twice.
-fn last_ends(events: &[Event]) -> HashMap<&str, usize> {
+fn last_ends(events: &[impl Borrow<Event>]) -> HashMap<&str, usize> {
     let ends = events
         .iter()
+        .map(Borrow::borrow)
         .enumerate()
         .filter_map(|(index, event)| match &event.what {
             EventKind::NodeEnded { path, .. } => Some((path.as_str(), index)),
@@ -166,11 +168,11 @@ pub struct Ledger {
 
 impl Ledger {
     /// Computes the ledger of a run from its events.
-    pub fn of(events: &[Event]) -> Ledger {
+    pub fn of(events: &[impl Borrow<Event>]) -> Ledger {
         let mut ledger = Ledger::default();
         let mut owing = Owing::default();
         let ends = last_ends(events);
-        for (index, event) in events.iter().enumerate() {
+        for (index, event) in events.iter().map(Borrow::borrow).enumerate() {
             ledger.took = event.at;
             if !is_superseded(index, event, &ends) {
                 ledger.enter_nodes(&event.what);

@@ -161,7 +161,7 @@ impl Executor<'_> {
             });
         };
         let inner = context.fresh(&target.service.module);
-        self.measured(&inner, |evaluator, frame| {
+        self.measured_with_cache(&inner, (members.rows.span, &group), |evaluator, frame| {
             count_members(evaluator, frame, members, group.clone())
         })
         .await

@@ -1,4 +1,5 @@
 use std::cell::RefCell;
+use std::rc::Rc;
 use std::sync::Arc;
 
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
@@ -89,7 +90,7 @@ impl Executor<'_> {
                     place: place.clone(),
                     debt: debt.clone(),
                 };
-                self.state.borrow_mut().owed.push(owed);
+                self.state.borrow_mut().owed.push(Rc::new(owed));
                 self.tell_cleanup(&place, &debt, false);
             }
         }
@@ -193,10 +194,10 @@ impl Executor<'_> {
             return;
         }
         self.forget_owed(cleanup);
-        self.state.borrow_mut().undos_left.push(Owed {
+        self.state.borrow_mut().undos_left.push(Rc::new(Owed {
             place: cleanup.place.clone(),
             debt: cleanup.debt.clone(),
-        });
+        }));
     }
 
     /// With a person present an undo is offered, not fired.

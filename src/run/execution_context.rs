@@ -60,6 +60,11 @@ impl ExecutionContext {
         self.frame.place.node()
     }
 
+    /// Whether no other node is at work, and no start waits for its hooks.
+    pub fn is_alone(&self) -> bool {
+        self.starts.is_none() && !self.is_concurrent
+    }
+
     /// The innermost body.
     pub fn body(&self) -> BodyId {
         self.bodies.last().copied().unwrap_or_default()

@@ -20,7 +20,7 @@ use crate::journal::{Event, EventKind, Recorder, RunFailureKind};
 use crate::messages;
 use crate::plan::{DEFAULT_FAN_OUT, PathParts, Plan, Step, StepKind, describe_step, identify_step};
 use crate::syntax::{Expression, SimpleWord, Written};
-use crate::transport::{Decision, Io};
+use crate::transport::{Decision, Io, StepPath};
 use crate::value::{Truth, Value};
 
 /// Carries a plan out.
@@ -77,7 +77,7 @@ pub(super) struct Executor<'w> {
     pub io: Io<'w>,
     pub options: &'w RunOptions,
     pub state: &'w RefCell<State>,
-    recorder: RefCell<&'w mut dyn Recorder>,
+    pub recorder: RefCell<&'w mut dyn Recorder>,
     /// Held from the first guard until the stop command has returned, so that two nodes
     /// cannot both pass a guard that only one may pass.
     ///
@@ -145,15 +145,11 @@ impl Executor<'_> {
 
     pub(super) fn record(&self, what: EventKind) {
         let at = self.io.clock.now().saturating_sub(self.began);
-        self.tell(&Event { at, what });
-    }
-
-    /// Tells whoever is told of the run, and the step cache while it is filled.
-    pub(super) fn tell(&self, event: &Event) {
+        let event = Event { at, what };
         if let Some(cursor) = &self.cursor {
-            cursor.hear(event);
+            cursor.hear(&event);
         }
-        self.recorder.borrow_mut().record(event);
+        self.recorder.borrow_mut().record(&event);
     }
 
     /// Tells whoever is told of the run that time has gone by.
@@ -236,11 +232,20 @@ impl Executor<'_> {
         cleanups: &Cleanups,
     ) -> StepOutcome {
         let mut last = Value::text("");
-        let (enclosing, mut parts) = (context.path.clone(), PathParts::default());
-        for step in steps {
+        let enclosing = context.path.clone();
+        let first = steps.first().map(|step| step.id);
+        let paths: Rc<[StepPath]> = self.cached((&enclosing, first, steps.len()), || {
+            let mut parts = PathParts::default();
+            let names = steps.iter().map(|step| parts.name(identify_step(&step.kind)));
+            names.map(|name| enclosing.child(&name)).collect()
+        });
+        for (step, path) in steps.iter().zip(paths.iter()) {
             (context.step, context.span) = (step.id, step.span);
             self.check_interrupt(context)?;
-            context.path = enclosing.child(&parts.name(identify_step(&step.kind)));
+            context.path = path.clone();
+            if context.is_alone() {
+                self.io.transport.begin_step(path);
+            }
             last = loop {
                 match self.cached_or_execute(context, step, cleanups).await {
                     Err(interrupt) => match self.decide(context, step, interrupt).await? {

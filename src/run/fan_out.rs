@@ -48,6 +48,17 @@ struct Tally {
 }
 
 impl Tally {
+    fn add(&mut self, node: NodeName, result: StepResult, outcome: StepOutcome) {
+        match result {
+            StepResult::RunFailure(failure) => self.failures.push(failure),
+            StepResult::Done | StepResult::Skipped(_) | StepResult::NotReached => {
+                self.done.insert(node.clone());
+                self.values
+                    .push((node, outcome.unwrap_or_else(|_| Value::unknown("skipped"))));
+            }
+        }
+    }
+
     /// Whether no further node may begin.
     fn is_closed(&self, options: &Options) -> bool {
         match options.tries_all {
@@ -385,6 +396,12 @@ impl Executor<'_> {
         let mut context = context.clone();
         context.is_concurrent |= nodes.len() > 1 && width > 1;
         let context = &context;
+        if let (1, Some(node), false) = (nodes.len(), nodes.first(), self.is_stopping(context)) {
+            // A set of futures would poll the whole run once more after each reply.
+            tally.begun.insert(node.clone());
+            let (result, outcome) = self.passing_time(self.on_node(context, on, node.clone())).await;
+            return tally.add(node.clone(), result, outcome);
+        }
         let mut waiting = nodes.iter().cloned();
         let mut in_hand = FuturesUnordered::new();
         loop {
@@ -400,29 +417,22 @@ impl Executor<'_> {
                     (node, result, outcome)
                 });
             }
-            let Some((node, result, outcome)) = self.next_of(&mut in_hand).await else {
+            let Some((node, result, outcome)) = self.passing_time(in_hand.next()).await else {
                 break;
             };
-            match result {
-                StepResult::RunFailure(failure) => tally.failures.push(failure),
-                StepResult::Done | StepResult::Skipped(_) | StepResult::NotReached => {
-                    tally.done.insert(node.clone());
-                    tally
-                        .values
-                        .push((node, outcome.unwrap_or_else(|_| Value::unknown("skipped"))));
-                }
-            }
+            tally.add(node, result, outcome);
         }
     }
 
-    /// The next of what is in hand to end; while none does, time goes by, which is told.
-    async fn next_of<F: Future>(&self, in_hand: &mut FuturesUnordered<F>) -> Option<F::Output> {
+    /// Waits for work on nodes, and meanwhile reports that time passes.
+    async fn passing_time<F: Future>(&self, work: F) -> F::Output {
+        let mut work = std::pin::pin!(work);
         if self.plan.inventory.is_simulated {
-            return in_hand.next().await;
+            return work.await;
         }
         loop {
             let pause = std::pin::pin!(self.io.clock.sleep(PASS_EVERY));
-            match select(in_hand.next(), pause).await {
+            match select(work.as_mut(), pause).await {
                 Either::Left((ended, _)) => return ended,
                 Either::Right(_) => self.pass_time(),
             }

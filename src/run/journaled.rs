@@ -71,7 +71,7 @@ pub async fn run_journaled(
             clock: &replaying,
             person: &replaying,
         };
-        let mut nobody: Vec<Event> = Vec::new();
+        let mut nobody: Option<Vec<Event>> = None;
         let told: &mut dyn Recorder = match is_settled {
             true => recorder,
             false => &mut nobody,

@@ -1,10 +1,13 @@
+use std::any::Any;
+use std::hash::Hash;
 use std::rc::Rc;
 
 use futures_util::stream::{self, StreamExt};
 
+use super::evaluation_cache::EvaluationCache;
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
-use crate::evaluate::{Ask, Context, EvaluateError, Frame, Measured, Reply, Stop};
+use crate::evaluate::{Ask, Context, EvaluateError, Frame, Groups, Mask, Measured, Reply, Stop};
 use crate::journal::{RunFailure, RunFailureKind};
 use crate::messages;
 use crate::plan::SHORTEST_SECRET;
@@ -14,6 +17,14 @@ use crate::value::{Secret, Type, Value};
 /// Why a value is unknown of which only the beginning was kept: half a table is not the cluster's state.
 pub(super) const CUT: &str = "it printed more than a megabyte, which is the most that a value can hold";
 
+/// One attempt to evaluate. Other nodes may change groups and masks while probes are answered for the next one.
+struct Round {
+    groups: Rc<Groups>,
+    masks: Vec<Mask>,
+    /// The replies to the probes that the round before needed.
+    replies: Vec<(Ask, Reply)>,
+}
+
 impl Executor<'_> {
     /// Evaluates, measuring what is needed, afresh for this call and once within it.
     pub(super) async fn measured<T>(
@@ -22,34 +33,81 @@ impl Executor<'_> {
         evaluate: impl Fn(&Context<'_>, &Frame) -> Result<T, Stop>,
     ) -> Result<T, Interrupt> {
         let mut measured = Measured::with(&self.memo);
+        let mut replies = Vec::new();
         loop {
-            let found = {
-                let (groups, masks) = {
-                    let state = self.state.borrow();
-                    (state.groups.clone(), state.masks(context))
-                };
-                let evaluator = Context {
-                    program: &self.plan.program,
-                    inventory: &self.plan.inventory,
-                    groups: &groups,
-                    masks: &masks,
-                    measured: &measured,
-                };
-                evaluate(&evaluator, &context.frame)
-            };
-            match found {
+            let round = self.round(context, replies);
+            match self.evaluate_round(context, round, &mut measured, &evaluate) {
                 Ok(value) => {
                     self.remember(&measured);
                     return Ok(value);
                 }
-                Err(Stop::Need(asks)) => {
-                    for (ask, reply) in self.ask_all(context, asks).await {
-                        measured.insert(&ask, reply);
-                    }
-                }
+                Err(Stop::Need(asks)) => replies = self.ask_all(context, asks).await,
                 Err(Stop::Fail(error)) => return Err(Interrupt::RunFailure(Box::new(tell(*error, context)))),
             }
         }
+    }
+
+    /// The same through the evaluation cache, if the run has one. `written` must identify what is evaluated.
+    pub(super) async fn measured_with_cache<T: Any + Clone>(
+        &self,
+        context: &ExecutionContext,
+        written: impl Hash,
+        evaluate: impl Fn(&Context<'_>, &Frame) -> Result<T, Stop>,
+    ) -> Result<T, Interrupt> {
+        let Some(cache) = &self.options.evaluation_cache else {
+            return self.measured(context, evaluate).await;
+        };
+        let mut measured = Measured::with(&self.memo);
+        let mut key = EvaluationCache::key::<T>((written, &context.frame));
+        let (mut replies, mut skipped) = (Vec::new(), Vec::new());
+        loop {
+            let round = self.round(context, replies);
+            key = EvaluationCache::key::<T>((key, round.groups.key(), &round.masks, &round.replies));
+            skipped.push(round);
+            let found = cache.get_or_insert(key, || {
+                // A round uses the facts of the rounds before it, so those from the cache are made up for.
+                let rounds = skipped.drain(..);
+                let results =
+                    rounds.map(|round| self.evaluate_round(context, round, &mut measured, &evaluate));
+                results
+                    .reduce(|_, later| later)
+                    .expect("this round was just added")
+            });
+            match Result::clone(&found) {
+                Ok(value) => return Ok(value),
+                Err(Stop::Need(asks)) => replies = self.ask_all(context, asks).await,
+                Err(Stop::Fail(error)) => return Err(Interrupt::RunFailure(Box::new(tell(*error, context)))),
+            }
+        }
+    }
+
+    fn round(&self, context: &ExecutionContext, replies: Vec<(Ask, Reply)>) -> Round {
+        let state = self.state.borrow();
+        Round {
+            groups: state.groups.clone(),
+            masks: state.masks(context),
+            replies,
+        }
+    }
+
+    fn evaluate_round<T>(
+        &self,
+        context: &ExecutionContext,
+        round: Round,
+        measured: &mut Measured,
+        evaluate: &dyn Fn(&Context<'_>, &Frame) -> Result<T, Stop>,
+    ) -> Result<T, Stop> {
+        for (ask, reply) in round.replies {
+            measured.insert(&ask, reply);
+        }
+        let evaluator = Context {
+            program: &self.plan.program,
+            inventory: &self.plan.inventory,
+            groups: &round.groups,
+            masks: &round.masks,
+            measured,
+        };
+        evaluate(&evaluator, &context.frame)
     }
 
     /// Remembers what was measured last, in case something is refused for it.
@@ -68,8 +126,10 @@ impl Executor<'_> {
         context: &ExecutionContext,
         written: &crate::diagnostic::Spanned<crate::syntax::Expression>,
     ) -> Result<Value, Interrupt> {
-        self.measured(context, |evaluator, frame| evaluator.evaluate(frame, written))
-            .await
+        self.measured_with_cache(context, written.span, |evaluator, frame| {
+            evaluator.evaluate(frame, written)
+        })
+        .await
     }
 
     /// The value of an expression as a certain type; it must be known.
@@ -79,7 +139,7 @@ impl Executor<'_> {
         written: &crate::diagnostic::Spanned<crate::syntax::Expression>,
         wanted: &Type,
     ) -> Result<Value, Interrupt> {
-        self.measured(context, |evaluator, frame| {
+        self.measured_with_cache(context, (written.span, wanted), |evaluator, frame| {
             evaluator.evaluate_as(frame, written, wanted)
         })
         .await
@@ -111,6 +171,9 @@ impl Executor<'_> {
 
     /// Has probes answered, several at a time.
     async fn ask_all(&self, context: &ExecutionContext, asks: Vec<Ask>) -> Vec<(Ask, Reply)> {
+        if let [ask] = &asks[..] {
+            return vec![(ask.clone(), self.ask(context, ask).await)];
+        }
         let width = self.fan_out();
         stream::iter(asks)
             .map(|ask| async move {

@@ -12,6 +12,7 @@ mod budget;
 mod cleanup;
 mod cluster_status;
 mod decide;
+mod evaluation_cache;
 mod execution_context;
 mod executor;
 mod fan_out;
@@ -36,6 +37,7 @@ mod verb;
 mod wait;
 
 pub use cluster_status::{ClusterStatus, RoleStatus, WatchedGuard, status, survey};
+pub use evaluation_cache::EvaluationCache;
 pub use executor::{run_plan, run_statement};
 pub use journaled::{JournalOptions, RunOutcome, run_journaled};
 pub use options::{Ending, Override, RunOptions};

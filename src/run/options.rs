@@ -1,6 +1,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use super::evaluation_cache::EvaluationCache;
 use super::step_cache::StepCache;
 use crate::evaluate::Memo;
 use crate::inventory::{NodeName, NodeSet};
@@ -28,6 +29,8 @@ pub struct RunOptions {
     pub keeps_evidence: bool,
     /// What facts have come to before, where several runs of one plan share that.
     pub memo: Option<Rc<Memo>>,
+    /// The results of guards and other evaluations, where several runs of one plan share them.
+    pub evaluation_cache: Option<Rc<EvaluationCache>>,
     /// Steps that need not be gone over, where several runs of one plan begin alike; only of use
     /// where they are written down.
     pub step_cache: Option<Rc<StepCache>>,

@@ -77,9 +77,12 @@ fn join_alike(all: &mut Vec<Alike>, node: &NodeName, found: Found) {
 impl Executor<'_> {
     /// The commands of steps that are not carried out yet, in order.
     pub(super) fn commands_of(&self, context: &ExecutionContext, steps: &[Step]) -> Vec<OwedCommand> {
-        let mut found = Found::default();
-        self.collect(context.clone(), steps, &mut found);
-        found.commands
+        let first = steps.first().map(|step| step.id);
+        self.cached((first, steps.len(), &context.frame, context.as_root), || {
+            let mut found = Found::default();
+            self.collect(context.clone(), steps, &mut found);
+            found.commands
+        })
     }
 
     /// The commands that a service's action takes on a node.
@@ -89,21 +92,23 @@ impl Executor<'_> {
         node: &NodeName,
         action: ServiceAction,
     ) -> Vec<OwedCommand> {
-        let mut context = ExecutionContext::default();
-        context.frame.place = ExecutionTarget::Node(node.clone());
-        let mut found = Found::default();
-        self.add_service(&context, target, action, &mut found);
-        found.commands
+        self.cached((target, node, action.word()), || {
+            let mut context = ExecutionContext::default();
+            context.frame.place = ExecutionTarget::Node(node.clone());
+            let mut found = Found::default();
+            self.add_service(&context, target, action, &mut found);
+            found.commands
+        })
     }
 
     /// Evaluates something without asking any node; `None` if that is not possible.
-    fn told<T>(
+    pub(super) fn told<T>(
         &self,
         context: &ExecutionContext,
         evaluate: impl Fn(&Context<'_>, &Frame) -> Result<T, Stop>,
     ) -> Option<T> {
         let groups = self.state.borrow().groups.clone();
-        let measured = Measured::default();
+        let measured = Measured::with(&self.memo);
         let evaluator = Context {
             program: &self.plan.program,
             inventory: &self.plan.inventory,

@@ -72,8 +72,10 @@ impl Executor<'_> {
                 }
             }
         }
-        self.measured(context, |evaluator, frame| evaluator.judge(frame, test))
-            .await
+        self.measured_with_cache(context, test.span, |evaluator, frame| {
+            evaluator.judge(frame, test)
+        })
+        .await
     }
 
     /// Refuses, unless the refusal is overridden.

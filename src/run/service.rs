@@ -1,3 +1,4 @@
+use std::rc::Rc;
 use std::sync::Arc;
 
 use tokio::sync::MutexGuard;
@@ -8,7 +9,7 @@ use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::settle::CompletionCheck;
 use crate::check::ServiceDefinition;
-use crate::evaluate::{Ask, Reply};
+use crate::evaluate::{Ask, Context, Frame, Reply};
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{EventKind, RunFailureKind};
 use crate::messages;
@@ -78,11 +79,12 @@ impl Executor<'_> {
                 single => vec![single],
             };
             for value in values {
-                let value = self
-                    .measured(context, |evaluator, _| {
+                if value.unsure().is_some() {
+                    self.measured(context, |evaluator, _| {
                         evaluator.wholly_known(value.clone(), "this argument", word.span)
                     })
                     .await?;
+                }
                 let name = value.to_string();
                 let known = self.plan.program.service(&context.frame.module, &name);
                 match known {
@@ -94,7 +96,13 @@ impl Executor<'_> {
         if services.is_empty() {
             return Err(context.fail(RunFailureKind::Failed, "no declared service is named here"));
         }
-        let ordered = order_services(&self.plan.program, action, services);
+        let names: Vec<_> = services
+            .iter()
+            .map(|service| (&service.module, &service.name))
+            .collect();
+        let ordered = self.cached((action.word(), names), || {
+            order_services(&self.plan.program, action, services.clone())
+        });
         let target = ordered
             .into_iter()
             .map(|service| ServiceTarget::of(service, &instances));
@@ -169,10 +177,17 @@ impl Executor<'_> {
         template: &Template,
         action: &str,
     ) -> Result<CommandLine, Interrupt> {
-        let mut inner = context.clone();
-        inner.frame = target.frame(&context.frame.place, action);
-        self.measured(&inner, |evaluator, frame| evaluator.command_line(frame, template))
-            .await
+        let inner = || ExecutionContext {
+            frame: target.frame(&context.frame.place, action),
+            ..context.clone()
+        };
+        let evaluate = |evaluator: &Context<'_>, frame: &Frame| evaluator.command_line(frame, template);
+        let written = template.parts.first().map(|part| part.span);
+        let inputs = (written, target, action, &context.frame.place);
+        match self.cached(inputs, || self.told(&inner(), evaluate)) {
+            Some(command) => Ok(command),
+            None => Box::pin(self.measured(&inner(), evaluate)).await,
+        }
     }
 
     async fn probe_status(&self, context: &ExecutionContext, node: &NodeName, command: CommandLine) -> Reply {
@@ -200,6 +215,9 @@ impl Executor<'_> {
         node: &NodeName,
         target: &ServiceTarget,
     ) -> Result<Option<bool>, Interrupt> {
+        if target.names_all() {
+            return self.status_of_one(context, node, target).await;
+        }
         let mut states = Vec::new();
         for one in target.one_by_one() {
             states.push(self.status_of_one(context, node, &one).await?);
@@ -215,9 +233,11 @@ impl Executor<'_> {
         target: &ServiceTarget,
     ) -> Result<Option<bool>, Interrupt> {
         // The node still shows the state before the changes that a dry run skipped.
-        let known = self.state.borrow().last_seen(&target.full_key(), node);
-        if self.options.dry_run && self.has_held_back() && known.is_some() {
-            return Ok(known);
+        if self.options.dry_run
+            && self.has_held_back()
+            && let Some(runs) = self.state.borrow().last_seen(&target.full_key(), node)
+        {
+            return Ok(Some(runs));
         }
         let command = self
             .service_command(context, target, &target.service.command, "status")
@@ -246,9 +266,7 @@ impl Executor<'_> {
         let mut state = self.state.borrow_mut();
         let epoch = state.epoch;
         for one in target.one_by_one() {
-            state
-                .running
-                .insert((one.full_key(), node.clone()), (running, epoch));
+            Rc::make_mut(&mut state.running).insert((one.full_key(), node.clone()), (running, epoch));
         }
     }
 

@@ -1,6 +1,5 @@
 use std::cell::RefCell;
 
-use super::cleanup::Owed;
 use super::execution_context::StepOutcome;
 use super::stopped::StoppedService;
 use super::token::State;
@@ -94,7 +93,7 @@ impl SessionState {
     pub fn undos_left(&self) -> Vec<String> {
         let state = self.state.borrow();
         let left = state.undos_left.iter().chain(&state.owed);
-        left.map(Owed::describe).collect()
+        left.map(|owed| owed.describe()).collect()
     }
 
     /// All groups as they are now.

@@ -4,6 +4,7 @@ use std::cell::{Cell, OnceCell, RefCell};
 use std::fmt;
 use std::ops::Range;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::cleanup::Cleanups;
@@ -28,7 +29,7 @@ pub struct StepCache {
     past: OnceCell<RunHistory>,
     steps: RefCell<Vec<CachedStep>>,
     /// The events of that run.
-    events: RefCell<Vec<Event>>,
+    events: RefCell<Vec<Arc<Event>>>,
 }
 
 /// One step, or the body of an `on` on one node.
@@ -108,7 +109,7 @@ impl<'w> CacheCursor<'w> {
     /// Caches an event.
     pub fn hear(&self, event: &Event) {
         if self.shared.is_none() {
-            self.step_cache.events.borrow_mut().push(event.clone());
+            self.step_cache.events.borrow_mut().push(Arc::new(event.clone()));
         }
     }
 }
@@ -150,9 +151,10 @@ impl Executor<'_> {
         cursor.next.set(open.next);
         cursor.journal.follow_to(end.position, end.at);
 
-        for event in &cursor.step_cache.events.borrow()[end.events.clone()] {
-            self.tell(event);
-        }
+        let events = cursor.step_cache.events.borrow();
+        self.recorder
+            .borrow_mut()
+            .recall_cached(&events[end.events.clone()]);
         *self.state.borrow_mut() = end.state.clone();
         context.frame.scope = end.scope.clone();
         context.confirmed.set(end.is_confirmed);
@@ -186,8 +188,7 @@ impl Executor<'_> {
         let open = &mut cursor.step_cache.steps.borrow_mut()[start.number];
         open.next = cursor.next.get();
         // The results of nodes that run at the same time, and of starts in an outage, depend on more than this.
-        let is_all = context.starts.is_none() && !context.is_concurrent;
-        let position = cursor.journal.position().filter(|_| is_all);
+        let position = cursor.journal.position().filter(|_| context.is_alone());
         open.end = position.map(|position| CachedResult {
             position,
             at: self.now(),

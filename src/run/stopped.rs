@@ -1,4 +1,5 @@
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use futures_util::stream::{self, StreamExt};
 
@@ -48,11 +49,11 @@ impl Eq for StoppedService {}
 /// Services that a run has stopped and not started again, by the node and by `module.name` with the instances.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Stopped {
-    all: BTreeMap<(NodeName, String), StoppedService>,
+    all: Rc<BTreeMap<(NodeName, String), StoppedService>>,
     count: usize,
     /// Those that were stopped when this run began with them and that it has started: one that it stops again
     /// is as it was found.
-    found: BTreeSet<(NodeName, String)>,
+    found: Rc<BTreeSet<(NodeName, String)>>,
 }
 
 impl Stopped {
@@ -93,7 +94,7 @@ impl Stopped {
             is_meant: false,
             number: self.count,
         };
-        self.all.insert(key, one);
+        Rc::make_mut(&mut self.all).insert(key, one);
         true
     }
 
@@ -101,13 +102,13 @@ impl Stopped {
     fn note_found(&mut self, target: &ServiceTarget, node: &NodeName) {
         let key = (node.clone(), target.full_key());
         if !self.all.contains_key(&key) {
-            self.found.insert(key);
+            Rc::make_mut(&mut self.found).insert(key);
         }
     }
 
     /// Marks the stopped services of a node as uncertain. Returns those that must run again.
     fn doubt(&mut self, node: &NodeName) -> Vec<StoppedService> {
-        let on_node = self.all.range_mut((node.clone(), String::new())..);
+        let on_node = Rc::make_mut(&mut self.all).range_mut((node.clone(), String::new())..);
         let on_node = on_node.take_while(|((at, _), _)| at == node);
         let doubted = on_node.filter(|(_, one)| !one.is_meant).map(|(_, one)| {
             one.is_sure = false;
@@ -136,7 +137,10 @@ impl Stopped {
             .filter(|((_, key), stopped)| is_it(key, stopped))
             .map(|(key, _)| key.clone())
             .collect();
-        found.iter().filter_map(|key| self.all.remove(key)).collect()
+        found
+            .iter()
+            .filter_map(|key| Rc::make_mut(&mut self.all).remove(key))
+            .collect()
     }
 }
 
@@ -193,7 +197,7 @@ impl Executor<'_> {
                 is_meant: true,
                 ..one
             };
-            self.state.borrow_mut().stopped.all.insert(key, meant);
+            Rc::make_mut(&mut self.state.borrow_mut().stopped.all).insert(key, meant);
         }
     }
 

@@ -1,5 +1,7 @@
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::rc::Rc;
+
+use foldhash::HashMap;
 
 use super::cleanup::Owed;
 use super::execution_context::{BodyId, ExecutionContext};
@@ -8,7 +10,7 @@ use crate::evaluate::{Groups, Mask};
 use crate::inventory::NodeName;
 use crate::value::{Secret, Value};
 
-/// What the walk remembers beside the events.
+/// What a run remembers besides its events. The step cache copies it often, so its large parts are shared.
 #[derive(Debug, Clone, Default)]
 pub(super) struct State {
     /// Who is in which group now.
@@ -21,7 +23,7 @@ pub(super) struct State {
     pub held_back: bool,
     /// What each service on each node was last known to be doing, by its own `status` or this run's acts.
     /// With the time at which that was: see [`State::epoch`].
-    pub running: BTreeMap<(String, NodeName), (bool, u64)>,
+    pub running: Rc<HashMap<(String, NodeName), (bool, u64)>>,
     /// Counts what may change services without this run's doing: each `on`, person and raw command.
     pub epoch: u64,
     /// Nodes on which a wait ran out and its `else` went on.
@@ -37,9 +39,9 @@ pub(super) struct State {
     /// Secrets that verbs were given: they are blotted out of what hosts print.
     pub secrets: Vec<Secret>,
     /// What blocks that have not ended owe at their end.
-    pub owed: Vec<Owed>,
+    pub owed: Vec<Rc<Owed>>,
     /// What was owed and somebody did not want, or failed.
-    pub undos_left: Vec<Owed>,
+    pub undos_left: Vec<Rc<Owed>>,
 }
 
 /// A member that this run has taken away, or let join and not seen up yet.

@@ -151,8 +151,11 @@ impl Outcome {
         let mut secrets: Vec<&Secret> = secrets.iter().collect();
         secrets.sort_by_key(|secret| std::cmp::Reverse(secret.reveal().len()));
         for secret in secrets {
-            self.output = self.output.replace(secret.reveal(), "***");
-            self.errors = self.errors.replace(secret.reveal(), "***");
+            for text in [&mut self.output, &mut self.errors] {
+                if text.contains(secret.reveal()) {
+                    *text = text.replace(secret.reveal(), "***");
+                }
+            }
         }
         self
     }
@@ -229,6 +232,9 @@ pub trait Transport {
     /// [`TransportError::Unreachable`] when it surely did not run;
     /// [`TransportError::Unknown`] when nobody can tell, as after a time-out.
     async fn carry_out(&self, request: &Request) -> Result<Outcome, TransportError>;
+
+    /// A step begins, and no other node is at work. Rehearsals keep their checkpoints at such moments.
+    fn begin_step(&self, _path: &StepPath) {}
 
     /// Waits until what nobody knows can be found out: a run that is resumed replays first all that is known.
     async fn begin_settling(&self, _path: &StepPath) {}

@@ -63,7 +63,8 @@ impl StepPath {
     pub fn is_cleanup(&self) -> bool {
         // Of several in one body all but the first have a number.
         self.parts()
-            .any(|part| matches!(part.split(" (").next(), Some("undo" | "finally")))
+            .filter_map(|part| part.strip_prefix("undo").or_else(|| part.strip_prefix("finally")))
+            .any(|rest| rest.is_empty() || rest.starts_with(" ("))
     }
 
     /// Its parts, outermost first.

@@ -2,6 +2,7 @@
 //!
 //! May import: `diagnostic`, `messages`, `inventory`.
 
+mod fingerprint;
 mod order;
 mod quote;
 mod secret;

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 /// What a condition yields. What could not be measured is neither yes nor no.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Truth {
     /// It holds.
     Yes,

@@ -56,14 +56,14 @@ pub enum Value {
 }
 
 /// A command with its places for values: `service pstorage-mdsd $action`.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct CommandText {
     /// Text and values in turn.
     pub pieces: Vec<Piece>,
 }
 
 /// A part of a template.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Piece {
     /// Text as written.
     Text(String),

@@ -1,33 +1,34 @@
-//! Where an unbroken run stood, so that others go on from there.
+//! Checkpoints of the baseline run, from which other runs start.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::super::fault_plan::Point;
 use super::super::invariant::Judge;
 use super::super::seen::{Memory, Seen};
-use super::{Act, FaultInjector};
-use crate::journal::Event;
+use super::{Done, FaultInjector};
+use crate::journal::{Event, MemoryPages};
 use crate::transport::simulated::SimulatedCluster;
 use crate::transport::{Clock, StepPath};
 
 /// All that a run has gone through.
 pub(in crate::rehearsal) struct Course {
-    points: Vec<Point>,
-    events: Vec<Event>,
-    done: BTreeMap<Act, Vec<usize>>,
+    points: Vec<Arc<Point>>,
+    events: Vec<Arc<Event>>,
+    done: Vec<Done>,
 }
 
-/// An unbroken run that comes to a point right after something was done.
+/// The baseline run at the beginning of a step.
 pub(in crate::rehearsal) struct Checkpoint {
-    /// When that was.
-    pub at: Duration,
-    /// How many entries its journal had.
-    pub entry_count: usize,
+    /// The step, until it sends a command or asks a question. Only then is the checkpoint of use.
+    pub unconfirmed: Option<StepPath>,
+    /// Its journal so far.
+    pub journal: MemoryPages,
     /// How many points lie before it.
     pub point_count: usize,
     /// How many events were told before it.
     event_count: usize,
+    done_count: usize,
     cluster: SimulatedCluster,
     memory: Memory,
     judge: Judge,
@@ -46,24 +47,21 @@ impl Checkpoint {
 }
 
 impl FaultInjector<'_> {
-    /// Notes where the run stands, if something was just done and nothing else is under way.
-    pub(super) fn note_checkpoint(&self, is_act: bool) {
+    /// Notes where the run stands before a step, if nothing else is under way.
+    pub(super) fn note_checkpoint(&self, step: &StepPath) {
         let Some((pages, checkpoints)) = self.noted else {
             return;
         };
-        if self.is_unproven.take() {
-            // Something else was under way after all.
-            checkpoints.borrow_mut().pop();
-        }
+        checkpoints.borrow_mut().pop_if(|last| last.unconfirmed.is_some());
         let is_busy = self.cluster.clock().is_waited_for() || !self.going.borrow().is_empty();
-        if !self.has_acted.replace(false) || is_busy {
+        // A replay takes its time from the last answer, so it cannot arrive here after a pause.
+        if is_busy || self.answered_at.get() != Some(self.now()) {
             return;
         }
-        self.is_unproven.set(true);
         checkpoints.borrow_mut().push(Checkpoint {
-            at: self.cluster.clock().now(),
-            // That it is about to act is written already.
-            entry_count: pages.borrow().entry_count() - usize::from(is_act),
+            unconfirmed: Some(step.clone()),
+            journal: pages.borrow().checkpoint_at(step),
+            done_count: self.done.borrow().len(),
             cluster: self.cluster.fork(),
             point_count: self.points.borrow().len(),
             event_count: self.seen.borrow().events.len(),
@@ -77,17 +75,14 @@ impl FaultInjector<'_> {
         });
     }
 
-    /// Takes a checkpoint back if anything but what was begun there has happened until that has ended:
-    /// where nodes go on side by side, those that set out there would do so in another order.
-    pub(super) fn prove_checkpoint(&self) {
-        let Some((_, checkpoints)) = self.noted.filter(|_| self.is_unproven.take()) else {
-            return;
-        };
-        let event_count = self.seen.borrow().events.len();
-        let is_busy = self.cluster.clock().is_waited_for();
-        checkpoints
-            .borrow_mut()
-            .pop_if(|last| last.event_count != event_count || is_busy);
+    /// Keeps the last checkpoint if the first point after it belongs to its step. Otherwise the step cache could
+    /// skip that step, and a run would miss its checkpoint.
+    pub(super) fn confirm_checkpoint(&self, point: &StepPath) {
+        if let Some((_, checkpoints)) = self.noted {
+            checkpoints
+                .borrow_mut()
+                .pop_if(|last| last.unconfirmed.take().is_some_and(|step| !point.is_in(&step)));
+        }
     }
 
     /// All that the run has gone through.
@@ -109,12 +104,7 @@ impl FaultInjector<'_> {
         });
         let points = &course.points[..checkpoint.point_count];
         self.points.replace(points.to_vec());
-        let done = course.done.iter().map(|(act, points)| {
-            let before = points.iter().filter(|point| **point <= checkpoint.point_count);
-            (act.clone(), before.copied().collect::<Vec<usize>>())
-        });
-        self.done
-            .replace(done.filter(|(_, points)| !points.is_empty()).collect());
+        self.done.replace(course.done[..checkpoint.done_count].to_vec());
         self.judge.replace(checkpoint.judge.clone());
         self.by_hand.replace(checkpoint.by_hand.clone());
         self.steps.set(checkpoint.steps);

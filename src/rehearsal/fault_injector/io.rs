@@ -1,5 +1,6 @@
 //! The I/O of a rehearsed run: its clock, its transport and its person.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -8,7 +9,8 @@ use super::super::elsewhere::is_felt;
 use super::super::fault_plan::{Crossing, FaultKind};
 use super::{Cut, FaultInjector};
 use crate::transport::{
-    Answer, Clock, Outcome, Person, Purpose, Question, QuestionKind, Request, Transport, TransportError,
+    Answer, Clock, Outcome, Person, Purpose, Question, QuestionKind, Request, StepPath, Transport,
+    TransportError,
 };
 
 /// By how much a look at a cluster in which nothing is due is put off at most, and until when.
@@ -39,6 +41,10 @@ impl Clock for FaultInjector<'_> {
 
 #[async_trait(?Send)]
 impl Transport for FaultInjector<'_> {
+    fn begin_step(&self, path: &StepPath) {
+        self.note_checkpoint(path);
+    }
+
     async fn carry_out(&self, request: &Request) -> Result<Outcome, TransportError> {
         let crossing = match request.purpose {
             Purpose::Act => Crossing::Act,
@@ -51,8 +57,10 @@ impl Transport for FaultInjector<'_> {
         let mut foreseen = self.foresee(&arrival, request);
         let replied = self.carry_out_with_faults(request, &arrival).await;
         foreseen.retain(|one| !is_felt(one, &replied));
-        if let Some(point) = self.points.borrow_mut().get_mut(arrival.number.wrapping_sub(1)) {
-            point.foreseen = foreseen;
+        if !foreseen.is_empty()
+            && let Some(point) = self.points.borrow_mut().get_mut(arrival.number.wrapping_sub(1))
+        {
+            Arc::make_mut(point).foreseen = foreseen;
         }
         if arrival.faults.contains(&FaultKind::KilledAfter) {
             return self.leave(Cut::Killed).await;
@@ -96,7 +104,7 @@ impl Person for FaultInjector<'_> {
             true => Answer::Yes,
             false => self.cluster.person(Box::new(Obedient)).ask(question).await,
         };
-        self.prove_checkpoint();
+        self.answered_at.set(Some(self.now()));
         if answer == Answer::Yes && question.kind == QuestionKind::Manual {
             self.by_hand.borrow_mut().insert(which);
         }
