@@ -1,4 +1,4 @@
-# Reckoning with values, and with sets of nodes.
+# Arithmetic on values and node sets.
 
 # a + b
 function plus(a, b) {
@@ -30,7 +30,7 @@ function negative(a) {
     return reckon("i0", "-", a)
 }
 
-# Reckons with two values of any kind.
+# Applies an operator to two values of any type.
 function reckon(a, sign, b,    tag, other, found, shown) {
     if (failed(a)) return a
     if (failed(b)) return b
@@ -51,7 +51,7 @@ function reckon(a, sign, b,    tag, other, found, shown) {
     return "!f" @out_of_range(shown)
 }
 
-# The value, or "/0" by zero, ">" out of range, and nothing for what does not go together.
+# Returns the result, "/0" for division by zero, ">" if out of range, or "" for incompatible types.
 function calculate(a, tag, sign, b, other,    one, two, sum) {
     if (tag == "?") return a
     if (other == "?") return b
@@ -79,7 +79,7 @@ function calculate(a, tag, sign, b, other,    one, two, sum) {
     return ""
 }
 
-# Reckons with "at least so many", which stays so when something is added.
+# Arithmetic on a lower bound ("at least N"). A sum is again a lower bound.
 function calculate_least(a, tag, sign, b, other,    why, sum) {
     why = tag == "a" ? unsure(a) : unsure(b)
     if (tag == "a" && other == "i") {
@@ -95,12 +95,12 @@ function calculate_least(a, tag, sign, b, other,    why, sum) {
     return sum == ">" ? sum : "a" sum " " why
 }
 
-# A number with its tag; what is out of range has none.
+# Prefixes a number with its type tag, unless it is out of range.
 function with_tag(tag, number) {
     return number == ">" ? number : tag number
 }
 
-# Reckons with whole numbers; ">" where the result or a part of it is not exact.
+# Integer arithmetic. Returns ">" if the result or an operand is too large to be exact.
 function reckon_whole(one, sign, two,    number) {
     if (!is_safe(one + 0) || !is_safe(two + 0)) return ">"
     if (sign == "+") number = one + two

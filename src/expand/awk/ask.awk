@@ -1,6 +1,6 @@
-# Probes: their answers lie in a folder; what is not there yet is written down as a need.
+# Probes (read-only commands). Results are read from a directory; missing ones are requested from the shell.
 
-# Reads which probes were asked.
+# Loads the probes requested so far.
 function load_answers(    number, path, line, place, limit, command) {
     for (number = 1; ; number++) {
         path = ENVIRON["QUORATE_LOOK"] "/" number ".ask"
@@ -27,9 +27,9 @@ function read_lines(path,    line, text) {
     return text
 }
 
-# Looks an answer up: empty when it is there, else an error. It is told in `answer_status`,
-# `answer_out` and `answer_err`, or in `answer_silent` when there was none; `answer_command`
-# and `answer_place` say what was asked.
+# Looks up a probe result, or requests it. Returns "" if it is available, otherwise an error. Sets `answer_status`,
+# `answer_out` and `answer_err`, or `answer_silent` if the node did not respond. `answer_command` and
+# `answer_place` identify the probe.
 function answer(place, command, limit,    seconds, number, path) {
     if (place == "") return "!f" @needs_node("a command")
     if (failed(limit)) return limit
@@ -62,8 +62,8 @@ function read_answer(number,    path) {
     answered_err[number] = read_lines(path ".err")
 }
 
-# What a probe gave, as text; `ok` are the statuses that count as success, a blank between, and
-# `expected` is what the text must match, if anything.
+# The output of a probe, as text. `ok` lists the accepted exit statuses, separated by spaces.
+# `expected` is an optional pattern that the output must match.
 function probe_value(place, command, limit, ok, expected,    why) {
     why = answer(place, command, limit)
     if (why != "") return why
@@ -74,7 +74,7 @@ function probe_value(place, command, limit, ok, expected,    why) {
     return "t" answer_out
 }
 
-# Whether a command succeeds; `no` are the statuses that say no, a blank between.
+# Whether a command succeeds. `no` lists the exit statuses that mean no, separated by spaces.
 function succeeds(place, command, limit, no,    why) {
     why = answer(place, command, limit)
     if (why != "") return why
@@ -84,30 +84,30 @@ function succeeds(place, command, limit, no,    why) {
     return "?" ended_with() said_last()
 }
 
-# The command that was asked for its status, its node and the status, as text.
+# Describes a probe: its command, node and exit status.
 function explain_status(place, command, limit,    why) {
     why = answer(place, command, limit)
     if (why != "") return why
     return "t" (answer_silent != "" ? not_answered() : ended_with())
 }
 
-# Says that nobody answered.
+# The message for a probe that got no response.
 function not_answered() {
     return @no_answer_to(answer_place, answer_command, answer_silent)
 }
 
-# Says with which status a command ended.
+# The message for the exit status of a probe.
 function ended_with() {
     return @probe_ended_with(answer_command, answer_place, answer_status)
 }
 
-# The last line of what a command wrote as its errors, after a colon.
+# A colon and the last line of stderr, if there is one.
 function said_last(    line) {
     line = last_line(answer_err)
     return line == "" ? "" : ": " line
 }
 
-# The numbers of a list, a blank between: statuses.
+# Converts a list of exit statuses to a space-separated string.
 function statuses(list,    count, at, numbers) {
     if (substr(list, 1, 1) == "i") return substr(list, 2)
     count = item_count(list)

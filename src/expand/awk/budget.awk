@@ -1,6 +1,6 @@
-# What a role may lose: who its members are, which are away, and how many may be.
+# Budgets: the members of a role, which of them are down, and how many may be.
 
-# Reads the tokens that this run holds. A member is masked for all but the body that holds its token.
+# Loads the tokens of this run. The state of a member is masked except in the block that holds its token.
 function load_tokens(    lines, count, at, words, body) {
     body = ENVIRON["QUORATE_BODY"]
     count = split(ENVIRON["QUORATE_TOKENS"], lines, "\n")
@@ -17,7 +17,7 @@ function load_tokens(    lines, count, at, words, body) {
     }
 }
 
-# Begins to count the members of a role by its table.
+# Starts counting the members of a role from its table.
 function start_members(table) {
     member_named = ""
     member_down = ""
@@ -31,7 +31,7 @@ function start_members(table) {
     member_known = substr(table, 1, 1) == "T"
 }
 
-# Takes in a row: the node, and whether it is up.
+# Adds one row: the node, and whether it is up.
 function add_member(node, up) {
     if (substr(node, 1, 1) == "n") {
         if (up != "byes") member_down = member_down " " substr(node, 2)
@@ -43,7 +43,7 @@ function add_member(node, up) {
     member_strange = member_strange "; " @unknown_member((is_unknown(node) ? substr(node, 2) : @unnamed_node()))
 }
 
-# The members are those of the table and of the group; who is missing in the table is down.
+# Merges the members from the table and the group. A node missing from the table counts as down.
 function end_members(name) {
     member_group = group(name)
     member_named = "N" sort_nodes(member_named)
@@ -58,7 +58,7 @@ function end_members(name) {
     return "yes"
 }
 
-# A role whose members nobody tells: those of its group.
+# Uses the group as the member list when the cluster reports none.
 function group_members(name) {
     start_members("T\036")
     member_all = member_group = group(name)
@@ -66,7 +66,7 @@ function group_members(name) {
     return "yes"
 }
 
-# What a loss comes to, in the unit of the budget; `losing` is one more node, or empty.
+# Counts the loss in the unit of the budget and returns whether it fits. `losing` is one more node, or empty.
 function count_loss(key, budget, number, variable, losing,    away, names, count, at, domains, domain) {
     away = nodes_union("N" sort_nodes(token_held[key]), nodes_difference(member_down, "N" sort_nodes(token_replaced[key])))
     if (losing != "") away = nodes_union(away, "N" losing)
@@ -90,7 +90,7 @@ function domain_name(node, variable,    known) {
     return known == "" ? node : substr(known, 2)
 }
 
-# Answers whether a token is free for a node: yes; or no or unknown, then the advice and the numbers.
+# Prints whether the budget allows losing a node: yes, or else no or unknown with advice and counts.
 function put_loss(counted, key, service, budget, number, variable, words, node,    held, others, away, stay) {
     put_error(counted)
     if (count_loss(key, budget, number, variable, node)) put("yes")
@@ -110,7 +110,7 @@ function put_loss(counted, key, service, budget, number, variable, words, node, 
     put("no\n" @start_missing() "\n" stay)
 }
 
-# Answers which of the members that this run has out the cluster itself shows as gone.
+# Prints the members that this run took down and that the cluster also reports as gone.
 function put_gone(counted, key,    held, gone) {
     put_error(counted)
     held = "N" sort_nodes(token_held[key])
@@ -118,22 +118,22 @@ function put_gone(counted, key,    held, gone) {
     put(member_blind == "" ? substr(nodes_intersection(held, gone), 2) : "")
 }
 
-# Answers whether a role is within its budget now: yes; or no or unknown, then the missing members.
+# Prints whether a role is within its budget: yes, or else no or unknown with the missing members.
 function put_within(counted, key, budget, number, variable) {
     put_error(counted)
     if (count_loss(key, budget, number, variable, "")) put("yes")
     put((member_blind != "" ? "unknown" : "no") "\n" @members_away(loss_away, loss_members, show(loss_nodes), loss_may))
 }
 
-# Answers whether one more stop takes a role below its budget. Where nobody can tell any more who is up, the
-# tokens of this run do.
+# Prints whether one more stop would exceed the budget of a role. If the cluster can no longer report which members
+# are up, counts the tokens of this run instead.
 function put_beyond(counted, name, key, budget, number, variable, node) {
     if (needs(counted)) exit 10
     if (failed(counted) || member_blind != "") group_members(name)
     put(count_loss(key, budget, number, variable, node) ? "no" : "yes")
 }
 
-# Answers whether a group is what the members of its role are: yes, or how they differ.
+# Prints yes if a group matches the members of its role, otherwise the differences.
 function put_difference(counted, name, service, takes_away,    missing, extra, parts) {
     put_error(counted)
     if (member_blind != "") {

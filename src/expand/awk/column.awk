@@ -1,12 +1,12 @@
-# What the filters share: the values of a list or of a column of a table.
+# Helpers for filters that work on a list or a table column.
 
-# What a filter says to a value that it does not take; an unknown one stays unknown.
+# The error for a value that a filter does not accept. An unknown value stays unknown.
 function not_taken(name, takes, v) {
     if (is_unknown(v)) return v
     return "!f" @takes_other(name, takes, kind_name_of(v))
 }
 
-# What a filter says when nothing was found in a text; empty where `or none` accepts it, as of a blank text.
+# The error for a filter that found nothing. Empty if `or none` is given and the text is blank.
 function nothing_found(name, what, text, or_none, instead,    lines, count, at) {
     what = "!f" @finds(name, what)
     if (!or_none) return what
@@ -16,7 +16,7 @@ function nothing_found(name, what, text, or_none, instead,    lines, count, at) 
     return @not_blank(what, show_line(trim(lines[at])), instead)
 }
 
-# How to search among the lines that are about something, where others stand beside them.
+# The hint to select the relevant lines before searching mixed output.
 function keep_lines_first(name) {
     return @keep_lines_first(name)
 }
@@ -26,13 +26,13 @@ function is_textual(v) {
     return v != "" && index("tpSx", substr(v, 1, 1)) > 0
 }
 
-# The text of an argument; empty when it is none.
+# The text of an argument; empty if it is not text.
 function argument_text(v) {
     if (substr(v, 1, 1) == "x") return written_pattern(v)
     return is_textual(v) ? substr(v, 2) : ""
 }
 
-# What a filter says to a column that is not there.
+# The error for a missing column.
 function no_column(name, column) {
     return "!f" @finds_no_column(name, column)
 }
@@ -42,7 +42,7 @@ function is_bare(table) {
     return substr(table, 1, 1) == "T" && header_of(table) == "" && !row_count(table) && or_more(table) == ""
 }
 
-# The one column that is not the node's, when there is just one; else empty.
+# The name of the only non-node column; empty unless there is exactly one.
 function sole_column(header,    columns, count, at, found, name) {
     count = split(header, columns, "\037")
     for (at = 1; at <= count; at++) {
@@ -53,7 +53,7 @@ function sole_column(header,    columns, count, at, found, name) {
     return found == 1 ? name : ""
 }
 
-# The cells of a table under the column at a place, as a list.
+# The cells of the column at an index, as a list.
 function column_cells(table, place,    rows, at, list) {
     list = "L"
     rows = row_count(table)
@@ -78,7 +78,7 @@ function list_or_column(name, v, column,    tag, place, wanted) {
     return column_cells(v, place)
 }
 
-# The same where each value is known and there are surely no more.
+# Like `list_or_column`, but unknown if any value is unknown or rows may be missing.
 function items_of(name, v, column,    list) {
     list = list_or_column(name, v, column)
     if (failed(list) || is_unknown(list)) return list

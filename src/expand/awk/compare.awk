@@ -1,18 +1,18 @@
-# Conditions: byes, bno, or ?why where it cannot be told.
+# Conditions: "byes" (yes), "bno" (no), or "?" and a reason (unknown).
 
 # 1 or 0 as yes or no.
 function yes_or_no(holds) {
     return holds ? "byes" : "bno"
 }
 
-# Both; no wins over unknown, since one sure no decides.
+# Logical and. No takes precedence over unknown.
 function both(a, b) {
     if (failed(a) || a == "bno") return a
     if (failed(b) || b == "bno") return b
     return is_unknown(a) ? a : b
 }
 
-# Either; yes wins over unknown.
+# Logical or. Yes takes precedence over unknown.
 function either(a, b) {
     if (failed(a) || a == "byes") return a
     if (failed(b) || b == "byes") return b
@@ -30,7 +30,7 @@ function truth(v) {
     return "!f" show(v) " is not a condition"
 }
 
-# What makes a comparison an error or unknown before it begins; empty when nothing does.
+# The operand that makes a comparison an error or unknown; empty if neither does.
 function not_compared(a, b) {
     if (failed(a)) return a
     if (failed(b)) return b
@@ -69,7 +69,7 @@ function less_than(a, b) {
 
 # a in b
 function is_in(a, b,    tag, found, count, at) {
-    # Whatever it is, it is not in a set that has nothing in it.
+    # Even an unknown value cannot be in an empty set.
     if (is_unknown(a) && (b == "L" || b == "N")) return "bno"
     if (not_compared(a, b) != "") return not_compared(a, b)
     tag = substr(b, 1, 1)
@@ -98,7 +98,7 @@ function matches(a, b) {
     return yes_or_no(show(a) ~ awk_pattern(b))
 }
 
-# Whether two values are the same, unknown when that hangs on something unknown.
+# Whether two values are equal; unknown if that depends on an unknown value.
 function equal(a, b,    tag, other, count, at, found) {
     if (is_unknown(a)) return a
     if (is_unknown(b)) return b
@@ -122,18 +122,18 @@ function equal(a, b,    tag, other, count, at, found) {
     return yes_or_no(value_key(a) == value_key(alike(b, a)))
 }
 
-# Whether at least so many can be just so many.
+# Whether "at least N" equals a number: no if the number is below N, otherwise unknown.
 function equal_at_least(a, b) {
     if (compare_digits(substr(b, 2), least_of(a)) < 0) return "bno"
     return "?" unsure(a)
 }
 
-# The number of "at least so many".
+# The N of "at least N".
 function least_of(v) {
     return substr(v, 2, index(v, " ") - 2)
 }
 
-# A value as the kind that a model is, where it is a text that can be read so.
+# Converts a value from or to text to match the type of `model`, if possible.
 function alike(v, model,    tag, other, found) {
     tag = substr(v, 1, 1)
     other = substr(model, 1, 1)
@@ -150,7 +150,7 @@ function in_order(a, words, b) {
     return not_compared(a, b) != "" ? not_compared(a, b) : ordered(a, words, b)
 }
 
-# The same for known values. "So many or more" is sure only upwards.
+# Compares two known values. "At least N" decides the result only if every larger number would agree.
 function ordered(a, words, b,    tag, other, upwards, sure, order) {
     tag = substr(a, 1, 1)
     other = substr(b, 1, 1)

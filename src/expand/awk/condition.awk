@@ -1,6 +1,6 @@
-# How many rows of a table meet a condition, and what a guard answers.
+# Quantifiers over table rows, and guard verdicts.
 
-# Begins to count the rows of a table, or of a row, or of what is unknown.
+# Starts counting the rows of a table, a single row or an unknown value.
 function counted_start(table,    tag) {
     tag = substr(table, 1, 1)
     if (tag == "!") return table
@@ -8,7 +8,7 @@ function counted_start(table,    tag) {
     return "K" row_count(table) "\036" 0 "\036" 0 "\036" 0 "\036" (tag == "?" ? esc(table) : "") "\036" esc(or_more(table)) "\036\036"
 }
 
-# Counts a row by what the condition says of it.
+# Counts a row as yes, no or unknown, according to its condition.
 function counted_add(counted, row, found,    part, place) {
     if (failed(counted)) return counted
     if (failed(found)) return found
@@ -24,7 +24,7 @@ function counted_add(counted, row, found,    part, place) {
     return part[1] "\036" part[2] "\036" part[3] "\036" part[4] "\036" part[5] "\036" part[6] "\036" part[7] "\036" part[8]
 }
 
-# What a quantifier says of the rows: all, none, some, at-least, at-most or exactly `wanted`.
+# Applies a quantifier to the counts: all, none, some, at-least, at-most or exactly `wanted`.
 function quantify(kind, counted, wanted, or_none,    part, total, least, no, unsure_count, why, most, endless) {
     if (failed(counted)) return counted
     split(counted, part, "\036")
@@ -49,8 +49,8 @@ function quantify(kind, counted, wanted, or_none,    part, total, least, no, uns
     return between(!endless && least == wanted && most == wanted, least > wanted || (!endless && most < wanted), why)
 }
 
-# What a quantifier says of no rows at all: a parser that matched nothing must not pass for a
-# cluster where nothing is wrong.
+# Applies a quantifier to an empty table. A parser that matched nothing must not be mistaken for a
+# healthy cluster.
 function quantify_none(kind, wanted, or_none) {
     if (kind == "some") return "bno"
     if (kind !~ /^(at-least|exactly)/) return yes_or_no(or_none)
@@ -66,12 +66,12 @@ function wanted_count(v) {
     return v ~ /^i-/ ? 0 : substr(v, 2) + 0
 }
 
-# Yes or no when it is sure, else unknown.
+# Yes or no if certain, otherwise unknown.
 function between(sure_yes, sure_no, why) {
     return sure_yes ? "byes" : sure_no ? "bno" : why
 }
 
-# Why a quantifier does not hold, as text: how many rows of what keep the rule, and those that do not.
+# Explains why a quantifier does not hold: how many rows meet the condition, and which rows are at fault.
 function explain_rows(kind, words, counted, what, rule,    part, place, text) {
     if (failed(counted)) return counted
     split(counted, part, "\036")
@@ -83,28 +83,28 @@ function explain_rows(kind, words, counted, what, rule,    part, place, text) {
     return "t" text
 }
 
-# A guard that holds.
+# The verdict for a guard that holds.
 function verdict_yes() {
     return "Vy\036"
 }
 
-# A guard that does not hold, and why: a text.
+# The verdict for a guard that does not hold. The reason is a text.
 function verdict_no(reason) {
     return failed(reason) ? reason : "Vn\036" esc(substr(reason, 2))
 }
 
-# A guard that cannot be measured, and why: an unknown value, a text, or what failed.
+# The verdict for a guard that cannot be measured. The reason is an unknown value, a text or an error.
 function verdict_unknown(reason) {
     if (substr(reason, 1, 2) == "!?") return reason
     return "Vu\036" esc(failed(reason) ? message(reason) : substr(reason, 2))
 }
 
-# y, n or u.
+# The result of a verdict: y, n or u (unknown).
 function verdict_truth(v) {
     return substr(v, 2, 1)
 }
 
-# The reason of a verdict, as it is said.
+# The reason for a verdict, ready to print.
 function verdict_reason(v,    part) {
     split(v, part, "\036")
     return unesc(part[2])
@@ -124,7 +124,7 @@ function verdict_value(v) {
     return verdict_truth(v) == "y" ? "byes" : verdict_truth(v) == "n" ? "bno" : "?" verdict_reason(v)
 }
 
-# Takes in what one more check found: no wins over unknown, unknown over yes; the first stays.
+# Merges another check into a verdict. No beats unknown, and unknown beats yes. A tie keeps the first reason.
 function verdict_merge(v, found,    part, count, at, steady, one, two) {
     if (failed(v)) return v
     if (failed(found)) return found
@@ -139,7 +139,7 @@ function verdict_merge(v, found,    part, count, at, steady, one, two) {
     return found steady
 }
 
-# Takes in a value whose change means that something restarted meanwhile.
+# Adds a value that must stay constant. A change means that something restarted.
 function verdict_steady(v, value) {
     if (failed(v)) return v
     if (failed(value)) return value

@@ -1,6 +1,6 @@
-# Sets of nodes as they are written: node[01-16/2],other!@group.
+# Parsing of node set expressions such as node[01-16/2],other!@group.
 
-# The nodes of a written set, each looked up in the inventory.
+# Expands a node set expression and looks up each node in the inventory.
 function expand_nodes(text,    found, names, count, at, set) {
     found = expand_written(text, 1)
     if (failed(found)) return found
@@ -13,7 +13,7 @@ function expand_nodes(text,    found, names, count, at, set) {
     return "N" sort_nodes(set)
 }
 
-# The names of a written set; `with_groups` says whether any group is known.
+# Expands a node set expression to names. Groups are resolved only if `with_groups` is set.
 function expand_written(text, with_groups,    operator, set, term) {
     set_rest = text
     set_left = 1000000
@@ -38,12 +38,12 @@ function expand_written(text, with_groups,    operator, set, term) {
     return set
 }
 
-# The first letter of what is not yet read.
+# The next unread character.
 function next_letter() {
     return set_rest == "" ? "" : first_letters(set_rest, 1)
 }
 
-# Reads one name, folded or of a group.
+# Parses one node or group name, which may contain ranges.
 function read_term(with_groups,    is_group, parts, letter, names, count, at, set, found) {
     is_group = sub(/^@/, "", set_rest)
     count = read_parts(parts, is_group)
@@ -92,7 +92,7 @@ function named_set(name,    source, other, set) {
     return set
 }
 
-# The nodes that fit a name in which * stands for any letters and ? for one.
+# The nodes that match a pattern, where * matches any characters and ? matches one.
 function fitting_nodes(name, with_groups,    pattern, names, count, at, fitting) {
     if (!with_groups) return "!fonly an inventory knows which nodes `" name "` stands for"
     pattern = name
@@ -105,7 +105,7 @@ function fitting_nodes(name, with_groups,    pattern, names, count, at, fitting)
     return fitting == "" ? "!f" @no_node_fits(name) : fitting
 }
 
-# Cuts a folded name into its texts ("t") and numbers in brackets ("[") and gives their number.
+# Splits a name into literal parts ("t") and bracketed ranges ("["). Returns the number of parts.
 function read_parts(parts, is_group,    count, end, found, name) {
     # Groups may have letters of any language.
     name = is_group ? "^[^][[:space:][:cntrl:]!\"#$%&'()+,/;<=>@\\\\^`{|}~]+" : "^[A-Za-z0-9_.:*?-]+"
@@ -126,7 +126,7 @@ function read_parts(parts, is_group,    count, end, found, name) {
     }
 }
 
-# Reads what stands between two brackets, 01-10/2,15: first, last, step and width of each.
+# Parses the ranges inside brackets, such as 01-10/2,15. Returns the first, last, step and width of each.
 function read_stretches(text,    pieces, count, at, found, all) {
     count = split(text, pieces, ",")
     if (!count) return "!f" @missing_numbers()
@@ -169,14 +169,14 @@ function read_stretch(text,    range, step, from, until, why, width) {
     return from " " until " " bare_digits(step) " " width
 }
 
-# What is wrong with a number of a range; empty when nothing is.
+# The error for an invalid number in a range; empty if it is valid.
 function odd_number(text) {
     if (text == "") return @missing_range_end()
     if (text !~ /^[0-9]+$/) return @not_a_range(text)
     return length(text) > 18 ? @too_many_digits(text, "18") : ""
 }
 
-# The names, each text with each number; counted before anything is made.
+# Builds every name from the parts, after checking the size limits.
 function expand_parts(parts, count,    at, total, letters, stretches, stretch, many, sum, numbers, names, made, one, all, name_count, number_count) {
     total = 1
     for (at = 1; at <= count; at++) {
@@ -210,7 +210,7 @@ function expand_parts(parts, count,    at, total, letters, stretches, stretch, m
     return all
 }
 
-# The numbers of some stretches, each with its zeros in front.
+# Expands ranges to zero-padded numbers.
 function stretch_numbers(text,    stretches, count, at, stretch, number, last, digits, all) {
     count = split(text, stretches, ",")
     for (at = 1; at <= count; at++) {
@@ -219,7 +219,7 @@ function stretch_numbers(text,    stretches, count, at, stretch, number, last, d
             all = all " " stretch[1]
             continue
         }
-        # Some awks take a zero in front for octal digits.
+        # Some awks treat a number with a leading zero as octal.
         last = bare_digits(stretch[2]) + 0
         if (!is_safe(last + stretch[3])) return "!f" @out_of_range(stretch[2])
         for (number = bare_digits(stretch[1]) + 0; number <= last; number += stretch[3]) {

@@ -1,6 +1,6 @@
-# What was measured, as the table or value that a fact declares.
+# Conversion of measurements to the table or type that a fact declares.
 
-# A measured value under the declared columns of a table; `fact` names the fact.
+# Converts a measured value to a table with the declared columns. `fact` is the name of the fact.
 function conform(v, columns, fact,    tag) {
     tag = substr(v, 1, 1)
     if (tag == "!" || tag == "?") return v
@@ -11,12 +11,12 @@ function conform(v, columns, fact,    tag) {
     return "!f`" show(v) "` is not of type table(" columns_text(columns) ")"
 }
 
-# A measured value as the declared kind that is no table.
+# Converts a measured value to a declared type other than a table.
 function conform_plain(v, code) {
     return coerce(v, code)
 }
 
-# The names of columns between back quotes; of very many the first.
+# The column names in backquotes, limited to `most` unless that is 0.
 function column_names(header, most,    columns, count, at, names) {
     count = split(header, columns, "\037")
     for (at = 1; at <= count && (!most || at <= most); at++)
@@ -24,7 +24,7 @@ function column_names(header, most,    columns, count, at, names) {
     return names (most && count > most ? " …" : "")
 }
 
-# Whether a table has not one of the columns that are declared; the node is added by `on`.
+# Whether a table has none of the declared columns. Ignores `node`, which `on` adds.
 function is_foreign(table, declared,    columns, count, at, known, read) {
     count = split(declared, columns, "\037")
     for (at = 1; at <= count; at++) known[column_name(columns[at])] = 1
@@ -38,7 +38,7 @@ function is_foreign(table, declared,    columns, count, at, known, read) {
     return read > 0
 }
 
-# A table under declared columns, in their order and of their kinds.
+# Converts a table to the declared columns, with their order and types.
 function convert_table(table, declared,    columns, width, places, rows, at, place, cells, row, found) {
     width = split(declared, columns, "\037")
     for (place = 1; place <= width; place++)
@@ -55,7 +55,7 @@ function convert_table(table, declared,    columns, width, places, rows, at, pla
     return found
 }
 
-# A cell as what its column declares; what cannot be had is unknown and says why.
+# Converts a cell to its column type. A missing or invalid cell becomes unknown, with a reason.
 function convert_cell(table, cells, place, column,    name, kind, v, tag, text, found) {
     name = column_name(column)
     kind = column_kind(column)
@@ -66,7 +66,7 @@ function convert_cell(table, cells, place, column,    name, kind, v, tag, text, 
     if (tag == "?") return "?" unsure(v)
     if (kind == "*") return v
     if (tag != "t") {
-        # JSON has bare numbers only; of a size they are the bytes.
+        # JSON numbers have no unit, so a size is in bytes.
         if (tag == "i" && kind == "s" && v !~ /^i-/) return "s" substr(v, 2)
         if (tag == "a" && kind == "i") return v
         if (index("LTR", tag) && tag == substr(kind, 1, 1)) return v
@@ -79,7 +79,7 @@ function convert_cell(table, cells, place, column,    name, kind, v, tag, text, 
     return failed(found) ? "?`" name "`: " message(found) : found
 }
 
-# Whether the cells of a column say which thing a row speaks of, rather than how that thing is.
+# Whether a column identifies the subject of a row rather than describing its state.
 function is_identity(column,    name, kind) {
     name = column_name(column)
     kind = column_kind(column)
@@ -87,7 +87,7 @@ function is_identity(column,    name, kind) {
     return kind == "i" && name ~ /id$/
 }
 
-# Whether a row speaks of a member that this run has out, and says nothing but who it is.
+# Whether a row belongs to a member that this run took down, and only its identity is known.
 function is_hidden(row,    columns, cells, width, place, is_out, told) {
     width = split(header_of(row), columns, "\037")
     split(cells_of(row), cells, "\037")
@@ -100,7 +100,7 @@ function is_hidden(row,    columns, cells, width, place, is_out, told) {
     return is_out && told
 }
 
-# Hides what the rows of members that are out say, but for ids and nodes: the view lags.
+# Masks the rows of members that this run took down, except IDs and nodes: the cluster may report stale state.
 function masked_table(v, fact,    columns, width, rows, at, place, row, cells, node, cells_text, found) {
     if (substr(v, 1, 1) != "T") return v
     width = split(header_of(v), columns, "\037")
@@ -126,12 +126,12 @@ function masked_table(v, fact,    columns, width, rows, at, place, row, cells, n
     return found
 }
 
-# Begins to gather what each node gives.
+# Starts collecting one value per node.
 function gather_start() {
     return "L"
 }
 
-# Takes in what a node gives. What failed is unknown; what must be asked first is asked of all.
+# Adds the value of a node. An error becomes unknown. Missing probes are requested for all nodes.
 function gather_add(gathered, node, v) {
     if (substr(gathered, 1, 2) == "!?") return gathered
     if (substr(v, 1, 2) == "!?") return v
@@ -139,8 +139,8 @@ function gather_add(gathered, node, v) {
     return list_add(list_add(gathered, "n" node), v)
 }
 
-# A table with a column `node` of what each node gave: rows keep their columns, a table's rows
-# each get their node, anything else stands in a column `value`. Cells go by the names of their columns.
+# Builds a table of the collected values with a `node` column. Rows keep their columns, each row of a table gets
+# its node, and other values go in a `value` column. Cells are matched by column name.
 function gather_end(gathered,    count, at, v, tag, kind, model, header, width, place, cells, rows, row, why) {
     if (failed(gathered)) return gathered
     count = item_count(gathered)
@@ -172,7 +172,7 @@ function gather_end(gathered,    count, at, v, tag, kind, model, header, width, 
     return "T" esc(why) "\036" header rows
 }
 
-# A header with the columns of another that it lacks.
+# Extends a header with the missing columns of another.
 function with_columns(header, other,    columns, count, at) {
     count = split(other, columns, "\037")
     for (at = 1; at <= count; at++)
@@ -181,7 +181,7 @@ function with_columns(header, other,    columns, count, at) {
     return header
 }
 
-# The cells of a row under another header; what it lacks is unknown.
+# Rearranges the cells of a row for another header. Missing cells are unknown.
 function spread_cells(node, row, header,    columns, count, at, name, place, cells) {
     count = split(header, columns, "\037")
     for (at = 1; at <= count; at++) {

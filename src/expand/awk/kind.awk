@@ -1,6 +1,6 @@
-# Kinds of values, and how they are called.
+# Value types (kinds) and their names.
 
-# The kind of a value, as far as the value alone tells.
+# The type of a value, as far as it can be inferred from the value alone.
 function kind_of(v,    tag) {
     tag = substr(v, 1, 1)
     if (tag == "?" || tag == "!") return "*"
@@ -9,7 +9,7 @@ function kind_of(v,    tag) {
     return tag
 }
 
-# A kind as a script writes it.
+# The name of a type in runbook syntax.
 function kind_name(code,    tag) {
     tag = substr(code, 1, 1)
     if (tag == "[") return code
@@ -34,7 +34,7 @@ function kind_name(code,    tag) {
     return "anything"
 }
 
-# The kind of a value as a script writes it, tables and rows with their columns.
+# The type of a value in runbook syntax, including the columns of a table or row.
 function kind_name_of(v,    tag) {
     tag = substr(v, 1, 1)
     if (tag == "T") return "table(" columns_text(header_of(v)) ")"
@@ -43,7 +43,7 @@ function kind_name_of(v,    tag) {
     return kind_name(kind_of(v))
 }
 
-# The columns of a header as a script declares them.
+# The columns of a header in runbook syntax.
 function columns_text(header,    columns, count, at, text) {
     count = split(header, columns, "\037")
     for (at = 1; at <= count; at++)

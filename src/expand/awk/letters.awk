@@ -1,4 +1,4 @@
-# Texts letter by letter. Bytes from 128 on are parts of letters.
+# String helpers. Bytes of 128 and above belong to multibyte characters.
 
 # Drops the blanks around a text.
 function trim(text) {
@@ -7,7 +7,7 @@ function trim(text) {
     return text
 }
 
-# A text with another text in each place of an old one.
+# Replaces every occurrence of `old` with `new`.
 function replace_all(text, old, new,    at, done) {
     while ((at = index(text, old)) > 0) {
         done = done substr(text, 1, at - 1) new
@@ -16,7 +16,7 @@ function replace_all(text, old, new,    at, done) {
     return done text
 }
 
-# Cuts a text into lines and gives their number.
+# Splits a text into lines and returns their count.
 function text_lines(text, lines,    count, at) {
     count = split(text, lines, "\n")
     for (at = 1; at < count; at++) sub(/\r$/, "", lines[at])
@@ -30,19 +30,19 @@ function last_line(text,    lines, count) {
     return count ? lines[count] "" : ""
 }
 
-# Cuts a text at blanks and gives the number of words.
+# Splits a text at whitespace and returns the word count.
 function split_words(text, words) {
     gsub(/[[:space:]]+/, " ", text)
     return split(text, words, " ")
 }
 
-# How many letters a text has.
+# The number of characters in a text.
 function letter_count(text) {
     gsub(/[\200-\277]/, "", text)
     return length(text)
 }
 
-# The first letters of a text.
+# The first `wanted` characters of a text.
 function first_letters(text, wanted,    at) {
     if (length(text) <= wanted) return text
     for (at = 1; at <= length(text); at++)
@@ -59,7 +59,7 @@ function show_line(line,    shown) {
     return shown (length(shown) < length(line) ? "..." : "")
 }
 
-# A text between quotes, with what cannot be seen written out.
+# Puts a text in double quotes and escapes special characters.
 function quoted_text(text,    at, letter, shown) {
     if (text !~ /[[:cntrl:]\\"]/) return "\"" text "\""
     for (at = 1; at <= length(text); at++) {

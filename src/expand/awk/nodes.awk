@@ -1,6 +1,6 @@
 # Nodes and sets of them; the generated `load_inventory` fills the tables that are read here.
 
-# What orders names as people count, byte by byte.
+# A key whose byte order sorts names naturally: node2 before node10.
 function natural_key(name,    rest, digits, key) {
     if (name in natural_keys) return natural_keys[name]
     rest = name
@@ -14,13 +14,13 @@ function natural_key(name,    rest, digits, key) {
     return natural_keys[name]
 }
 
-# -1, 0 or 1 as one name stands before, at or after another.
+# Compares two names in natural order. Returns -1, 0 or 1.
 function compare_names(one, two,    order) {
     order = compare_texts(natural_key(one), natural_key(two))
     return order ? order : compare_texts(one, two)
 }
 
-# Names in order, each once, a blank between.
+# Sorts space-separated names and removes duplicates.
 function sort_nodes(names,    found, count, at, sorted) {
     count = split(names, found, " ")
     for (at = 2; at <= count; at++) if (compare_names(found[at - 1], found[at]) > 0) break
@@ -30,7 +30,7 @@ function sort_nodes(names,    found, count, at, sorted) {
     return sorted
 }
 
-# Sorts a stretch of names, half by half.
+# Merge-sorts a range of names.
 function merge_names(names, first, last,    middle, one, two, at, sorted) {
     if (first >= last) return
     middle = int((first + last) / 2)
@@ -45,7 +45,7 @@ function merge_names(names, first, last,    middle, one, two, at, sorted) {
     for (at = first; at <= last; at++) names[at] = sorted[at]
 }
 
-# The nodes of both sets.
+# The nodes that are in either set.
 function nodes_union(a, b) {
     if (failed(a)) return a
     if (failed(b)) return b
@@ -91,8 +91,8 @@ function fold_nodes(names,    found, count, at, texts, family, families, kinds, 
     return text
 }
 
-# The texts of a name between its numbers, which go into `name_numbers`; what has more
-# digits than are counted with stays text.
+# Returns the text parts of a name and puts its numbers in `name_numbers`. A number with more than
+# 18 digits is treated as text.
 function name_texts(name,    texts) {
     name_numbers = ""
     while (match(name, /[0-9]+/)) {
@@ -107,8 +107,8 @@ function name_texts(name,    texts) {
     return texts name
 }
 
-# Writes a family in the shortest of the ways that are tried: members that agree in all places but one are
-# joined, place by place, and the order of the places decides what can be joined.
+# Folds names that differ only in their numbers. Names that differ in one position are merged, position by position.
+# The order of the positions affects the result, so several orders are tried and the shortest result wins.
 function fold_family(texts, members,    text, places, orders, tried, at, folded, best) {
     places = split(texts, text, "\037") - 1
     if (places < 1) return texts
@@ -121,7 +121,7 @@ function fold_family(texts, members,    text, places, orders, tried, at, folded,
     return best
 }
 
-# The orders of places that are tried: all of them for three places and fewer.
+# The position orders to try: all of them for up to three positions.
 function fold_orders(places,    place, up, down) {
     if (places == 2) return "2 1;1 2"
     if (places == 3) return "3 2 1;3 1 2;2 3 1;2 1 3;1 3 2;1 2 3"
@@ -132,7 +132,7 @@ function fold_orders(places,    place, up, down) {
     return places == 1 ? "1" : substr(down, 2) ";" substr(up, 2)
 }
 
-# Joins members in one order of their places, until none can be joined any more; leaves `fold_count`.
+# Merges names in one position order until no more can be merged. Sets `fold_count`.
 function fold_in_order(text, places, members, order,    member, count, before, place, turn, at, known, kept, key, numbers, all, folded) {
     count = split(members, member, "\036")
     split(order, place, " ")
@@ -169,13 +169,13 @@ function fold_in_order(text, places, members, order,    member, count, before, p
     return folded
 }
 
-# The numbers of each place, in one text.
+# Joins the numbers of all positions into one string.
 function join_numbers(numbers, places,    place, joined) {
     for (place = 1; place <= places; place++) joined = joined (place > 1 ? "\037" : "") numbers[place]
     return joined
 }
 
-# The numbers of one place, folded and in brackets when there are several.
+# The numbers of one position, as bracketed ranges if there are several.
 function fold_numbers(list,    numbers, count, at, first, wanted, width, folded) {
     count = split(list, numbers, ",")
     if (count < 2) return list
@@ -197,12 +197,12 @@ function fits_width(number, width) {
     return width ? length(number) == width : !padding(number)
 }
 
-# The width that zeros in front ask for; 0 without them.
+# The width of a zero-padded number; 0 if it is not padded.
 function padding(number) {
     return length(number) > 1 && substr(number, 1, 1) == "0" ? length(number) : 0
 }
 
-# The next number, at any length.
+# Increments a decimal string of any length.
 function next_number(digits,    nines) {
     nines = match(digits, /9+$/) ? RLENGTH : 0
     if (nines == length(digits)) digits = "0" digits
@@ -212,13 +212,13 @@ function next_number(digits,    nines) {
     return digits
 }
 
-# The name of the node that a text speaks of; empty when there is none.
+# The name of the node that a text refers to; empty if there is none.
 function find_node(text,    host, short_name) {
     if (text in node_index) return node_index[text]
     host = without_port(text)
     if (host in node_index) return node_index[host]
     if (!index(host, ".")) return ""
-    # An output may write node1.example.com for what the inventory calls node1.
+    # Command output may use node1.example.com for the inventory name node1.
     short_name = substr(host, 1, index(host, ".") - 1)
     if (short_name ~ /^[0-9]*$/ || !(short_name in node_whole)) return ""
     return node_index[short_name]
@@ -239,12 +239,12 @@ function node_named(text) {
     return "!f" @no_such_name("node", text)
 }
 
-# What the inventory knows of a node under a name, as text; empty when it knows nothing.
+# An inventory variable of a node, as text; empty if it is not set.
 function node_variable(node, name) {
     return (node, name) in node_value ? "t" node_value[node, name] : ""
 }
 
-# Whether anything is known of any node under a name.
+# Whether any node has this inventory variable.
 function has_variable(name) {
     return name in known_variable
 }
@@ -266,7 +266,7 @@ function group(name,    path, line, names) {
     return group_now[name]
 }
 
-# A value as a set of nodes; `what` says of what in an error.
+# Converts a value to a node set. `what` names the value in errors.
 function as_nodes(v, what,    tag, count, at, set) {
     if (failed(v)) return v
     v = unknown_value(v, what)

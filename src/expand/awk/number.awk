@@ -1,4 +1,4 @@
-# Whole numbers as decimal digits: compared at any length, reckoned with below 2^53.
+# Integers as decimal strings. Comparison works at any length, arithmetic below 2^53.
 
 # A number as digits.
 function number_text(number,    text) {
@@ -11,13 +11,13 @@ function is_safe(number) {
     return number < 9007199254740992 && number > -9007199254740992
 }
 
-# Digits without the zeros in front.
+# Strips leading zeros.
 function bare_digits(digits) {
     sub(/^0+/, "", digits)
     return digits == "" ? "0" : digits
 }
 
-# -1, 0 or 1 as one text of digits, perhaps with a minus, is below, at or above another.
+# Compares two decimal strings, which may be negative. Returns -1, 0 or 1.
 function compare_digits(one, two,    sign) {
     one = one ""
     two = two ""
@@ -28,14 +28,14 @@ function compare_digits(one, two,    sign) {
     return one < two ? -sign : sign
 }
 
-# -1, 0 or 1 as one text stands before, at or after another.
+# Compares two strings. Returns -1, 0 or 1.
 function compare_texts(one, two) {
     one = one ""
     two = two ""
     return one == two ? 0 : one < two ? -1 : 1
 }
 
-# -1, 0 or 1 for two versions, number by number; one left out is 0.
+# Compares two versions by component; a missing component is 0. Returns -1, 0 or 1.
 function compare_versions(one, two,    ones, twos, count, most, at, order) {
     count = split(one, ones, ".")
     most = split(two, twos, ".")

@@ -1,39 +1,39 @@
-# What the generated functions are made of, beside values themselves.
+# Helpers for the generated functions.
 
-# Reads what there is to know before a question is answered.
+# Loads the inventory, tokens and probes before an evaluation.
 function load() {
     load_inventory()
     load_tokens()
     load_answers()
 }
 
-# Whether something has to be asked first.
+# Whether a value is waiting for a probe.
 function needs(v) {
     return substr(v, 1, 2) == "!?"
 }
 
-# The node in hand.
+# The current node.
 function node_in_hand(place) {
     return place == "" || place == "@" ? "!f" @needs_node("`$node`") : "n" place
 }
 
-# What a guard answers that cannot go on.
+# The result of a guard that cannot continue: a probe request or an unknown verdict.
 function cannot(v) {
     return needs(v) ? v : verdict_unknown(v)
 }
 
-# A guard's answer where it is asked: what cannot be evaluated cannot be measured.
+# The final verdict of a guard. An evaluation error counts as unknown.
 function judged(v) {
     return failed(v) ? cannot(v) : v
 }
 
-# A verdict that says no more than a condition does.
+# Converts a plain condition to a verdict.
 function verdict_from(so) {
     if (failed(so)) return so
     return so == "byes" ? verdict_yes() : is_unknown(so) ? verdict_unknown(so) : so
 }
 
-# A verdict with the script's own words before its reason.
+# A negative verdict with the message from the runbook before its reason.
 function verdict_because(said, found) {
     return failed(said) ? said : verdict_no("t" substr(said, 2) ": " verdict_reason(found))
 }
@@ -43,12 +43,12 @@ function reason_of(found) {
     return failed(found) ? found : "t" verdict_reason(found)
 }
 
-# A condition that must be sure.
+# Turns an unknown condition into an error.
 function must_be_sure(so, what) {
     return is_unknown(so) ? "!f" @not_measured(what, substr(so, 2)) : so
 }
 
-# What stands under a name in a row, or what the inventory knows of a node; empty when nothing does.
+# Looks up a cell of a row or an inventory variable of a node; empty if there is none.
 function seen(row, name) {
     if (substr(row, 1, 1) == "R") return has_cell(row, name) ? cell(row, name) : ""
     if (substr(row, 1, 1) != "n") return ""
@@ -56,7 +56,7 @@ function seen(row, name) {
     return node_variable(substr(row, 2), name)
 }
 
-# The same where the name means nothing else.
+# Like `seen`, for a name with no other meaning: a missing one is unknown or an error.
 function in_row(row, name,    found) {
     found = seen(row, name)
     if (found != "") return found
@@ -64,7 +64,7 @@ function in_row(row, name,    found) {
     return "!f" @no_such_name(@named_in_rows(), name)
 }
 
-# What a `where` chooses from, as a list: rows, nodes or items.
+# The candidates of a `where`, as a list of rows, nodes or items.
 function choices(v,    tag, count, at, list) {
     tag = substr(v, 1, 1)
     if (tag == "T") {
@@ -77,13 +77,13 @@ function choices(v,    tag, count, at, list) {
     return "!f" @is_not(show(v), "a table")
 }
 
-# The same kind of thing with nothing in it yet.
+# An empty collection of the same type.
 function none_of(v,    tag) {
     tag = substr(v, 1, 1)
     return tag == "T" ? table_chosen(table_empty_like(v)) : tag
 }
 
-# Keeps what a condition surely says yes to; what cannot be told makes a table have more rows, perhaps.
+# Keeps an item if its condition is true. An unknown condition marks a table as possibly incomplete.
 function keep(kept, it, so,    tag) {
     tag = substr(kept, 1, 1)
     if (so == "byes") {
@@ -97,7 +97,7 @@ function keep(kept, it, so,    tag) {
     return "!f" @not_measured(@whether_among(substr(it, 2)), substr(so, 2))
 }
 
-# What an `each` goes through; a table that may have more rows is unknown as a whole.
+# The items that an `each` iterates over. A possibly incomplete table is unknown as a whole.
 function each_item(v) {
     if (failed(v) || is_unknown(v)) return v
     if (substr(v, 1, 1) == "T" && or_more(v) != "") return or_more(v)
@@ -115,7 +115,7 @@ function var(name) {
     return import_value(ENVIRON[name])
 }
 
-# Keeps what a fact has measured, once for one question.
+# Caches the value of a fact for this evaluation.
 function measured_as(key, v, fact) {
     if (needs(v)) return v
     if (failed(v)) v = "?" message(v)
@@ -124,7 +124,7 @@ function measured_as(key, v, fact) {
     return v
 }
 
-# One more argument of those that take all that is left; a list is several.
+# Appends a variadic argument. A list counts as several arguments.
 function rest_add(list, v, code,    count, at) {
     if (failed(list)) return list
     if (failed(v)) return v
@@ -135,7 +135,7 @@ function rest_add(list, v, code,    count, at) {
     return list
 }
 
-# None of the nodes of an `on any` has answered: after two reasons the rest say the same as a rule.
+# The error when no node of an `on any` responded. Shows two reasons, since the rest are usually the same.
 function none_answers(what, said,    reasons, count, why) {
     count = split(said, reasons, "\036")
     why = unesc(reasons[2])
@@ -144,13 +144,13 @@ function none_answers(what, said,    reasons, count, why) {
     return "!f" @not_measured("any of " what, why)
 }
 
-# Prints the answer to a question, or asks first for what it takes: status 10.
+# Prints the result of the evaluation and exits with status 0.
 function put(text) {
     printf "%s", text
     exit 0
 }
 
-# Ends here when a value needs an answer first (status 10), or is an error (status 11).
+# Exits if a value needs a probe first (status 10) or is an error (status 11).
 function put_error(v) {
     if (needs(v)) exit 10
     if (failed(v)) {
@@ -159,25 +159,25 @@ function put_error(v) {
     }
 }
 
-# A value for a variable of the script.
+# Prints a value encoded for a shell variable.
 function put_value(v) {
     put_error(v)
     put(export_value(v))
 }
 
-# A text for people.
+# Prints a text for the operator.
 function put_text(v) {
     put_error(v)
     put(substr(v, 2))
 }
 
-# A verdict: its letter, the values that must not change, and its reason.
+# Prints a verdict: its letter, the values that must not change, and its reason.
 function put_verdict(v) {
     put_error(v)
     put(verdict_truth(v) "\n" export_value(verdict_steady_values(v)) "\n" verdict_reason(v))
 }
 
-# The items of a list, one a line.
+# Prints the items of a list, one per line.
 function put_items(v,    count, at, lines) {
     v = items(v)
     put_error(v)
@@ -186,14 +186,14 @@ function put_items(v,    count, at, lines) {
     put(lines)
 }
 
-# A value as words of a command.
+# Prints a value as shell words.
 function put_words(v, name) {
     v = wholly_known(v, name)
     put_error(v)
     put(word_list(v))
 }
 
-# What the nodes of an `on` gave, one a line: the node, a blank and the value.
+# Prints the results of an `on` as a table value. Each input line holds a node, a space and its value.
 function put_gathered(text,    lines, count, at, made, place) {
     made = gather_start()
     count = split(text, lines, "\n")
@@ -204,7 +204,7 @@ function put_gathered(text,    lines, count, at, made, place) {
     put_value(gather_end(made))
 }
 
-# The words of each item, one a line.
+# Prints each item as shell words, one item per line.
 function put_instances(v,    count, at, lines) {
     put_error(v)
     count = item_count(v)
@@ -212,7 +212,7 @@ function put_instances(v,    count, at, lines) {
     put(lines)
 }
 
-# A number: how often, how many, or whole seconds.
+# Prints a count, or a duration in whole seconds.
 function put_number(v) {
     if (v ~ /^i-/) v = "!f" @not_a_count(show(v))
     put_error(v)
@@ -220,7 +220,7 @@ function put_number(v) {
     put(substr(v, 2))
 }
 
-# Sizes of batches of so many nodes: a share is rounded down, and is one at least.
+# Prints the batch sizes for `total` nodes. A percentage is rounded down, to a minimum of one node.
 function put_sizes(list, total,    count, at, v, sizes) {
     put_error(list)
     count = item_count(list)

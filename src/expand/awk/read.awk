@@ -1,12 +1,12 @@
-# Texts read as values.
+# Parsing of text into values.
 
-# A text as a value of a kind.
+# Parses a text as the given type, or returns an error.
 function read_value(text, code,    v) {
     v = read_plain(text, code)
     return v != "" ? v : "!f" @is_not(quoted_text(wrong_text), wrong_wanted)
 }
 
-# The same; empty when it is none, `wrong_text` is then not `wrong_wanted`.
+# Parses a text as the given type. If it is invalid, returns "" and sets `wrong_text` and `wrong_wanted`.
 function read_plain(text, code,    tag, found) {
     tag = substr(code, 1, 1)
     if (tag == "*") return "t" text
@@ -15,7 +15,7 @@ function read_plain(text, code,    tag, found) {
         found = read_whole(text)
         return found != "" ? "i" found : not_read(text, @whole_number())
     }
-    # Programs print these words for it.
+    # Programs often print booleans as true and false.
     if (tag == "b") {
         if (text == "true") text = "yes"
         if (text == "false") text = "no"
@@ -33,20 +33,20 @@ function read_plain(text, code,    tag, found) {
     return not_read(text, "a " kind_name(code))
 }
 
-# Keeps what could not be read.
+# Records the invalid text and the expected form.
 function not_read(text, wanted) {
     wrong_text = text
     wrong_wanted = wanted
     return ""
 }
 
-# What was read with its tag before it; what is too great to be exact is an error.
+# Adds the type tag to a parsed value. A number too large to be exact is an error.
 function read_unit(tag, text, found, wanted) {
     if (failed(found)) return found
     return found != "" ? tag found : not_read(text, wanted)
 }
 
-# One of some words.
+# Parses one of a fixed set of words.
 function read_choice(text, words,    known, count, at) {
     count = split(words, known, " ")
     for (at = 1; at <= count; at++)
@@ -55,7 +55,7 @@ function read_choice(text, words,    known, count, at) {
     return not_read(text, "one of " words)
 }
 
-# Words between brackets or not, with commas or blanks between, as a list.
+# Parses a list of words separated by commas or spaces, optionally in brackets.
 function read_list(text, code,    words, count, at, list, v) {
     if (trim(text) ~ "^[[].*[]]$") {
         text = trim(text)
@@ -84,7 +84,7 @@ function read_nodes(text,    found, names, count, at, set) {
     return "N" sort_nodes(set)
 }
 
-# Digits as they are written, with or without a sign, as a number of 64 bits; empty when it is none.
+# Parses a 64-bit integer with an optional sign; empty if invalid.
 function read_whole(text,    digits) {
     if (text !~ /^[-+]?[0-9]+$/) return ""
     digits = text
@@ -97,14 +97,14 @@ function read_whole(text,    digits) {
     return compare_digits(digits, "9223372036854775807") > 0 ? "" : digits
 }
 
-# Digits alone, at most those of a greatest number; empty when they are not.
+# Parses an unsigned integer up to `greatest`; empty if invalid.
 function read_digits(text, greatest) {
     if (text !~ /^[0-9]+$/) return ""
     text = bare_digits(text)
     return compare_digits(text, greatest) > 0 ? "" : text
 }
 
-# A length of time as milliseconds.
+# Parses a duration into milliseconds.
 function read_duration(text,    rest, total, number, unit, place, last, lengths) {
     rest = trim(text)
     if (rest == "") return ""
@@ -127,7 +127,7 @@ function read_duration(text,    rest, total, number, unit, place, last, lengths)
     return is_safe(total) ? number_text(total) : "!f" @out_of_range(text)
 }
 
-# A number of bytes.
+# Parses a size into bytes.
 function read_size(text,    number, unit, power, part, whole, total, rest, at) {
     text = trim(text)
     if (!match(text, /^[0-9.]+/)) return ""
@@ -141,9 +141,9 @@ function read_size(text,    number, unit, power, part, whole, total, rest, at) {
     whole = read_digits(whole, "18446744073709551615")
     if (whole == "") return ""
     part = index(number, ".") ? substr(number, index(number, ".") + 1) : ""
-    # Some awks take a zero in front for octal digits.
+    # Some awks treat a number with a leading zero as octal.
     rest = bare_digits(substr(part "000000000", 1, 9)) + 0
-    # The part is so many billionths; doubling it step by step keeps it exact.
+    # The fraction is in billionths. Doubling it step by step keeps it exact.
     for (at = 0; at < power; at++) {
         whole *= 2
         total *= 2
@@ -157,7 +157,7 @@ function read_size(text,    number, unit, power, part, whole, total, rest, at) {
     return is_safe(total) ? number_text(total) : "!f" @out_of_range(text)
 }
 
-# A percentage in hundredths.
+# Parses a percentage into hundredths of a percent.
 function read_percent(text,    sign, whole, part, digits) {
     text = trim(text)
     if (!sub(/%$/, "", text)) return ""
@@ -172,7 +172,7 @@ function read_percent(text,    sign, whole, part, digits) {
     return digits == "0" ? digits : sign digits
 }
 
-# Two numbers around a colon.
+# Parses a ratio such as 3:2.
 function read_ratio(text,    at, one, two) {
     text = trim(text)
     at = index(text, ":")
@@ -181,7 +181,7 @@ function read_ratio(text,    at, one, two) {
     return !at || one == "" || two == "" ? "" : one ":" two
 }
 
-# Numbers with dots between.
+# Parses a version such as 6.0.1.
 function read_version(text,    parts, count, at, version) {
     text = trim(text)
     count = split(text, parts, ".")
@@ -193,7 +193,7 @@ function read_version(text,    parts, count, at, version) {
     return version
 }
 
-# A value as the kind that is wanted, read from text where it is a text.
+# Converts a value to the given type, parsing it if it is text.
 function coerce(v, code,    tag, kind, list, found, count, at) {
     tag = substr(v, 1, 1)
     kind = substr(code, 1, 1)

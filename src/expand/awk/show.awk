@@ -20,12 +20,12 @@ function show(v,    tag, rest, count, at, text) {
     return text
 }
 
-# A regular expression as the script writes it.
+# A regular expression as written in the runbook.
 function written_pattern(v) {
     return index(v, "\036") ? substr(v, index(v, "\036") + 1) : substr(v, 2)
 }
 
-# A regular expression as awk reads it; a text is taken as it stands.
+# A regular expression in awk syntax. Plain text is used unchanged.
 function awk_pattern(v) {
     return substr(v, 1, 1) == "x" && index(v, "\036") ? substr(v, 2, index(v, "\036") - 2) : substr(v, 2)
 }
@@ -40,7 +40,7 @@ function show_row(row,    columns, count, cells, at, text) {
     return text
 }
 
-# A header in capitals and a line a row, the columns aligned; below it why cells are unknown.
+# Formats a table with an uppercase header and aligned columns, followed by the reasons for unknown cells.
 function show_table(table,    columns, width, count, rows, cells, at, place, shown, wide, text, why, told, notes) {
     width = split(header_of(table), columns, "\037")
     rows = row_count(table)
@@ -81,13 +81,13 @@ function show_cell(v) {
     return v
 }
 
-# A text with blanks after it, up to a width in letters.
+# Pads a text with trailing spaces to a width in characters.
 function pad_text(text, wide) {
     for (wide -= letter_count(text); wide > 0; wide--) text = text " "
     return text
 }
 
-# A length of time in milliseconds, such as 1h30m.
+# Formats milliseconds as a duration such as 1h30m.
 function write_duration(length_ms,    units, count, at, parts, many, text) {
     if (length_ms == "0") return "0s"
     count = split("d 86400000 h 3600000 m 60000 s 1000 ms 1", units, " ")
@@ -120,7 +120,7 @@ function write_size(bytes,    units, count, at, unit, whole, rest, hundredths, t
     return bytes "B"
 }
 
-# How many hundredths of a unit the rest fills, rounded up; in halves, to stay exact.
+# The remainder in hundredths of a unit, rounded up. Computed in two halves to stay exact.
 function hundredths_above(rest, unit,    half, high, low) {
     half = unit > 1073741824 ? 33554432 : 1
     high = int(rest / half)

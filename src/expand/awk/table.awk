@@ -20,7 +20,7 @@ function column_kind(column) {
     return substr(column, RSTART + 1)
 }
 
-# The place of a column in a header, 0 when there is none of that name.
+# The index of a named column in a header; 0 if there is none.
 function column_place(header, name,    columns, count, at) {
     count = split(header, columns, "\037")
     for (at = 1; at <= count; at++)
@@ -28,12 +28,12 @@ function column_place(header, name,    columns, count, at) {
     return 0
 }
 
-# The cells of a row, as they are written.
+# The cells of a row, still encoded.
 function cells_of(row) {
     return index(row, "\036") ? substr(row, index(row, "\036") + 1) : ""
 }
 
-# The cell at a place of a row.
+# The cell of a row at an index.
 function cell_at(row, place,    cells, count) {
     count = split(cells_of(row), cells, "\037")
     if (place > count) return "?" @no_such_cell()
@@ -47,7 +47,7 @@ function is_absent_at(row, place,    cells) {
     return cells[place] ~ /^[?]\035/
 }
 
-# A row with one cell more; a row begins as "R".
+# Appends a cell to a row. The empty row is "R".
 function row_add(row, name, v,    header) {
     if (failed(row)) return row
     if (failed(v)) return v
@@ -69,7 +69,7 @@ function has_cell(row, name) {
     return column_place(header_of(row), name) > 0
 }
 
-# What stands under a name in a row, or what the inventory knows of a node.
+# Looks up a cell of a row or an inventory variable of a node.
 function field(v, name,    tag, node) {
     tag = substr(v, 1, 1)
     if (tag == "!" || tag == "?") return v
@@ -81,7 +81,7 @@ function field(v, name,    tag, node) {
     return "?" @no_node_variable(node, name)
 }
 
-# How many rows a table surely has; a row is a table of one.
+# The number of known rows in a table. A single row counts as one.
 function row_count(table) {
     if (substr(table, 1, 1) == "R") return 1
     if (substr(table, 1, 1) != "T") return 0
@@ -89,7 +89,7 @@ function row_count(table) {
     return opened_count - 2
 }
 
-# The row of a table at a place, from 1.
+# The table row at a 1-based index.
 function table_row(table, at) {
     if (substr(table, 1, 1) != "T") return table
     open_value(table)
@@ -101,21 +101,21 @@ function table_under(header) {
     return "T\036" header
 }
 
-# The same table without its rows; it may still have more.
+# An empty copy of a table. A possibly incomplete table stays marked as such.
 function table_empty_like(table,    parts) {
     if (failed(table)) return table
     split(table, parts, "\036")
     return parts[1] "\036" parts[2]
 }
 
-# A table with one row more.
+# Appends a row to a table.
 function table_add(table, row) {
     if (failed(table)) return table
     if (failed(row)) return row
     return table "\036" cells_of(row)
 }
 
-# A table that may have more rows, and why (`?why`); the first reason stays.
+# Marks a table as possibly incomplete, with a reason (`?why`). The first reason is kept.
 function table_or_more(table, why) {
     if (failed(table)) return table
     if (failed(why)) return why
@@ -123,7 +123,7 @@ function table_or_more(table, why) {
     return "T" (is_chosen(table) ? "w" : "") esc(why) substr(table, index(table, "\036"))
 }
 
-# The same table, as a `where` has chosen its rows: a `w` stands before why it may have more.
+# Marks a table as filtered by `where`, with a `w` before the reason why it may be incomplete.
 function table_chosen(table) {
     return failed(table) || is_chosen(table) ? table : "Tw" substr(table, 2)
 }
@@ -157,7 +157,7 @@ function of_rows(list,    count, at, table) {
     return table
 }
 
-# What a loop goes through, as a list.
+# The items that a loop iterates over, as a list.
 function items(v,    tag, list, count, at, names) {
     if (failed(v)) return v
     v = unknown_value(v, "this list")

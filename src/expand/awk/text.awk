@@ -1,6 +1,6 @@
 # Texts and commands with values in them.
 
-# A text with one more value in it; it begins as "t". What holds an unknown value is unknown.
+# Appends a value to a text, which starts as "t". An unknown value makes the whole text unknown.
 function text_add(text, v) {
     if (failed(text) || is_unknown(text)) return text
     if (failed(v)) return v
@@ -8,7 +8,7 @@ function text_add(text, v) {
     return text show(v)
 }
 
-# What is said to a person, with one more value; what is unknown is shown as such.
+# Appends a value to a message for the operator. An unknown value is shown as unknown.
 function say_add(text, v) {
     if (failed(text)) return text
     return failed(v) ? v : text show(v)
@@ -24,25 +24,25 @@ function word_list(v,    tag, count, at, words) {
     return words
 }
 
-# A command with one more value in it; it begins as "c". `name` says of what in an error.
+# Appends a value to a command, which starts as "c". `name` names the value in errors.
 function command_add(command, v, name) {
     if (failed(command)) return command
     v = wholly_known(v, name)
     return failed(v) ? v : command word_list(v)
 }
 
-# A command with one more text in it, as it is written.
+# Appends literal text to a command.
 function command_text(command, text) {
     return failed(command) ? command : command text
 }
 
-# A whole command; an empty list has left the blank that stood before it.
+# Finishes a command, trimming the space left by an empty list.
 function command_end(command, trims) {
     if (failed(command) || !trims) return command
     return "c" trim(substr(command, 2))
 }
 
-# The command that a value is.
+# Returns a value if it is a command, otherwise an error.
 function command_of(v) {
     if (failed(v) || substr(v, 1, 1) == "c") return v
     if (is_unknown(v)) return "!f" @not_measured("the command", substr(v, 2))

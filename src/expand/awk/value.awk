@@ -1,4 +1,4 @@
-# Values: one string each, whose first character says what it is.
+# Each value is a string whose first character is its type tag.
 
 # Whether a value is an error.
 function failed(v) {
@@ -15,13 +15,13 @@ function message(v) {
     return substr(v, 3)
 }
 
-# The same value where it is known; `what` cannot be measured where it is not.
+# Returns a known value unchanged, otherwise an error that `what` cannot be measured.
 function unknown_value(v, what) {
     if (is_unknown(v)) return "!f" @not_measured("`" what "`", substr(v, 2))
     return v
 }
 
-# The same value where it is known with all that is in it.
+# Returns a value unchanged if every part of it is known, otherwise an error.
 function wholly_known(v, what,    why) {
     if (failed(v)) return v
     why = unsure(v)
@@ -29,7 +29,7 @@ function wholly_known(v, what,    why) {
     return v
 }
 
-# Why a value, or something in it, is not surely known; empty when all is known.
+# Why a value or a part of it is unknown; empty if it is fully known.
 function unsure(v,    tag, part, count, at, cells, cell_count, place, why) {
     tag = substr(v, 1, 1)
     # A key that is absent has a mark before the reason.
@@ -53,7 +53,7 @@ function unsure(v,    tag, part, count, at, cells, cell_count, place, why) {
     return ""
 }
 
-# Hides the characters that part cells and items.
+# Escapes the characters that separate cells and items.
 function esc(text) {
     if (text !~ /[\033\036\037]/) return text
     gsub(/\033/, "\033e", text)
@@ -62,7 +62,7 @@ function esc(text) {
     return text
 }
 
-# Brings back what `esc` hid.
+# Reverses `esc`.
 function unesc(text) {
     if (!index(text, "\033")) return text
     gsub(/\033u/, "\037", text)
@@ -85,14 +85,14 @@ function import_value(v) {
     return v
 }
 
-# Cuts a list or a table into its parts, once for many looks at the same one.
+# Splits a list or table into its parts and caches them for repeated access.
 function open_value(v) {
     if (v == opened_value) return
     opened_value = v
     opened_count = split(v, opened_part, "\036")
 }
 
-# A list with one item more; an empty list is "L".
+# Appends an item to a list. The empty list is "L".
 function list_add(list, v) {
     if (failed(list)) return list
     if (failed(v)) return v
@@ -106,7 +106,7 @@ function item_count(list) {
     return opened_count - 1
 }
 
-# The item of a list at a place, from 1.
+# The list item at a 1-based index.
 function item(list, at) {
     if (failed(list)) return list
     open_value(list)

@@ -1,4 +1,4 @@
-# The usual settings for the next command.
+# Resets the per-command settings to their defaults.
 end_settings() {
     limit='' ok=0 expect='' expect_words='' input='' looks='' may_disconnect=''
     acting_for='' # if remember_state
@@ -6,21 +6,21 @@ end_settings() {
     output_file='' # if write_file
 }
 
-# Carries a command out on a node and judges how it ended: `ssh NODE [sudo] [--] COMMAND`. `sudo` says what
-# $as_root decides; after `--` come values as they are now.
+# Runs a command on a node and checks the result: `ssh NODE [sudo] [--] COMMAND`. `sudo` is only a label; $as_root
+# decides. After `--`, the command contains the current values of variables.
 ssh() {
     place=$1
     while [ "$#" -gt 1 ]; do shift; done
     act "$place" "$1"
 }
 
-# The same on this machine.
+# Runs a command on this machine and checks the result.
 locally() {
     act @ "$1"
 }
 
-# What `ssh` and `locally` do. Settings for one command, made just before it: limit (seconds), ok (good
-# statuses), expect (a pattern for the output), input, looks (it changes nothing), may_disconnect.
+# Implements `ssh` and `locally`. Per-command settings, set just before the call: limit (seconds), ok (accepted exit
+# statuses), expect (a pattern for the output), input, looks (the command is read-only), may_disconnect.
 act() {
     if [ -z "$looks" ] && ! time_is_left; then end_settings && return 1; fi # if begin_within
     if [ -z "$looks" ] && ! confirm_lock; then end_settings && return 1; fi # with the lock
@@ -40,8 +40,8 @@ act() {
     return "$judged"
 }
 
-# Carries COMMAND out on PLACE (@: this machine), $limit seconds at the longest. Leaves $outcome: its
-# status, `unreachable` (it surely did not run) or `unknown` (nobody can tell), with $why.
+# Runs COMMAND on PLACE (@ is this machine) for at most $limit seconds. Sets $outcome to the exit status, or to
+# `unreachable` (it definitely did not run) or `unknown` (it may have run) with the reason in $why.
 carry_out() {
     unless_broken_off
     answer=${answer_path:-$work/answer$body}
@@ -54,7 +54,7 @@ carry_out() {
         started=$(date +%s)
         send_input | timeout -k 1 "$limit" sh -c "$command" >"$answer.out" 2>"$answer.err"
         outcome=$?
-        # A command may end with these statuses by itself, but then it has not taken all of its time.
+        # A command can return these statuses itself, so check that the time limit was reached.
         case $outcome in
         124 | 137) if [ "$(($(date +%s) - started))" -ge "$limit" ]; then too_late; fi ;;
         esac
@@ -69,7 +69,7 @@ carry_out() {
     124 | 137 | 255) ;;
     *) return 0 ;; # on simulated hosts
     esac
-    # The client's own words tell a status of 255 from a connection that failed, and how far it came.
+    # The ssh log distinguishes exit status 255 from a failed connection, and shows how far the connection got.
     if grep -q -e "Exit status $outcome" -e exit-signal "$answer.log"; then
         return 0 # on simulated hosts
         not_begun # on real hosts
@@ -79,9 +79,9 @@ carry_out() {
     124 | 137) too_late ;;
     *)
         outcome=unknown
-        # What the server says before the login is no reason for what happens after it.
+        # Server messages from before the login do not explain a later failure.
         why=$(awk '/Authenticated to /{ text = ""; next } !/^(debug1: |OpenSSH_|Transferred: |Bytes per |Warning: )/ && /[^[:space:]]/ { text = $0 } END { print text }' "$answer.log")
-        # Some versions say it among the errors of the command.
+        # Some ssh versions print the reason on stderr instead.
         [ -n "$why" ] || why=$(tail -n 1 "$answer.err" | tr -d '\r')
         [ -n "$why" ] || why='@connection_lost()'
         ;;
@@ -97,8 +97,8 @@ is_here() {
     return 1
 }
 
-# The client, with the words that stand for a node: its options, its address and the command. A connection that
-# others share would not say how far it came.
+# Runs the ssh client with the options and address of a node, and the command. Connection sharing is off because a
+# shared connection does not log how far it got.
 client() {
     {
         timeout -k 1 "$limit" ssh -v -T -E "$answer.log" -o BatchMode=yes -o ControlPath=none \
@@ -114,29 +114,29 @@ client() {
     return "$client" # on real hosts
 }
 
-# A command did not end in time.
+# Records that a command timed out.
 too_late() {
     outcome=unknown late=yes
     in_words "$limit"
     why="@took_longer($words)"
 }
 
-# The next command runs as the user who logs in, also where others run as root.
+# Makes the next command run as the login user, even in a block that runs as root.
 as_login() {
     rooted=$as_root as_root=''
 }
 
-# The next command reads a file of this machine.
+# Makes the next command read its input from a local file.
 read_file() {
     input_file=$1
 }
 
-# The output of the next command goes to a file of this machine.
+# Sends the output of the next command to a local file.
 write_file() {
     output_file=$1
 }
 
-# Puts the output in its place, if the command has ended well.
+# Saves the output to $output_file if the command succeeded.
 keep_file() {
     [ -n "$output_file" ] || return 0
     case $output_file in
@@ -146,7 +146,7 @@ keep_file() {
     : >"$answer.out"
 }
 
-# The output of a folder is its archive.
+# Moves the output into place. For a directory, the output is a tar archive and is extracted.
 put_output() {
     case $output_file in
     */) tar -xof "$answer.out" -C "$output_file" ;;
@@ -154,13 +154,13 @@ put_output() {
     esac
 }
 
-# What the next command reads; of a folder its archive.
+# Prints the input for the next command. A directory is sent as a tar archive.
 send_input() {
     [ -z "$input" ] || printf '%s' "$input"
     if [ -d "$input_file" ]; then tar -C "$input_file" -cf - .; elif [ -n "$input_file" ]; then cat "$input_file"; fi # if read_file
 }
 
-# Says what COMMAND printed on PLACE; control characters of hosts are not passed on.
+# Prints the output of COMMAND on PLACE, with control characters replaced by `?`.
 show_output() {
     unless_broken_off
     hide_secrets
@@ -170,7 +170,7 @@ show_output() {
     done
 }
 
-# Whether the command ended as it ought to.
+# Checks the exit status and output of the command, and records a failure if they are not as expected.
 judge_outcome() {
     place=$1
     [ "$place" != @ ] || place='this machine'
@@ -207,14 +207,14 @@ judge_outcome() {
     return 0
 }
 
-# The last line of what a command complained of, or else printed; with a colon before it.
+# Sets $said to a colon and the last line of stderr, or of stdout if stderr is blank.
 last_words() {
     said=$(sed '/[^[:space:]]/!d; s/[[:space:]]*$//' "$answer.err" | tail -n 1)
     [ -n "$said" ] || said=$(sed '/[^[:space:]]/!d; s/[[:space:]]*$//' "$answer.out" | tail -n 1)
     said=${said:+: $said}
 }
 
-# `done when`: what settles an outcome that is unknown.
+# `done when`: resolves an unknown outcome by checking the condition.
 settle() {
     [ "$kind" = unknown ] || return 1
     unsettled=$trouble unsettled_help=$help
@@ -227,7 +227,7 @@ settle() {
     halt unknown "$unsettled" "$unsettled_help"
 }
 
-# Seconds as people write them: 1h30m.
+# Formats seconds as a duration such as 1h30m. Sets $words.
 in_words() {
     words=''
     left=$1
@@ -237,12 +237,12 @@ in_words() {
     if [ "$left" -gt 0 ] || [ -z "$words" ]; then words="$words${left}s"; fi
 }
 
-# One line for whoever reads along.
+# Prints one line for the operator.
 say() {
     printf '%s\n' "$*"
 }
 
-# A text as one word of a shell: as it is where that is safe, else between quotes.
+# Prints a string as one shell word, quoted if necessary.
 quote() {
     case $1 in
     *[!%+,./:=@_^0-9A-Za-z-]* | '') ;;

@@ -1,5 +1,5 @@
-# Writes down in a folder that a service was stopped and has to run again: a file for each, which says how to ask for
-# its state, and the order in which they were stopped. The file of one that runs again is empty.
+# Records in a directory that a service was stopped and must be started again. Each service gets a file with its
+# status commands, which is emptied once it runs again. The file `order` lists the stops in order.
 list_stopped() {
     stopped_in=$1
     shift
@@ -13,7 +13,7 @@ list_stopped() {
     printf '%s\n' "$node@$stopped_count" >>"$stopped_in/order"
 }
 
-# Takes a service off again.
+# Removes a service from the list of stopped services in a directory.
 take_off() {
     for file in "$1/$node"@*; do
         [ -s "$file" ] || continue
@@ -27,7 +27,7 @@ take_off() {
     done
 }
 
-# Those of a folder that do not run, by their own status: leaves $still.
+# Checks the status of each service listed in a directory. Sets $still to those that are not running.
 find_stopped() {
     still='' in_order=''
     [ ! -e "$1/order" ] || in_order=$(cat "$1/order")
@@ -64,14 +64,14 @@ has_role() {
     esac
 }
 
-# Whether an override says so; an outage has none.
+# Whether an override allows the service to stay stopped. Overrides do not apply at the end of an outage.
 may_stay_stopped() {
     [ "$1" = "$work/stopped" ] || return 1
     override_of left_stopped || override_of 'check::left_stopped' || return 1
     say "  @stays_stopped($stopped_name, $override)"
 }
 
-# A service that is stopped when the script begins with it is as it was found when it is stopped again.
+# Records that the script found a service stopped. If the script stops it again later, it may stay stopped.
 note_found() {
     for file in "$work/stopped/$node"@*; do
         if [ -s "$file" ] && read -r stopped_service <"$file" && [ "$stopped_service" = "$1" ]; then return 0; fi
@@ -87,7 +87,7 @@ was_found_stopped() {
     esac
 }
 
-# At the end of a script all that it has stopped runs again, or was left by word.
+# Final check: every service that the script stopped must be running, unless `leave ... stopped` exempts it.
 end_stops() {
     if close_block; then
         find_stopped "$work/stopped"

@@ -1,11 +1,11 @@
-# Something went wrong: failed, refused, unreachable, unknown, declined, parked or interrupted.
+# Records an error and returns 1. Kinds: failed, refused, locked, unreachable, unknown, declined, parked, interrupted.
 halt() {
     kind=$1 trouble=$2 help=${3-} trouble_node=$node
     [ -z "$local" ] || trouble_node=''
     return 1
 }
 
-# The script's own words for an end: `fail` and `skip`.
+# The `fail` statement of the runbook.
 fail() {
     halt failed "$1"
 }
@@ -16,7 +16,7 @@ skip() {
     return 1
 }
 
-# How bad a kind of trouble is; the worst one decides.
+# Sets $rank to the severity of a kind of error. The most severe error determines the result.
 rank() {
     case $1 in
     parked) rank=1 ;;
@@ -36,7 +36,7 @@ is_well() {
     [ -z "$kind" ]
 }
 
-# `within`: whether there is time left for another act.
+# `within`: whether there is time left for another change.
 time_is_left() {
     [ -n "$deadline" ] || return 0
     now
@@ -44,7 +44,7 @@ time_is_left() {
         halt failed "@time_is_over()"
 }
 
-# Seconds since 1970.
+# Sets $now to the seconds since 1970.
 now() {
     now=$(date +%s)
 }
@@ -63,18 +63,18 @@ end_within() {
     return "$1"
 }
 
-# A block that owns what its `undo` and `finally` say: they are put on a stack, newest first.
+# Opens a block. Its pending `undo` and `finally` handlers go on a stack, newest first.
 begin_scope() {
     cleanups="| $cleanups"
 }
 
-# What is to be run at its end; of an `undo` also what it does, in words. `finally_else_…` is for when it went well.
+# Registers a handler for the end of the block; an `undo` also has a description. `finally_else_…` runs on success only.
 owe() {
     eval "words_of_$1=\${2-}"
     cleanups="$1 $cleanups"
 }
 
-# At its end they run: `finally` always, `undo` when it went wrong.
+# Closes a block and runs its handlers: `finally` always, `undo` after an error.
 end_scope() {
     while :; do
         cleanup=${cleanups%% *}
@@ -85,7 +85,7 @@ end_scope() {
     is_well
 }
 
-# Runs one function of the stack. One that fails is told, and the older ones still run.
+# Runs one handler from the stack. If it fails, the failure is reported and the older handlers still run.
 clean_up() {
     first_kind=$kind first_trouble=$trouble first_help=$help first_node=$trouble_node
     case $kind in
@@ -131,7 +131,7 @@ clean_up() {
         rank "$kind"
         own=$rank
         rank "$first_kind"
-        # What has failed hides nothing that brought it about: only what is worse does.
+        # Keep the original error, unless the error of the handler outranks both it and `failed`.
         if [ "$rank" -ge "$own" ] || { [ "$rank" -gt 0 ] && [ "$own" -le 4 ]; }; then
             kind=$first_kind trouble=$first_trouble help=$first_help trouble_node=$first_node
         fi
@@ -139,7 +139,7 @@ clean_up() {
     esac
 }
 
-# With a person present an undo is offered, not fired.
+# Asks the operator whether to run an `undo`. If nobody can be asked, it runs.
 may_undo() {
     name=${1#undo_} outer=$local
     case $1 in
@@ -154,7 +154,7 @@ may_undo() {
     return 1
 }
 
-# `try` and `retry` catch what failed, a refusal and a node that does not answer.
+# `try` and `retry` catch a failure, a refusal or an unreachable node.
 catches_failure() {
     case $kind in
     failed | refused | unreachable)
@@ -166,12 +166,12 @@ catches_failure() {
     return 1
 }
 
-# `retry`: so many times, with a pause.
+# Begins a `retry`. Arguments: the number of attempts and the pause between them.
 begin_retry() {
     retries="1;$1;$2 $retries"
 }
 
-# After an attempt: whether there is another.
+# Whether to make another attempt. If so, pauses first.
 tries_again() {
     is_well && return 1
     retry=${retries%% *}
@@ -196,14 +196,14 @@ end_retry() {
     is_well
 }
 
-# After a signal nothing more is begun outside of the nodes in hand, but for what is owed.
+# Whether a signal forbids new work. Nodes in progress and pending `undo` and `finally` handlers still finish.
 begins_nothing_more() {
     [ -e "$work/stopping" ] && [ -z "$node$cleaning" ] || return 1
     halt interrupted '@nothing_more_started()'
     return 0
 }
 
-# The same before each statement that stands outside of any node.
+# Fails if a signal forbids new work. Called before each statement outside a node block.
 goes_on() {
     if begins_nothing_more; then return 1; fi
     return 0

@@ -1,10 +1,10 @@
-# Takes the maintenance lock of the cluster before the first change: on the first node of its set that answers
-# before all others, so that of two that come at the same moment only one goes on.
+# Takes the maintenance lock of the cluster before the first change. The first lock node that responds is locked
+# before the others, so only one of two simultaneous runs proceeds.
 take_lock() {
     steady_time
     patience=$((now + 10)) is_told=''
     until try_to_take_lock; do
-        # Two clusters may share nodes, and most work is short.
+        # Wait briefly if the holder is another cluster that shares these nodes: most work is short.
         steady_time
         if [ -z "$other_name" ] || [ "$now" -ge "$patience" ]; then return 1; fi
         [ -n "$is_told" ] ||
@@ -26,7 +26,7 @@ try_to_take_lock() {
     wanted="$untaken $former"
     seize_seats
     if ! has_enough && [ -n "${QUORATE_DEGRADED_LOCK-}" ] && [ -z "$degraded" ]; then
-        # They answer and cannot hold it, as with a full disk: no better than silent ones.
+        # Treat nodes that respond but cannot store the lock (a full disk, for example) as unreachable.
         free_seats
         for seat in $former; do
             if [ -e "$work/lock/former.$seat" ]; then cp "$work/lock/former.$seat" "$work/lock/text.$seat"; fi
@@ -44,7 +44,7 @@ try_to_take_lock() {
     outwait
 }
 
-# Takes the nodes in $wanted, the first of them before all others.
+# Locks the nodes in $wanted: the first one alone, then the rest.
 seize_seats() {
     steady_time
     sent=$now
@@ -60,7 +60,7 @@ seize_seats() {
     count_replies "$first $rest"
 }
 
-# Whether enough nodes are ours: a majority, or all that can be anybody's.
+# Whether we hold enough lock nodes: a majority or, for a degraded lock, all that can store it.
 has_enough() {
     if [ -n "$degraded" ]; then
         [ "$taken" -eq "$answered" ]
@@ -69,14 +69,14 @@ has_enough() {
     fi
 }
 
-# Takes the lock on the nodes that can hold it, however few.
+# Switches to a degraded lock, which needs only the nodes that can store it, however few.
 degrade_lock() {
     degraded=yes
     printf 'degraded: %s\n' "$(printf '%s' "$QUORATE_DEGRADED_LOCK" | tr '\000-\037\177' ' ')" >>"$work/lock/ours"
     : >"$work/lock/degraded"
 }
 
-# What is written on the nodes: who this is, one fact a line.
+# Prepares the lock record, which identifies this run on the lock nodes. One field per line.
 describe_holder() {
     mkdir -p "$work/lock"
     degraded='' other_name=''
@@ -91,8 +91,8 @@ describe_holder() {
     } >"$work/lock/ours"
 }
 
-# How long those may be at work from whom the lock is taken is written down too, so that whoever comes after a take-over
-# that was cut short waits for them as well.
+# Adds to the lock record how long the previous holders may still be working. If this takeover is interrupted, the
+# next run then waits for them too.
 write_outwait() {
     outwait=0
     for seat in $alive; do
@@ -102,7 +102,7 @@ write_outwait() {
     [ "$outwait" -eq 0 ] || printf '%s\n' "outwait: $outwait" >>"$work/lock/ours"
 }
 
-# Has some nodes of the set do something at once; each one's reply is put into a file of its own.
+# Runs a lock operation on several lock nodes ("seats") in parallel. Each reply goes to its own file.
 ask_seats() {
     (
         for seat in $2; do
@@ -118,7 +118,7 @@ ask_seat() {
     replace) former_text=$(cat "$work/lock/text.$2") ;;
     restore) former_text=$new_text new_text=$(cat "$work/lock/former.$2") ;;
     esac
-    # The machine of an operator stands in the inventories of many clusters.
+    # Ignore the locks of other clusters on this machine: it may be in many inventories.
     if is_here "$2"; then beside="''"; else beside=beside; fi
     carry_out "$2" "sh -c $(quote "$(lock_program)") quorate $1 $(quote "$lock_file") $(quote "$new_text") $(quote "$former_text") $beside"
     sed -n 's/^quorate-lock: //p' "$answer.out" >"$answer.said"
@@ -134,7 +134,7 @@ ask_seat() {
     sed -n 's/^| //p' "$answer.said" >"$work/lock/text.$2"
 }
 
-# Takes some nodes, also from those whom the lock is taken over from.
+# Locks the given nodes. In a takeover, saves and replaces the record of the previous holder.
 take_seats() {
     fresh='' replaced=''
     for seat in $1; do
@@ -148,8 +148,8 @@ take_seats() {
     [ -z "$replaced" ] || ask_seats replace "$replaced"
 }
 
-# What the nodes have said, of those that were asked: leaves $taken, $still, $silent, $answered (numbers), $theirs and
-# $untaken (nodes).
+# Counts the replies of the given lock nodes. Sets the counts $taken, $still, $silent and $answered, and the node
+# lists $theirs, $untaken and $missing.
 count_replies() {
     taken=0 still=0 silent=0 answered=0 theirs='' untaken='' missing=''
     for seat in $1; do
@@ -167,8 +167,8 @@ count_replies() {
     done
 }
 
-# Whether what was seen lets the lock be taken: leaves $former, the nodes that it is taken over on, $untaken, and
-# $needed, how many must be ours.
+# Whether the replies allow taking the lock. Sets $former (the nodes to take over), $untaken, and $needed (how many
+# nodes we must hold).
 judge_seats() {
     count_replies "$lock_nodes"
     lock_size=0 former='' alive='' untaken_count=0
@@ -176,7 +176,7 @@ judge_seats() {
     for seat in $untaken; do untaken_count=$((untaken_count + 1)); done
     needed=$((lock_size / 2 + 1))
     for seat in $theirs; do
-        # What was left on few nodes when it was given back stands in nobody's way.
+        # Ignore expired records that an earlier release left on a minority of the nodes.
         if [ "$answered" -ge "$needed" ] && [ "$untaken_count" -ge "$needed" ] && is_left "$seat"; then continue; fi
         former="$former $seat"
         age_on "$seat"
@@ -196,14 +196,14 @@ judge_seats() {
     degrade_lock
 }
 
-# What a holder has written on a node, as $fact.
+# Sets $fact to one field of the lock record on a node.
 fact_of() {
     fact=$(sed -n "s/^$2: //p" "$work/lock/text.$1" | head -n 1 | tr '\000-\011\013-\037\177' ' ')
     [ -n "$fact" ] || fact=${3-'not said'}
 }
 
-# How long ago a node was renewed, and the lease of its holder or, if that is longer, of one from whom it was being
-# taken over: leaves $age and $lease.
+# Sets $age to the time since the lock on a node was renewed, and $lease to the lease of its holder. If that holder
+# was taking over from one with a longer lease, the longer lease applies.
 age_on() {
     IFS=' ' read -r _ age <"$work/lock/reply.$1"
     [ "$age" -ge 0 ] || age=0
@@ -229,7 +229,7 @@ is_left() {
     [ "$age" -gt "$lease" ] && [ -z "$fact" ]
 }
 
-# Of some nodes that are somebody's the holder of most: leaves $by, a node of it, with $count and $age.
+# Finds the holder with the most of the given nodes. Sets $by (one of its nodes), $count and $age.
 find_holder() {
     by='' most=0 youngest=0
     for seat in $1; do
@@ -247,7 +247,7 @@ find_holder() {
     count=$most age=$youngest
 }
 
-# Refuses: some nodes are somebody else's.
+# Fails with a description of the current lock holder.
 tell_holder() {
     find_holder "$1"
     in_words "$age"
@@ -278,7 +278,7 @@ tell_holder() {
     fact_of "$by" kind
     case $fact in
     run)
-        # One that was handed over says where it goes on after its name, in which there is no blank.
+        # For a run that was handed over, its new location follows its name, which contains no spaces.
         place=${run#"${run%% *}"}
         advice="$advice@continue_own_run($place, ${run%% *})"
         ;;
@@ -287,7 +287,7 @@ tell_holder() {
     halt locked "$told" "$advice @take_over(QUORATE_TAKE_OVER=\"why\")"
 }
 
-# Why it could not be taken although nothing seemed to be in the way.
+# Fails with the reason why the lock could not be taken although it looked available.
 refuse_lock() {
     if [ -n "$theirs" ] && [ -z "${QUORATE_TAKE_OVER-}" ]; then
         tell_holder "$theirs"
@@ -302,7 +302,7 @@ refuse_lock() {
     halt locked "@lock_not_taken($cluster, $over, $taken, $lock_size, @seats_on_nodes(), $needed)$listed" "$advice"
 }
 
-# The nodes that did not answer, each with why: leaves $listed.
+# Sets $listed to the lock nodes that did not respond, each with the reason.
 list_silent() {
     listed=''
     for seat in $lock_nodes; do
@@ -313,8 +313,8 @@ list_silent() {
     done
 }
 
-# Waits until those whom the lock was taken from have surely noticed: until a lease has passed in which they could
-# not renew it.
+# After a takeover, waits until the previous holders must have noticed: one full lease, during which they cannot
+# renew the lock.
 outwait() {
     longest=0
     for seat in $alive; do
@@ -335,7 +335,7 @@ outwait() {
                 free_lock
                 return 1
             fi
-            # It is renewed where it has grown old.
+            # Renew our own lock if necessary.
             confirm_lock || return 1
             steady_time
         done
@@ -344,7 +344,7 @@ outwait() {
     : >"$work/lock/held"
 }
 
-# Keeps the lock while the part of this script lives that does what is to be done.
+# Renews the lock periodically while the process that executes the runbook is alive.
 keep_lock() {
     while sleep "$lock_pause"; do
         [ -d "$work" ] || return 0
@@ -353,7 +353,7 @@ keep_lock() {
     done
 }
 
-# Before each change: whether the lock is still held. A renewal that is younger than the lease is enough.
+# Checks before each change that the lock is still held. A renewal within the lease period is enough.
 confirm_lock() {
     steady_time
     give_up=$((now + lock_lease))
@@ -373,7 +373,7 @@ confirm_lock() {
         '@find_holder()'
 }
 
-# Whether the last renewal is younger than the lease, counted from when it was sent.
+# Whether the last confirmed renewal was sent less than one lease ago.
 is_confirmed() {
     unless_broken_off
     [ ! -e "$work/lock/lost" ] && [ -e "$work/lock/confirmed" ] || return 1
@@ -381,7 +381,7 @@ is_confirmed() {
     [ "$((now - $(cat "$work/lock/confirmed")))" -lt "$lock_lease" ]
 }
 
-# Renews the lock, and finds out whether it is lost. One at a time.
+# Renews the lock and detects whether it was lost. Only one renewal runs at a time.
 renew_lock() {
     enter_alone renewing
     (renew_once)
@@ -416,18 +416,18 @@ renew_once() {
     fi
     [ -n "$lost_how" ] || return 0
     printf '%s\n' "$lost_how" >"$work/lock/lost"
-    # What is left on few nodes would only confuse whoever comes next.
+    # Remove our remaining records, which would only confuse the next run.
     free_seats
 }
 
 confirm_renewal() {
     printf '%s\n' "$asked_at" >"$work/lock/sent"
     mv "$work/lock/sent" "$work/lock/confirmed"
-    # Only now that the lock is known to be held.
+    # Lock the free nodes only now that we know we still hold the lock.
     [ -z "$missing" ] || ask_seats take "$missing"
 }
 
-# Who has the lock now: leaves $lost_how.
+# Sets $lost_how to a description of the new lock holder.
 describe_taker() {
     find_holder "$theirs"
     fact_of "$by" owner
@@ -442,15 +442,15 @@ describe_taker() {
     [ -z "$fact" ] || lost_how="$lost_how, because: $fact"
 }
 
-# Gives the lock back, wherever it is ours.
+# Releases the lock on every node where we hold it.
 free_lock() {
     [ -e "$work/lock/ours" ] || return 0
     rm -f "$work/lock/held" "$work/lock/confirmed"
     free_seats
 }
 
-# A take-over that has not come to its end is undone: whoever had the lock may not have noticed and still be at work,
-# and so has it again.
+# Removes our lock records. An unfinished takeover is rolled back, because the previous holder may not have noticed
+# and may still be working.
 free_seats() {
     owed='' taken_over=''
     for seat in $lock_nodes; do
@@ -460,8 +460,8 @@ free_seats() {
     [ -z "$taken_over" ] || ask_seats restore "$taken_over"
 }
 
-# Ends the work folder at one blow, so that nobody finds half of it, and gives the lock back. A renewal that is on
-# its way must not make it anew.
+# Releases the lock and removes the work directory, renaming it first so that no process sees it half deleted.
+# A renewal in progress must not recreate the lock.
 end_work() {
     [ -n "$work" ] || return 0
     trap '' INT TERM HUP
@@ -472,7 +472,7 @@ end_work() {
         sleep 1
     done
     if [ -n "${keeper-}" ]; then
-        # A shell would tell of it.
+        # Suppress the message that the shell prints for a killed job.
         {
             kill -KILL "$keeper"
             wait "$keeper"
@@ -489,7 +489,7 @@ end_work() {
     work=''
 }
 
-# Seconds that go by even while this machine sleeps.
+# Sets $now to seconds from a clock that keeps counting while this machine is suspended.
 steady_time() {
     if [ -r /proc/uptime ]; then
         IFS=. read -r now _ </proc/uptime

@@ -20,7 +20,7 @@ in_parallel() {
     end_on
 }
 
-# Begins an `on`: its number, how many nodes may fail, its nodes, and `sudo` when commands go as root.
+# Begins an `on` block. Arguments: its number, how many nodes may fail, its nodes, and `sudo` to run commands as root.
 begin_on() {
     depth=$((depth + 1))
     for saved in $saved_names; do eval "${saved}_$depth=\$$saved"; done
@@ -41,13 +41,13 @@ begin_on() {
     forget_services # if remember_state
 }
 
-# What an `on` hides for as long as it lasts.
+# Restores the variables that `begin_on` saved.
 restore_outer() {
     for saved in $saved_names; do eval "$saved=\$${saved}_$depth"; done
     depth=$((depth - 1))
 }
 
-# Those of some nodes that are among others: leaves $nodes.
+# Sets $nodes to the nodes of the first list that are also in the second.
 only_nodes() {
     nodes=''
     for name in $1; do
@@ -57,7 +57,7 @@ only_nodes() {
     done
 }
 
-# The sizes of batches: leaves $sizes, of which the last one repeats.
+# Sets $sizes to the batch sizes. The last size repeats.
 read_sizes() {
     sizes='' size='' QUORATE_COUNT=0
     for name in $on_nodes; do QUORATE_COUNT=$((QUORATE_COUNT + 1)); done
@@ -74,12 +74,12 @@ next_size() {
     [ -n "$size" ]
 }
 
-# Whether there is no node to do this on; unless `or none` is said that is an error.
+# Fails if the node list is empty. A runbook can allow an empty list with `or none`.
 has_nodes() {
     [ -n "$1" ] || halt failed '@no_nodes()' "@allow_no_nodes()"
 }
 
-# Takes the next node in hand, unless too many have failed or nothing more is to be begun.
+# Makes a node the current node, unless too many have failed or a signal forbids new work.
 next_node() {
     is_closed && return 1
     if [ -e "$work/stopping" ] && [ -z "$cleaning" ]; then
@@ -97,7 +97,7 @@ next_node() {
     : >"$on/begun.$node"
 }
 
-# The body of this `on` only looks: one node that fails keeps no other from being asked.
+# Marks this `on` as read-only, so a failure on one node does not stop the others from being queried.
 ask_all() {
     : >"$on/asks_all"
 }
@@ -108,7 +108,7 @@ is_closed() {
     [ ! -e "$on/asks_all" ] || grep -qvx -e failed -e refused -e unreachable "$on/troubles" # if ask_all
 }
 
-# Whether an `on` has failed: on more nodes than are tolerated, or on one in a way that never is.
+# Whether an `on` has failed: too many nodes failed, or one had an error that is never tolerated.
 is_over() {
     count=0
     while IFS= read -r line; do
@@ -121,7 +121,7 @@ is_over() {
     [ "$count" -gt "$tolerated" ]
 }
 
-# A node's body has ended.
+# Records the result of the current node.
 node_ended() {
     unless_broken_off
     case $kind in
@@ -139,7 +139,7 @@ node_ended() {
     return 0
 }
 
-# Writes a trouble down for the end of the `on`.
+# Saves the current error for the end of the `on`.
 add_trouble() {
     {
         printf '%s\n' "$kind" "$trouble_node" "$help"
@@ -149,7 +149,7 @@ add_trouble() {
     printf '%s\n' "$kind" >>"$on/troubles"
 }
 
-# The nodes that have not begun yet, in order; leaves $nodes.
+# Sets $nodes to the nodes that have not started yet, in order.
 nodes_left() {
     nodes=''
     for name in $on_nodes; do
@@ -157,7 +157,7 @@ nodes_left() {
     done
 }
 
-# A node whose part of the script ended without a word: killed, or out of memory.
+# Records an unknown outcome for each node whose worker exited without a result (killed, or out of memory).
 find_broken_off() {
     for name in $on_nodes; do
         if [ -e "$on/begun.$name" ] && [ ! -e "$on/value.$name" ] && [ ! -e "$on/trouble.$name" ]; then
@@ -170,7 +170,7 @@ find_broken_off() {
     done
 }
 
-# Ends an `on`: asks what was left for its end, and says how the nodes have fared.
+# Ends an `on`: runs the deferred checks and reports the results of the nodes.
 end_on() {
     find_broken_off
     ask_started # if begin_outage
@@ -196,7 +196,7 @@ end_on() {
     is_well
 }
 
-# Which nodes are done, failed and not reached.
+# Prints which nodes are done, have failed or were not reached.
 tell_nodes() {
     finished='' failed='' nodes_left=''
     for name in $on_nodes; do
@@ -211,12 +211,12 @@ tell_nodes() {
     say "  done:${finished:- none}  failed:${failed:- none}  not reached:${nodes_left:- none}"
 }
 
-# Waits for all nodes in hand; a signal does not end the wait.
+# Waits for all background jobs. A signal does not end the wait.
 wait_for_nodes() {
     until wait; do :; done
 }
 
-# Takes the next node of the batch, which several hands may share.
+# Claims the next node of the batch, which several workers may share.
 claim_node() {
     for name in $batch; do
         is_closed && return 1
@@ -228,14 +228,14 @@ claim_node() {
     return 1
 }
 
-# Another pair of hands for the batch, if that many are wanted and there is a node for it.
+# Claims a node for one more worker, if the worker limit allows it and a node is left.
 next_hand() {
     [ "$hands" -lt "$1" ] || [ "$hands" -eq 0 ] || return 1
     hands=$((hands + 1))
     claim_node
 }
 
-# `on any`: takes the next node. With an act in its body it is the first one that answers, and no second try.
+# `on any`: picks the next node. A block that makes changes runs only once, on the first node that responds.
 next_any() {
     while :; do
         nodes_left
@@ -255,7 +255,7 @@ next_any() {
     done
 }
 
-# After a node of `on any`: only looks that failed are tried on the next one.
+# Handles the result of a node in `on any`. Only a failed read-only block is retried on the next node.
 any_ended() {
     case $kind in
     skipped)
@@ -276,7 +276,7 @@ any_ended() {
     any_done=yes
 }
 
-# Ends an `on any`; NODES are those that were aimed at.
+# Ends an `on any`. The argument lists the candidate nodes.
 end_any() {
     ask_started # if begin_outage
     while IFS= read -r name; do
@@ -302,7 +302,7 @@ end_any() {
     is_well
 }
 
-# What the nodes gave that are done, as a table: leaves $last.
+# Sets $last to a table of the values from the finished nodes.
 gather_values() {
     gathered=''
     for name in $1; do
@@ -314,7 +314,7 @@ gather_values() {
     last=$value
 }
 
-# The next batch of an `on`: leaves $batch, of so many nodes, those that ought to be last after all others.
+# Sets $batch to the next nodes of an `on`, at most $1 of them. Nodes in $last_nodes come after all others.
 next_batch() {
     nodes_left
     [ -n "$nodes" ] || return 1
@@ -334,7 +334,7 @@ next_batch() {
     done
 }
 
-# Of the nodes in $batch those of the first one's failure domain, which a function tells.
+# Narrows $batch to the failure domain of its first node. The argument selects how domains are looked up.
 same_domain() {
     domain='' same=''
     for name in $batch; do
@@ -345,7 +345,7 @@ same_domain() {
     batch=$same
 }
 
-# Reads again which nodes ought to be last; leaves $last_nodes. What cannot be read is asked again for 1m.
+# Refreshes $last_nodes, the nodes that must come last. Retries for one minute if they cannot be determined.
 read_last() {
     nodes_left
     if [ -z "$nodes" ] || is_closed; then return 0; fi
@@ -377,7 +377,7 @@ read_last() {
     fi
 }
 
-# Trouble with the order of the nodes is that of no node, and so is not tolerated.
+# Records an error in the node order. It belongs to no node, so it is never tolerated.
 add_order_trouble() {
     trouble_node=''
     add_trouble .order
@@ -385,7 +385,7 @@ add_order_trouble() {
     kind=''
 }
 
-# A set of nodes as people write it: leaves $folded.
+# Sets $folded to a node list in compact form, such as node[1-3].
 fold_nodes() {
     folded=$1
     if ask_about "${1# }" && evaluate folded; then folded=$value; fi

@@ -1,5 +1,5 @@
-# Asks the person: the kind of question, its name, and its text. Leaves $reply: yes, no, later or nobody; and
-# $about: the node in hand, none on this machine.
+# Asks the operator a question. Arguments: its kind, name and text. Sets $reply to yes, no, later or nobody, and
+# $about to the current node (empty for a local step).
 ask() {
     reply=nobody about=$node
     [ -z "$local" ] || about=''
@@ -56,7 +56,7 @@ ask_at_terminal() {
     printf '@counts_as("%s")\n' "$reply" >&2
 }
 
-# Goes on only after a yes.
+# Asks the operator and fails unless the answer is yes.
 ask_person() {
     ask "$1" "$2" "$3"
     forget_services # if remember_state
@@ -75,7 +75,7 @@ ask_person() {
     esac
 }
 
-# What cannot be taken back is asked for once more, unless a person has confirmed it before.
+# Asks for confirmation of an irreversible step, unless the operator has already confirmed.
 ask_irreversible() {
     if [ -e "$work/confirmed" ]; then return 0; fi
     text_of "$2" || return 1

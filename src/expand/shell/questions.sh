@@ -1,18 +1,18 @@
-# Evaluates expression number N of the awk program. What it has to know first is asked, until nothing is
-# missing: facts are measured anew for each call, and once within it. Leaves $value.
+# Evaluates expression N of the awk program and sets $value. Runs the probes (read-only commands) that awk requests
+# until it has all it needs. Each call measures facts afresh, and only once.
 evaluate() {
     unless_broken_off
     begin_look "$work/look$body"
     evaluate_again "$1"
 }
 
-# Answers lie in a folder, which is empty at first.
+# Prepares an empty directory for probe results.
 begin_look() {
     look=$1
     if [ -d "$look" ]; then rm -f "$look"/*; else mkdir "$look"; fi
 }
 
-# The same with the answers that are there already.
+# Evaluates expression N, reusing the probe results collected so far.
 evaluate_again() {
     program=$work/question.$1.awk
     [ -e "$program" ] || choose_functions "$1" "$program"
@@ -32,7 +32,7 @@ evaluate_again() {
     esac
 }
 
-# Writes the functions that expression N calls into a file: reading all of them each time takes longer than evaluating.
+# Writes only the awk functions that expression N needs to a file. Parsing them all takes longer than the evaluation.
 choose_functions() {
     QUORATE_QUESTION=$1 awk '
         function choose(name,    rest, called) {
@@ -55,7 +55,7 @@ choose_functions() {
     ' "$work/evaluate.awk" >"$look.awk" && mv "$look.awk" "$2"
 }
 
-# Has everything answered that an evaluation asked for and that is not answered yet, several at once.
+# Runs all requested probes that have no result yet, several in parallel.
 answer_all() {
     number=1 running=0
     while [ -e "$look/$number.ask" ]; do
@@ -72,7 +72,7 @@ answer_all() {
     wait_for_nodes
 }
 
-# Answers one: a file with the place, the limit and the command.
+# Runs one probe. Its request file holds the node, the time limit and the command.
 answer_one() {
     {
         IFS= read -r asked_place
@@ -91,7 +91,7 @@ answer_one() {
     esac >"$1.status"
 }
 
-# Carries out a command that only looks.
+# Runs a read-only command.
 probe() {
     limit=${limit:-30} input=''
     carry_out "$1" "$2"
@@ -99,8 +99,8 @@ probe() {
     end_settings
 }
 
-# Takes the first line off $value, and leaves it in $line. To take the line itself off as a prefix takes shells many
-# seconds where it is long.
+# Moves the first line of $value to $line. Stripping $line itself as a prefix would take the shell many seconds if
+# the line is long.
 take_line() {
     line=${value%%"$newline"*}
     case $value in
@@ -109,33 +109,33 @@ take_line() {
     esac
 }
 
-# Gives a name its value: `value_NAME`, as the awk program takes it.
+# Exports a runbook variable as `value_NAME` for the awk program.
 bind() {
     may_be_passed "$2" || return 1
     eval "value_$1=\$2"
     export "value_$1"
 }
 
-# Gives the next question the value that it is about.
+# Passes an input value to the next evaluation.
 ask_about() {
     may_be_passed "$1" || return 1
     QUORATE_VALUE=$1
     export QUORATE_VALUE
 }
 
-# The system takes no word of more than 128 KiB along to a program; with one, nothing could be begun any more.
+# Rejects an oversized value. With an environment variable over 128 KiB, no program could be started.
 may_be_passed() {
     [ "${#1}" -lt 131000 ] || halt failed "a value of ${#1} bytes is more than a shell script can work with (131000)" \
         "shorten it with filters where it is read, or use \`quorate run\`"
 }
 
-# Gives the node in hand a name of its own.
+# Assigns the current node to a runbook variable.
 name_node() {
     eval "$1=\$node"
     bind "$1" "n$node"
 }
 
-# A value as words of a command, each quoted: leaves them in the variable NAME. What is not known is an error.
+# Sets the variable NAME to its runbook value as quoted shell words. An unknown value is an error.
 words() {
     eval "value=\$value_$1"
     case $value in
@@ -149,13 +149,13 @@ words() {
     eval "$1=\$value"
 }
 
-# Keeps what the last command printed, as a value.
+# Sets $last to the output of the last command, as a runbook value.
 keep_output() {
     ask_about "$answer.out" && evaluate output || return 1
     last=$value
 }
 
-# Judges a guard or a condition: leaves $truth (y, n or u), $steady and $reason.
+# Evaluates a guard or condition. Sets $truth (y, n or u for unknown), $steady (values that must not change), $reason.
 judge() {
     evaluate "$1" || return 1
     take_line
@@ -164,8 +164,8 @@ judge() {
     steady=$line reason=$value
 }
 
-# `require`: N, the guard in the script's words, its name, and what the script says else (text, and whether
-# it stands for the reason).
+# `require`: refuses unless a guard holds. Arguments: its expression number, text and name, and an optional message.
+# For a plain condition that message replaces the default one; otherwise it is a prefix.
 require() {
     judge "$1" || return 1
     case $truth in
@@ -185,7 +185,7 @@ require() {
     refuse "$required" "$message"
 }
 
-# A text for people: its number, or the text itself after a colon. Leaves $text.
+# Sets $text to a message, given as an expression number or as a colon followed by literal text.
 text_of() {
     case $1 in
     :*) text=${1#:} ;;
@@ -196,7 +196,7 @@ text_of() {
     esac
 }
 
-# Refuses, unless that is overridden.
+# Records a refusal, unless the check is overridden.
 refuse() {
     override=''
     if override_of "$1"; then
@@ -206,7 +206,7 @@ refuse() {
     halt refused "$2" "${3-}"
 }
 
-# `if`: leaves $truth, yes or no; what cannot be measured is a failure.
+# `if`: sets $truth to yes or no. Fails if the condition cannot be measured.
 decide() {
     evaluate "$1" || return 1
     case $value in
@@ -219,9 +219,9 @@ decide() {
     esac
 }
 
-# Waits until a guard holds: its number, its words, the limit, how long it must hold, how often it is asked
-# (all in seconds); maybe also the number and words of a guard that has to hold meanwhile. Ends with 2 when it waited
-# in vain.
+# Waits until a guard holds. Arguments: its expression number and text; the timeout, how long it must hold and the
+# polling interval (all in seconds); optionally the number and text of a guard that must hold meanwhile.
+# Returns 2 if it gives up.
 wait_until() {
     now
     began=$now
@@ -281,7 +281,7 @@ wait_until() {
     done
 }
 
-# Whether a wait ended, with this status, because its time was over; then what stands after its `else` is done.
+# Whether this status means that a wait gave up. If so, clears the error so that the `else` branch can run.
 wait_ran_out() {
     [ "$1" = 2 ] || return 1
     say "  $trouble"

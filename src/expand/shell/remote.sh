@@ -1,6 +1,6 @@
-# What is sent to a login shell, of whatever kind that is: leaves $command. `sh` prints a mark on both streams before
-# the command, and its status behind it. What start-up files print stands before the mark; without the mark the
-# command has not begun. sh, csh and fish read these words alike.
+# Wraps a command for the remote login shell and sets $command. `sh` prints a marker on both streams before the
+# command, and the exit status after it. Output of startup files precedes the marker; no marker means that the
+# command never started. sh, csh and fish all parse the wrapper the same way.
 wrap_command() {
     if may_leave_daemon "$1"; then set -- "exec sh -c $(quote "$(relay_program)") $(quote "$1")"; fi # with daemons
     opening="echo $mark && echo $mark >&2 || exit 1; "
@@ -19,8 +19,8 @@ wrap_command() {
     command="exec sh -c 'sh -c $handed; status=\$?; echo \"\$0 \$status\" >&2; exit \$status' $mark $(quote "$marked")"
 }
 
-# Whether a command that changes something starts something, or has a `&` for the background. To be wrong costs a few
-# milliseconds.
+# Whether a command may leave a daemon behind: it makes changes and contains `start` or a background `&`. A false
+# positive costs a few milliseconds.
 may_leave_daemon() {
     [ -z "$looks" ] || return 1
     case $1 in
@@ -29,8 +29,8 @@ may_leave_daemon() {
     return 1
 }
 
-# Takes the marks out of what a command printed, and leaves its status in $outcome; not if it has not begun, or not
-# ended.
+# Strips the markers from the output and sets $outcome to the exit status. Fails if the command did not start or did
+# not finish.
 take_marks() {
     ended_with=$(sed -n "s/^.*$mark \([0-9][0-9]*\)\$/\1/p" "$answer.err")
     for stream in "$answer.out" "$answer.err"; do
@@ -45,14 +45,14 @@ take_marks() {
     mv "$answer.cut" "$answer.err"
 }
 
-# The login shell ended before the command.
+# Records that the login shell exited before it ran the command.
 not_begun() {
     last_words
     why="@login_shell_ended($outcome)${said:-: @printed_nothing()}"
     outcome=unreachable
 }
 
-# Ends the client a second after the command, should a daemon still hold its streams.
+# Kills the ssh client a second after the command ends, in case a daemon keeps its streams open.
 leave_daemons() {
     exec >/dev/null 2>&1
     while kill -0 "$1"; do

@@ -1,10 +1,10 @@
-# Begins a statement about services: those that are still to be seen to.
+# Begins a service statement. $due lists the services that it still has to handle.
 services() {
     instance=''
     due=" $* "
 }
 
-# Whether a service is still to be seen to in this statement; the next command is then its own.
+# Whether this statement still has to handle a service. If so, attributes the next command to that service.
 is_due() {
     case $due in
     *" $1 "*) acting_for=$1 ;;
@@ -12,14 +12,14 @@ is_due() {
     esac
 }
 
-# Passes a service over in this statement, and says why.
+# Skips a service in this statement and prints the reason.
 pass_over() {
     due="${due%%" $1 "*} ${due#*" $1 "}"
     about_service "$1"
     say "  $node: @passed_over($name, $2)"
 }
 
-# A service acts on the nodes of its group only, and where its test finds it, if it has one.
+# Skips a service unless the node is in its group and passes its installation test, if it has one.
 only_in() {
     is_due "$1" || return 0
     acting_for=''
@@ -30,7 +30,7 @@ only_in() {
     esac
 }
 
-# A service that may be absent: 0 is there, 1 is not.
+# Skips an optional service that is not installed. Its test returns 0 for installed, 1 for absent.
 if_installed() {
     is_due "$1" || return 0
     probe "$node" "$2"
@@ -48,8 +48,8 @@ if_installed() {
     esac
 }
 
-# The state of a service by its own status command, one for each instance: leaves $state, which is running,
-# stopped, or empty when it is not known. Linux Standard Base: 0 runs, 1 to 3 stopped.
+# Runs the status command of each instance of a service. Sets $state to running, stopped, or empty if unknown.
+# Exit statuses follow the Linux Standard Base: 0 is running, 1 to 3 is stopped.
 state_of() {
     asked_for=$1
     shift
@@ -73,7 +73,7 @@ state_of() {
     if [ -n "$state" ]; then remember_state "$asked_for" "$state"; fi
 }
 
-# What each service on each node was last known to be doing; forgotten with each `on`, person and raw command.
+# Caches the state of a service on this node. Each `on`, operator prompt and raw command clears the cache.
 remember_state() {
     if [ "$2" = running ]; then take_off "$work/stopped" "$1"; fi
     [ -z "$instance" ] || return 0
@@ -85,14 +85,14 @@ forget_services() {
     [ ! -e "$1" ] || rm -f "$@"
 }
 
-# `stop` passes over what is stopped already.
+# `stop` skips a service that is already stopped.
 unless_stopped() {
     is_due "$1" || return 0
     state_of "$@" || return 1
     if [ "$state" = stopped ]; then pass_over "$1" '@already_stopped()'; fi
 }
 
-# `start` passes over what runs; it is asked all the same where this run has it out.
+# `start` skips a running service, but still checks `after start` if this run holds its token.
 unless_running() {
     starting=''
     state_of "$@" || return 1
@@ -106,14 +106,14 @@ unless_running() {
     return 0
 }
 
-# Whether a service is to be started by its command.
+# Whether the start command of a service has to run.
 begins() {
     [ "$starting" = yes ] || return 1
     if [ "$state" = stopped ]; then note_found "$1"; fi
     acting_for=$1
 }
 
-# `status` of a service.
+# `status`: prints the state of a service.
 tell_state() {
     is_due "$1" || return 0
     state_of "$@" || return 1
@@ -121,7 +121,7 @@ tell_state() {
     say "  $node: $name: ${state:-unknown}"
 }
 
-# Whether a service is about to leave: due, and not out of an enclosing `losing` already.
+# Whether this statement takes a service down: it is not skipped, and no enclosing `losing` covers it already.
 is_leaving() {
     case $due in
     *" $1 "*) ;;
@@ -132,7 +132,7 @@ is_leaving() {
     esac
 }
 
-# Guard and act are one critical section of the whole cluster, wherever a guard is asked at all.
+# Enters the cluster-wide critical section that covers a guard check and its change. An outage needs none.
 enter_section() {
     [ -z "$outage" ] || return 0
     for service in "$@"; do
@@ -146,7 +146,7 @@ enter_section() {
     done
 }
 
-# Leaves it, however the act ended.
+# Leaves the critical section and returns the given status.
 end_section() {
     if [ -n "$in_section" ]; then
         leave_alone section
@@ -156,8 +156,8 @@ end_section() {
     return "$1"
 }
 
-# Takes the node out of services: asks their budgets, guards and dependents first, all of them, then takes
-# their tokens. None goes if one refuses.
+# Prepares to take services down on this node. Checks all their budgets (how many members may be down), guards and
+# dependents, then takes their tokens. If any check refuses, no token is taken.
 take_away() {
     time_is_left || return 1
     together=' ' held=''
@@ -176,7 +176,7 @@ take_away() {
     return 0
 }
 
-# A restart that is refused is a start where the service is stopped already: it takes nothing away.
+# Turns a refused restart into a start if the service is already stopped, since that takes nothing down.
 is_down_already() {
     [ "$kind" = refused ] || return 1
     kind=''
@@ -189,8 +189,8 @@ is_down_already() {
     return 1
 }
 
-# A token is a file: the service's key, the node, the body that holds it, the fact that speaks of it, and
-# whether its going was noticed.
+# Takes a token: a file that counts this node as down against the budget of a service. It holds the service key, the
+# node, the owning block, the fact that lists the members, and whether the cluster has noticed the stop.
 take_token() {
     about_service "$1"
     [ -n "$budget" ] || return 0
@@ -198,7 +198,7 @@ take_token() {
     write_token "$body" "$fact" no
 }
 
-# Writes the token beside its place and moves it there: others may be reading it.
+# Writes a token atomically, because other workers may be reading it.
 write_token() {
     printf '%s\n' "$key $node $1 $2 $3" >"$work/token.$key@$node"
     mv "$work/token.$key@$node" "$work/tokens/$key@$node"
@@ -214,7 +214,7 @@ return_token() {
     rm -f "$work/tokens/$key@$node" "$work/replaced/$key@$node"
 }
 
-# All tokens, one a line: leaves $tokens.
+# Sets $tokens to all tokens, one per line.
 list_tokens() {
     tokens=''
     for file in "$work"/tokens/*; do
@@ -225,8 +225,8 @@ list_tokens() {
     done
 }
 
-# Whether a token of a service is free for $node; if not, refuses with the sum. N is the number of its
-# question; what follows is that of `give_back`, where there is a guard which gives tokens back.
+# Refuses, with the member counts, unless the budget of a service allows losing $node. $2 is the expression number.
+# Any further arguments are for `give_back`, if the service has a guard that releases tokens.
 may_lose() {
     evaluate "$2" || return 1
     if [ "$value" = yes ]; then return 0; fi
@@ -241,9 +241,9 @@ may_lose() {
     refuse "may-lose:$name" "$value" "$loss_help"
 }
 
-# `until GUARD holding TIME`: members whose going was noticed and which are no longer missed give their tokens
-# back. The service, the question that was refused, that of the guard and its words, for how long it must hold
-# (in seconds), and the question which members are surely gone (or -).
+# `until GUARD holding TIME`: releases the tokens of members whose loss the cluster has noticed and recovered from.
+# Arguments: the service, the expression that refused, the expression and text of the guard, how long it must hold
+# (in seconds), and the expression for the members that are definitely gone (or -).
 give_back() {
     refusal=$value
     case $value in
@@ -290,11 +290,11 @@ give_back() {
         rm -f "$work/tokens/$key@$token_node"
         printf '%s\n' "replaced $key $token_node" >"$work/replaced/$key@$token_node"
     done
-    # Others may have gone while the guard had to hold.
+    # Other members may have gone down during the wait.
     if [ "$5" -gt 0 ]; then evaluate "$2"; else evaluate_again "$2"; fi
 }
 
-# Evaluates an expression with answers of its own, and leaves those that are there.
+# Evaluates an expression with fresh probes and preserves the existing probe results.
 look_beside() {
     kept=$look
     begin_look "$look.$1"
@@ -302,8 +302,8 @@ look_beside() {
     look=$kept
 }
 
-# Whether a guard goes on to hold: its question, its words, and for how long (in seconds). The first look at
-# which it does not hold ends the wait. Leaves $line, y or n.
+# Checks that a guard keeps holding. Arguments: its expression, its text and the duration in seconds. The first
+# failed check ends the wait. Sets $line to y or n.
 keeps_holding() {
     held_since=''
     while :; do
@@ -326,9 +326,9 @@ keeps_holding() {
     done
 }
 
-# What has come of a stop. One that surely did not begin gives back the token that was taken for it; one that went
-# wrong otherwise may have stopped the service. Inside an outage no guard may be left to answer, so the service's
-# own status proves it.
+# Handles the result of a stop. If the command never started, releases the token taken for it. After any other error
+# the service may have stopped. During an outage the cluster may be unable to answer a guard, so the status command
+# verifies the stop.
 has_stopped() {
     if [ "$kind" = unreachable ]; then
         case $held in
@@ -354,14 +354,14 @@ has_stopped() {
     esac
 }
 
-# What runs again, or is left by word, is not missed at the end of the outage or of the script.
+# Exempts a service from the check that ends an outage or the script: it is running, or deliberately left stopped.
 is_back() {
     take_off "$work/stopped" "$1"
     [ -z "$outage" ] || take_off "$outage" "$1"
 }
 
-# After a stop: its hook lets the cluster notice. Then the token may be given back once all is replaced, but
-# for one inside of a `losing`: the member may go again at any time.
+# Runs `after stop`, which waits for the cluster to notice. The token can then be released once the cluster has
+# recovered, except inside `losing`, where the member may go down again at any time.
 after_stop() {
     [ -z "$outage" ] || return 0
     case $due in
@@ -381,8 +381,8 @@ after_stop() {
     fi
 }
 
-# Asks `after stop` of what a `losing` has out. It is no failure there that it does not come: the node may be
-# back before anybody has noticed, or a member may have left for good.
+# Runs `after stop` for a service covered by `losing`. A failure is only reported: the node may be back before the
+# cluster notices, or a member may have left for good.
 let_notice() {
     hook_after_stop "$1" && return
     case $kind in
@@ -392,7 +392,7 @@ let_notice() {
     kind=''
 }
 
-# The same for all that goes down with a node that reboots.
+# Calls `let_notice` for each service that goes down with a rebooting node.
 after_going_down() {
     [ -z "$outage" ] || return 0
     while [ "$#" -gt 0 ]; do
@@ -411,7 +411,7 @@ after_going_down() {
     done
 }
 
-# A service was started: its `after start` is asked now, or at the end of the `on` inside an outage.
+# Records a start and runs `after start`. During an outage, defers that hook to the end of the `on`.
 has_started() {
     remember_state "$1" running
     is_back "$1"
@@ -436,13 +436,13 @@ has_started() {
     after_start "$1"
 }
 
-# Asks `after start`, and gives the token back once it holds.
+# Runs `after start` and releases the token once it succeeds.
 after_start() {
     hook_after_start "$1" || return 1
     return_token "$1"
 }
 
-# At the end of an `on` inside an outage: the hooks of all that was started, at once.
+# Runs the deferred `after start` hooks in parallel at the end of an `on` inside an outage.
 ask_started() {
     [ -n "$starts" ] && [ -e "$on/started" ] || return 0
     own_starts=$starts
@@ -469,7 +469,7 @@ ask_one_started() {
     fi
 }
 
-# `losing`: what is out of which services, by service and node.
+# Begins a `losing` block: records which services count as down on this node.
 begin_losing() {
     lost=''
     for service in "$@"; do
@@ -481,7 +481,7 @@ begin_losing() {
     lost="$lost "
 }
 
-# A block that was left by `skip` is closed all the same; one with trouble is not.
+# Whether to run the closing checks of a block: yes after success or `skip`, no after an error.
 close_block() {
     skip_held=''
     case $kind in
@@ -494,14 +494,14 @@ close_block() {
     return 1
 }
 
-# And `skip` goes on from there.
+# Resumes a `skip` that `close_block` suspended.
 go_on_skipping() {
     if [ -n "$skip_held" ] && [ -z "$kind" ]; then kind=skipped; fi
     skip_held=''
     is_well
 }
 
-# At the end of `losing` a service runs, and its `after start` holds, as long as the node has its role.
+# Checks at the end of `losing` that a service is running and passes `after start`, if the node still has its role.
 runs_again() {
     case $lost in
     *" $1 "*) ;;
@@ -528,7 +528,7 @@ runs_again() {
     after_start "$1"
 }
 
-# `needs X here`, before a start: X runs on the same node.
+# `needs X here`: checks before a start that X is running on the same node.
 needs_here() {
     needing=$1
     shift
@@ -541,7 +541,7 @@ needs_here() {
     refuse "$name" "@needs_other($needing, $name, @not_running_here($node))" "@start_first($name)"
 }
 
-# `needs X`, before a start: X is within its budget in the cluster.
+# `needs X`: checks before a start that X is within its budget in the cluster.
 needs_in_cluster() {
     evaluate "$3" || return 1
     if [ "$value" != yes ] && [ -n "${4-}" ]; then give_back "$2" "$3" "$4" "$5" "$6" "$7" || return 1; fi
@@ -553,9 +553,9 @@ needs_in_cluster() {
     refuse "$name" "@needs_other($needing, $name, $value)" "@start_first($name)"
 }
 
-# What still runs and needs a service forbids to take it away beyond its budget. DEPENDENT, the service, where
-# (here, or the nodes), the number of the question whether one more is beyond the budget (or -), whether
-# the dependent is `there` or may be absent (its test), and its status command.
+# Refuses to take a service down beyond its budget while a dependent is running. Arguments: the dependent, the
+# service, where to check (`here` or a group), the expression that tests whether one more stop exceeds the budget
+# (or -), the installation test of the dependent (`there` if it has none), and its status command.
 ask_dependent() {
     dependent=$1 needed=$2 beyond=$4 presence_test=$5 dependent_status=$6
     if [ "$3" = here ]; then
@@ -586,7 +586,7 @@ ask_dependent() {
         "@stop_there_first($name)"
 }
 
-# $nodes without $node.
+# Removes $node from $nodes.
 without_node() {
     others=''
     for name in $nodes; do
@@ -595,8 +595,8 @@ without_node() {
     nodes=$others
 }
 
-# A node of $dependent_nodes on which $dependent still runs: leaves $running_node. Each is asked, several at
-# once; a node that does not answer is down.
+# Sets $running_node to a node of $dependent_nodes where $dependent is still running. Queries the nodes in parallel.
+# An unreachable node counts as down.
 running_on() {
     running_node='' unknown_nodes=''
     for name in $dependent_nodes; do
@@ -616,7 +616,7 @@ running_on() {
     done
     wait_for_nodes
     for name in $unknown_nodes; do
-        # What another body has had forgotten meanwhile is taken to run.
+        # If another worker has cleared the cached state meanwhile, assume that the service is running.
         known=running
         [ ! -e "$work/runs/$dependent@$name" ] || read -r known <"$work/runs/$dependent@$name"
         if [ "$known" = running ] && [ -z "$running_node" ]; then running_node=$name; fi
@@ -646,7 +646,7 @@ runs_there() {
     remember_state "$dependent" "$state"
 }
 
-# `outage`: budgets and the hooks of stops are lifted inside.
+# Begins an `outage` block, which suspends budgets and stop hooks.
 begin_outage() {
     outages="$outage;$outages"
     outage=$work/outage$body.$1
@@ -657,7 +657,7 @@ begin_outage() {
     say "outage: $2"
 }
 
-# What was stopped inside must run again, by its own status, or be left by word.
+# Ends an outage. Every service stopped in it must report that it is running, unless `leave ... stopped` exempts it.
 end_outage() {
     if close_block; then
         find_stopped "$outage"
@@ -684,7 +684,7 @@ end_outage() {
     is_well
 }
 
-# Calls a function for a service with several commands, one a line.
+# Calls a function with a service and its commands, which are given one per line.
 with_commands() {
     called=$1 all_commands=$3
     set -- "$2"
@@ -695,7 +695,7 @@ with_commands() {
     "$called" "$@"
 }
 
-# The same command for each instance, one a line: leaves $commands.
+# Sets $commands to the command for each instance, one per line.
 commands_for() {
     commands='' all_instances=$instances
     while [ -n "$all_instances" ]; do
@@ -704,7 +704,7 @@ commands_for() {
     done
 }
 
-# An `undo` that was said inside an outage still is, unless that is over.
+# Re-enters the outage in which an `undo` was registered, unless that outage has ended.
 in_outage() {
     outages="$outage;$outages"
     if [ -e "$1/why" ]; then outage=$1; else outage=''; fi
@@ -716,7 +716,7 @@ out_of_outage() {
     is_well
 }
 
-# Tells one boot of a node from the next: leaves $boot_id.
+# Sets $boot_id to the boot ID of the node, which changes with every boot.
 boot_id() {
     limit=30
     probe "$node" 'cat /proc/sys/kernel/random/boot_id'
@@ -729,7 +729,7 @@ boot_id() {
     return 1
 }
 
-# Before a reboot; without it nobody could tell a reboot from a node that never went down.
+# Saves the boot ID before a reboot, to distinguish a rebooted node from one that never went down.
 remember_boot() {
     spare_own_machine reboot || return 1
     boot_id || halt failed "@no_boot_id($node, $why)" || return 1
@@ -744,7 +744,7 @@ spare_own_machine() {
         "leave $node out, or run the script on another machine; if it is intended, expand the runbook with --override own-machine=\"why\""
 }
 
-# After it: waits until the node has booted.
+# Waits until the node is back with a new boot ID.
 wait_for_boot() {
     now
     boot_end=$((now + $1))
@@ -776,7 +776,7 @@ is_this_machine() {
     [ "$outcome" = 0 ] && [ "$(cat "$answer.out")" = "$(sh -c "$identity")" ]
 }
 
-# `joins` and `leaves`: whether a node may.
+# `joins`: fails if the node is already in the group.
 may_join() {
     group_of "$1"
     case " $nodes " in
@@ -792,7 +792,7 @@ may_leave() {
     esac
 }
 
-# The nodes of a group as this run has changed it: leaves $nodes.
+# Sets $nodes to the members of a group, including changes made by this run.
 group_of() {
     if [ -e "$work/group.$1" ]; then
         IFS= read -r nodes <"$work/group.$1"
@@ -801,7 +801,7 @@ group_of() {
     fi
 }
 
-# From now on a node is, or is not, in a group: the question tells who is.
+# Adds a node to a group or removes it. The expression computes the new members.
 change_group() {
     QUORATE_HOST=$2
     export QUORATE_HOST
@@ -810,13 +810,13 @@ change_group() {
     say "  $1 is now ${value#N}"
 }
 
-# Before the first act: the inventory may be old.
+# Compares the inventory with the actual members before the first change, since it may be out of date.
 compare_members() {
     evaluate "$1" || return 1
     [ "$value" = yes ] || refuse inventory-differs "$value" 'correct the inventory, and expand the runbook again'
 }
 
-# The words of the instances that a statement means, one a line: leaves $instances.
+# Sets $instances to the instances that a statement applies to, as shell words, one instance per line.
 list_instances() {
     evaluate "$1" || return 1
     instances=${value:+$value$newline}
@@ -825,7 +825,7 @@ list_instances() {
     instance=$instances_named
 }
 
-# The next of them: leaves $instance.
+# Sets $instance to the next instance. Fails if none is left.
 next_instance() {
     [ -n "$instances_left" ] || return 1
     instance=${instances_left%%"$newline"*}

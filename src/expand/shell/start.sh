@@ -1,4 +1,4 @@
-# Makes the work folder, where tokens, answers and the awk program lie, and begins.
+# Initializes the script and creates the work directory for its state, probe results and awk program.
 start() {
     if [ -z "${QUORATE_SIMULATED-}" ]; then # on simulated hosts
         # Real hosts may have the names of simulated ones. # on simulated hosts
@@ -10,13 +10,13 @@ start() {
     separator=$(printf '\001') # if clean_up
     return=$(printf '\r') # on real hosts
     mark=quorate-$(od -An -N12 -tx1 /dev/urandom | tr -d ' \n') # on real hosts
-    # A name of its own each time: a script that was killed leaves its folder, and process numbers come again.
+    # Use a random name: a killed script leaves its directory behind, and process IDs are reused.
     if ! work=$(mktemp -d "${TMPDIR:-/tmp}/quorate.XXXXXX"); then
         printf '%s\n' "no work folder can be made in ${TMPDIR:-/tmp}: let TMPDIR name another place" >&2
         exit 2
     fi
     mkdir "$work/tokens" "$work/replaced" "$work/runs" "$work/stopped"
-    # It goes at one blow, so that nobody finds half of it.
+    # Rename the directory first, so that no process sees it half deleted.
     trap '[ ! -d "$work" ] || mv "$work" "$work.ended"; rm -rf "$work.ended"' EXIT
     trap 'end_work' EXIT # with the lock
     trap 'exit 130' INT TERM HUP
@@ -38,9 +38,9 @@ start() {
     } >"$work/evaluate.awk" # if evaluate
 }
 
-# Does it all where no signal reaches it, nor what it has in hand: a signal is for this shell alone to take. The
-# first one lets the nodes in hand be finished, and what is owed by `undo` and `finally` be done; a second one
-# breaks off.
+# Runs the runbook in a subshell that ignores signals, as do its commands; only this shell handles them. After the
+# first signal, nodes in progress finish and pending `undo` and `finally` handlers run. A second signal aborts
+# immediately.
 run_shielded() {
     trap '' INT TERM HUP
     {
@@ -54,7 +54,7 @@ run_shielded() {
     trap 'if [ -e "$work/stopping" ]; then
             kill -KILL "$runner"
             mv "$work" "$work.ended"
-            # Told only now: from here on nothing more is begun.
+            # Report only after the rename, when no further command can start.
             printf "%s\n" "stopped at once; the outcome of the current step is unknown" >&2
             exit 6
         fi
@@ -73,12 +73,12 @@ run_shielded() {
     exit "$ended_with"
 }
 
-# After a second signal the work folder is gone; then nothing more is begun anywhere.
+# Exits if a second signal has removed the work directory, so that no worker starts anything new.
 unless_broken_off() {
     [ -d "$work" ] || exit 6
 }
 
-# Enters what only one may be in at a time: a folder that one alone can make.
+# Acquires a mutex: a directory that only one process can create.
 enter_alone() {
     until mkdir "$work/$1" 2>/dev/null; do
         unless_broken_off
@@ -90,7 +90,7 @@ leave_alone() {
     rmdir "$work/$1"
 }
 
-# Says how it ended, and ends with the exit code for it.
+# Prints the result and exits with the matching code.
 finish() {
     case $kind in
     '' | skipped) say 'done' && exit 0 ;;
@@ -111,8 +111,8 @@ finish() {
     exit "$code"
 }
 
-# A parameter: its variable, its text, the number of the question that reads it, whether it is one word, and
-# its name with `=`.
+# Parses a parameter. Arguments: its variable, its text, the number of the expression that parses it, whether it is
+# one word, and its name followed by `=`.
 read_parameter() {
     if ! ask_about "$2" || ! evaluate "$3"; then
         printf '%s\n' "parameter ${5%=}: $trouble" >&2
@@ -124,8 +124,8 @@ read_parameter() {
     fi
 }
 
-# Reads a secret: its name with `=`, the file that holds it, and what names that file after the script. Without
-# one it is asked for, and not shown. Leaves $secret.
+# Reads a secret into $secret. Arguments: its name followed by `=`, its file, and the script argument that names the
+# file. Without a file, prompts with echo off.
 read_secret() {
     if [ -n "$2" ]; then
         if ! secret=$(cat "$2" && printf .); then
@@ -149,10 +149,10 @@ read_secret() {
     fi
 }
 
-# Takes a secret out of what a host printed: a command may echo its input. It is read, never passed along.
+# Masks a secret in the output, since a command may echo its input. grep and awk get it by pipe, never as an argument.
 hide() {
     [ "${#1}" -ge 4 ] || return 0
-    # Most answers hold no line of it.
+    # Most output contains no line of the secret.
     printf '%s\n' "$1" | grep -q -F -f - "$answer.out" "$answer.err"
     [ "$?" != 1 ] || return 0
     for file in "$answer.out" "$answer.err"; do

@@ -1,4 +1,4 @@
-# Reads a table under a line of headers, each cell by its header's word in lower case.
+# Parses a table with a header line. The lowercased headers become the column names.
 function filter_columns(value, mark, as, wide, or_none,    text, lines, count, at, names, width, header, place, table, row, begins) {
     if (failed(value)) return value
     if (failed(mark)) return mark
@@ -31,14 +31,14 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     return "!f`columns` finds no " (width ? "row under the headers" : "line of headers")
 }
 
-# Where the last header begins, if some gaps are a single blank and others wider: headers may belong together then.
+# The start of the last header, if single spaces and wider gaps are mixed: a header may then have several words.
 function find_last_of_mixed(headers) {
     if (headers !~ /[^ \t\r] [^ \t\r]/ || headers !~ /[^ \t\r](\t| [ \t])[ \t]*[^ \t\r]/) return 0
     match(headers, /[^ \t\r]+[ \t\r]*$/)
     return RSTART - 1
 }
 
-# The header of texts under these names; those that stand twice get a number from the second on.
+# Builds a header of text columns. Duplicate names are numbered from the second occurrence.
 function tell_apart(names, count,    at, free, number, known, header) {
     for (at = 1; at <= count; at++) {
         free = names[at]
@@ -50,7 +50,7 @@ function tell_apart(names, count,    at, free, number, known, header) {
 }
 
 # The cells of a row, in the order of the headers, and the mark after them. A row whose cells
-# cannot be counted off is all unknown; only the last cell may be missing.
+# cannot be matched to the headers is entirely unknown. Only the last cell may be missing.
 function read_row(line, width, mark, place, begins,    words, count, at, marked, first, last, why, row, v) {
     count = split_words(line, words)
     first = 1
@@ -66,7 +66,7 @@ function read_row(line, width, mark, place, begins,    words, count, at, marked,
             (!place && count > width ? @several_words_in_cell() : "")
     else if (!place && begins && count + 1 == width) {
         sub(/[ \t\r]+$/, "", line)
-        # It has its last cell, so that another one seems to be missing.
+        # The row reaches the last column, so a different cell seems to be missing.
         if (length(line) > begins)
             why = "?" @uneven_row(show_line(trim(line)), count, width) @several_words_in_header()
     }
@@ -81,8 +81,8 @@ function read_row(line, width, mark, place, begins,    words, count, at, marked,
     return width ? row marked : substr(marked, 2)
 }
 
-# Takes the mark off the front of a row: 2 when it stands alone, 1 when it sticks to the first
-# cell. A letter sticks to a number only: the M of Main is no mark.
+# Strips the mark from the start of a row. Returns 2 if it is a separate word, 1 if it is attached to the first
+# cell. A letter can be attached only to a number: the M of Main is not a mark.
 function take_mark(words, mark,    first, rest) {
     first = words[1] ""
     if (first == mark) return 2
@@ -93,7 +93,7 @@ function take_mark(words, mark,    first, rest) {
     return 1
 }
 
-# Some words with a blank between.
+# Joins a range of words with spaces.
 function join_words(words, first, last,    at, joined) {
     for (at = first; at <= last; at++) joined = joined (at > first ? " " : "") words[at]
     return joined

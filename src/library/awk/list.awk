@@ -1,4 +1,4 @@
-# Puts rows in order, by one column after the other; a minus puts the greatest first.
+# Sorts rows by the given columns in turn. A minus sign means descending order.
 function filter_sort(value, keys, or_none,    tag, names, count, at, places, place, list, i) {
     if (failed(value)) return value
     tag = substr(value, 1, 1)
@@ -18,7 +18,7 @@ function filter_sort(value, keys, or_none,    tag, names, count, at, places, pla
     return sort_by_keys(value, list, places)
 }
 
-# Sorts a list, or the rows of a table, by the cells at some places.
+# Sorts a list, or the rows of a table, by the cells at the given indexes.
 function sort_by_keys(value, list, places,    signs, width, count, at, place, v, order, found, is_list) {
     is_list = substr(value, 1, 1) == "L"
     width = split(places, signs, " ")
@@ -41,7 +41,7 @@ function sort_by_keys(value, list, places,    signs, width, count, at, place, v,
     return found
 }
 
-# Sorts a stretch of rows, half by half.
+# Merge-sorts a range of rows.
 function merge_rows(order, first, last, signs, width,    middle, one, two, at, sorted) {
     if (first >= last) return
     middle = int((first + last) / 2)
@@ -57,7 +57,7 @@ function merge_rows(order, first, last, signs, width,    middle, one, two, at, s
     for (at = first; at <= last; at++) order[at] = sorted[at]
 }
 
-# -1, 0 or 1 as one row stands before, at or after another.
+# Compares two rows by their sort keys. Returns -1, 0 or 1.
 function compare_keys(one, two, signs, width,    place, order) {
     for (place = 1; place <= width; place++) {
         order = compare_values(sort_key[one, place], sort_key[two, place])
@@ -67,12 +67,12 @@ function compare_keys(one, two, signs, width,    place, order) {
     return 0
 }
 
-# Gives the first row or value.
+# Returns the first row or value.
 function filter_first(value, or_none) {
     return pick_one("first", value)
 }
 
-# Gives the last row or value.
+# Returns the last row or value.
 function filter_last(value, or_none) {
     return pick_one("last", value)
 }
@@ -90,7 +90,7 @@ function pick_one(name, value,    tag, count) {
     return tag == "T" ? table_row(value, count) : item(value, count)
 }
 
-# Gives the one row or value, and fails unless there is exactly one.
+# Returns the one row or value, and fails unless there is exactly one.
 function filter_only(value, or_none,    tag, count) {
     if (value ~ /^N/) value = items(value)
     tag = substr(value, 1, 1)
@@ -102,7 +102,7 @@ function filter_only(value, or_none,    tag, count) {
     return "!f" @takes_exactly_one((count ? "are " count : "is none"))
 }
 
-# Gives the one value that all have, and fails when they differ, naming who has which.
+# Returns the common value. If the values differ, fails and reports where each occurs.
 function filter_same(value, column, or_none,    list, count, at, key, keys, kinds, place, v, unknown) {
     list = list_or_column("same", value, column)
     if (failed(list) || is_unknown(list)) return list
@@ -126,7 +126,7 @@ function filter_same(value, column, or_none,    list, count, at, key, keys, kind
     return kinds ? keys[1] : "!f" @nothing_to_choose("same")
 }
 
-# Names each of the first values, and who has it.
+# Lists the first few distinct values and where each occurs.
 function who_has_which(value, keys, kinds, place,    at, rows, count, one, places, nodes, names, has_nodes, who) {
     has_nodes = substr(value, 1, 1) == "T"
     count = has_nodes ? row_count(value) : 0
@@ -155,7 +155,7 @@ function node_of_row(row,    cells, count, at) {
     return ""
 }
 
-# Drops rows and values that were there before.
+# Removes duplicate rows or values.
 function filter_unique(value, or_none,    tag, count, at, v, known, found, why) {
     tag = substr(value, 1, 1)
     if (tag == "!") return value
@@ -166,7 +166,7 @@ function filter_unique(value, or_none,    tag, count, at, v, known, found, why) 
         v = tag == "T" ? table_row(value, at) : item(value, at)
         if (unsure(v) != "") {
             if (tag == "L") return "?" unsure(v)
-            # A row with an unknown cell may be one of the others, or one more.
+            # A row with an unknown cell may or may not be a duplicate.
             if (why == "") why = "?" unsure(v)
             continue
         }
@@ -177,7 +177,7 @@ function filter_unique(value, or_none,    tag, count, at, v, known, found, why) 
     return why == "" ? found : table_or_more(found, why)
 }
 
-# Puts the last first.
+# Reverses the order.
 function filter_reverse(value, or_none,    tag, count, found) {
     if (value ~ /^N/) value = items(value)
     tag = substr(value, 1, 1)
@@ -190,7 +190,7 @@ function filter_reverse(value, or_none,    tag, count, found) {
     return found
 }
 
-# Writes the values one after another as one text, a blank or the given text between.
+# Joins the values with the given separator, or with a space.
 function filter_join(value, separator, or_none,    tag, between_two, names, count, at, text) {
     if (failed(value)) return value
     if (failed(separator) || is_unknown(separator)) return separator

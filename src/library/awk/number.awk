@@ -1,4 +1,4 @@
-# Gives how many rows, values or nodes there are.
+# Counts rows, values or nodes.
 function filter_count(value, or_none,    tag, names) {
     tag = substr(value, 1, 1)
     if (tag == "!") return value
@@ -9,7 +9,7 @@ function filter_count(value, or_none,    tag, names) {
     return "i" row_count(value)
 }
 
-# Adds up numbers, durations, sizes or percentages; of none, it is 0.
+# Adds up numbers, durations, sizes or percentages. An empty sum is 0.
 function filter_sum(value, column, or_none,    list, count, at, v, kind, sum) {
     list = items_of("sum", value, column)
     if (failed(list) || is_unknown(list)) return list
@@ -27,17 +27,17 @@ function filter_sum(value, column, or_none,    list, count, at, v, kind, sum) {
     return kind sum
 }
 
-# Gives the least of the values.
+# Returns the smallest value.
 function filter_min(value, column, or_none) {
     return choose_value("min", -1, value, column)
 }
 
-# Gives the greatest of the values.
+# Returns the largest value.
 function filter_max(value, column, or_none) {
     return choose_value("max", 1, value, column)
 }
 
-# The value that is beyond all others.
+# The minimum (`wanted` is -1) or maximum (1) of the values.
 function choose_value(name, wanted, value, column,    list, count, at, v, best, order) {
     list = items_of(name, value, column)
     if (failed(list) || is_unknown(list)) return list

@@ -1,4 +1,4 @@
-# Gives the cells of one column as a list, or the one cell of a row.
+# Returns the cells of one column as a list, or the one cell of a row.
 # With `absent`, rows without such a key have that value.
 function filter_get(value, column, absent, or_none,    tag, place) {
     if (failed(value)) return value
@@ -14,7 +14,7 @@ function filter_get(value, column, absent, or_none,    tag, place) {
     return or_more(value) != "" ? or_more(value) : column_cells(value, place)
 }
 
-# The same, with `absent` for each row that has no such key.
+# Like `filter_get`, with `absent` as the default for rows that lack the key.
 function get_or(value, tag, place, absent,    list, count, at, row) {
     if (tag == "R") return !place || is_absent_at(value, place) ? absent : cell_at(value, place)
     if (or_more(value) != "") return or_more(value)
@@ -27,7 +27,7 @@ function get_or(value, tag, place, absent,    list, count, at, row) {
     return list
 }
 
-# After a `where`, drops the rows that it could not judge; else those in which anything is unknown.
+# After a `where`, drops the rows whose condition was unknown. Otherwise drops rows with any unknown cell.
 function filter_known(value, or_none,    tag, count, at, row, found) {
     tag = substr(value, 1, 1)
     if (tag == "!") return value

@@ -1,4 +1,4 @@
-# Finds a template such as `{up: int} of {all: int}` in a text and gives a row for each match.
+# Finds a template such as `{up: int} of {all: int}` in a text and returns a row for each match.
 function filter_match(value, template, or_none,    text, why, at, end, count, piece, table, row) {
     if (failed(value)) return value
     if (failed(template)) return template
@@ -30,7 +30,7 @@ function next_start(at,    found) {
     return found ? at + found - 1 : 0
 }
 
-# What a field holds, of its kind.
+# The value of a matched field, converted to its type.
 function read_field_value(piece,    text, v) {
     text = substr(match_text, field_start[piece], field_end[piece] - field_start[piece])
     if ((piece == 1 && is_number_kind(field_kind[piece]) && goes_on_before(field_start[piece])) || (piece == piece_count && is_number_kind(field_kind[piece]) && goes_on_after(field_end[piece])))
@@ -39,24 +39,24 @@ function read_field_value(piece,    text, v) {
     return failed(v) ? "?`" field_name[piece] "`: " message(v) : v
 }
 
-# Whether a field must not be the end or the beginning of a longer one: the 13 of 13.5.
+# Whether a field of this type must not match part of a longer value, such as the 13 of 13.5.
 function is_number_kind(kind) {
     return !index("tpS", kind)
 }
 
-# Whether what stands before a place goes on into it.
+# Whether a match starting at this position would begin in the middle of a value.
 function goes_on_before(at,    before) {
     before = substr(match_text, at > 2 ? at - 2 : 1, at > 2 ? 2 : at - 1)
     return before ~ /[0-9]\.$/ || before ~ /[A-Za-z0-9\200-\377]$/
 }
 
-# Whether what stands at a place goes on what is before it.
+# Whether a match ending at this position would stop in the middle of a value.
 function goes_on_after(at,    after) {
     after = substr(match_text, at, 2)
     return after ~ /^\.[0-9]/ || after ~ /^[A-Za-z0-9%\200-\377]/
 }
 
-# Cuts a template into pieces; `{{` and `}}` stand for the braces themselves. Gives what is wrong.
+# Splits a template into pieces. `{{` and `}}` are literal braces. Returns an error message, if any.
 function read_template(written,    rest, at, brace, why, parts, text, known) {
     if (("t" written) == template_read) return ""
     template_read = ""
@@ -86,7 +86,7 @@ function read_template(written,    rest, at, brace, why, parts, text, known) {
     return why
 }
 
-# What is wrong with the fields together; sets how each is matched, and the header.
+# Validates the fields together and returns any error. Sets the header and how each field is matched.
 function odd_fields(    piece, count, known) {
     template_header = ""
     for (piece = 1; piece <= piece_count; piece++) {
@@ -100,7 +100,7 @@ function odd_fields(    piece, count, known) {
     return count ? "" : @no_fields()
 }
 
-# Adds text to the pieces, its blanks apart from the rest.
+# Adds literal text to the pieces, with whitespace as separate pieces.
 function add_text(parts, text,    blanks) {
     while (text != "") {
         parts++
@@ -117,7 +117,7 @@ function add_text(parts, text,    blanks) {
     return parts
 }
 
-# Adds a field to the pieces; gives what is wrong with it.
+# Adds a field to the pieces. Returns an error message, if any.
 function add_field(piece, written,    name, kind, at) {
     at = index(written, ":")
     name = trim(at ? substr(written, 1, at - 1) : written)
@@ -138,7 +138,7 @@ function add_field(piece, written,    name, kind, at) {
     return ""
 }
 
-# Makes a field one of some words.
+# Restricts a field to a fixed set of words.
 function add_choice(piece, text,    words, count, at, before, word) {
     count = split_words(text, words)
     if (!count) return @empty_choice()
@@ -162,7 +162,7 @@ function field_code(kind,    kinds, count, at) {
     return ""
 }
 
-# Matches the pieces from one on at a place of the text; gives where the match ends, or 0.
+# Matches the pieces from `piece` onward at position `at`. Returns the end of the match, or 0.
 function match_pieces(piece, at,    kind, end, least, rest, ends, count, next_end, found) {
     if (piece > piece_count) return at
     kind = piece_kind[piece]
@@ -225,7 +225,7 @@ function match_down(piece, at, least, end,    found) {
     return 0
 }
 
-# Keeps where a piece lies, and gives where the whole match ends.
+# Records the position of a piece and returns the end of the whole match.
 function match_ends(piece, at, end, found) {
     field_start[piece] = at
     field_end[piece] = end
@@ -243,7 +243,7 @@ function match_choice(piece, at,    words, count, one, found) {
     return 0
 }
 
-# Where a run of letters of one sort ends, from a place on.
+# The end of the run of matching characters that starts at `at`.
 function run_end(at, letters) {
     while (at <= length(match_text) && substr(match_text, at, 1) ~ letters) at++
     return at
@@ -259,12 +259,12 @@ function duration_ends(at,    end, unit, ends) {
     return ends
 }
 
-# The same from after a unit on, with a blank between or none.
+# Like `duration_ends`, but continues after a unit and an optional space.
 function duration_goes_on(at) {
     return duration_ends(substr(match_text, at, 1) == " " ? at + 1 : at)
 }
 
-# What a kind that is not known may have meant.
+# Suggests a type name for a misspelled one.
 function suggest_kind(kind,    kinds, count, at, far, least, found) {
     count = split("bool duration int path percent ratio service size string version", kinds, " ")
     least = 1000
@@ -296,7 +296,7 @@ function same_letters(one, two,    at, place) {
     return 1
 }
 
-# How many letters must be put in, dropped, replaced or swapped to make one word of another.
+# The edit distance between two words, counting insertions, deletions, replacements and swaps.
 function letters_apart(one, two,    i, j, far, best) {
     gsub(/_/, "-", one)
     for (i = 0; i <= length(one); i++) {

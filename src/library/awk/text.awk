@@ -1,4 +1,4 @@
-# Gives the lines of a text as a list.
+# Returns the lines of a text as a list.
 function filter_lines(value, or_none,    lines, count, at, list) {
     if (failed(value)) return value
     if (value !~ /^t/) return not_taken("lines", "text", value)
@@ -24,7 +24,7 @@ function filter_trim(value, or_none,    tag, lines, count, at, found) {
     return found
 }
 
-# Gives the lines from the first match to before the next blank line or the match of `until`.
+# Returns the lines from the first match to before the next blank line or the match of `until`.
 function filter_section(value, from, until, or_none,    text, lines, count, at, bare, found, inside) {
     if (failed(value)) return value
     if (failed(from)) return from
@@ -46,7 +46,7 @@ function filter_section(value, from, until, or_none,    text, lines, count, at, 
     return found == "" ? "t" : found
 }
 
-# Cuts each line at the first separator into a table of `key` and `value`.
+# Splits each line at the first separator and returns a table of `key` and `value`.
 function filter_pairs(value, separator, or_none,    mark, lines, count, at, place, table, key) {
     if (failed(value)) return value
     if (failed(separator)) return separator
