@@ -92,6 +92,19 @@ pub(super) fn collect_service(
     if let Some(members) = &mut definition.members {
         members.up_when = up_when;
     }
+    if let Some(budget) = &definition.budget
+        && budget.node != Budget::None
+        && definition.before_stop.is_empty()
+        && !service
+            .clauses
+            .iter()
+            .any(|clause| matches!(clause.node, ServiceClause::Members(_)))
+    {
+        findings.push(ServiceError::BudgetWithoutMembers {
+            service: service.name.node.clone(),
+            at: budget.span,
+        });
+    }
     let missing = |what, example| ServiceError::MissingClause {
         service: service.name.node.clone(),
         what,
@@ -113,7 +126,7 @@ pub(super) fn collect_service(
     });
     if seen.contains_key("command") && !says_action {
         findings.push(missing(
-            "in its command where `stop` and `start` stand",
+            "where `stop` and `start` go in its command",
             "command \"service NAME $action\"",
         ));
     }

@@ -61,8 +61,7 @@ impl CheckError {
     /// somebody who says why.
     pub fn leaves_it_runnable(&self) -> bool {
         match self {
-            CheckError::Name(finding) => matches!(finding, NameError::UnusedName { .. }),
-            CheckError::Effect(finding) => matches!(finding, EffectError::IdleText { .. }),
+            _ if self.severity() == Some(miette::Severity::Warning) => true,
             CheckError::Node(finding) => matches!(finding, NodeError::NotItsNodes { .. }),
             CheckError::Service(finding) => matches!(
                 finding,
@@ -70,7 +69,6 @@ impl CheckError {
                     | ServiceError::GoesRoundRoles { .. }
                     | ServiceError::GoesRoundVerb { .. }
                     | ServiceError::TakesFiles { .. }
-                    | ServiceError::SameCommand { .. }
             ),
             CheckError::Safety(_) => true,
             CheckError::Command(finding) => matches!(
@@ -83,7 +81,7 @@ impl CheckError {
                     | CommandError::LookAlike { .. }
                     | CommandError::Pipefail { .. }
             ),
-            CheckError::Type(_) | CheckError::Use(_) => false,
+            CheckError::Name(_) | CheckError::Effect(_) | CheckError::Type(_) | CheckError::Use(_) => false,
         }
     }
 }

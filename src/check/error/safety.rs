@@ -28,6 +28,34 @@ pub enum SafetyError {
         help: String,
     },
 
+    /// Several nodes pass a guard at once, each assuming that it is the only one to go.
+    #[error("{count} nodes can pass this guard at the same moment, and then stop {service} together")]
+    #[diagnostic(
+        code(check::guard_race),
+        severity(Warning),
+        help("work `serially`, or give {service} a budget with `may lose`")
+    )]
+    GuardRace {
+        /// How many nodes are at work at once.
+        count: usize,
+        /// The service.
+        service: String,
+        /// The `require`, or the call of the verb that has it.
+        #[label("counts only the current node as lost")]
+        at: Span,
+    },
+
+    /// The same inside a standard verb. No released runbook can have it, so it is an error.
+    #[error("this verb works on one node at a time, but {count} nodes would pass its guard together")]
+    #[diagnostic(code(check::guard_race), help("call it in an `on` that works `serially`"))]
+    VerbRace {
+        /// How many nodes are at work at once.
+        count: usize,
+        /// The call.
+        #[label("on {count} nodes at once")]
+        at: Span,
+    },
+
     /// A service goes while another one that needs it still runs.
     #[error("this stops {service} while {by}, which needs it, still runs{where_}")]
     #[diagnostic(code(check::needed), help("{help}"))]

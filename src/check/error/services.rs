@@ -6,6 +6,21 @@ use crate::diagnostic::Span;
 /// What is wrong with the declaration or the use of a service.
 #[derive(Debug, Clone, Error, Diagnostic, PartialEq, Eq)]
 pub enum ServiceError {
+    /// A budget that cannot see members which went down by themselves.
+    #[error("this budget counts only the members of {service} that the run itself stops")]
+    #[diagnostic(
+        code(check::budget_without_members),
+        severity(Warning),
+        help("add `members are` and `up when`, or a `before stop` guard that checks the other members")
+    )]
+    BudgetWithoutMembers {
+        /// The service.
+        service: String,
+        /// The `may lose`.
+        #[label("a member that is already down does not count")]
+        at: Span,
+    },
+
     /// A service that is run by another one's command, and has its own guards or none.
     #[error("service `{name}` uses the command of {other} without its guards")]
     #[diagnostic(

@@ -125,6 +125,18 @@ impl Batch {
     }
 }
 
+/// On how many nodes an `on` works at once; 0 if only the run knows.
+pub(super) fn count_at_once(on: &On, batches: &[Batch]) -> usize {
+    let turns = batches.iter().flat_map(|batch| &batch.turns);
+    let largest = turns.map(Bits::count).max().unwrap_or_default();
+    on.options
+        .iter()
+        .fold(largest, |count, option| match &option.node {
+            OnOption::AtMost(number) => count.min(whole_number(&number.node).unwrap_or_default()),
+            _ => count,
+        })
+}
+
 /// Takes `size` nodes at a time.
 fn turns_of(set: &Bits, size: usize) -> impl Iterator<Item = Bits> {
     let mut left = set.clone();

@@ -7,6 +7,7 @@ mod caught;
 mod choices;
 mod endings;
 mod irreversible;
+mod races;
 mod targets;
 mod verbs;
 
@@ -21,7 +22,7 @@ use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
 use crate::syntax::{Block, Expression, On, SimpleWord, Statement, Test};
 use away::{Bits, Places, Role, ServiceAvailability, State, collect_roles};
-use batches::{Batch, Change};
+use batches::{Batch, Change, count_at_once};
 use caught::Caught;
 use choices::may_act;
 
@@ -103,6 +104,12 @@ struct FlowContext {
     nodes: Option<Bits>,
     /// All nodes of the `on` around.
     whole: Option<(Bits, Span)>,
+    /// How many nodes that `on` works on at once; 0 if that is not known.
+    at_once: usize,
+    /// Inside an `if`, which perhaps only one of those nodes enters.
+    is_conditional: bool,
+    /// The call of the standard verb around, if that came after the first release.
+    standard_verb: Option<Span>,
     /// Budgets are lifted.
     in_outage: bool,
     /// The `retry` around.
@@ -156,6 +163,7 @@ struct SafetyAnalysis<'a, 'p> {
 impl SafetyAnalysis<'_, '_> {
     fn block(&mut self, body: &Block, state: &mut State, flow: &FlowContext) {
         let known = self.words.len();
+        self.check_race(body, flow);
         let mut finals: Vec<&Block> = Vec::new();
         for statement in body {
             if state.is_over {
@@ -189,6 +197,7 @@ impl SafetyAnalysis<'_, '_> {
                 let inner = FlowContext {
                     nodes: None,
                     whole: None,
+                    at_once: 0,
                     ..flow.clone()
                 };
                 self.block(body, state, &inner);
@@ -248,7 +257,13 @@ impl SafetyAnalysis<'_, '_> {
                 condition,
                 body,
                 otherwise,
-            } => self.choice(condition, body, otherwise.as_ref(), state, flow),
+            } => {
+                let inner = FlowContext {
+                    is_conditional: true,
+                    ..flow.clone()
+                };
+                self.choice(condition, body, otherwise.as_ref(), state, &inner);
+            }
             Statement::Try { body, otherwise } => {
                 self.look_into_try(body, otherwise.as_ref(), flow);
                 let before = state.clone();
@@ -359,6 +374,7 @@ impl SafetyAnalysis<'_, '_> {
             let inner = FlowContext {
                 nodes: None,
                 whole: None,
+                at_once: 0,
                 ..flow.clone()
             };
             self.body_of_on(&on.body, state, &inner);
@@ -367,11 +383,13 @@ impl SafetyAnalysis<'_, '_> {
         if set.is_empty() {
             return;
         }
+        let batches = self.batches(on, &set, state);
         let inner = FlowContext {
             whole: Some((set.clone(), head)),
+            is_conditional: false,
+            at_once: count_at_once(on, &batches),
             ..flow.clone()
         };
-        let batches = self.batches(on, &set, state);
         let outer = std::mem::take(&mut self.depends_on_node);
         for batch in batches {
             if state.is_over || self.fuel == 0 {
