@@ -4,11 +4,10 @@ use std::sync::Arc;
 
 use super::attempt::{Attempt, Scene};
 use super::coverage::{place_of, span_of};
-use super::fault_plan::Point;
 use super::promise::Promise;
 use super::promised::describe_promise;
 use crate::diagnostic::Span;
-use crate::journal::{Event, EventKind, RunFailure};
+use crate::journal::{Event, EventKind, RunFailure, StepResult};
 use crate::plan::{PathParts, Plan, Step, StepKind, identify_step};
 use crate::transport::StepPath;
 
@@ -33,19 +32,29 @@ pub(super) fn find_failure<'a>(attempt: &'a Attempt, promise: &Promise) -> Optio
     })
 }
 
+/// The command that failed in this way.
+pub(super) fn find_failed_step<'a>(attempt: &'a Attempt, failure: &RunFailure) -> Option<&'a StepPath> {
+    attempt.events.iter().rev().find_map(|event| match &event.what {
+        EventKind::StepEnded {
+            place,
+            result: StepResult::RunFailure(own),
+            ..
+        } if own.at == failure.at => Some(&place.path),
+        _ => None,
+    })
+}
+
 /// Where the runbook stood: its own statement rather than the hook of a module that it led to.
 pub(super) fn find_place(
     scene: Scene<'_>,
     attempt: &Attempt,
     promise: &Promise,
-    point: Option<&Point>,
+    path: Option<&StepPath>,
 ) -> Span {
     let file_of = |span: Span| scene.sources.place(span).map(|place| place.file);
     let own = scene.plan.steps.first().and_then(|step| file_of(step.span));
     let failure = find_failure(attempt, promise).map(|failure| failure.at);
-    let around = point.map_or_else(Vec::new, |point| {
-        find_spans(scene.plan, &attempt.events, &point.path)
-    });
+    let around = path.map_or_else(Vec::new, |path| find_spans(scene.plan, &attempt.events, path));
     let count = attempt
         .broken
         .as_ref()

@@ -12,7 +12,7 @@ use super::coverage::Coverage;
 use super::error::RehearsalError;
 use super::fault_plan::{Crossing, FaultKind, Point, Schedule};
 use super::finding::{Finding, StoryLine};
-use super::place::{find_failure, find_place, find_promise};
+use super::place::{find_failed_step, find_failure, find_place, find_promise};
 use super::promise::Promise;
 use crate::diagnostic::{SourceMap, keep_on_one_row};
 use crate::journal::{Event, EventKind, RunFailureKind, StepResult};
@@ -33,9 +33,16 @@ pub(super) fn tell_attempt(scene: Scene<'_>, attempt: &Attempt, others: usize) -
         .and_then(|broken| broken.progress.point.checked_sub(1))
         .and_then(|index| attempt.points.get(index))
         .map(Arc::as_ref);
+    // After a failure the run may have continued with an `undo`, which is not the place to show.
+    let failed = find_failure(attempt, &promise).and_then(|failure| find_failed_step(attempt, failure));
     let cluster = broken.map(|broken| &broken.cluster).or(attempt.cluster.as_ref());
     Finding {
-        at: find_place(scene, attempt, &promise, point),
+        at: find_place(
+            scene,
+            attempt,
+            &promise,
+            failed.or(point.map(|point| &point.path)),
+        ),
         promised_at: find_promise(scene, &promise),
         schedule: attempt.schedule.clone(),
         node: match find_failure(attempt, &promise) {
