@@ -314,7 +314,7 @@ fn inventories_are_found_in_order() {
     place
         .run(&["run", "a.runbook", "--sim=lag", "-i", "cluster.toml"])
         .ends(2)
-        .complains("leave one of the two files out");
+        .complains("each describe a cluster");
 }
 
 #[test]
@@ -1278,6 +1278,31 @@ fn a_new_runbook_works_as_it_is() {
     }
     let place = Place::new();
     place.run(&["new", "../evil"]).ends(2).complains("small letters");
+}
+
+#[test]
+fn a_new_runbook_is_tried_on_the_inventory_that_was_found() {
+    let place = Place::new();
+    place.write("cluster.toml", "name = \"web\"\n[groups]\nweb = \"w[1-2]\"\n");
+    place.run(&["new", "a"]).ends(0).complains("cluster.toml --sim");
+}
+
+#[test]
+fn the_simulated_cluster_fits_the_module_of_a_script() {
+    let place = Place::new();
+    for (script, cluster) in [
+        (
+            "use etcd\non etcd_nodes serially < restart etcd >\n",
+            "cluster kv ",
+        ),
+        (
+            "use etcd with etcd_nodes=mds_nodes\nnote \"a\"\n",
+            "cluster pcs1 ",
+        ),
+    ] {
+        place.write("a.runbook", script);
+        place.run(&["run", "a", "--sim"]).ends(0).prints(cluster);
+    }
 }
 
 #[test]

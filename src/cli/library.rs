@@ -92,7 +92,7 @@ pub(super) fn write_template(flags: &NewFlags) -> Result<Exit, Stop> {
     };
     let file = format!("{name}.runbook");
     write_new(Path::new(&file), &body.replace("NAME", name))?;
-    let on = match &flags.inventory {
+    let on = match project.inventory_file() {
         Some(inventory) => format!("-i {} --sim", quote(&inventory.display().to_string())),
         None => "--sim".to_owned(),
     };

@@ -46,8 +46,8 @@ impl Shipped {
     }
 
     /// The cluster to try a runbook on, if it works on another system than the usual one.
-    pub fn own_cluster(&self) -> Option<&'static Shipped> {
-        let mut used = self.text.lines().filter_map(|line| line.strip_prefix("use "));
+    pub fn cluster_for(runbook: &str) -> Option<&'static Shipped> {
+        let mut used = runbook.lines().filter_map(|line| line.strip_prefix("use "));
         used.find_map(|module| Shipped::find(CLUSTERS, module.trim()))
     }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::connection_options::open_runtime;
 use super::elsewhere::leave_word;
-use super::load::{Implied, Texts, find_shipped, load_script, read_runbook};
+use super::load::{Implied, Texts, load_script, read_runbook};
 use super::locking::RunLock;
 use super::options::{Chosen, InventoryChoice, choose_inventory};
 use super::other_names::add_other_names;
@@ -19,7 +19,7 @@ use crate::diagnostic::{Problem, Problems, SourceMap, Span, Style, nearest, rend
 use crate::expand::{ExpandError, Expansion, expand_plan};
 use crate::inventory::Inventory;
 use crate::journal::{Entry, Event, Record, Recorder, RunFailure, WithOverridden};
-use crate::library::{Shipped, is_later_module, stdlib, stdlib_names};
+use crate::library::{is_later_module, stdlib, stdlib_names};
 use crate::lock::HolderKind;
 use crate::messages;
 use crate::plan::{Plan, PlanError, build_plan};
@@ -76,25 +76,6 @@ impl Project {
             texts: Texts::default(),
             reading: Reading::default(),
             main: 0,
-        }
-    }
-
-    /// A project in which a script can be checked: where no cluster is chosen, a runbook that comes with quorate
-    /// has a simulated one of its own system.
-    ///
-    /// # Errors
-    ///
-    /// [`ProjectError`] when the inventory cannot be found or read.
-    pub fn for_script(path: &Path, choice: &InventoryChoice) -> Result<Project, ProjectError> {
-        let project = Project::new(choice)?;
-        let is_usual = match choice {
-            InventoryChoice::Simulated(None) => true,
-            InventoryChoice::FoundOrSimulated => project.is_simulated(),
-            _ => false,
-        };
-        match find_shipped(path).and_then(Shipped::own_cluster) {
-            Some(own) if is_usual => Project::new(&InventoryChoice::Simulated(Some(own.name.into()))),
-            _ => Ok(project),
         }
     }
 

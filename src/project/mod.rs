@@ -6,6 +6,7 @@
 //! May import: all rooms but `cli`.
 
 mod connection_options;
+mod default_cluster;
 mod documenting;
 mod editing;
 mod elsewhere;

@@ -59,7 +59,8 @@ pub(super) fn choose_inventory(choice: &InventoryChoice) -> Result<Chosen, Proje
             });
         }
         InventoryChoice::Two => {
-            let why = "-i and --sim FILE each describe a cluster; leave one of the two files out";
+            let why =
+                "-i and --sim=CLUSTER each describe a cluster; give only one, or use -i with a plain --sim";
             return Err(ProjectError::Given(why.to_owned()));
         }
         InventoryChoice::Found | InventoryChoice::FoundOrSimulated => find_inventory(),

@@ -208,7 +208,7 @@ impl Session {
 
     /// Whether the simulated cluster of this session is one that a runbook is for.
     pub fn suits(&self, path: &Path) -> bool {
-        let own = find_shipped(path).and_then(Shipped::own_cluster);
+        let own = find_shipped(path).and_then(|shipped| Shipped::cluster_for(shipped.text));
         own.is_none_or(|own| self.inventory().system.as_deref() == Some(own.name))
     }
 
