@@ -1426,7 +1426,7 @@ fn a_markdown_page_is_a_runbook() {
     place
         .run(&["plan", "page.md"])
         .ends(0)
-        .prints("# == Look\n# on a\ntrue\n\n# == Go on\n# a person: look at it\n# on a\necho   b\n");
+        .prints("# == Look\n# on a:\n  true\n\n# == Go on\n# a person: look at it\n# on a:\n  echo   b\n");
     place.run(&["fmt", "--check", "page.md"]).ends(0);
     place
         .run(&["run", "page.md"])
@@ -1457,8 +1457,8 @@ fn a_runbook_becomes_a_page() {
     page.ends(0)
         .prints("quorate run hello --set whom=WHOM\n")
         .prints("| `whom` | who &#124; which | `string` | must be given |\n| `loud` |  | `bool` | `no` |\n")
-        .prints("if $loud:\n  beep\n")
-        .prints("* `healthy`: Every server is good")
+        .prints("if $loud:\n    beep\n")
+        .prints("* `healthy`: Every server is up")
         .prints("`if a later step fails`")
         .prints("* not \\`well\\`\n");
     place.write("hello.md", &page.out);
@@ -1535,7 +1535,7 @@ fn two_plans_are_compared() {
         .run(&["diff", "old.runbook", "new.runbook", "--sim", "--set", "what=c"])
         .ends(1)
         .prints("--- old.runbook\n+++ new.runbook\n")
-        .prints("\n true\n+echo c\n");
+        .prints("\n   true\n+  echo c\n");
     place
         .run(&["diff", "old.runbook", "old.runbook", "--sim"])
         .ends(0)

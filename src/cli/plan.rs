@@ -41,7 +41,7 @@ pub(super) fn show_plan(flags: &PlanFlags, color: Color) -> Result<Exit, Stop> {
     let title = title.unwrap_or_else(|| flags.runbook.file.display().to_string());
     print(&match flags.format {
         PlanFormat::Human => format!(
-            "# {title} on {}. Nothing is changed by this command. In a run, a guard that fails ends it.\n{}",
+            "# {title} on {}. Only a plan: a run stops if a guard, command or wait fails.\n{}",
             count_nodes(inventory),
             write_preview(&items)
         ),

@@ -227,7 +227,7 @@ impl PreviewBuilder<'_> {
             } => {
                 let (inner, mut items) = self.bind(context, verb, arguments);
                 if (verb.module.as_str(), verb.name.as_str()) == ("files", "copy") {
-                    items.push(self.copy(&inner));
+                    items.extend(self.copy(&inner));
                     return items;
                 }
                 if verb.irreversible {

@@ -40,8 +40,20 @@ impl PreviewBuilder<'_> {
         }
     }
 
-    /// What a copy comes to, as a person would do it: `context` is the place in its verb.
-    pub fn copy(&self, context: &BlockContext) -> PreviewItem {
+    /// A copy, and how a run differs from the command shown. `context` is the place in its verb.
+    pub fn copy(&self, context: &BlockContext) -> [PreviewItem; 2] {
+        let text =
+            "copy; a run also verifies it, replaces files atomically, and restores them if the block fails";
+        [
+            PreviewItem::Remark {
+                text: text.to_owned(),
+            },
+            self.copy_command(context),
+        ]
+    }
+
+    /// The command with which a person would copy.
+    fn copy_command(&self, context: &BlockContext) -> PreviewItem {
         let written = |name: &str| {
             let variable = Variable {
                 name: Spanned::new(name.to_owned(), Span::default()),

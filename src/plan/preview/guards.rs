@@ -34,7 +34,9 @@ impl PreviewBuilder<'_> {
         // Most guards of a module read the same output.
         let is_new = |command: &String| self.explained.borrow_mut().insert(command.clone());
         let asked = asked.into_iter().filter(is_new);
-        let asked: String = asked.map(|command| format!("  [{command}]")).collect();
+        let asked: String = asked
+            .map(|command| format!("  [checked with: {command}]"))
+            .collect();
         match (doc.and_then(first_clause), definition) {
             (Some(about), Some(guard)) => {
                 format!(

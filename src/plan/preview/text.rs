@@ -23,8 +23,6 @@ struct Margin {
     blanks: String,
     /// Whether it is in a comment as a whole.
     is_comment: bool,
-    /// Whether it is within another block.
-    is_inner: bool,
 }
 
 impl Margin {
@@ -43,28 +41,20 @@ impl Margin {
 
 fn write_items(items: &[PreviewItem], margin: Margin, lines: &mut Vec<String>) {
     let mut rest = items;
-    let mut is_after_place = false;
     while let Some((first, others)) = rest.split_first() {
-        let is_place = !margin.is_inner && matches!(first, PreviewItem::Block { nodes: Some(_), .. });
-        // What follows is not done on those nodes any more.
-        let is_plain = matches!(
-            first,
-            PreviewItem::Remark { .. } | PreviewItem::Task { .. } | PreviewItem::Command { .. }
-        );
-        if is_after_place && is_plain {
-            lines.push(String::new());
-        }
-        is_after_place = is_place;
         if let Some((line, count)) = write_loop(rest) {
             lines.push(margin.command(&line));
             rest = &rest[count..];
             continue;
         }
         match first {
-            // A command of several lines stays one, whatever stands before it.
+            // Only the first line is indented: blanks would change a here-document or a quoted text.
             PreviewItem::Command { command, input, .. } => {
                 let command = read_from(command.clone(), input.as_ref());
-                lines.extend(command.lines().map(|line| margin.command(line)));
+                match margin.is_comment {
+                    true => lines.extend(command.lines().map(|line| margin.command(line))),
+                    false => lines.push(margin.command(&command)),
+                }
             }
             PreviewItem::Remark { text } => lines.extend(text.lines().map(|line| margin.comment(line))),
             PreviewItem::Heading { text } => {
@@ -81,7 +71,7 @@ fn write_items(items: &[PreviewItem], margin: Margin, lines: &mut Vec<String>) {
                 lines.push(margin.comment(&format!("{title}; here for {example}:")));
                 let first = turns.first().map_or(&[][..], Vec::as_slice);
                 let mut inner = margin.clone();
-                inner.is_inner = true;
+                inner.blanks.push_str("  ");
                 match first {
                     // Its title would repeat that of the loop.
                     [
@@ -91,10 +81,7 @@ fn write_items(items: &[PreviewItem], margin: Margin, lines: &mut Vec<String>) {
                             ..
                         },
                     ] => write_items(items, inner, lines),
-                    _ => {
-                        inner.blanks.push_str("  ");
-                        write_items(first, inner, lines);
-                    }
+                    _ => write_items(first, inner, lines),
                 }
             }
             PreviewItem::Block {
@@ -104,7 +91,6 @@ fn write_items(items: &[PreviewItem], margin: Margin, lines: &mut Vec<String>) {
                 nodes,
                 ..
             } => {
-                let colon = if nodes.is_some() { "" } else { ":" };
                 let single = match items.as_slice() {
                     [PreviewItem::Remark { text }] => Some(text.clone()),
                     [PreviewItem::Task { text }] => Some(format!("a person: {text}")),
@@ -130,14 +116,13 @@ fn write_items(items: &[PreviewItem], margin: Margin, lines: &mut Vec<String>) {
                     rest = others;
                     continue;
                 }
-                lines.push(margin.comment(&format!("{title}{colon}")));
+                lines.push(margin.comment(&format!("{title}:")));
                 let mut inner = margin.clone();
-                inner.is_inner = true;
                 if *when == When::AfterFailure && !margin.is_comment {
                     inner.is_comment = true;
                     inner.outer = std::mem::take(&mut inner.blanks);
                 }
-                if !is_place && (margin.is_comment || !inner.is_comment) {
+                if margin.is_comment || !inner.is_comment {
                     inner.blanks.push_str("  ");
                 }
                 write_items(items, inner, lines);
@@ -198,7 +183,7 @@ pub fn write_commands(items: &[PreviewItem], inventory: &Inventory, ssh_config: 
             "# Guards, waits and questions are not in here: check the cluster yourself between two nodes.";
         lines.insert(0, head.to_owned());
         if lines.iter().any(|line| line.starts_with("# ssh ")) {
-            let open = "# A command behind a `#` belongs here too: fill in its values, or decide about its condition, first.";
+            let open = "# Commented-out commands are part of the procedure: fill in their values and check their conditions first.";
             lines.insert(1, open.to_owned());
         }
     }
