@@ -260,8 +260,8 @@ fn begin_serially(prompt: &mut Prompt) {
         screen.contains("do it on 2 nodes? [yes/no]")
     });
     prompt.terminal.press("yes\r");
-    prompt.terminal.until("what is in hand", |screen| {
-        screen.contains("1 in hand, 1 to come")
+    prompt.terminal.until("the nodes that are running", |screen| {
+        screen.contains("1 running, 1 to come")
     });
 }
 
@@ -306,9 +306,9 @@ fn a_key_interrupts_the_statement_and_not_the_session() {
         .terminal
         .until("the question", |screen| screen.contains("do it? [yes/no]"));
     prompt.terminal.press("yes\r");
-    prompt
-        .terminal
-        .until("what is in hand", |screen| screen.contains("on a: 1 in hand"));
+    prompt.terminal.until("the nodes that are running", |screen| {
+        screen.contains("on a: 1 running")
+    });
     prompt.terminal.press("\u{3}");
     prompt.terminal.until("a word about it", |screen| {
         screen.matches("stopping after").count() == 2
@@ -486,7 +486,7 @@ fn a_terminal_that_is_gone_ends_the_session_in_good_order() {
     );
     pty.write_all(format!("on web serially < {body} >\r").as_bytes())
         .expect("it is typed");
-    until(&mut pty, "1 in hand");
+    until(&mut pty, "1 running");
     // The line is cut: whatever is written or asked from now on, nobody is there.
     drop(pty);
     fs::write(folder.path().join("go"), "").expect("it can be written");

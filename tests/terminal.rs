@@ -64,13 +64,13 @@ fn what_goes_on_is_seen_and_wiped_away() {
     let mut run = Run::start(100, &script, &[]);
     let screen = run.until("the line of a command", |screen| screen.contains("│ "));
     assert!(screen.contains("[2/2] "), "{screen}");
-    assert!(screen.contains("on a,b: 2 in hand"), "{screen}");
+    assert!(screen.contains("on a,b: 2 running"), "{screen}");
     assert!(screen.contains("a,b  run echo one;"), "{screen}");
     assert!(screen.contains(": one"), "{screen}");
     run.let_go("go");
     let (code, screen) = run.end();
     assert_eq!(code, Some(0), "{screen}");
-    assert!(!screen.contains("in hand"), "{screen}");
+    assert!(!screen.contains("running"), "{screen}");
     assert!(screen.contains("a,b  ✓ run echo one"), "{screen}");
     assert!(screen.contains("│ two"), "{screen}");
 }
@@ -95,9 +95,11 @@ fn a_wait_shows_what_was_measured_last() {
 fn a_narrow_terminal_can_be_read() {
     let script = format!("on web in parallel < run \"{}\" >\n", wait_for("go"));
     let mut run = Run::start(20, &script, &[]);
-    let screen = run.until("what is in hand", |screen| screen.contains("2 in hand"));
+    let screen = run.until("the nodes that are running", |screen| {
+        screen.contains("2 running")
+    });
     // Nothing is broken in the middle: each row stands for itself.
-    assert!(screen.lines().any(|row| row == "2 in hand"), "{screen}");
+    assert!(screen.lines().any(|row| row == "2 running"), "{screen}");
     assert!(screen.lines().any(|row| row.ends_with("s  a,b")), "{screen}");
     run.let_go("go");
     assert_eq!(run.end().0, Some(0));
@@ -126,7 +128,7 @@ fn nothing_is_written_into_a_question() {
     run.press("yes\r");
     let screen = run.until("what was held back", |screen| screen.contains("b is through"));
     assert!(screen.contains("Go on? [yes/no] yes"), "{screen}");
-    run.until("what is in hand", |screen| screen.contains("in hand"));
+    run.until("the nodes that are running", |screen| screen.contains("running"));
     run.let_go("over");
     assert_eq!(run.end().0, Some(0));
 }
@@ -138,13 +140,15 @@ fn an_interrupted_run_finishes_what_is_in_hand() {
         wait_for("go")
     );
     let mut run = Run::start(80, &script, &[]);
-    run.until("what is in hand", |screen| {
-        screen.contains("1 in hand, 1 to come")
+    run.until("the nodes that are running", |screen| {
+        screen.contains("1 running, 1 to come")
     });
     run.press("\u{3}");
     let screen = run.until("a word about it", |screen| screen.contains("stopping after"));
     assert!(screen.contains("press again to stop at once"), "{screen}");
-    run.until("what is still in hand", |screen| screen.contains("1 in hand"));
+    run.until("the nodes that are still running", |screen| {
+        screen.contains("1 running")
+    });
     run.let_go("go");
     let (code, screen) = run.end();
     assert_eq!(code, Some(130), "{screen}");
@@ -174,7 +178,7 @@ fn between_two_steps_without_a_node_nothing_more_is_begun() {
         wait_for("go")
     );
     let mut run = Run::start(80, &script, &[]);
-    run.until("what is in hand", |screen| screen.contains("[2/4]"));
+    run.until("the nodes that are running", |screen| screen.contains("[2/4]"));
     run.press("\u{3}");
     run.until("a word about it", |screen| screen.contains("stopping after"));
     run.let_go("go");
@@ -189,8 +193,8 @@ fn a_terminal_that_goes_away_does_not_break_a_node_off() {
         wait_for("go")
     );
     let mut run = Run::start(80, &script, &[]);
-    run.until("what is in hand", |screen| {
-        screen.contains("1 in hand, 1 to come")
+    run.until("the nodes that are running", |screen| {
+        screen.contains("1 running, 1 to come")
     });
     // The reader holds the terminal as well: the system tells the run as if the line was cut.
     run.hang_up();
@@ -222,7 +226,9 @@ fn control_sequences_of_hosts_do_nothing() {
 fn quiet_and_json_draw_no_more_than_they_should() {
     let script = format!("on web in parallel < run \"{}\" >\n", wait_for("go"));
     let mut run = Run::start(100, &script, &["-q"]);
-    run.until("what is in hand", |screen| screen.contains("2 in hand"));
+    run.until("the nodes that are running", |screen| {
+        screen.contains("2 running")
+    });
     run.let_go("go");
     let (code, screen) = run.end();
     assert_eq!((code, screen.contains("✓ run")), (Some(0), false), "{screen}");
@@ -232,7 +238,7 @@ fn quiet_and_json_draw_no_more_than_they_should() {
         &["--format", "json"],
     );
     let (code, screen) = run.end();
-    assert_eq!((code, screen.contains("in hand")), (Some(0), false), "{screen}");
+    assert_eq!((code, screen.contains("running")), (Some(0), false), "{screen}");
 }
 
 /// A guard that holds once there are two files.
@@ -272,8 +278,8 @@ fn a_wait_that_begins_after_the_key_is_part_of_the_node_in_hand() {
         wait_for("go")
     );
     let mut run = Run::start(80, &script, &[]);
-    run.until("what is in hand", |screen| {
-        screen.contains("1 in hand, 1 to come")
+    run.until("the nodes that are running", |screen| {
+        screen.contains("1 running, 1 to come")
     });
     run.press("\u{3}");
     run.until("a word about it", |screen| screen.contains("stopping after"));
@@ -298,11 +304,11 @@ fn a_run_can_be_watched_from_another_terminal() {
         wait_for("go")
     );
     let mut run = Run::start(100, &script, &[]);
-    run.until("what is in hand", |screen| {
-        screen.contains("1 in hand, 1 to come")
+    run.until("the nodes that are running", |screen| {
+        screen.contains("1 running, 1 to come")
     });
     let mut other = watch(&run);
-    let screen = other.until("the same", |screen| screen.contains("1 in hand, 1 to come"));
+    let screen = other.until("the same", |screen| screen.contains("1 running, 1 to come"));
     assert!(screen.contains("watching "), "{screen}");
     run.let_go("go");
     run.until("the question", |screen| screen.contains("Is a fine? [yes/no]"));
@@ -325,11 +331,11 @@ fn a_run_can_be_watched_from_another_terminal() {
 fn whoever_watches_hears_that_the_process_is_gone() {
     let script = format!("on web serially < run \"{}\" >\n", wait_for("go"));
     let mut run = Run::start(80, &script, &[]);
-    run.until("what is in hand", |screen| {
-        screen.contains("1 in hand, 1 to come")
+    run.until("the nodes that are running", |screen| {
+        screen.contains("1 running, 1 to come")
     });
     let mut other = watch(&run);
-    other.until("the same", |screen| screen.contains("1 in hand, 1 to come"));
+    other.until("the same", |screen| screen.contains("1 running, 1 to come"));
     run.kill();
     let (code, screen) = other.end();
     run.let_go("go");

@@ -230,7 +230,7 @@ fn suggest_range(name: &str) -> Option<String> {
         .len();
     let (stem, from) = from.split_at(digits);
     let numbers: (u32, u32) = (from.parse().ok()?, to.parse().ok()?);
-    let help = || format!("a range stands in brackets: `{stem}[{from}-{to}]`");
+    let help = || format!("write a range in brackets: `{stem}[{from}-{to}]`");
     (!stem.is_empty() && numbers.0 < numbers.1).then(help)
 }
 

@@ -33,7 +33,7 @@ pub fn encode_value(value: &Value) -> String {
         Value::Nodes(nodes) => format!("N{}", write_names(nodes)),
         Value::Service(name) => format!("S{name}"),
         Value::Command(_) => format!("c{value}"),
-        Value::Secret(_) => "!fa secret cannot stand in an expanded script".to_owned(),
+        Value::Secret(_) => "!fa secret cannot appear in an expanded script".to_owned(),
         Value::List(values) => {
             let items = values
                 .iter()
@@ -51,7 +51,7 @@ fn encode_pattern(pattern: &str) -> String {
     match write_extended(pattern) {
         Ok(extended) if extended == pattern => format!("x{extended}"),
         Ok(extended) => format!("x{extended}{ITEM}{pattern}"),
-        Err(why) => format!("!f/{pattern}/ cannot stand in an expanded script: {why}"),
+        Err(why) => format!("!f/{pattern}/ cannot appear in an expanded script: {why}"),
     }
 }
 

@@ -191,7 +191,7 @@ mod tests {
             ("n1,,n2", "a name is missing before `,`", 3),
             ("n1,", "a name is missing at the end", 3),
             ("m1,n*", "`n*` needs an inventory", 3),
-            ("n+", "`+` cannot stand in a name", 1),
+            ("n+", "`+` cannot appear in a name", 1),
             ("@*", "there is no group `*`", 0),
             (
                 "n1,-rf",
@@ -205,7 +205,7 @@ mod tests {
             ("n[1-1001][1-1001]", "it has more than 1000000 nodes", 0),
             ("n[0-999999999999999999]", "it has more than 1000000 nodes", 0),
             ("n[1-600000],m[1-600000]", "it has more than 1000000 nodes", 12),
-            ("é", "`é` cannot stand in a name", 0),
+            ("é", "`é` cannot appear in a name", 0),
         ];
         for (text, why, offset) in cases {
             let InventoryError::NodeSet { why: found, at, .. } = NodeSet::expand(text).unwrap_err() else {

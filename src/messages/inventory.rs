@@ -7,7 +7,7 @@ messages! {
     unopened_bracket() = "`]` closes nothing";
     nested_bracket() = "`[` inside of brackets";
     unclosed_bracket() = "`[` is never closed";
-    not_in_names(letter) = "`{letter}` cannot stand in a name";
+    not_in_names(letter) = "`{letter}` cannot appear in a name";
     dash_before_name() = "a name cannot begin with `-`, which commands take for an option";
     missing_name(letter) = "a name is missing before `{letter}`";
     missing_last_name() = "a name is missing at the end";

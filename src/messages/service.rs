@@ -4,7 +4,7 @@ use super::messages;
 
 messages! {
     not_in_group(node, group) = "{node} is not in {group}";
-    passed_over(service, why) = "{service} is passed over: {why}";
+    passed_over(service, why) = "{service} is skipped: {why}";
     not_installed() = "it is not installed here";
     unknown_presence(service, why) = "cannot tell whether {service} is installed: {why}";
     unknown_state(node, why) = "{node} did not answer: {why}";
@@ -38,7 +38,7 @@ messages! {
     domains_missing(node, service, away, domain) =
         "without {node}, {service} would be missing from {away} {domain}s";
     start_missing() = "start one of the missing members first, and wait until it is available";
-    away_already(nodes) = " (away already: {nodes})";
+    away_already(nodes) = " (already down: {nodes})";
     away_members(nodes) = "members on {nodes}";
     away_by_run(nodes) = "{nodes} by this run";
     strangers_away(count) = "{count} that the inventory does not know";

@@ -54,7 +54,7 @@ impl Promise {
             Promise::Resume => "a resume does not end well",
             Promise::End => "the run does not come to an end",
             Promise::Refused => "the run ends before it does anything, although nothing goes wrong",
-            Promise::Unbroken => "the run fails although nothing goes wrong",
+            Promise::Unbroken => "the run fails even without a fault",
             Promise::Stated(_) => "a promise of the runbook is broken outside an outage",
         }
     }

@@ -297,8 +297,7 @@ pub fn describe_coverage(coverage: &Coverage, sources: &SourceMap, schedule: Opt
     lines.push(runs);
     if coverage.is_unpromised {
         lines.push(
-            "nothing was promised: no service that this runbook stops has a `may lose`, and there is no `promise`; so \
-             nobody judged whether too many members were away at once"
+            "availability was not checked: no service that this runbook stops has a `may lose`, and there is no `promise`"
                 .to_owned(),
         );
     }
@@ -344,7 +343,7 @@ pub fn describe_passed_over(passed_over: &PassedOver) -> Vec<String> {
         lines
     };
     let mut lines = list("not judged", &passed_over.not_judged);
-    lines.extend(list("taken for a good answer", &passed_over.looks));
+    lines.extend(list("assumed to succeed", &passed_over.looks));
     lines
 }
 

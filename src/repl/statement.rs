@@ -375,7 +375,7 @@ impl Conversation {
     fn keep(&mut self, line: &CheckedLine, acts: bool, outcome: &str) {
         let limit = self.options().limit.filter(|_| acts);
         let only_here = match (line.holds_secret, limit) {
-            (true, _) => Some("a secret stands in it".to_owned()),
+            (true, _) => Some("it contains a secret".to_owned()),
             (false, Some(limit)) => Some(format!("it was limited to {limit}")),
             (false, None) if !self.overrides.is_empty() => Some("it used an override".to_owned()),
             (false, None) => None,

@@ -11,8 +11,8 @@ use crate::syntax::{page_code, split_comment};
 const WHEN_IT_STOPS: &str = "\
 | the run ended because | then |
 |---|---|
-| a guard refused, or a step failed | mend what the message names, and continue with `quorate resume` |
-| a node did not answer, or the outcome of a step is unknown | continue with `quorate resume`: it finds out what was done, and asks you if nothing tells |
+| a guard refused, or a step failed | fix the cause that the message names, and continue with `quorate resume` |
+| a node did not answer, or the outcome of a step is unknown | continue with `quorate resume`: it finds out what was done, and asks you if it cannot |
 | somebody answered no or later, or pressed Ctrl-C | continue with `quorate resume` |
 | the cluster is locked | talk to the person whom the message names |
 

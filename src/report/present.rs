@@ -190,7 +190,7 @@ impl Present {
         }
     }
 
-    /// `[3/12] 2m05s on n[1-5]: 2 done, 1 in hand, 2 to come`, on as many rows as it takes.
+    /// `[3/12] 2m05s on n[1-5]: 2 done, 1 running, 2 to come`, on as many rows as it takes.
     fn draw_head(&self, now: Duration, columns: usize) -> Vec<String> {
         let mut parts = Vec::new();
         if let Some(step) = self.step {
@@ -290,7 +290,7 @@ impl Progress {
             (self.failed, "failed"),
             (self.done, "done"),
             (self.skipped, "skipped"),
-            (self.in_hand, "in hand"),
+            (self.in_hand, "running"),
             (to_come, "to come"),
         ];
         let mut parts = vec![format!("on {}:", self.nodes)];
@@ -423,7 +423,7 @@ mod tests {
         let rows = present(happenings).draw(Duration::from_secs(125), 120);
         assert_eq!(
             rows,
-            ["[3/12] 2m05s on n[1-6]: 1 unknown, 1 failed, 1 done, 1 skipped, 1 in hand, 1 to come"]
+            ["[3/12] 2m05s on n[1-6]: 1 unknown, 1 failed, 1 done, 1 skipped, 1 running, 1 to come"]
         );
     }
 
@@ -446,7 +446,7 @@ mod tests {
         assert_eq!(
             rows,
             [
-                "[4/12] 10s on n[1-3]: 3 in hand",
+                "[4/12] 10s on n[1-3]: 3 running",
                 "   9.0s  n[1-2]  run touch /$node",
                 "         │ n2: ␛[2J50% done",
                 "   7.0s  n3  start b",
@@ -499,7 +499,7 @@ mod tests {
             [
                 "[4/12] 1m01s",
                 "on node[01-16]:",
-                "1 in hand,",
+                "1 running,",
                 "15 to come",
                 "  1m00s  node01",
                 "  stop a-service-wi…",

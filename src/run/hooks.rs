@@ -93,7 +93,7 @@ impl Executor<'_> {
             {
                 let (place, by) = (
                     context.place(),
-                    CaughtBy::Statement("`losing`, which goes on".to_owned()),
+                    CaughtBy::Statement("`losing`, which continues".to_owned()),
                 );
                 self.record(EventKind::Caught {
                     place,

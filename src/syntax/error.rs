@@ -237,7 +237,7 @@ pub enum SyntaxError {
         at: Span,
     },
     /// `[a, b]`
-    #[error("a comma stands at the end of a word")]
+    #[error("this word ends with a comma")]
     #[diagnostic(
         code(syntax::comma),
         help("only blanks separate words: `[a b c]`; quote the word if the comma belongs to it")

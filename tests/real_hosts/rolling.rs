@@ -95,7 +95,7 @@ fn stop_one_by_one() -> Result<(), Failed> {
     let ran = etcd.site.run_lines(&stopping("n1 + n3"));
     assert_eq!(ran.code, 4, "{}", ran.said);
     let sentence = "without n3, 2 of 5 members of etcd would run; a majority of 3 must stay \
-                    (away already: n1 by this run, members on n2)";
+                    (already down: n1 by this run, members on n2)";
     for told in [sentence, "done          n1", "failed        n3"] {
         assert!(ran.said.contains(told), "no `{told}`: {}", ran.said);
     }
@@ -105,7 +105,7 @@ fn stop_one_by_one() -> Result<(), Failed> {
 
     // Nor does the guard by itself let another one go.
     let runbook = "runbook ask\nuse etcd\nrequire quorum losing=n3\n";
-    let sentence = "2 of 5 voting members would be in step; 3 must (majority 3, spare 0); \
+    let sentence = "2 of 5 voting members would be in sync; 3 required (majority 3, spare 0); \
                     not counted: n1 (silent), n2 (silent)";
     refuse(&etcd, runbook, sentence)
 }
@@ -117,7 +117,7 @@ fn count_with_a_learner() -> Result<(), Failed> {
     let ran = etcd.site.run_lines(runbook);
     assert_eq!(ran.code, 0, "{}", ran.said);
     etcd.service(etcd.site.host("n1"), "stop");
-    let sentence = "2 of 4 voting members would be in step; 3 must (majority 3, spare 0); \
+    let sentence = "2 of 4 voting members would be in sync; 3 required (majority 3, spare 0); \
                     not counted: n1 (silent), n5 (learner)";
     refuse(&etcd, runbook, sentence)
 }

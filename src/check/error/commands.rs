@@ -20,7 +20,7 @@ pub enum CommandError {
     },
 
     /// A `$x` inside of quotes of a command text.
-    #[error("`${name}` stands inside of quotes")]
+    #[error("`${name}` is inside quotes")]
     #[diagnostic(
         code(check::quoted_value),
         help(

@@ -55,7 +55,7 @@ pub enum EffectError {
     },
 
     /// Something that takes its time where an answer is wanted at once.
-    #[error("`{word}` cannot stand in {place}")]
+    #[error("`{word}` cannot appear in {place}")]
     #[diagnostic(
         code(check::waits_while_looking),
         help("a guard answers yes or no at once; write `{word}` where the guard is used")

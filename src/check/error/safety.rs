@@ -22,7 +22,7 @@ pub enum SafetyError {
         /// `away on node[1-5] then`.
         label: String,
         /// May lie in another file: all spans of a project share one number line.
-        #[label("which this forbids")]
+        #[label("the limit is set here")]
         budget: Span,
         /// What to write.
         help: String,

@@ -50,10 +50,10 @@ pub(super) fn detect_format(
         if let Found::File { is_executable: true } = surroundings.look(path)? {
             return Ok(Format::Program);
         }
-        let help = format!("let it be carried out: chmod +x {path}");
+        let help = format!("make it executable: chmod +x {path}");
         return Err(source
             .beginning()
-            .refuse("this is a program that may not be carried out", help));
+            .refuse("this is a program, but it is not executable", help));
     }
     let has_section = lines(text).any(|line| line.starts_with('['));
     match ending_of(name) {

@@ -258,7 +258,7 @@ impl<'a> Reader<'a> {
         let (kind, anchor) = match event {
             Event::Alias(anchor) => {
                 let Some((tree, size)) = self.anchors.get(&anchor).cloned() else {
-                    return Err(place.refuse("an alias cannot stand in the value that it names", ""));
+                    return Err(place.refuse("an alias cannot appear in the value that it names", ""));
                 };
                 self.charge(size, &place)?;
                 return Ok(tree);

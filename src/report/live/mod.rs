@@ -316,7 +316,7 @@ impl<'a, W: Write> LiveReport<'a, W> {
             let words = match count {
                 Some((left, all)) if all > 1 && self.sets[found.unwrap_or(0)].is_serial => match left {
                     0 => format!("{word}, the last of {all} nodes"),
-                    _ => format!("{word}, {left} of {all} nodes to go"),
+                    _ => format!("{word}, {left} of {all} nodes left"),
                 },
                 _ => word.to_owned(),
             };
@@ -451,7 +451,7 @@ impl<'a, W: Write> LiveReport<'a, W> {
         let (node, words, latest) = match what {
             EventKind::TokenTaken { service, node, sum } => (
                 node,
-                format!("{service} counts as away"),
+                format!("{service} counts as down"),
                 format!("; this run now has {sum}"),
             ),
             EventKind::TokenReturned { service, node } => (node, format!("{service} is back"), String::new()),

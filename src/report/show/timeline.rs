@@ -430,12 +430,9 @@ fn describe_done(what: &EventKind) -> Option<TimelineEntry> {
             let what = write_step(what, command.clone());
             TimelineEntry::of(Some(place), what, "held back", Tone::Passed)
         }
-        EventKind::PassedOver { place, what, why } => TimelineEntry::of(
-            Some(place),
-            what,
-            format!("passed over, because {why}"),
-            Tone::Passed,
-        ),
+        EventKind::PassedOver { place, what, why } => {
+            TimelineEntry::of(Some(place), what, format!("skipped, because {why}"), Tone::Passed)
+        }
         // What holds stands among the guards.
         EventKind::Asked {
             holds: Some(false) | None,

@@ -309,9 +309,7 @@ fn help_for(statement: &str, said: &str, found: &str, is_clause: bool) -> Option
         (_, "else") => {
             "`else` belongs to `if`, `try`, `wait` (with a block) and to `require`, `check` (with a text)"
         }
-        ("else", _) => {
-            "`else` stands behind the `>` of an `if`, `try` or `wait`, or behind a `require` or `check`"
-        }
+        ("else", _) => "`else` follows the `>` of an `if`, `try` or `wait`, or a `require` or `check`",
         ("simulate", "") => "say what it prints: `simulate \"etcdctl member list\" < \"...\" >`",
         ("simulate", _) => "it gives the output of a command: `simulate \"etcdctl member list\" < \"...\" >`",
         ("on", "parallel" | "parallely" | "parallelly" | "concurrently" | "together") => {

@@ -374,9 +374,7 @@ impl SimulatedCluster {
         };
         let node = question.node.as_ref().map_or("localhost", NodeName::as_str);
         let Some(host) = self.world.borrow().find_host(node) else {
-            return Err(format!(
-                "`{command}` is to be done on a node, and there is none in hand"
-            ));
+            return Err(format!("`{command}` needs a node, and there is none here"));
         };
         let shell = self.shell(host, Duration::MAX, true, 0);
         match shell.run(command.as_str(), "").await {

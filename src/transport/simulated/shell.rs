@@ -204,7 +204,9 @@ impl Shell {
         Outcome::of(
             0,
             String::new(),
-            format!("{name}: the simulated cluster does not know this command, and takes it for done\n"),
+            format!(
+                "{name}: the simulated cluster does not know this command, and assumes that it succeeded\n"
+            ),
         )
     }
 
