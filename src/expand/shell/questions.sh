@@ -231,17 +231,17 @@ wait_until() {
     while :; do
         judge "$1" || return 1
         now
-        held=''
+        held_for=''
         if [ "$truth" = y ]; then
             if [ "$steady" != "$was_steady" ]; then
                 was_steady=$steady since=''
             fi
             since=${since:-$now}
-            held=$((now - since))
-            if [ "$held" -ge "$4" ]; then return 0; fi
-            in_words "$held"
+            held_for=$((now - since))
+            if [ "$held_for" -ge "$4" ]; then return 0; fi
+            in_words "$held_for"
             reason="@holds_for($words) "
-            [ "$held" -gt 0 ] || reason='@must_hold_for() '
+            [ "$held_for" -gt 0 ] || reason='@must_hold_for() '
             in_words "$4"
             reason=$reason$words
         else
@@ -275,7 +275,7 @@ wait_until() {
         goes_on || return 1
         pause=$5
         if [ "$pause" -eq 0 ]; then pause=1; fi
-        if [ -n "$held" ] && [ "$(($4 - held))" -lt "$pause" ]; then pause=$(($4 - held)); fi
+        if [ -n "$held_for" ] && [ "$(($4 - held_for))" -lt "$pause" ]; then pause=$(($4 - held_for)); fi
         if [ "$((wait_end - now))" -lt "$pause" ]; then pause=$((wait_end - now)); fi
         sleep "$pause"
     done

@@ -182,6 +182,7 @@ is_down_already() {
     kind=''
     state_of "$@" || return 1
     if [ "$state" = stopped ]; then
+        note_found "$1"
         is_down=yes
         return 0
     fi
