@@ -44,6 +44,23 @@ fn main() {
             &["run", "--yes", &on, &script],
         );
     }
+    // These guards read the status of all chunk servers for each node.
+    let restart = folder.write(
+        "storage.runbook",
+        "on cs_nodes serially < restart pstorage-csd >\n",
+    );
+    for nodes in [100, 1_000] {
+        let groups = format!("[groups]\nmds_nodes = \"n[1-5]\"\ncs_nodes = \"n[1-{nodes}]\"\n");
+        let inventory = folder.write(
+            "storage.toml",
+            &format!("name = \"s\"\nsystem = \"pstorage\"\n{groups}"),
+        );
+        let on = format!("--inventory={}", inventory.display());
+        measure(
+            &format!("the same with storage guards, {nodes} nodes"),
+            &["run", "--yes", "--sim", &on, &restart.to_string_lossy()],
+        );
+    }
     // Runs on the simulated cluster are not recorded.
     let inventory = folder.write(
         "here.toml",
