@@ -22,9 +22,10 @@ function column_kind(column) {
 
 # The index of a named column in a header; 0 if there is none.
 function column_place(header, name,    columns, count, at) {
+    if ((header, name) in known_place) return known_place[header, name]
     count = split(header, columns, "\037")
     for (at = 1; at <= count; at++)
-        if (column_name(columns[at]) == (name "")) return at
+        if (column_name(columns[at]) == (name "")) return known_place[header, name] = at
     return 0
 }
 

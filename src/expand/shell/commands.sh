@@ -251,15 +251,9 @@ quote() {
         return 0
         ;;
     esac
-    rest=$1 quoted=''
-    while :; do
-        case $rest in
-        *\'*)
-            quoted="$quoted${rest%%\'*}'\\''"
-            rest=${rest#*\'}
-            ;;
-        *) break ;;
-        esac
-    done
-    printf "'%s'" "$quoted$rest"
+    # Shells need quadratic time to cut a long text at a pattern; sed does not.
+    case $1 in
+    *\'*) set -- "$(printf '%s.\n' "$1" | sed "s/'/'\\\\''/g")" && printf "'%s'" "${1%.}" ;;
+    *) printf "'%s'" "$1" ;;
+    esac
 }

@@ -15,7 +15,13 @@ begin_look() {
 # Evaluates expression N, reusing the probe results collected so far.
 evaluate_again() {
     program=$work/question.$1.awk
-    [ -e "$program" ] || choose_functions "$1" "$program"
+    # A program of its own pays off only for a question that comes again.
+    if [ -e "$program.wanted" ]; then
+        [ -e "$program" ] || choose_functions "$1" "$program"
+    else
+        : >"$program.wanted"
+        program=$work/evaluate.awk
+    fi
     list_tokens # if write_token
     while :; do
         value=$(QUORATE_QUESTION=$1 QUORATE_WORK=$work QUORATE_LOOK=$look QUORATE_PLACE=${local:-$node} \
