@@ -1306,6 +1306,21 @@ fn the_simulated_cluster_fits_the_module_of_a_script() {
 }
 
 #[test]
+fn a_script_starts_a_service_in_one_line_and_relays_its_daemon() {
+    let place = Place::new();
+    place.write("cluster.toml", "name = \"web\"\n[groups]\nweb = \"w[1-5]\"\n");
+    place.write(
+        "a.runbook",
+        "service app < on web; command \"service app $action\" >\non web < start app >\n",
+    );
+    place
+        .run(&["expand", "a"])
+        .ends(0)
+        .prints("\n    start_service app ssh \"$node\" 'service app start'\n")
+        .prints("\nrelay_program() {\n");
+}
+
+#[test]
 fn an_inventory_can_be_simulated() {
     let place = Place::new();
     place.write("it.toml", "name = \"mine\"\n[groups]\nweb = \"w[1-2]\"\n");
