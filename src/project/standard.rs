@@ -38,7 +38,7 @@ impl StandardModule {
         let read = || {
             let mut problems = Problems::new();
             let script = parse_script(self.file.text(), self.file.base(), &mut problems);
-            debug_assert!(
+            assert!(
                 !problems.has_errors(),
                 "the module `{}` cannot be read",
                 self.name

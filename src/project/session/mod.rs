@@ -241,7 +241,7 @@ impl Session {
 
     /// Shows what a plan would do; `options` hold every act back. What stands stays as it is.
     pub fn preview(&mut self, plan: &Plan, options: &RunOptions, recorder: &mut dyn Recorder) -> Ending {
-        debug_assert!(options.dry_run);
+        assert!(options.dry_run);
         let session_state = self.session_state.clone();
         let person = Box::new(Answers::default());
         let ending = self.io.run(plan, options, &session_state, person, None, recorder);

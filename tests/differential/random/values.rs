@@ -393,7 +393,7 @@ impl Writer {
 
     /// What nodes have said, as a table.
     fn gathered(&mut self) -> String {
-        debug_assert_eq!(gathered_columns().len(), 2);
+        assert_eq!(gathered_columns().len(), 2);
         let nodes = self.folded();
         format!("(on {nodes} in parallel < probe \"hostname\" >)")
     }
