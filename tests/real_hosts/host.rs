@@ -57,6 +57,8 @@ impl Host {
         }
         let options = format!(
             "Port {PORT}\nListenAddress {}\nHostKey {at}/host\nAuthorizedKeysFile {site}/user.pub\n\
+             # The default exchange takes 0.1s for each command of a script; tests/ssh covers it.\n\
+             KexAlgorithms curve25519-sha256\n\
              SetEnv {environment}\nUsePAM no\nStrictModes no\nPidFile none\nPasswordAuthentication no\n\
              KbdInteractiveAuthentication no\nPermitRootLogin yes\nMaxStartups 1000\nMaxSessions 100\n\
              LoginGraceTime 600\nUseDNS no\nPrintMotd no\n",
