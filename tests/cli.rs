@@ -1321,6 +1321,16 @@ fn a_script_starts_a_service_in_one_line_and_relays_its_daemon() {
 }
 
 #[test]
+fn a_plan_shows_a_budget_that_is_the_only_guard() {
+    let place = Place::new();
+    place.write("a.runbook", "service app < on cs_nodes; command \"app $action\"; may lose 1 node >\non cs_nodes < restart app >\n");
+    place
+        .run(&["plan", "a", "--sim"])
+        .ends(0)
+        .prints("  # guard: app may lose 1 node\n  app restart\n");
+}
+
+#[test]
 fn an_inventory_can_be_simulated() {
     let place = Place::new();
     place.write("it.toml", "name = \"mine\"\n[groups]\nweb = \"w[1-2]\"\n");

@@ -1,7 +1,7 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-use super::items::{commands_alone, forget, name, needs, shape_on, title_block};
+use super::items::{forget, name, needs, shape_on, title_block};
 use super::{Obstacles, PreviewItem, When};
 use crate::check::VerbDefinition;
 use crate::diagnostic::Spanned;
@@ -325,7 +325,7 @@ impl PreviewBuilder<'_> {
                     remark(format!("gives up as soon as this does not hold: {guard}"))
                 }));
                 items.extend(block(
-                    "if it does not",
+                    "if the wait fails",
                     When::AfterFailure,
                     inside(otherwise.as_deref().unwrap_or_default()),
                 ));
@@ -337,7 +337,7 @@ impl PreviewBuilder<'_> {
                 let mut inner = context.clone();
                 inner.in_outage = true;
                 let mut items = vec![remark(format!(
-                    "OUTAGE \"{}\": asks for the cluster's name first; at its end all must run again",
+                    "OUTAGE \"{}\": asks for the cluster's name first; services must run again at its end",
                     text(why)
                 ))];
                 items.extend(self.steps(inner, body));
@@ -346,7 +346,7 @@ impl PreviewBuilder<'_> {
             StepKind::Undo(body, _) => block(
                 "if a later step fails",
                 When::AfterFailure,
-                commands_alone(inside(body)),
+                self.without_guards(|| inside(body)),
             )
             .into_iter()
             .collect(),

@@ -1,6 +1,8 @@
 //! Guards and conditions in a preview, and what they say of themselves.
 
+use super::PreviewItem;
 use super::builder::{BlockContext, PreviewBuilder};
+use super::items::commands_alone;
 use crate::check::GuardDefinition;
 use crate::diagnostic::Spanned;
 use crate::evaluate::{Stop, describe};
@@ -35,7 +37,7 @@ impl PreviewBuilder<'_> {
         let is_new = |command: &String| self.explained.borrow_mut().insert(command.clone());
         let asked = asked.into_iter().filter(is_new);
         let asked: String = asked
-            .map(|command| format!("  [checked with: {command}]"))
+            .map(|command| format!("  [first probe: {command}]"))
             .collect();
         match (doc.and_then(first_clause), definition) {
             (Some(about), Some(guard)) => {
@@ -46,6 +48,14 @@ impl PreviewBuilder<'_> {
             }
             _ => format!("{words}{asked}"),
         }
+    }
+
+    /// Only the commands of a block. Its guards are not shown, so they are explained where they appear next.
+    pub fn without_guards(&self, build: impl FnOnce() -> Vec<PreviewItem>) -> Vec<PreviewItem> {
+        let explained = self.explained.borrow().clone();
+        let items = commands_alone(build());
+        self.explained.replace(explained);
+        items
     }
 
     /// The description of a guard, with its arguments in place of its parameter names.

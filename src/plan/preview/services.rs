@@ -30,6 +30,17 @@ impl PreviewBuilder<'_> {
 
     /// Guards before a stop, or waits after a start.
     fn hooks(&self, context: &BlockContext, used: &ServiceTarget, action: ServiceAction) -> Vec<PreviewItem> {
+        // A service with a guard shows that guard. Without one, its stop must not look unguarded.
+        if let Some(budget) = &used.service.budget
+            && action == ServiceAction::Stop
+            && !context.in_outage
+            && used.service.before_stop.is_empty()
+        {
+            return vec![remark(format!(
+                "guard: {} may lose {}",
+                used.service.name, budget.node
+            ))];
+        }
         let Some(hooks) = self.plan.hooks.get(&used.key()) else {
             return Vec::new();
         };
