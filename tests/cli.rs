@@ -1331,6 +1331,21 @@ fn a_plan_shows_a_budget_that_is_the_only_guard() {
 }
 
 #[test]
+fn an_inventory_with_a_state_describes_a_simulated_cluster() {
+    let place = Place::new();
+    let shape = "name = \"kv\"\nsystem = \"etcd\"\n[groups]\netcd_nodes = \"e[1-3]\"\n\
+                 [[state]]\nnode = \"e3\"\nis = \"stopped\"\n";
+    place.write("down.toml", format!("{shape}service = \"etcd\"\n"));
+    place.write("typo.toml", format!("{shape}service = \"ectd\"\n"));
+    place.write("a.runbook", "on e2 < restart etcd >\n");
+    place.run(&["run", "a", "--sim=down.toml"]).ends(4);
+    place
+        .run(&["run", "a", "--sim=typo.toml"])
+        .ends(0)
+        .complains("ignores the state of `ectd`");
+}
+
+#[test]
 fn an_inventory_can_be_simulated() {
     let place = Place::new();
     place.write("it.toml", "name = \"mine\"\n[groups]\nweb = \"w[1-2]\"\n");

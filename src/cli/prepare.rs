@@ -93,6 +93,15 @@ pub(super) fn prepare_plan(
         check_overrides(&new_overrides, &dropped, &program)?;
         return Err(Stop::Reported(Exit::NotChecked));
     }
+    for service in project
+        .shape()
+        .iter()
+        .flat_map(|shape| shape.unknown_services(&program))
+    {
+        say(&format!(
+            "warning: the simulation ignores the state of `{service}`: no service has that name\n"
+        ));
+    }
     match request.needs_secrets {
         true => read_secrets(&program, &mut given)?,
         false => blank_secrets(&program, &mut given),

@@ -227,7 +227,7 @@ impl Project {
     }
 
     /// The simulated cluster's shape, when it is that one.
-    pub(super) fn shape(&self) -> Option<&Shape> {
+    pub fn shape(&self) -> Option<&Shape> {
         self.shape.as_ref()
     }
 

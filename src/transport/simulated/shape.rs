@@ -29,12 +29,14 @@
 //! power = "off"
 //! ```
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::change::{Change, Flaw, flaw};
+use super::world::is_modelled;
+use crate::check::Program;
 use crate::inventory::{Inventory, InventoryError, Node, NodeName, NodeSet};
 use crate::transport::ShapeError;
 use crate::value::{read_duration, read_percent, read_ratio, write_duration};
@@ -242,11 +244,50 @@ impl Shape {
         shape.cluster.system = shape.system.take().or(shape.cluster.system);
         if shape.nodes.is_empty() {
             shape.nodes = Shape::default().nodes;
+            shape.take_nodes_from_groups(text);
         } else if shape.nodes.values().all(|node| !node.mds) {
             shape.leave_out_storage(text);
         }
         shape.check().map_err(|flaw| flaw.in_file(name))?;
         Ok(shape)
+    }
+
+    /// If the groups name other nodes than the default ones, the cluster has those, as in an inventory. A storage
+    /// needs more than names, so it must list its nodes.
+    fn take_nodes_from_groups(&mut self, text: &str) {
+        let is_storage = matches!(self.cluster.system.as_deref(), Some("pstorage"))
+            || ["mds_nodes", "cs_nodes"]
+                .iter()
+                .any(|group| self.groups.contains_key(*group));
+        if is_storage || !matches!(self.inventory(), Err(InventoryError::UnknownHost { .. })) {
+            return;
+        }
+        let groups = self.groups.values().filter_map(|set| NodeSet::expand(set).ok());
+        let nodes = groups.fold(NodeSet::default(), |all, group| all.union(&group));
+        // Next to default nodes, another name is more likely a typing error.
+        if self
+            .node_names()
+            .iter()
+            .any(|(name, _)| nodes.contains(&NodeName::from(name.as_str())))
+            && self.cluster.system.is_none()
+        {
+            return;
+        }
+        self.nodes = BTreeMap::from([(nodes.to_string(), NodeShape::default())]);
+        self.leave_out_storage(text);
+    }
+
+    /// The services under `[[state]]` and `[[event]]` that neither the simulation nor the program knows.
+    pub fn unknown_services(&self, program: &Program) -> BTreeSet<&str> {
+        let declared = program.all_services();
+        let named = self
+            .state
+            .iter()
+            .chain(&self.event)
+            .filter_map(|change| change.service.as_deref());
+        named
+            .filter(|name| !is_modelled(name) && declared.iter().all(|service| service.name != *name))
+            .collect()
     }
 
     /// Without a metadata server a cluster is no storage: its nodes have disks for one, and clients of it, only

@@ -229,7 +229,7 @@ fn shapes_that_make_no_sense_are_refused() {
         ),
         ("[[state]]\nat = \"5s\"\nmaster = \"node2\"", "has an `at`"),
         ("[[event]]\nmaster = \"node2\"", "has no `at`"),
-        ("[groups]\nx = \"other\"", "other"),
+        ("[groups]\nx = \"node1,other\"", "other"),
     ];
     for (text, expected) in cases {
         let error = Shape::read("bad.toml", text)
