@@ -21,6 +21,10 @@ use quorate::transport::simulated::{Shape, Sight, SimulatedCluster};
 use quorate::transport::{Answers, Io};
 use quorate::value::Value;
 
+/// The same as in `quorate` itself.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() {
     let arguments = Arguments::from_args();
     let trials = list("tests/golden/rehearsal", "runbook").into_iter().map(|file| {

@@ -23,6 +23,10 @@ use doors::Model;
 /// The stack that walking nested blocks takes in a build without optimisation.
 const STACK: usize = 256 << 20;
 
+/// The same as in `quorate` itself.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() {
     std::panic::set_hook(Box::new(|info| {
         if info.payload().downcast_ref::<doors::Crash>().is_none() {

@@ -24,9 +24,16 @@ mod wire;
 
 use libtest_mimic::Arguments;
 
+/// The same as in `quorate` itself.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() {
     script::build_programs();
-    let arguments = Arguments::from_args();
+    let mut arguments = Arguments::from_args();
+    // A trial often waits for its script, so one more keeps the processors busy.
+    let processors = std::thread::available_parallelism().map_or(1, usize::from);
+    arguments.test_threads.get_or_insert(processors + 1);
     libtest_mimic::run(
         &arguments,
         own::trials()
