@@ -44,6 +44,11 @@ fn main() {
             &["run", "--yes", &on, &script],
         );
     }
+    let names: Vec<String> = (1..=20_000).map(|number| format!("n{number}")).collect();
+    let words = ["nodes", "fold"]
+        .into_iter()
+        .chain(names.iter().map(String::as_str));
+    measure("`nodes fold` of 20000 names", &words.collect::<Vec<&str>>());
     // These guards read the status of all chunk servers for each node.
     let restart = folder.write(
         "storage.runbook",

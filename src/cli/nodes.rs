@@ -45,7 +45,7 @@ fn read_sets(flags: &SetFlags) -> Result<NodeSet, Stop> {
             Some(project) => project.inventory().read_set(set, &known).map(|read| read.nodes),
             None => NodeSet::expand(set),
         };
-        all = all.union(&nodes.map_err(ProjectError::from)?);
+        all.insert_all(&nodes.map_err(ProjectError::from)?);
     }
     Ok(all)
 }

@@ -95,7 +95,7 @@ impl Context<'_> {
             Value::List(values) => {
                 let mut nodes = NodeSet::default();
                 for value in values.iter() {
-                    nodes = nodes.union(&self.as_nodes(value.clone(), what, at)?);
+                    nodes.insert_all(&self.as_nodes(value.clone(), what, at)?);
                 }
                 Ok(nodes)
             }

@@ -155,7 +155,7 @@ impl Inventory {
         let groups = self.groups.iter().filter(|(name, _)| name.starts_with(source));
         groups
             .map(|(_, nodes)| nodes.clone())
-            .reduce(|all, nodes| all.union(&nodes))
+            .reduce(|all, nodes| all.with_all(&nodes))
     }
 
     /// The names of all groups.

@@ -62,6 +62,21 @@ impl NodeSet {
         }
     }
 
+    /// Adds all nodes of another set. Unlike [`NodeSet::union`] it does not copy this set, so it suits loops.
+    pub fn insert_all(&mut self, other: &NodeSet) {
+        match other.len() < self.len() {
+            true => other.iter().for_each(|node| self.insert(node.clone())),
+            false => *self = self.union(other),
+        }
+    }
+
+    /// The same by value, for folds.
+    #[must_use]
+    pub fn with_all(mut self, other: &NodeSet) -> NodeSet {
+        self.insert_all(other);
+        self
+    }
+
     /// Takes a node out.
     pub fn remove(&mut self, node: &NodeName) {
         if self.0.contains(node) {

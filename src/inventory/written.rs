@@ -213,7 +213,7 @@ impl<'a> Reader<'a> {
                 '!' => set.difference(&term.nodes),
                 '&' => set.intersection(&term.nodes),
                 '^' => set.symmetric_difference(&term.nodes),
-                _ => set.union(&term.nodes),
+                _ => set.with_all(&term.nodes),
             };
             return Ok(terms.into_iter().fold(NodeSet::default(), add));
         }
@@ -224,7 +224,7 @@ impl<'a> Reader<'a> {
             return self.error(why, term.at, term.at + 1);
         }
         let with = |operator: char| terms.iter().filter(move |term| term.operator == operator);
-        let mut set = with(',').fold(NodeSet::default(), |set, term| set.union(&term.nodes));
+        let mut set = with(',').fold(NodeSet::default(), |set, term| set.with_all(&term.nodes));
         if with(',').next().is_none() {
             let Some(all) = (self.names.groups)("*") else {
                 return self.error("this set needs an inventory", 0, 1);
@@ -309,7 +309,7 @@ impl<'a> Reader<'a> {
             let Some(group) = (self.names.groups)(&name) else {
                 return self.error(messages::no_such_group(&name), start, self.at);
             };
-            set = set.union(&group);
+            set.insert_all(&group);
         }
         Ok(set)
     }

@@ -548,7 +548,7 @@ impl<R: Recorder> Recorder for WithHeld<R> {
                 let nodes = self.held.entry(what.clone()).or_default();
                 place.node.iter().for_each(|node| nodes.insert(node.clone()));
             }
-            EventKind::NodesChosen { left_out, .. } => self.left_out = self.left_out.union(left_out),
+            EventKind::NodesChosen { left_out, .. } => self.left_out.insert_all(left_out),
             EventKind::HeldBack { place, .. } => {
                 self.acts = true;
                 place

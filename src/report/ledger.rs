@@ -223,7 +223,7 @@ impl Ledger {
         let (done, others): (Vec<_>, Vec<_>) = states.partition(|(state, _)| *state == NodeState::Done);
         let all = |sets: Vec<(NodeState, NodeSet)>| {
             sets.iter()
-                .fold(NodeSet::default(), |all, (_, nodes)| all.union(nodes))
+                .fold(NodeSet::default(), |all, (_, nodes)| all.with_all(nodes))
         };
         let others = others
             .into_iter()
@@ -396,7 +396,7 @@ impl Ledger {
             .iter_mut()
             .find(|(known, _, reason)| known == service && reason == why)
         {
-            Some((_, known, _)) => *known = known.union(&nodes),
+            Some((_, known, _)) => known.insert_all(&nodes),
             None => self
                 .left_stopped
                 .push((service.to_owned(), nodes, why.to_owned())),

@@ -25,7 +25,7 @@ pub fn find_nodes_taken_down(plan: &Plan, limit: Option<&NodeSet>) -> NodeSet {
     let all = plan.inventory.group(ALL_NODES).cloned().unwrap_or_default();
     let found = Search::new(plan, &all, limit).whole();
     let nodes = found.into_iter().map(|shutdown| shutdown.nodes);
-    nodes.fold(NodeSet::default(), |all, nodes| all.union(&nodes))
+    nodes.fold(NodeSet::default(), |all, nodes| all.with_all(&nodes))
 }
 
 /// A step that surely takes nodes down: its command, and the nodes.

@@ -299,7 +299,7 @@ impl Resolver<'_> {
             if let Some(error) = failed.take() {
                 return Err(error);
             }
-            whole = whole.union(&set.map_err(|error| place.locate(error))?);
+            whole.insert_all(&set.map_err(|error| place.locate(error))?);
         }
         self.known.borrow_mut().insert(key, whole.clone());
         Ok(whole)

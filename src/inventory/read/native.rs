@@ -415,7 +415,7 @@ impl Groups<'_, '_> {
                     at: span(at),
                 });
             }
-            whole = whole.union(&set);
+            whole.insert_all(&set);
         }
         self.known.borrow_mut().insert(name.to_owned(), whole.clone());
         Ok(whole)

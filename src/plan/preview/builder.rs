@@ -522,7 +522,7 @@ impl PreviewBuilder<'_> {
                 .collect();
             let all = alike
                 .iter()
-                .fold(NodeSet::default(), |all, (nodes, _)| all.union(nodes));
+                .fold(NodeSet::default(), |all, (nodes, _)| all.with_all(nodes));
             match turns.len() {
                 1 => found.extend(turns),
                 _ => found.push(PreviewItem::Loop {

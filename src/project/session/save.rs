@@ -359,7 +359,7 @@ fn offer(statements: &[String], inventory: &Inventory) -> Vec<String> {
             offers.push(format!("{nodes} are all of {group}: that could be `on {group}`"));
         }
         let all = blocks.entry(body).or_default();
-        *all = all.union(&nodes);
+        all.insert_all(&nodes);
     }
     for (body, nodes) in &blocks {
         if nodes.len() > 1

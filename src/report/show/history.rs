@@ -75,7 +75,7 @@ impl HistoryRow {
                     simulated, dry_run, ..
                 } => (row.simulated, row.dry_run) = (*simulated, *dry_run),
                 EventKind::NodesChosen { nodes, left_out, .. } => {
-                    all = all.union(&nodes.difference(left_out));
+                    all.insert_all(&nodes.difference(left_out));
                 }
                 _ => {}
             }

@@ -224,7 +224,7 @@ fn fold_rows(rows: Vec<Row>, slack: Duration) -> Vec<Row> {
             .iter()
             .find(|index| !row.nodes.is_empty() && is_alike(&folded[**index], &row, slack));
         if let Some(index) = found {
-            folded[*index].nodes = folded[*index].nodes.union(&row.nodes);
+            folded[*index].nodes.insert_all(&row.nodes);
             continue;
         }
         if !row.nodes.is_empty() {

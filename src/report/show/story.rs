@@ -66,7 +66,7 @@ pub(super) fn tell_story(account: &Account) -> Document {
     });
     let states = ledger.sets.iter().flat_map(SetLedger::by_state);
     let failed = states.filter(|(state, _)| *state == NodeState::Failed);
-    let failed = failed.fold(NodeSet::default(), |all, (_, nodes)| all.union(&nodes));
+    let failed = failed.fold(NodeSet::default(), |all, (_, nodes)| all.with_all(&nodes));
     let failed = match (&account.state, failed.is_empty()) {
         (_, true) => String::new(),
         (RunState::Ended { exit_code: 0, .. }, _) => format!(", but failed on {failed}"),
@@ -266,7 +266,7 @@ fn add_outputs(replay: &Replay, blocks: &mut Vec<Block>) {
         let places = known.entry((set, printed.step)).or_default();
         let is_same = |index: &&usize| all[**index].says_the_same(&printed);
         match places.iter().find(is_same) {
-            Some(index) => all[*index].nodes = all[*index].nodes.union(&printed.nodes),
+            Some(index) => all[*index].nodes.insert_all(&printed.nodes),
             None => {
                 places.push(all.len());
                 all.push(printed);

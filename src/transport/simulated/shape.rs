@@ -263,7 +263,7 @@ impl Shape {
             return;
         }
         let groups = self.groups.values().filter_map(|set| NodeSet::expand(set).ok());
-        let nodes = groups.fold(NodeSet::default(), |all, group| all.union(&group));
+        let nodes = groups.fold(NodeSet::default(), |all, group| all.with_all(&group));
         // Next to default nodes, another name is more likely a typing error.
         if self
             .node_names()
@@ -464,7 +464,7 @@ impl Shape {
                     "name each node once",
                 ));
             }
-            seen = seen.union(&nodes);
+            seen.insert_all(&nodes);
         }
         self.check_ids()?;
         self.inventory().map_err(|error| Flaw {
