@@ -1,4 +1,5 @@
 use std::cell::RefCell;
+use std::collections::LinkedList;
 use std::rc::Rc;
 
 use super::{Entry, EventKind, JournalError, RunHistory, RunJournal};
@@ -65,8 +66,9 @@ impl JournalStore for RunJournal {
 /// The journal of a run that is only rehearsed: it lives in memory.
 #[derive(Debug, Clone, Default)]
 pub struct MemoryPages {
-    /// Entries are read only on demand: many runs are never resumed.
-    unread: RefCell<Vec<Entry>>,
+    /// Entries are read only on demand: many runs are never resumed. They are large, so a growing vector would
+    /// spend its time moving them.
+    unread: RefCell<LinkedList<Entry>>,
     /// What the other entries say, and how many they are.
     read: RefCell<(Rc<RunHistory>, usize)>,
     checkpoint: Option<StepPath>,
@@ -99,7 +101,7 @@ impl JournalStore for MemoryPages {
 
     fn push(&mut self, entry: Entry) {
         self.checkpoint = None;
-        self.unread.get_mut().push(entry);
+        self.unread.get_mut().push_back(entry);
     }
 
     fn has_pending(&self) -> bool {

@@ -27,6 +27,8 @@ use crate::transport::{Clock, SystemClock};
 const STACK: usize = 256 << 20;
 /// How many faults a random schedule has at most.
 const MOST_RANDOM_FAULTS: usize = 4;
+/// How many schedules a worker takes from the queue at most.
+const LARGEST_BATCH: usize = 256;
 /// How many findings are looked into more closely.
 const MOST_SHRUNK: usize = 200;
 
@@ -254,9 +256,12 @@ impl Search<'_> {
     fn work(&self, worker: usize) -> Found {
         let mut found = Found::default();
         let start = self.scene.start_with_baseline();
+        let mut batch = Vec::new();
         while self.open.load(Ordering::Acquire) > 0 && !self.is_stopped() {
-            let next = self.queue.lock().expect("no worker fails").pop();
-            let Some(schedule) = next else {
+            if batch.is_empty() {
+                batch = self.next_batch();
+            }
+            let Some(schedule) = batch.pop() else {
                 // Another worker has some in hand, and may find more to do.
                 thread::yield_now();
                 continue;
@@ -273,6 +278,15 @@ impl Search<'_> {
             }
         }
         found
+    }
+
+    /// The next schedules, the first one last. Neighbours lead to the same states, so one worker with its caches
+    /// takes them together. Batches shrink towards the end, so that all workers finish at the same time.
+    fn next_batch(&self) -> Vec<Schedule> {
+        let mut queue = self.queue.lock().expect("no worker fails");
+        let share = queue.len().div_ceil(4 * self.effort.workers.max(1));
+        let rest = queue.len() - share.min(LARGEST_BATCH);
+        queue.split_off(rest)
     }
 
     fn try_schedule(&self, start: &Start, schedule: &Schedule, found: &mut Found) {

@@ -1,6 +1,6 @@
 //! Command texts: as much of a shell as runbooks use, and the table of programs.
 
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
 use std::vec::IntoIter;
@@ -156,6 +156,8 @@ pub(super) struct Simple {
     pub errors_to_output: bool,
     /// What stands in braces or behind `if`, instead of words.
     pub block: Option<Block>,
+    /// The command that it runs in turn, as `sudo` or `sh -c` do, once that was needed.
+    pub wrapped: OnceCell<Option<CarriedOut>>,
 }
 
 /// Lists of commands: the one runs whose condition holds first, and else the last one.

@@ -112,7 +112,10 @@ impl Shell {
             }
             let outcome = self.run_pipeline(pipeline, input).await?;
             all.status = outcome.status;
-            all.output.push_str(&outcome.output);
+            match all.output.is_empty() {
+                true => all.output = outcome.output,
+                false => all.output.push_str(&outcome.output),
+            }
             all.errors.push_str(&outcome.errors);
             let next = pipelines.get(place + 1);
             let is_condition = pipeline.is_negated || next.is_some_and(|next| next.joint != Joint::Always);
@@ -282,12 +285,12 @@ impl Shell {
         {
             return self.run_program(simple.words[3..].to_vec(), input).await;
         }
-        match find_carried_out(&simple.words) {
-            Some(CarriedOut::Text(text)) => return Box::pin(self.run(&text, &input)).await,
+        match simple.wrapped.get_or_init(|| find_carried_out(&simple.words)) {
+            Some(CarriedOut::Text(text)) => return Box::pin(self.run(text, &input)).await,
             Some(CarriedOut::Elsewhere { host, text }) => {
-                let there = self.on(&host);
+                let there = self.on(host);
                 return match there {
-                    Some(there) => Box::pin(there.run(&text, &input)).await,
+                    Some(there) => Box::pin(there.run(text, &input)).await,
                     None => Ok(self.pass_over(&format!("ssh {host} {text}"), false)),
                 };
             }
