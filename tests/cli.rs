@@ -1355,6 +1355,9 @@ fn an_inventory_can_be_simulated() {
         .ends(0)
         .prints("cluster mine  SIMULATED")
         .prints("w[1-2]");
+    place
+        .run(&["run", "a.runbook", "--sim", "--inventory=it.toml"])
+        .ends(0);
 }
 
 #[test]

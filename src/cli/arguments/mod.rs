@@ -385,7 +385,8 @@ pub(super) fn join_shape(arguments: impl Iterator<Item = OsString>) -> Vec<OsStr
     let mut joined: Vec<OsString> = Vec::new();
     let mut is_over = false;
     for argument in arguments {
-        let is_shape = argument.to_string_lossy().ends_with(".toml");
+        let text = argument.to_string_lossy();
+        let is_shape = text.ends_with(".toml") && !text.starts_with('-');
         match joined.last_mut() {
             Some(last) if !is_over && is_shape && *last == "--sim" => {
                 last.push("=");
