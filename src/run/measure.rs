@@ -65,7 +65,7 @@ impl Executor<'_> {
             key = EvaluationCache::key::<T>((key, round.groups.key(), &round.masks, &round.replies));
             skipped.push(round);
             let found = cache.get_or_insert(key, || {
-                // A round uses the facts of the rounds before it, so those from the cache are made up for.
+                // A round needs the facts of earlier rounds, so first evaluate those that came from the cache.
                 let rounds = skipped.drain(..);
                 let results =
                     rounds.map(|round| self.evaluate_round(context, round, &mut measured, &evaluate));

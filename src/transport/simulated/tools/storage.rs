@@ -14,7 +14,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// How often something that hangs is looked at.
 const LOOK_AGAIN: Duration = Duration::from_secs(1);
 
-/// The same while nothing is due in the cluster: such a command may hang for hours.
+/// The longest pause between two checks of a release, which may hang for hours.
 const LOOK_AT_REST: Duration = Duration::from_secs(60);
 
 /// What stands before the sub-command.
