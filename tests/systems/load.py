@@ -10,10 +10,14 @@ SIGTERM ends the writing. Then everything is read back, and the last line tells 
 failed, how many were acknowledged and are lost, and the longest time in seconds without an acknowledged write.
 """
 import base64
+import hashlib
+import hmac
 import http.client
 import json
+import os
 import signal
 import socket
+import ssl
 import struct
 import sys
 import threading
@@ -27,6 +31,16 @@ ANSWER = 2.0
 # Reading back waits for so long for a cluster that is not ready yet.
 READ_BACK = 180.0
 
+PASSWORD = os.environ["BED_PASSWORD"]
+# `bed load` mounts the application's certificate and keys here.
+CREDENTIALS = "/mnt"
+TLS = ssl.create_default_context(cafile=f"{CREDENTIALS}/ca.pem")
+TLS.load_cert_chain(f"{CREDENTIALS}/member.pem", f"{CREDENTIALS}/member.key")
+
+
+def xor(left: bytes, right: bytes) -> bytes:
+    return bytes(a ^ b for a, b in zip(left, right))
+
 
 class Refused(Exception):
     """The server answered, and the answer was no."""
@@ -37,6 +51,11 @@ class Connection:
 
     def __init__(self, host, port):
         self.socket = socket.create_connection((host, port), ANSWER)
+        self.stream = self.socket.makefile("rb")
+
+    def start_tls(self) -> None:
+        self.stream.close()
+        self.socket = TLS.wrap_socket(self.socket, server_hostname=self.socket.getpeername()[0])
         self.stream = self.socket.makefile("rb")
 
     def send(self, data):
@@ -59,7 +78,7 @@ class Connection:
 
 class Etcd:
     def __init__(self, host):
-        self.http = http.client.HTTPConnection(host, 2379, timeout=ANSWER)
+        self.http = http.client.HTTPSConnection(host, 2379, timeout=ANSWER, context=TLS)
 
     def ask(self, what, **fields):
         encoded = {name: base64.b64encode(value.encode()).decode() for name, value in fields.items()}
@@ -118,7 +137,32 @@ class OpenSearch:
         self.http.close()
 
 
-class Redis:
+class Nginx:
+    """Each write is a file on the host that took it, so reading back asks all hosts."""
+
+    def __init__(self, host: str) -> None:
+        self.http = http.client.HTTPSConnection(host, timeout=ANSWER, context=TLS)
+
+    def ask(self, method: str, path: str, body: bytes | None = None) -> bytes:
+        login = base64.b64encode(f"shop:{PASSWORD}".encode()).decode()
+        self.http.request(method, path, body, {"Authorization": f"Basic {login}"})
+        answer = self.http.getresponse()
+        text = answer.read()
+        if answer.status not in (200, 201, 204):
+            raise Refused(text)
+        return text
+
+    def write(self, number: int) -> None:
+        self.ask("PUT", f"/{number}", b"x")
+
+    def read(self) -> set[int]:
+        return {int(file["name"]) for host in HOSTS for file in json.loads(Nginx(host).ask("GET", "/"))}
+
+    def close(self) -> None:
+        self.http.close()
+
+
+class OpenRedis:
     """Asks the sentinel of a host for the master, as clients have to."""
 
     def __init__(self, host):
@@ -157,6 +201,12 @@ class Redis:
 
     def close(self):
         self.connection.close()
+
+
+class Redis(OpenRedis):
+    def __init__(self, host: str) -> None:
+        super().__init__(host)
+        self.ask("AUTH", PASSWORD)
 
 
 class ZooKeeper:
@@ -205,17 +255,19 @@ class ZooKeeper:
 
 
 class Galera:
-    """The protocol of MySQL, for an account without a password."""
+    """The protocol of MySQL, with TLS and a password."""
 
     def __init__(self, host):
         self.connection = Connection(host, 3306)
+        greeting = self.packet().split(b"\0", 1)[1]
+        challenge = greeting[4:12] + greeting[31:43]
+        abilities = struct.pack("<IIB23x", 0x1 | 0x8 | 0x200 | 0x800 | 0x8000 | 0x80000, 1 << 24, 33)
+        self.send(1, abilities)
+        self.connection.start_tls()
+        key = hashlib.sha1(PASSWORD.encode()).digest()
+        proof = xor(key, hashlib.sha1(challenge + hashlib.sha1(key).digest()).digest())
+        self.send(2, abilities + b"shop\0" + bytes([len(proof)]) + proof + b"shop\0mysql_native_password\0")
         self.packet()
-        abilities = 0x1 | 0x8 | 0x200 | 0x8000 | 0x80000
-        names = b"shop\0" + b"\0" + b"shop\0" + b"mysql_native_password\0"
-        self.send(1, struct.pack("<IIB23x", abilities, 1 << 24, 33) + names)
-        if self.packet()[0] == 0xFE:
-            self.send(3, b"")
-            self.packet()
 
     def send(self, sequence, body):
         self.connection.send(struct.pack("<I", len(body))[:3] + bytes([sequence]) + body)
@@ -253,13 +305,41 @@ class Galera:
 
 
 class Patroni:
-    """The protocol of PostgreSQL, for an account that needs no password."""
+    """The protocol of PostgreSQL, with TLS and a password."""
 
     def __init__(self, host):
         self.connection = Connection(host, 5432)
+        self.connection.send(struct.pack(">ii", 8, 80877103))
+        if self.connection.receive(1) != b"S":
+            raise Refused("no TLS")
+        self.connection.start_tls()
         names = b"user\0postgres\0database\0postgres\0\0"
         self.connection.send(struct.pack(">ii", 8 + len(names), 196608) + names)
+        self.log_in()
         self.rows()
+
+    def challenge(self) -> bytes:
+        kind, size = self.connection.unpack(">ci")
+        body: bytes = self.connection.receive(size - 4)
+        if kind != b"R":
+            raise Refused(body)
+        return body[4:]
+
+    def respond(self, body: bytes) -> None:
+        self.connection.send(b"p" + struct.pack(">i", 4 + len(body)) + body)
+
+    def log_in(self) -> None:
+        """SCRAM-SHA-256. psycopg2 could do this, but cannot give up on a server that is silent."""
+        self.challenge()
+        first = b"n=,r=" + base64.b64encode(os.urandom(18))
+        self.respond(b"SCRAM-SHA-256\0" + struct.pack(">i", 3 + len(first)) + b"n,," + first)
+        challenge = self.challenge()
+        nonce, salt, rounds = (field[2:] for field in challenge.split(b","))
+        salted = hashlib.pbkdf2_hmac("sha256", PASSWORD.encode(), base64.b64decode(salt), int(rounds))
+        key = hmac.digest(salted, b"Client Key", "sha256")
+        last = b"c=biws,r=" + nonce
+        signature = hmac.digest(hashlib.sha256(key).digest(), b",".join([first, challenge, last]), "sha256")
+        self.respond(last + b",p=" + base64.b64encode(xor(key, signature)))
 
     def rows(self):
         rows, error = [], None
@@ -302,10 +382,11 @@ class RabbitMQ:
     METHOD, HEADER, BODY = 1, 2, 3
 
     def __init__(self, host):
-        self.connection = Connection(host, 5672)
+        self.connection = Connection(host, 5671)
+        self.connection.start_tls()
         self.connection.send(b"AMQP\0\0\x09\x01")
         self.expect((10, 10))
-        login = b"\0guest\0guest"
+        login = b"\0shop\0" + PASSWORD.encode()
         answer = self.text("PLAIN") + struct.pack(">I", len(login)) + login + self.text("en_US")
         self.method(0, (10, 11), struct.pack(">I", 0) + answer)
         limits = self.expect((10, 30))
@@ -375,11 +456,10 @@ class Ceph:
 
         with Ceph.lock:
             if not Ceph.client:
-                settings = {"mon_host": ",".join(HOSTS), "keyring": "/dev/null"}
+                settings = {"mon_host": ",".join(HOSTS), "keyring": f"{CREDENTIALS}/keyring"}
                 settings.update({"log_file": "", "log_to_stderr": "false"})
-                settings.update({"auth_%s_required" % who: "none" for who in ("client", "cluster", "service")})
                 settings["rados_osd_op_timeout"] = "%d" % PATIENCE
-                client = rados.Rados(name="client.admin", conf=settings)
+                client = rados.Rados(name="client.shop", conf=settings)
                 client.connect(timeout=10)
                 Ceph.client = client
         self.pool = Ceph.client.open_ioctx("writes")
@@ -398,6 +478,8 @@ SYSTEMS = {
     "ceph": Ceph,
     "etcd": Etcd,
     "galera": Galera,
+    "nginx": Nginx,
+    "open-redis": OpenRedis,
     "opensearch": OpenSearch,
     "patroni": Patroni,
     "rabbitmq": RabbitMQ,
@@ -412,6 +494,7 @@ class Load:
         self.lock = threading.Lock()
         self.idle = []
         self.turn = 0
+        self.errors: set[str] = set()
         self.acknowledged = {}
 
     def attempt(self, deadline, act):
@@ -423,8 +506,11 @@ class Load:
             try:
                 client = client or self.connect(host)
                 result = act(client)
-            except Exception:  # whatever went wrong, another host may do better
+            except Exception as error:  # whatever went wrong, another host may do better
                 with self.lock:
+                    if repr(error) not in self.errors:
+                        self.errors.add(repr(error))
+                        print(repr(error), file=sys.stderr)
                     self.turn += 1
                 if client:
                     client.close()

@@ -1,34 +1,37 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # `bed` and `run` share these
-# PostgreSQL with Patroni, and etcd on the same hosts. The first host leads.
-packages=patroni,postgresql-15,etcd-server,etcd-client
-hosts=(n1 n2 n3)
-groups=(pg_nodes)
-service=patroni
-runbook=patroni-rolling-restart
-settings=(settle=5s)
+# PostgreSQL with Patroni, and etcd on the same hosts. The first host leads. PostgreSQL and Patroni's API have TLS and
+# passwords; only root and postgres can read the configuration.
+image=common
+groups=(pg_nodes etcd_nodes)
 # A leader that is silent keeps its place for 30s (`ttl`), and a replica notices that after up to 10s more.
 failover=45
 
-finish_image() { install -m 755 "$here/host/patroni" "$1/etc/init.d/patroni"; }
-
 set_up() {
-    # shellcheck source-path=SCRIPTDIR source=etcd.sh
+    # shellcheck source=/dev/null
     (. "$here/etcd.sh" && on_all configure)
     on_all configure
 }
 
 configure() {
-    local name address
-    name=$(hostname)
-    address=$(getent hosts "$name" | cut -d' ' -f1)
+    pg_dropcluster 15 main
+    install_certificates /etc/patroni postgres
+    install -o postgres -g postgres -m 600 /dev/null /etc/patroni/config.yml
     cat >/etc/patroni/config.yml <<-END
 	scope: shop
 	name: $name
 	etcd3:
-	  hosts: $(printf '%s:2379,' "$@" | sed 's/,$//')
+	  hosts: $(each_host %a:2379)
+	  protocol: https
+	  cacert: /etc/patroni/ca.pem
+	  cert: /etc/patroni/member.pem
+	  key: /etc/patroni/member.key
 	restapi:
 	  listen: $address:8008
 	  connect_address: $address:8008
+	  cafile: /etc/patroni/ca.pem
+	  certfile: /etc/patroni/member.pem
+	  keyfile: /etc/patroni/member.key
+	  authentication: {username: api, password: $password}
 	bootstrap:
 	  dcs:
 	    postgresql:
@@ -42,19 +45,29 @@ configure() {
 	  connect_address: $address:5432
 	  data_dir: /var/lib/postgresql/shop
 	  bin_dir: /usr/lib/postgresql/15/bin
+	  parameters:
+	    ssl: "on"
+	    ssl_cert_file: /etc/patroni/member.pem
+	    ssl_key_file: /etc/patroni/member.key
 	  authentication:
-	    superuser: {username: postgres, password: secret}
-	    replication: {username: replicator, password: secret}
+	    superuser: {username: postgres, password: $password}
+	    replication: {username: replicator, password: $password}
 	  pg_hba:
-	    - local all all trust
-	    - host all all 0.0.0.0/0 trust
-	    - host replication all 0.0.0.0/0 trust
+	    - local all all peer
+	    - hostssl all all 0.0.0.0/0 scram-sha-256
+	    - hostssl replication all 0.0.0.0/0 scram-sha-256
 	END
-    mkdir -p /root/.config/patroni
-    ln -sf /etc/patroni/config.yml /root/.config/patroni/patronictl.yaml
-    update-rc.d patroni enable
-    [ "$name" = "$1" ] || until pg_isready --host "$1"; do sleep 0.5; done
-    service patroni start
+    [ "$name" = n1 ] || await pg_isready --host n1
+    systemctl enable --now patroni
 }
 
-own_restart() { patronictl restart shop "$(hostname)" --force; }
+ask_postgres() { runuser -u postgres -- psql -Atc "$1"; }
+ask_patroni() { patronictl -c /etc/patroni/config.yml "$@"; }
+
+healthy() {
+    ask_postgres "SELECT 'streaming' FROM pg_stat_replication HAVING count(*) = 2
+        UNION SELECT status FROM pg_stat_wal_receiver" | grep -x streaming &&
+        [ "$(ask_patroni list | grep -c running)" = 3 ]
+}
+
+own_restart() { ask_patroni restart shop "$name" --force; }
