@@ -692,10 +692,17 @@ fn a_session_is_shown_and_not_taken_up() {
 
 /// A folder with what the first release has written: a run that failed, its export, and its inventory.
 fn first_release() -> Place {
+    stored_run("first_release")
+}
+
+/// A copy of a folder of `tests/stored`.
+fn stored_run(folder: &str) -> Place {
     let place = Place::new("");
     // Its text is in the journal.
     fs::remove_file(place.path("a.runbook")).expect("it is there");
-    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stored/first_release");
+    let stored = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("tests/stored")
+        .join(folder);
     let mut folders = vec![PathBuf::new()];
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(stored.join(&folder)).expect("a folder") {
@@ -749,4 +756,36 @@ fn take_in_the_export_of_the_first_release() {
     let allowed = ["--override", "look_alike=the letter is meant"];
     place.run(&[&words[..], &allowed].concat()).ends(0);
     assert_eq!(place.read("log"), CONTINUED);
+}
+
+/// Resumes a killed run of the second release, and returns what the resume added to the log.
+fn resume_second_release(case: &str, exit_code: i32) -> (Place, String) {
+    let place = stored_run(&format!("second_release/{case}/killed"));
+    let before = place.read("log");
+    let path = format!(
+        "{}/tests/stored/second_release/bin:/usr/bin:/bin",
+        env!("CARGO_MANIFEST_DIR")
+    );
+    let mut resume = place.command(&["resume", "-i", "hosts.ini", "--yes"]);
+    Told(resume.env("PATH", path).output().expect("it starts")).ends(exit_code);
+    let added = place.read("log")[before.len()..].to_owned();
+    (place, added)
+}
+
+#[test]
+fn resume_undoes_a_copy_of_the_second_release() {
+    assert_eq!(stored_run("second_release/copy/killed").read("app.conf"), "new\n");
+    let (place, _) = resume_second_release("copy", 1);
+    assert_eq!(place.read("app.conf"), "old\n");
+}
+
+#[test]
+fn resume_continues_a_shipped_runbook_of_the_second_release() {
+    assert_eq!(resume_second_release("shipped", 0).1, "restart nginx\n");
+}
+
+#[test]
+fn resume_repeats_no_kind_of_step_of_the_second_release() {
+    let added = resume_second_release("every_step", 0).1;
+    assert_eq!(added, "start web\nno-undo\nfinally\nend\n");
 }

@@ -220,6 +220,12 @@ fn prepare(flags: &ResumeFlags, interrupted: &Interrupted, style: Style) -> Resu
             opening.script
         ));
     }
+    let outdated = interrupted.outdated_files().join(", ");
+    if !outdated.is_empty() {
+        say(&format!(
+            "note: the run continues with its stored text of {outdated}; only a new run gets the corrections of this version\n"
+        ));
+    }
     let mut given = read_settings(&flags.set)?;
     for (name, value) in &opening.given {
         if given

@@ -107,6 +107,7 @@ impl Project {
             return Err(ProjectError::Given("no text of the runbook was kept".to_owned()));
         };
         project.texts.journaled = texts.to_vec();
+        project.texts.resumed = texts.to_vec();
         let problems = project.check_named(path, name, text)?;
         Ok((project, problems))
     }

@@ -3,6 +3,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use super::journal_folder::{describe_self, journal_folder, load_account, name_side, write_now};
+use super::standard::StandardModule;
 use super::{InventoryChoice, JournaledRun, LivenessLock, Project, ProjectError};
 use crate::diagnostic::Problems;
 use crate::inventory::NodeName;
@@ -180,10 +181,12 @@ impl Interrupted {
         };
         let script = PathBuf::from(&opening.script);
         let choice = InventoryChoice::File(file);
-        if !self.has_file() {
+        if !self.has_file() || self.shipped_runbook().is_some() {
             return Project::open_journaled(&self.texts, &script, &choice);
         }
-        let (mut project, problems) = Project::open(&script, &choice)?;
+        let mut project = Project::new(&choice)?;
+        project.texts.resumed.clone_from(&self.texts);
+        let problems = project.check_file(&script)?;
         // The journal finds the places of all its events by one name for each file.
         let count = match project.texts().len() == self.texts.len() {
             true => self.texts.len(),
@@ -195,8 +198,24 @@ impl Interrupted {
 
     /// Whether the file of its runbook is there.
     pub fn has_file(&self) -> bool {
-        let script = &self.opening().script;
-        Path::new(script).is_file() || Shipped::find(RUNBOOKS, script).is_some()
+        Path::new(&self.opening().script).is_file() || self.shipped_runbook().is_some()
+    }
+
+    fn shipped_runbook(&self) -> Option<&'static Shipped> {
+        Shipped::find(RUNBOOKS, &self.opening().script)
+    }
+
+    /// The shipped files of the run that this version of quorate has changed.
+    pub(crate) fn outdated_files(&self) -> Vec<&str> {
+        let current = |file: &str| match self.shipped_runbook() {
+            Some(runbook) if runbook.file == file => Some(runbook.text),
+            _ => StandardModule::of_file(file).map(|module| &**module.file.text()),
+        };
+        let texts = self.texts.iter();
+        texts
+            .filter(|(file, text)| current(file).is_some_and(|current| current != text))
+            .map(|(file, _)| file.as_str())
+            .collect()
     }
 
     /// In what a project differs from what the run was begun with.

@@ -175,6 +175,9 @@ fn suggest_file(path: &Path) -> Option<String> {
 pub(super) struct Texts {
     /// Those that stand for files which are not there any more.
     pub journaled: Vec<(String, String)>,
+    /// The texts of a run that is resumed. Its standard modules replace those of this version, because the journal
+    /// finds steps by their commands.
+    pub resumed: Vec<(String, String)>,
     /// Those that somebody edits, which go before what the files say.
     pub edited: Vec<(PathBuf, String)>,
     /// What was read of the script before, where it is read again and again.
@@ -437,9 +440,7 @@ impl Loader<'_> {
         };
         let key = Key::Standard(name.to_owned());
         if self.enter(&key, name, at) {
-            let file = &module.file;
-            self.sources.add_shared(file);
-            let text = (module.script(), Arc::clone(file.text()), file.base());
+            let text = module.load(&self.texts.resumed, self.sources, self.problems);
             self.use_text((key, name), name, text, Path::new(STANDARD), with, true);
         }
     }
@@ -489,7 +490,7 @@ impl Loader<'_> {
     fn find_kept(&self, written: &str) -> Option<(String, String)> {
         let journaled = self.texts.journaled.iter();
         journaled
-            .into_iter()
+            .filter(|(name, _)| name == written || StandardModule::of_file(name).is_none())
             .find(|(name, _)| Path::new(name).ends_with(written))
             .cloned()
     }

@@ -1,6 +1,6 @@
 use std::sync::{Arc, LazyLock, OnceLock};
 
-use crate::diagnostic::{Problems, SourceFile};
+use crate::diagnostic::{Problems, SourceFile, SourceMap};
 use crate::library::{stdlib, stdlib_names};
 use crate::syntax::{Script, parse_script};
 
@@ -31,6 +31,35 @@ impl StandardModule {
     /// The module called `name`.
     pub fn find(name: &str) -> Option<&'static StandardModule> {
         MODULES.iter().find(|module| module.name == name)
+    }
+
+    /// The module that journals and messages call `file`.
+    pub fn of_file(file: &str) -> Option<&'static StandardModule> {
+        StandardModule::find(file.strip_prefix("stdlib/")?.strip_suffix(".runbook")?)
+    }
+
+    /// Adds the module to `sources`, and returns its tree, text and position. A text in `stored` takes precedence.
+    pub fn load(
+        &self,
+        stored: &[(String, String)],
+        sources: &mut SourceMap,
+        problems: &mut Problems,
+    ) -> (Arc<Script>, Arc<str>, u32) {
+        let is_this = |file: &str| StandardModule::of_file(file).is_some_and(|it| it.name == self.name);
+        match stored.iter().find(|(file, _)| is_this(file)) {
+            Some((file, text)) if **text != **self.file.text() => {
+                let base = sources.add(file.as_str(), text.as_str());
+                (
+                    Arc::new(parse_script(text, base, problems)),
+                    text.as_str().into(),
+                    base,
+                )
+            }
+            _ => {
+                sources.add_shared(&self.file);
+                (self.script(), Arc::clone(self.file.text()), self.file.base())
+            }
+        }
     }
 
     /// What it says.
