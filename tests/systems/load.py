@@ -291,7 +291,9 @@ class Galera:
         return parts[1]
 
     def prepare(self):
-        self.ask("CREATE TABLE IF NOT EXISTS writes (number INT PRIMARY KEY)")
+        # Even a CREATE that does nothing aborts the writes of other connections, which would reconnect and do the same.
+        if not self.ask("SHOW TABLES"):
+            self.ask("CREATE TABLE IF NOT EXISTS writes (number INT PRIMARY KEY)")
 
     def write(self, number):
         self.ask("REPLACE INTO writes VALUES (%d)" % number)
@@ -445,6 +447,13 @@ class RabbitMQ:
         self.connection.close()
 
 
+class ClassicRabbitMQ(RabbitMQ):
+    """To a durable classic queue, which a policy can mirror."""
+
+    def prepare(self) -> None:
+        self.call(1, (50, 10), b"\0\0" + self.text("writes") + b"\x02" + struct.pack(">I", 0))
+
+
 class Ceph:
     """All writers share the client of librados, which finds the OSDs by itself."""
 
@@ -476,6 +485,7 @@ class Ceph:
 
 SYSTEMS = {
     "ceph": Ceph,
+    "classic-rabbitmq": ClassicRabbitMQ,
     "etcd": Etcd,
     "galera": Galera,
     "nginx": Nginx,

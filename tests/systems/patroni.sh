@@ -71,3 +71,33 @@ healthy() {
 }
 
 own_restart() { ask_patroni restart shop "$name" --force; }
+
+reject_replicas() {
+    sed -i '1i host replication all 0.0.0.0/0 reject' /var/lib/postgresql/shop/pg_hba.conf
+    ask_postgres 'SELECT pg_reload_conf()'
+}
+
+accept_replicas() {
+    sed -i '/ reject$/d' /var/lib/postgresql/shop/pg_hba.conf
+    # A server that is down reads the file when it starts.
+    ask_postgres 'SELECT pg_reload_conf()' || true
+}
+
+# Open connections stay, so the cluster is healthy. But a restarted replica receives nothing, while Patroni lists it as
+# running with a lag of 0 MB. The run must wait for the repair.
+before_degraded() { as_root n1 reject_replicas; }
+judge_degraded() { [ "$1" = 0 ]; }
+during_degraded() {
+    await_output 'is not streaming'
+    # Every replica needs a moment to connect, so an early repair would prove nothing.
+    await_writes 1200
+    as_root n1 accept_replicas
+}
+
+# The replicas receive nothing when the run begins.
+before_detached() {
+    as_root n1 "reject_replicas; ask_postgres 'SELECT pg_terminate_backend(pid) FROM pg_stat_replication'"
+    await_writes 200
+}
+judge_detached() { [ "$1" = 4 ]; }
+after_detached() { as_root n1 accept_replicas; }
