@@ -15,9 +15,10 @@ prepare_podman() {
     printf '%s\n' '[storage]' 'driver = "vfs"' 'runroot = "/run/containers/storage"' \
         'graphroot = "/var/lib/containers/storage"' >/etc/containers/storage.conf
     # The host has no cgroup controllers, and may not raise the machine's limits.
-    printf '%s\n' '[containers]' 'pids_limit = 0' 'default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]' \
-        >/etc/containers/containers.conf
-    podman import /opt/redis.tar localhost/redis:7
+    printf '%s\n' '[containers]' 'cgroups = "disabled"' 'pids_limit = 0' \
+        'default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]' >/etc/containers/containers.conf
+    # A container gets its own device files.
+    tar --delete ./dev </opt/redis.tar | podman import - localhost/redis:7
     install -d -m 700 /etc/redis /var/lib/redis
     echo 'dir /data' >/etc/redis/redis.conf
     # Podman's own unit starts the containers after a boot.
