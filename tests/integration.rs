@@ -16,6 +16,7 @@ mod golden_run;
 mod house;
 mod inventories;
 mod journal;
+mod limit;
 mod lsp;
 mod messages;
 mod mistakes;

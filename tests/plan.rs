@@ -12,7 +12,7 @@ use quorate::library;
 use crate::planned::{Sent, Went, compare};
 
 /// Each shipped runbook, with what it needs.
-const RUNBOOKS: [&str; 13] = [
+pub const RUNBOOKS: [&str; 13] = [
     "network-maintenance --sim",
     "update-nodes --sim=updates_wait",
     "take-node-down --sim --set target=node2 --set away=1h --set reason=fans",
@@ -29,7 +29,7 @@ const RUNBOOKS: [&str; 13] = [
 ];
 
 /// Shipped runbooks that choose nodes by what they measure: which ones only the run knows.
-const MEASURED: [&str; 15] = [
+pub const MEASURED: [&str; 15] = [
     "ceph-reboot-host --sim=ceph --set target=n1",
     "elasticsearch-rolling-restart --sim=elasticsearch",
     "galera-cold-start --sim=galera_down",

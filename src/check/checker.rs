@@ -118,6 +118,8 @@ impl Extent {
 /// What the walks found out about the definitions.
 #[derive(Default)]
 pub(super) struct Learned {
+    /// The modules that use the group `outside_limit` in an expression.
+    pub(super) limit_readers: Vec<String>,
     pub(super) calls: Vec<Call>,
     pub(super) used: HashSet<Definition>,
     /// Definitions with a `$node`, a command or a service in them that needs a node.

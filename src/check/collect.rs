@@ -38,6 +38,7 @@ pub(super) struct Declared {
     pub(super) groups: HashMap<String, BTreeMap<String, String>>,
     /// The plain commands that go round what is declared.
     pub(super) bypasses: Bypasses,
+    pub(super) standard_modules: HashSet<String>,
     pub(super) title: Option<String>,
 }
 
@@ -82,6 +83,9 @@ pub(super) fn collect_declarations(modules: &[Module], main: &Module, findings: 
 
 fn collect_module(module: &Module, is_main: bool, declared: &mut Declared, findings: &mut Findings) {
     declared.groups.insert(module.name.clone(), module.with.clone());
+    if module.is_built_in {
+        declared.standard_modules.insert(module.name.clone());
+    }
     for statement in &module.script.statements {
         match &statement.node {
             Statement::Declaration(declaration) => {

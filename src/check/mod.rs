@@ -208,6 +208,8 @@ fn make_program(mut declared: Declared, learned: Learned, main: &Module, body: B
         constants: declared.constants.into_map(),
         models: models.map(Arc::new).collect(),
         groups: declared.groups.into_iter().collect(),
+        standard_modules: declared.standard_modules,
+        reads_limit: learned.limit_readers.contains(&main.name),
         bypasses: declared.bypasses,
         looking: learned.looking,
         judged: Arc::default(),

@@ -2,6 +2,7 @@ use super::checker::{Checker, Definition, RowNames};
 use super::collect::Found;
 use super::error::NameError;
 use crate::diagnostic::{Span, Spanned};
+use crate::inventory::OUTSIDE_LIMIT;
 use crate::messages;
 use crate::syntax::{Arguments, Expression};
 use crate::value::Type;
@@ -36,6 +37,9 @@ impl Checker<'_, '_> {
         }
         let group = declared.group(&self.module, name);
         if self.inventory.group(group).is_some() {
+            if group == OUTSIDE_LIMIT {
+                self.learned.limit_readers.push(self.module.to_string());
+            }
             return Type::Nodes;
         }
         if declared.module_needs(&self.module, name) {

@@ -50,6 +50,9 @@ pub struct Program {
     pub(super) constants: HashMap<String, Arc<Constant>>,
     /// Of each module: its group name → the inventory's.
     pub(super) groups: HashMap<String, BTreeMap<String, String>>,
+    /// The modules that come with quorate.
+    pub(super) standard_modules: HashSet<String>,
+    pub(super) reads_limit: bool,
     /// The plain commands that go round what is declared.
     pub(super) bypasses: Bypasses,
     /// Parameters that are carried out where one only looks, and where that is.
@@ -246,6 +249,16 @@ pub struct Constant {
 }
 
 impl Program {
+    /// Whether a module comes with quorate.
+    pub(crate) fn is_standard(&self, module: &str) -> bool {
+        self.standard_modules.contains(module)
+    }
+
+    /// Whether the script itself uses the group `outside_limit`.
+    pub(crate) fn reads_limit(&self) -> bool {
+        self.reads_limit
+    }
+
     /// The fact called `name` as seen from `module`.
     pub fn fact(&self, module: &str, name: &str) -> Option<&Arc<FactDefinition>> {
         look_up(&self.facts, module, name)

@@ -120,6 +120,12 @@ pub(super) fn prepare_plan(
         true => project.outline(&given),
         false => project.plan(&given),
     };
+    let plan = plan.map(|mut plan| {
+        if let (Some(inside), Some(text)) = (&limit, request.limit) {
+            plan.set_limit(inside, &inventory.excluded_by(text));
+        }
+        plan
+    });
     match plan {
         Ok(plan) => Ok(PreparedPlan {
             project,

@@ -69,7 +69,9 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
         say("the run was handed over: make sure that nobody else continues it\n");
     }
     tell_where(&interrupted);
-    let journaled = interrupted.reopen(&project, &changes, &restarted)?;
+    let mut journaled = interrupted.reopen(&project, &changes, &restarted)?;
+    // A correction in quorate itself can add a step, such as one that `--limit` used to skip.
+    journaled.may_pass_over |= flags.accept_changes;
     let ready = Ready {
         project,
         plan,

@@ -8,8 +8,8 @@ use super::{Expansion, ShellFeatures, shell_library};
 use crate::check::ServiceDefinition;
 use crate::diagnostic::{SourceMap, Span};
 use crate::evaluate::{Context, Frame, Groups, Measured, Stop};
-use crate::inventory::{Inventory, Node, NodeSet};
-use crate::plan::{Plan, Step, StepKind};
+use crate::inventory::{Inventory, NodeSet};
+use crate::plan::{NodeLimit, Plan, Step, StepKind};
 
 /// What an expansion knows and has written so far.
 pub(super) struct Expander<'a> {
@@ -26,6 +26,7 @@ pub(super) struct Expander<'a> {
     pub changing: BTreeSet<String>,
     /// The inventory without these groups.
     pub fixed: Inventory,
+    pub limit: NodeLimit,
     /// The services that are used, each with its name in the script.
     pub services: Vec<(Arc<ServiceDefinition>, String)>,
     /// Steps that are functions of their own, in the order of the runbook.
@@ -66,7 +67,8 @@ impl<'a> Expander<'a> {
             },
             questions: Questions::default(),
             names: Names::of_shell(&shell_library(ShellFeatures::of(plan, options, true)).join("\n")),
-            fixed: without_groups(&plan.inventory, &changing),
+            fixed: plan.inventory.without_groups(&changing),
+            limit: NodeLimit::new(plan, options.limit.as_ref()),
             changing,
             services: Vec::new(),
             step_functions: Vec::new(),
@@ -129,19 +131,6 @@ fn find_changing(steps: &[Step], changing: &mut BTreeSet<String>) {
             find_changing(body, changing);
         }
     }
-}
-
-/// The same inventory, which knows nothing of some groups.
-fn without_groups(inventory: &Inventory, left_out: &BTreeSet<String>) -> Inventory {
-    let nodes: Vec<Node> = inventory.nodes().cloned().collect();
-    let groups: BTreeMap<String, NodeSet> = inventory
-        .group_names()
-        .filter(|name| !left_out.contains(*name))
-        .filter_map(|name| Some((name.to_owned(), inventory.group(name)?.clone())))
-        .collect();
-    let (name, system) = (&inventory.name, inventory.system.as_deref());
-    Inventory::build(name, system, nodes, groups, inventory.variables.clone())
-        .expect("a part of an inventory is one")
 }
 
 /// The functions of the awk program that this runbook needs.

@@ -1,6 +1,6 @@
 use super::awk_string;
 use super::encode::write_names;
-use crate::inventory::Inventory;
+use crate::inventory::{Inventory, OUTSIDE_LIMIT};
 
 /// The awk function `load_inventory`, which fills the tables that `find_node`, `group` and
 /// their like look into.
@@ -31,7 +31,10 @@ pub fn inventory_tables(inventory: &Inventory) -> String {
     for name in inventory.variable_names() {
         set("known_variable", &awk_string(name), "1");
     }
-    for name in inventory.group_names() {
+    for name in inventory
+        .group_names()
+        .chain(inventory.is_limited().then_some(OUTSIDE_LIMIT))
+    {
         let nodes = inventory.group(name).map(write_names).unwrap_or_default();
         set("group_nodes", &awk_string(name), &nodes);
     }

@@ -5,7 +5,7 @@ use super::expander::Expander;
 use super::lines::{all_of, block, comment, indent, scope_without_status, single};
 use super::own::function;
 use crate::inventory::{NodeName, NodeSet};
-use crate::plan::{DEFAULT_FAN_OUT, OnStep, Step, batches};
+use crate::plan::{DEFAULT_FAN_OUT, LimitRule, OnStep, Step, batches, forecast};
 use crate::syntax::{Expression, Mode, OnOption};
 use crate::value::{Type, Value};
 
@@ -16,13 +16,28 @@ const MOST_COPIES: usize = 64;
 
 /// The options of an `on`, as words of the script.
 struct Options {
-    last: Option<(usize, String)>,
+    /// The facts of `last` with their expressions, the one that outranks the others first.
+    last: Vec<(usize, String)>,
+    /// All nodes of the block, if a limit must not break their order.
+    ordered: Option<String>,
     tolerating: String,
     width: Option<String>,
     before: Vec<Vec<String>>,
 }
 
+/// Nodes as one word of the script.
+fn node_words(nodes: &NodeSet) -> String {
+    single(&nodes.iter().map(NodeName::as_str).collect::<Vec<_>>().join(" "))
+}
+
 impl Expander<'_> {
+    /// Refuses, before the first change, a limit that leaves no node for a necessary step.
+    pub fn check_limit(&self) -> Vec<Vec<String>> {
+        let limit = self.options.limit.as_ref();
+        let skipped = limit.and_then(|_| forecast(self.plan, limit).skipped);
+        Vec::from_iter(skipped.map(|(_, nodes)| vec![format!("refuse_skipped_step {}", node_words(&nodes))]))
+    }
+
     /// `on NODES MODE, OPTIONS < … >`
     pub fn on(
         &mut self,
@@ -32,15 +47,17 @@ impl Expander<'_> {
         gives: bool,
     ) -> Result<Vec<String>, ExpandError> {
         let mut inner = context.clone();
-        let options = self.options_of(&mut inner, context, on)?;
+        let mut options = self.options_of(&mut inner, context, on)?;
+        let needs_order =
+            self.limit.inside.is_some() && !options.last.is_empty() && self.plan.needs_whole_order(on);
         let known = self.constant_nodes(&context.scope, &on.nodes);
         let mut before = Vec::new();
         let (nodes, all, is_empty_known) = match known {
             Some(all) => {
-                let nodes = match &self.options.limit {
-                    Some(limit) => all.intersection(limit),
-                    None => all.clone(),
+                let Some(nodes) = self.limit.select(step.id, &all) else {
+                    return Ok(vec![format!("refuse_skipped_step {}", node_words(&all))]);
                 };
+                options.ordered = needs_order.then(|| node_words(&all));
                 if all.is_empty() && !on.or_none {
                     return Ok(vec!["has_nodes ''".to_owned()]);
                 }
@@ -48,7 +65,14 @@ impl Expander<'_> {
                     let empty = "last=$(printf 'T\\036node:n\\037value:*')".to_owned();
                     return Ok(if gives { vec![empty] } else { Vec::new() });
                 }
-                let words: Vec<String> = nodes.iter().map(ToString::to_string).collect();
+                let words: Vec<String> = match on.any {
+                    true => self
+                        .limit
+                        .by_preference(&nodes)
+                        .map(ToString::to_string)
+                        .collect(),
+                    false => nodes.iter().map(ToString::to_string).collect(),
+                };
                 (Some(nodes), words.join(" "), true)
             }
             None => {
@@ -62,10 +86,20 @@ impl Expander<'_> {
                     before.push(vec![format!("has_nodes \"${name}\"")]);
                 }
                 if let Some(limit) = &self.options.limit {
-                    let words: Vec<String> = limit.iter().map(ToString::to_string).collect();
+                    if needs_order {
+                        before.push(vec![format!("all_{name}=${name}")]);
+                        options.ordered = Some(format!("\"$all_{name}\""));
+                    }
+                    let rule = match self.limit.rule(step.id) {
+                        LimitRule::Inside => "inside",
+                        LimitRule::InsideOrRefuse => "inside-or-refuse",
+                        LimitRule::InsideOrOutside => "inside-or-outside",
+                        LimitRule::Everywhere if on.any => "inside-first",
+                        LimitRule::Everywhere => "everywhere",
+                    };
+                    let (inside, excluded) = (node_words(limit), node_words(&self.limit.excluded));
                     before.push(vec![format!(
-                        "only_nodes \"${name}\" {}",
-                        single(&words.join(" "))
+                        "apply_limit \"${name}\" {rule} {inside} {excluded}"
                     )]);
                     before.push(vec![format!("{name}=$nodes")]);
                 }
@@ -79,13 +113,13 @@ impl Expander<'_> {
             false => format!("\"{all}\""),
         };
         let unrolled = match &nodes {
-            Some(nodes) if !on.any && options.last.is_none() => {
+            Some(nodes) if !on.any && options.last.is_empty() => {
                 self.unrolled(&inner, on, nodes, &options, gives)?
             }
             _ => None,
         };
         let tolerated = &options.tolerating;
-        let is_plain = !on.any && !on.tries_all() && options.last.is_none() && unrolled.is_none();
+        let is_plain = !on.any && !on.tries_all() && options.last.is_empty() && unrolled.is_none();
         let mut opened = if is_plain && matches!(on.mode, Mode::Serially | Mode::InParallel) {
             let turn = self.turn(&inner, on, gives)?;
             self.turns.push(turn.clone());
@@ -137,7 +171,8 @@ impl Expander<'_> {
         on: &OnStep,
     ) -> Result<Options, ExpandError> {
         let mut options = Options {
-            last: None,
+            last: Vec::new(),
+            ordered: None,
             tolerating: "0".to_owned(),
             width: None,
             before: Vec::new(),
@@ -151,7 +186,7 @@ impl Expander<'_> {
                         let code = it.argument(function, &context.scope, &written, &Type::Nodes)?;
                         Ok(format!("unknown_value({code}, {})", awk_string(&fact.node)))
                     })?;
-                    options.last = Some((question, fact.node.clone()));
+                    options.last.insert(0, (question, fact.node.clone()));
                 }
                 OnOption::Tolerating(count) => {
                     let word = self.number_word(context, count, &Type::Int)?;
@@ -302,10 +337,18 @@ impl Expander<'_> {
     ) -> Result<Vec<String>, ExpandError> {
         let turn = self.turn(context, on, gives)?;
         let mut lines = vec!["last_nodes=''".to_owned()];
-        let mut next = match &options.last {
-            Some((question, fact)) => format!("read_last {question} {fact} && "),
-            None => String::new(),
-        };
+        let mut next = String::new();
+        for (rank, (question, fact)) in options.last.iter().enumerate() {
+            let read = if rank == 0 {
+                "read_last"
+            } else {
+                "read_further_last"
+            };
+            next.push_str(&format!("{read} {question} {fact} && "));
+            if let Some(all) = &options.ordered {
+                next.push_str(&format!("limit_keeps_order {fact} {all} && "));
+            }
+        }
         match &on.mode {
             Mode::Serially => {
                 let one = format!("if next_node \"$batch\"; then {turn}; fi");

@@ -113,13 +113,15 @@ pub struct Expansion {
 /// [`ExpandError`] for what cannot be said in one.
 pub fn expand_plan(plan: &Plan, sources: &SourceMap, options: &Expansion) -> Result<String, ExpandError> {
     check_lock(plan, options)?;
+    let plan = &*plan.under_limit(options.limit.as_ref());
     let mut expander = Expander::new(plan, sources, options);
     let mut context = CodegenContext::fresh(&plan.program.module, Target::Nowhere);
     let parameters = expander.parameters_of(&mut context)?;
     let compared = expander.compare_inventory()?;
     let steps = expander.steps(&context, &plan.steps, false)?;
     let steps = scope_without_status(steps);
-    let mut body = compared;
+    let mut body = expander.check_limit();
+    body.extend(compared);
     body.push(if body.is_empty() {
         steps
     } else {

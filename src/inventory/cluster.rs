@@ -9,6 +9,9 @@ use crate::messages;
 /// The group that every inventory has: all of its nodes.
 pub const ALL_NODES: &str = "all_nodes";
 
+/// The group of the nodes that `--limit` leaves out, unless the inventory uses this name itself.
+pub(crate) const OUTSIDE_LIMIT: &str = "outside_limit";
+
 /// A cluster: its name, its system, its nodes and their groups.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Inventory {
@@ -28,8 +31,12 @@ pub struct Inventory {
     pub notify: Option<String>,
     /// The source of groups that may be left out: `web` is also `SOURCE:web`.
     pub default_source: Option<String>,
-    nodes: Vec<Node>,
-    groups: BTreeMap<String, NodeSet>,
+    /// The nodes that `--limit` leaves out.
+    outside_limit: NodeSet,
+    /// Those of them that it excludes by name.
+    excluded: NodeSet,
+    pub(super) nodes: Vec<Node>,
+    pub(super) groups: BTreeMap<String, NodeSet>,
     /// Every name, alias, address and unambiguous short name, with its place in `nodes`.
     index: HashMap<String, usize>,
 }
@@ -118,6 +125,8 @@ impl Inventory {
             lock: LockSettings::default(),
             notify: None,
             default_source: None,
+            outside_limit: NodeSet::default(),
+            excluded: NodeSet::default(),
             nodes,
             groups,
             index,
@@ -127,10 +136,36 @@ impl Inventory {
     /// The nodes of a group; `all_nodes` is every node.
     pub fn group(&self, name: &str) -> Option<&NodeSet> {
         self.groups.get(name).or_else(|| {
+            if name == OUTSIDE_LIMIT && !self.index.contains_key(name) {
+                return Some(&self.outside_limit);
+            }
             let (source, group) = name.split_once(':')?;
             let is_default = self.default_source.as_deref() == Some(source);
             self.groups.get(group).filter(|_| is_default)
         })
+    }
+
+    pub(crate) fn set_limit(&mut self, inside: &NodeSet, excluded: &NodeSet) {
+        let names = self.nodes.iter().map(|node| node.name.clone());
+        self.outside_limit = names.filter(|name| !inside.contains(name)).collect();
+        self.excluded = excluded.difference(inside);
+    }
+
+    pub(crate) fn is_limited(&self) -> bool {
+        !self.outside_limit.is_empty()
+    }
+
+    pub(crate) fn excluded(&self) -> &NodeSet {
+        &self.excluded
+    }
+
+    /// The same inventory without some groups.
+    pub(crate) fn without_groups(&self, left_out: &BTreeSet<String>) -> Inventory {
+        let mut inventory = self.clone();
+        inventory
+            .groups
+            .retain(|name, _| name == ALL_NODES || !left_out.contains(name));
+        inventory
     }
 
     /// Gives a group another name, which no group has yet.
@@ -244,87 +279,6 @@ impl Inventory {
         let collect = |(name, nodes): (String, Vec<NodeName>)| (name, nodes.into_iter().collect());
         domains.into_iter().map(collect).collect()
     }
-}
-
-/// Draws an inventory as text: its groups with their counts, and the variables by value.
-pub fn describe_inventory(inventory: &Inventory) -> String {
-    let mut lines = vec![format!("cluster {}", inventory.name)];
-    if let Some(system) = &inventory.system {
-        lines.push(format!("system {system}"));
-    }
-    if !inventory.variables.is_empty() {
-        lines.push("constants".to_owned());
-        let constants = inventory.variables.iter();
-        lines.extend(constants.map(|(name, value)| format!("  {name} = {value}")));
-    }
-    lines.push("groups".to_owned());
-    let width = inventory.group_names().map(str::len).max().unwrap_or(0);
-    for (name, nodes) in &inventory.groups {
-        let line = format!("  {name:width$}  {:>3}  {nodes}", nodes.len());
-        lines.push(line.trim_end().to_owned());
-    }
-    for name in inventory.variable_names() {
-        lines.push(format!("{name} of a node"));
-        let mut values: BTreeMap<&str, Vec<NodeName>> = BTreeMap::new();
-        for node in inventory.nodes() {
-            if let Some(value) = node.variables.get(name) {
-                values.entry(value).or_default().push(node.name.clone());
-            }
-        }
-        let width = values.keys().map(|value| value.len()).max().unwrap_or(0);
-        for (value, nodes) in values {
-            let nodes: NodeSet = nodes.into_iter().collect();
-            lines.push(format!("  {value:width$}  {:>3}  {nodes}", nodes.len()));
-        }
-    }
-    lines.join("\n") + "\n"
-}
-
-/// Writes an inventory as JSON for other programs: `{"groups": {GROUP: [NODE]}, "hosts": {NODE: {"address",
-/// "port", "user", "key", "connection"}}}`.
-///
-/// `all` has every node and `ungrouped` those in no group, unless the inventory says otherwise.
-/// `address` is the node's name when no other is known; `port`, a number, `user` and `key` are null
-/// when the configuration of `ssh` decides.
-pub fn write_inventory(inventory: &Inventory) -> String {
-    let mut whole = inventory_as_json(inventory);
-    for node in inventory.nodes() {
-        let host = &mut whole["hosts"][node.name.as_str()];
-        host["key"] = node.login.identity.clone().into();
-        host["connection"] = if node.login.is_local { "local" } else { "ssh" }.into();
-    }
-    format!("{whole:#}\n")
-}
-
-/// Writes an inventory as journals keep it, to see whether it has changed; so this never changes.
-pub fn write_kept_inventory(inventory: &Inventory) -> String {
-    format!("{:#}\n", inventory_as_json(inventory))
-}
-
-fn inventory_as_json(inventory: &Inventory) -> serde_json::Value {
-    let names = |set: &NodeSet| -> Vec<String> { set.iter().map(ToString::to_string).collect() };
-    let all = inventory.groups.get(ALL_NODES).cloned().unwrap_or_default();
-    let own = inventory.groups.iter().filter(|(name, _)| *name != ALL_NODES);
-    let mut groups: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    let mut rest = all.clone();
-    for (name, set) in own {
-        groups.insert(name, names(set));
-        if name != "all" {
-            rest = rest.difference(set);
-        }
-    }
-    groups.entry("all").or_insert_with(|| names(&all));
-    groups.entry("ungrouped").or_insert_with(|| names(&rest));
-    let hosts = inventory.nodes.iter().map(|node| {
-        let host = serde_json::json!({
-            "address": node.address.as_deref().unwrap_or(node.name.as_str()),
-            "port": node.login.port,
-            "user": node.login.user,
-        });
-        (node.name.to_string(), host)
-    });
-    let hosts: serde_json::Map<String, serde_json::Value> = hosts.collect();
-    serde_json::json!({"groups": groups, "hosts": hosts})
 }
 
 /// Refuses names that a command line or a set of nodes would take for something else.
@@ -462,6 +416,7 @@ fn short_name(text: &str) -> Option<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::inventory::describe_inventory;
 
     fn node(name: &str, address: Option<&str>, aliases: &[&str], rack: Option<&str>) -> Node {
         Node {

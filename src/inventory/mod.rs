@@ -3,6 +3,7 @@
 //! May import: `diagnostic`, `messages`.
 
 mod cluster;
+mod describe;
 mod error;
 mod fold;
 mod lock;
@@ -12,9 +13,9 @@ mod range;
 mod read;
 mod written;
 
-pub use cluster::{
-    ALL_NODES, Inventory, SshSettings, describe_inventory, write_inventory, write_kept_inventory,
-};
+pub(crate) use cluster::OUTSIDE_LIMIT;
+pub use cluster::{ALL_NODES, Inventory, SshSettings};
+pub use describe::{describe_inventory, write_inventory, write_kept_inventory};
 pub use error::InventoryError;
 pub use lock::{LOCK_GROUP, LockSettings};
 pub use node::{Login, Node, NodeName, forget_node, name_node};

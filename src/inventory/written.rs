@@ -44,6 +44,10 @@ impl ReadSet {
     /// ClusterShell, nodeset(1), "EXTENDED PATTERNS" and "GROUP SYNTAX"; for wildcards its user guide, "Node wildcards".
     /// Ansible, "Patterns: targeting hosts and groups", "Pattern processing order".
     pub fn read(text: &str, names: &Names<'_>) -> Result<ReadSet, InventoryError> {
+        ReadSet::read_with_excluded(text, names).map(|(set, _)| set)
+    }
+
+    fn read_with_excluded(text: &str, names: &Names<'_>) -> Result<(ReadSet, NodeSet), InventoryError> {
         let mut reader = Reader {
             text,
             at: 0,
@@ -53,6 +57,7 @@ impl ReadSet {
             parts_names: false,
             is_group: false,
             strangers: Vec::new(),
+            excluded: NodeSet::default(),
         };
         let nodes = reader.read_set().map_err(|error| InventoryError::NodeSet {
             text: text.to_owned(),
@@ -60,7 +65,7 @@ impl ReadSet {
             at: (error.at.start, error.at.len()).into(),
         })?;
         let strangers = reader.strangers.into_iter().collect();
-        Ok(ReadSet { nodes, strangers })
+        Ok((ReadSet { nodes, strangers }, reader.excluded))
     }
 }
 
@@ -78,6 +83,20 @@ impl Inventory {
         text: &str,
         groups: &dyn Fn(&str) -> Option<NodeSet>,
     ) -> Result<ReadSet, InventoryError> {
+        self.read_set_with_excluded(text, groups).map(|(set, _)| set)
+    }
+
+    /// The nodes that a written set names behind a `!`.
+    pub(crate) fn excluded_by(&self, text: &str) -> NodeSet {
+        let read = self.read_set_with_excluded(text, &|group| self.named_set(group));
+        read.map(|(_, excluded)| excluded).unwrap_or_default()
+    }
+
+    fn read_set_with_excluded(
+        &self,
+        text: &str,
+        groups: &dyn Fn(&str) -> Option<NodeSet>,
+    ) -> Result<(ReadSet, NodeSet), InventoryError> {
         let add = |name: &str, found: &mut Vec<NodeName>| {
             if let Some(node) = self.find(name) {
                 found.push(node);
@@ -98,7 +117,7 @@ impl Inventory {
             }
             is_known
         };
-        ReadSet::read(
+        ReadSet::read_with_excluded(
             text,
             &Names {
                 groups,
@@ -121,6 +140,7 @@ struct Reader<'a> {
     /// Whether the current name is that of a group, which may have letters of any language.
     is_group: bool,
     strangers: Vec<NodeName>,
+    excluded: NodeSet,
 }
 
 /// A part of a written set, with the operator before it.
@@ -189,6 +209,9 @@ impl<'a> Reader<'a> {
             });
             self.skip_blanks();
             if self.at == self.text.len() {
+                for term in terms.iter().filter(|term| term.operator == '!') {
+                    self.excluded.insert_all(&term.nodes);
+                }
                 return self.combine(terms);
             }
             operator = match self.take_one(",:!&^") {

@@ -31,6 +31,10 @@ messages! {
     unknown_order(fact, why) = "`{fact}` decides which node is last, and it could not be read: {why}";
     done_too_early(nodes, fact) = "{nodes} is `{fact}` now and should be last, but is already done";
     change_last(nodes, fact) = "{nodes} is not done yet; make one of these `{fact}` first, or work on these nodes alone in a new run";
+    limit_skips_step(nodes) = "the selected hosts need a step on {nodes}, which the limit leaves out";
+    widen_limit(nodes) = "include {nodes} in the limit; --override limit-skips-step=WHY skips the step";
+    limit_breaks_order(nodes, fact, others) = "{nodes} is `{fact}` and must come last, but the limit leaves out {others}";
+    finish_others_first(others) = "work on {others} first; if they are done, give --override limit-order=WHY";
     nothing_more_started() = "interrupted: nothing more is started";
     no_others_started() = "interrupted: current nodes were finished, no others were started";
     press_again() = "stopping after the current step; press again to stop at once, with its outcome unknown";

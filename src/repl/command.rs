@@ -189,10 +189,11 @@ impl Conversation {
     fn set_limit(&mut self, text: &str) -> Result<(), String> {
         match text {
             "" => {}
-            "off" => self.limit = None,
+            "off" => (self.limit, self.excluded) = Default::default(),
             _ => {
                 let nodes = read_limit(text, self.session.inventory()).map_err(|error| error.to_string())?;
                 self.limit = Some(nodes);
+                self.excluded = self.session.inventory().excluded_by(text);
             }
         }
         self.tell_scope();

@@ -82,6 +82,8 @@ pub(super) struct Conversation {
     pub looked: Option<ClusterStatus>,
     /// Only these nodes are acted on.
     pub limit: Option<NodeSet>,
+    /// The nodes that the limit excludes by name.
+    pub excluded: NodeSet,
     /// These nodes are not.
     pub dropped: NodeSet,
     /// What the next statement may do all the same.
@@ -160,6 +162,7 @@ pub fn converse(project: Project, manner: PromptOptions) -> Result<(), ProjectEr
         seen: None,
         looked: None,
         limit: None,
+        excluded: NodeSet::default(),
         dropped: NodeSet::default(),
         overrides: Vec::new(),
         poll: Some(POLL),

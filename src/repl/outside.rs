@@ -93,7 +93,9 @@ impl Conversation {
             };
         }
         if let Some(limit) = self.options().limit {
-            command.arg("--limit").arg(limit.to_string());
+            let excluded = self.dropped.union(&self.excluded).difference(&limit);
+            let excluded: String = excluded.iter().flat_map(|node| ["!", node.as_str()]).collect();
+            command.arg("--limit").arg(format!("{limit}{excluded}"));
         }
         for one in std::mem::take(&mut self.overrides) {
             let node = one.node.map_or_else(String::new, |node| format!("@{node}"));

@@ -143,7 +143,12 @@ impl Conversation {
     /// Lays a line out.
     pub fn plan(&self, line: &CheckedLine) -> Option<Plan> {
         match self.session.plan(line) {
-            Ok(plan) => Some(plan),
+            Ok(mut plan) => {
+                if let Some(inside) = self.options().limit {
+                    plan.set_limit(&inside, &self.dropped.union(&self.excluded));
+                }
+                Some(plan)
+            }
             Err(error) => {
                 say!("{error}");
                 None

@@ -18,7 +18,9 @@ use crate::evaluate::{ExecutionTarget, Frame, Memo};
 use crate::inventory::NodeName;
 use crate::journal::{Event, EventKind, Recorder, RunFailureKind};
 use crate::messages;
-use crate::plan::{DEFAULT_FAN_OUT, PathParts, Plan, Step, StepKind, describe_step, identify_step};
+use crate::plan::{
+    DEFAULT_FAN_OUT, NodeLimit, PathParts, Plan, Step, StepKind, describe_step, identify_step,
+};
 use crate::syntax::{Expression, SimpleWord, Written};
 use crate::transport::{Decision, Io, StepPath};
 use crate::value::{Truth, Value};
@@ -28,6 +30,7 @@ use crate::value::{Truth, Value};
 /// An event is recorded before and after each act, so nothing in flight is ever forgotten.
 pub async fn run_plan(plan: &Plan, io: Io<'_>, options: &RunOptions, recorder: &mut dyn Recorder) -> Ending {
     let session = SessionState::default();
+    let plan = &*plan.under_limit(options.limit.as_ref());
     let mut executor = Executor::new(plan, io, options, &session, recorder);
     executor.is_runbook = true;
     run_executor(executor, &session).await
@@ -43,6 +46,7 @@ pub async fn run_statement(
     session: &SessionState,
     recorder: &mut dyn Recorder,
 ) -> Ending {
+    let plan = &*plan.under_limit(options.limit.as_ref());
     let executor = Executor::new(plan, io, options, session, recorder);
     run_executor(executor, session).await
 }
@@ -76,6 +80,7 @@ pub(super) struct Executor<'w> {
     pub plan: &'w Plan,
     pub io: Io<'w>,
     pub options: &'w RunOptions,
+    pub limit: NodeLimit,
     pub state: &'w RefCell<State>,
     pub recorder: RefCell<&'w mut dyn Recorder>,
     /// Held from the first guard until the stop command has returned, so that two nodes
@@ -110,6 +115,7 @@ impl<'w> Executor<'w> {
             plan,
             io,
             options,
+            limit: NodeLimit::new(plan, options.limit.as_ref()),
             state: &session.state,
             recorder: RefCell::new(recorder),
             section: Mutex::new(()),
@@ -135,6 +141,7 @@ impl Executor<'_> {
             ..ExecutionContext::default()
         };
         self.spare_own_machine(&context)?;
+        self.check_limit(&context)?;
         self.compare_inventory(&context).await?;
         let cleanups = Cleanups::default();
         let outcome = self.steps(&mut context, &self.plan.steps, &cleanups).await;

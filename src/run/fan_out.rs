@@ -8,27 +8,24 @@ use futures_util::stream::{FuturesUnordered, StreamExt};
 
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
-use crate::diagnostic::Spanned;
+use super::node_order::NodeOrder;
 use crate::evaluate::{Ask, ExecutionTarget, Reply, gather};
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{CaughtBy, EventKind, FanOut, RunFailure, RunFailureKind, StepResult};
 use crate::messages;
 use crate::plan::ServiceTarget;
 use crate::plan::{OnStep, Step, describe_step};
-use crate::syntax::{Expression, Mode, OnOption};
-use crate::value::{CommandLine, Type, Value};
+use crate::syntax::{Mode, OnOption};
+use crate::value::{CommandLine, Value};
 
 /// How often it is told that time goes by while nodes are in hand.
 const PASS_EVERY: Duration = Duration::from_secs(1);
-/// How long a fact that orders nodes is asked again before the `on` fails.
-const ORDER_LIMIT: Duration = Duration::from_secs(60);
-/// The pause between two such askings.
-const ORDER_EVERY: Duration = Duration::from_secs(5);
 
 /// The options of an `on`, evaluated.
 #[derive(Default)]
 struct Options {
-    last: Option<Spanned<String>>,
+    /// Nodes that the limit leaves out although the order of `last` needs them.
+    skipped: NodeSet,
     tolerating: usize,
     width: Option<usize>,
     /// Whether a failure on one node does not stop the others.
@@ -100,11 +97,11 @@ impl Executor<'_> {
             all => all?,
         };
         self.state.borrow_mut().epoch += 1;
-        let nodes = self
-            .options
-            .limit
-            .as_ref()
-            .map_or_else(|| all.clone(), |limit| all.intersection(limit));
+        let selected = self.limit.select(context.step, &all);
+        if selected.is_none() {
+            self.refuse_skipped_step(context, &all)?;
+        }
+        let nodes = selected.unwrap_or_default();
         if all.is_empty() && !on.or_none {
             let message = messages::no_nodes();
             let help = messages::allow_no_nodes();
@@ -126,7 +123,10 @@ impl Executor<'_> {
             return Ok(gather(Vec::new()));
         }
         let mut inner = context.clone();
-        let options = self.on_options(&mut inner, on).await?;
+        let mut options = self.on_options(&mut inner, on).await?;
+        if !left_out.is_empty() && self.plan.needs_whole_order(on) {
+            options.skipped = left_out;
+        }
         if context.outage.is_some() {
             inner.starts = Some(Rc::new(RefCell::new(Vec::new())));
         }
@@ -164,7 +164,7 @@ impl Executor<'_> {
         };
         for option in &on.options {
             match &option.node {
-                OnOption::Last(fact) => options.last = Some(fact.clone()),
+                OnOption::Last(_) => {}
                 OnOption::Tolerating(count) => {
                     options.tolerating = self.count(&inner.keeping_replies(), count).await?;
                     inner.is_caught |= options.tolerating > 0;
@@ -183,7 +183,7 @@ impl Executor<'_> {
     async fn on_any(&self, context: &ExecutionContext, on: &OnStep, nodes: &NodeSet) -> StepOutcome {
         let acts = on.body.iter().any(Step::acts);
         let mut worst: Option<RunFailure> = None;
-        for node in nodes.iter() {
+        for node in self.limit.by_preference(nodes) {
             if acts && !self.answers(&context.keeping_replies(), node).await {
                 continue;
             }
@@ -279,11 +279,11 @@ impl Executor<'_> {
         let mut left = nodes.clone();
         let mut sizes = self.sizes(context, on, nodes).await?.into_iter();
         let mut size = 1;
+        let mut order = NodeOrder::new(on, options.skipped.clone());
         while !left.is_empty() && !tally.is_closed(options) {
-            let last = match &options.last {
-                Some(fact) => self.read_last(context, fact, &left, &tally.done).await?,
-                None => NodeSet::default(),
-            };
+            let last = self
+                .deferred_nodes(context, &mut order, &left, &tally.done)
+                .await?;
             size = sizes.next().unwrap_or(size);
             let batch = self.next_batch(&on.mode, &left, &last, size);
             for node in &batch {
@@ -341,46 +341,6 @@ impl Executor<'_> {
             });
         }
         Ok(sizes)
-    }
-
-    /// Reads the fact that says who is last, again before each node: mastership moves.
-    async fn read_last(
-        &self,
-        context: &ExecutionContext,
-        fact: &Spanned<String>,
-        left: &NodeSet,
-        done: &NodeSet,
-    ) -> Result<NodeSet, Interrupt> {
-        let written = Spanned::new(Expression::Name(fact.node.clone()), fact.span);
-        let end = self.now() + ORDER_LIMIT;
-        let last = loop {
-            let read = self
-                .value_as(&context.keeping_replies(), &written, &Type::Nodes)
-                .await;
-            match read {
-                Ok(Value::Nodes(nodes)) => break nodes,
-                Err(_) | Ok(_) if self.options.dry_run && self.has_held_back() => break NodeSet::default(),
-                Err(Interrupt::RunFailure(mut failure)) if self.now() >= end => {
-                    failure.message = messages::unknown_order(&fact.node, &failure.message);
-                    return Err(Interrupt::RunFailure(failure));
-                }
-                Err(_) => {
-                    let pause = self.io.clock.sleep(ORDER_EVERY);
-                    self.wait_unless_interrupted(context, &fact.node, pause).await?;
-                }
-                Ok(other) => {
-                    let message = format!("`{}` is {other}, not a node", fact.node);
-                    return Err(context.fail(RunFailureKind::Failed, message));
-                }
-            }
-        };
-        let early = last.intersection(done);
-        if !early.is_empty() && !left.is_empty() && !self.options.dry_run {
-            let message = messages::done_too_early(&early, &fact.node);
-            let help = messages::change_last(&left, &fact.node);
-            return Err(context.fail(RunFailureKind::Failed, message).with_help(help));
-        }
-        Ok(last)
     }
 
     /// Walks the body on some nodes at once; nodes in hand finish, no further node begins after a failure.

@@ -55,6 +55,7 @@ pub async fn run_journaled(
     journal_options: JournalOptions<'_>,
     recorder: &mut dyn Recorder,
 ) -> Result<RunOutcome, JournalError> {
+    let plan = &*plan.under_limit(options.limit.as_ref());
     loop {
         let past = journal_options.journal.borrow().past()?;
         let is_settled = past.open_acts().is_empty();
@@ -118,7 +119,7 @@ impl RunOutcome {
                     acts.join("; ")
                 );
                 let help =
-                    "settle a step of unknown outcome with `--mark`; otherwise resume with the old runbook and inventory"
+                    "settle a step of unknown outcome with `--mark`; otherwise resume with the old runbook and inventory, or after an upgrade of quorate with --accept-changes"
                         .to_owned();
                 (RunFailureKind::Unknown, message, help)
             }

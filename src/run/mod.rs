@@ -21,6 +21,7 @@ mod journaled;
 mod losing;
 mod measure;
 mod needs;
+mod node_order;
 mod options;
 mod outage;
 mod owed;

@@ -154,7 +154,7 @@ impl Executor<'_> {
                         value.unwrap_or_else(|| Value::unknown("it is not measured yet")),
                     );
                 }
-                kind => self.collect_inside(&context, kind, found),
+                kind => self.collect_inside(&context.at(step), kind, found),
             }
         }
     }
@@ -172,10 +172,13 @@ impl Executor<'_> {
                         format!("{}: {}", describe_step(kind), words.join("; ")),
                     );
                 };
-                let limit = self.options.limit.as_ref();
-                let nodes = limit.map_or_else(|| nodes.clone(), |limit| nodes.intersection(limit));
+                let nodes = self.limit.select(context.step, &nodes).unwrap_or(nodes);
                 let mut all = Vec::new();
-                for node in nodes.iter().take(if on.any { 1 } else { usize::MAX }) {
+                for node in self
+                    .limit
+                    .by_preference(&nodes)
+                    .take(if on.any { 1 } else { usize::MAX })
+                {
                     let mut inner = context.clone();
                     inner.frame.place = ExecutionTarget::Node(node.clone());
                     if let Some(name) = &on.each {

@@ -57,6 +57,74 @@ only_nodes() {
     done
 }
 
+# Sets $nodes to the nodes of the first list that are not in the second.
+without_nodes() {
+    nodes=''
+    for name in $1; do
+        case " $2 " in
+        *" $name "*) ;;
+        *) nodes="$nodes${nodes:+ }$name" ;;
+        esac
+    done
+}
+
+# Sets $nodes to the nodes that a block uses under `--limit`. Arguments: its nodes, the rule, the nodes inside the
+# limit, and those that the limit excludes by name.
+apply_limit() {
+    only_nodes "$1" "$3"
+    case $2 in
+    inside) return 0 ;;
+    inside-or-outside) [ -n "$nodes" ] || without_nodes "$1" "$4" ;;
+    everywhere) without_nodes "$1" "$4" ;;
+    inside-first)
+        preferred=$nodes
+        without_nodes "$1" "$3 $4"
+        nodes="$preferred${preferred:+${nodes:+ }}$nodes"
+        ;;
+    esac
+    [ -n "$nodes" ] || [ -z "$1" ] || refuse_skipped_step "$1"
+}
+
+# Refuses to skip a step that the selected hosts need.
+refuse_skipped_step() {
+    fold_nodes "$1"
+    refuse limit-skips-step "@limit_skips_step($folded)" "@widen_limit($folded)"
+}
+
+# Refuses a limit that puts the node of a `last` before others. Arguments: the fact, and all nodes of the block.
+limit_keeps_order() {
+    nodes_left
+    only_nodes "$nodes" "${holders-}"
+    too_early=$nodes
+    without_nodes "$2" "$on_nodes ${holders-}"
+    if [ -z "$too_early" ] || [ -z "$nodes" ] || is_closed; then return 0; fi
+    fold_nodes "$nodes"
+    left_out=$folded
+    fold_nodes "$too_early"
+    refuse limit-order "@limit_breaks_order($folded, $1, $left_out)" "@finish_others_first($left_out)" && return 0
+    add_order_trouble
+    return 1
+}
+
+# Adds the nodes of another `last` to $last_nodes, unless they have had their turn or no other node would be left.
+read_further_last() {
+    had_turn=''
+    [ ! -e "$on/last.$1" ] || read -r had_turn <"$on/last.$1"
+    for name in $had_turn; do
+        [ ! -e "$on/value.$name" ] || return 0
+    done
+    deferred=$last_nodes
+    nodes_left
+    without_nodes "$nodes" "$deferred"
+    [ -n "$nodes" ] || deferred=''
+    read_last "$1" "$2" || return 1
+    echo "$last_nodes" >"$on/last.$1"
+    last_nodes="$deferred $last_nodes"
+    nodes_left
+    without_nodes "$nodes" "$last_nodes"
+    [ -n "$nodes" ] || last_nodes=$deferred
+}
+
 # Sets $sizes to the batch sizes. The last size repeats.
 read_sizes() {
     sizes='' size='' QUORATE_COUNT=0
@@ -363,6 +431,7 @@ read_last() {
         sleep 5
     done
     last_nodes=${value#N}
+    holders=$last_nodes # if limit_keeps_order
     early=''
     for name in $last_nodes; do
         if [ -e "$on/value.$name" ]; then early="$early $name"; fi

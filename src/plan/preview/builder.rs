@@ -1,14 +1,14 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-use super::items::{forget, name, needs, shape_on, title_block};
-use super::{Obstacles, PreviewItem, When};
+use super::items::needs;
+use super::{Forecast, Obstacles, PreviewItem, When};
 use crate::check::VerbDefinition;
 use crate::diagnostic::Spanned;
-use crate::evaluate::{Context, ExecutionTarget, Frame, Groups, Measured, Stop, describe, describe_nodes};
+use crate::evaluate::{Context, ExecutionTarget, Frame, Groups, Measured, Stop, describe};
 use crate::inventory::NodeSet;
-use crate::plan::{OnStep, Plan, Step, StepKind};
-use crate::syntax::{Arguments, Expression, Mode, OnOption, ServiceAction, SimpleWord};
+use crate::plan::{NodeLimit, Plan, Step, StepKind};
+use crate::syntax::{Arguments, Expression, ServiceAction, SimpleWord};
 use crate::value::{Truth, Value, as_root_text, write_duration};
 
 /// What is known before a plan begins, besides its parameters.
@@ -29,24 +29,48 @@ pub fn preview_plan(plan: &Plan, known: PreviewContext) -> Vec<PreviewItem> {
 
 /// The same, and what may end a run.
 pub fn explain_plan(plan: &Plan, known: PreviewContext) -> (Vec<PreviewItem>, Obstacles) {
+    let (items, obstacles, _) = build(plan, known);
+    (items, obstacles)
+}
+
+/// What can be checked before the first change of a run.
+pub(crate) fn forecast(plan: &Plan, limit: Option<&NodeSet>) -> Forecast {
+    let known = PreviewContext {
+        limit: limit.cloned(),
+        ..PreviewContext::default()
+    };
+    build(plan, known).2
+}
+
+fn build(plan: &Plan, known: PreviewContext) -> (Vec<PreviewItem>, Obstacles, Forecast) {
+    let plan = &*plan.under_limit(known.limit.as_ref());
     let builder = PreviewBuilder {
         plan,
-        limit: known.limit,
+        limit: NodeLimit::new(plan, known.limit.as_ref()),
+        forecast: RefCell::default(),
         groups: RefCell::new(known.groups),
         explained: RefCell::default(),
         obstacles: RefCell::default(),
     };
-    let mut context = BlockContext::default();
+    let mut context = BlockContext {
+        frame: Frame::fresh(&plan.program.module, ExecutionTarget::Nowhere),
+        ..BlockContext::default()
+    };
     for (name, value) in known.values.iter().chain(&plan.arguments) {
         context.frame = context.frame.with(name, value.clone());
     }
     let items = builder.steps(context, &plan.steps);
-    (items, builder.obstacles.into_inner())
+    (
+        items,
+        builder.obstacles.into_inner(),
+        builder.forecast.into_inner(),
+    )
 }
 
 pub(super) struct PreviewBuilder<'p> {
     pub plan: &'p Plan,
-    limit: Option<NodeSet>,
+    pub limit: NodeLimit,
+    pub forecast: RefCell<Forecast>,
     /// As verbs so far have changed them.
     pub groups: RefCell<Groups>,
     /// Guards of which it was shown what they mean, and how they measure.
@@ -63,7 +87,7 @@ pub(super) struct BlockContext {
 }
 
 impl BlockContext {
-    fn with(&self, name: &str, value: Value) -> BlockContext {
+    pub fn with(&self, name: &str, value: Value) -> BlockContext {
         BlockContext {
             frame: self.frame.with(name, value),
             ..self.clone()
@@ -143,6 +167,7 @@ impl PreviewBuilder<'_> {
                 StepKind::Finally(body) => {
                     last.splice(0..0, self.steps(context.clone(), body));
                 }
+                StepKind::On(on) => items.extend(self.on(&context, step, on)),
                 kind => items.extend(self.step(&context, kind)),
             }
             if self.ends_here(&context, &step.kind) {
@@ -179,7 +204,6 @@ impl PreviewBuilder<'_> {
 
     fn step(&self, context: &BlockContext, kind: &StepKind) -> Vec<PreviewItem> {
         match kind {
-            StepKind::On(on) => self.on(context, on),
             StepKind::Locally(body) => {
                 let mut inner = context.clone();
                 inner.frame.place = ExecutionTarget::Local;
@@ -434,127 +458,6 @@ impl PreviewBuilder<'_> {
         known
             .flatten()
             .unwrap_or_else(|| describe(&written.node).trim_matches('"').replace("\\n", " "))
-    }
-
-    fn on(&self, context: &BlockContext, on: &OnStep) -> Vec<PreviewItem> {
-        let manner = self.manner(context, on);
-        let as_root = on
-            .options
-            .iter()
-            .any(|option| matches!(option.node, OnOption::AsRoot));
-        let body_at = |place: ExecutionTarget, node: Value| {
-            let mut inner = context.clone();
-            inner.frame.place = place;
-            inner.as_root |= as_root;
-            if let Some(name) = &on.each {
-                inner = inner.with(name, node);
-            }
-            self.steps(inner, &on.body)
-        };
-        let Some(nodes) = self.told(context, |evaluator, frame| evaluator.nodes(frame, &on.nodes)) else {
-            let items = body_at(ExecutionTarget::Nowhere, Value::unknown("it is measured later"));
-            let described = describe_nodes(&on.nodes.node);
-            let title = title_block(on.any, &described, &manner);
-            return match items.is_empty() {
-                true => items,
-                false => vec![PreviewItem::Block {
-                    title,
-                    when: When::Perhaps,
-                    nodes: None,
-                    measured_nodes: Some(described),
-                    last: None,
-                    items,
-                }],
-            };
-        };
-        let nodes = self
-            .limit
-            .as_ref()
-            .map_or_else(|| nodes.clone(), |limit| nodes.intersection(limit));
-        let explained = self.explained.borrow().clone();
-        let mut groups: Vec<(NodeSet, Vec<PreviewItem>)> = Vec::new();
-        for node in nodes.iter().take(if on.any { 1 } else { usize::MAX }) {
-            // All nodes are described in the same way, so that equal ones can be found.
-            self.explained.borrow_mut().clone_from(&explained);
-            let items = body_at(ExecutionTarget::Node(node.clone()), Value::Node(node.clone()));
-            let items = forget(items, node);
-            match groups.iter_mut().find(|(_, known)| *known == items) {
-                Some((alike, _)) => alike.insert(node.clone()),
-                None => groups.push((std::iter::once(node.clone()).collect(), items)),
-            }
-        }
-        groups.retain(|(_, items)| !items.is_empty());
-        let last = on.options.iter().find_map(|option| match &option.node {
-            OnOption::Last(fact) if nodes.len() > 1 => Some(fact.node.clone()),
-            _ => None,
-        });
-        let block_of = |alike: &NodeSet, items: &[PreviewItem]| {
-            let items = match alike.first() {
-                Some(node) if alike.len() == 1 => name(items.to_vec(), node),
-                _ => items.to_vec(),
-            };
-            let title = match (on.any, nodes.len()) {
-                (true, _) => title_block(true, &nodes, ""),
-                (false, 1) => title_block(false, alike, ""),
-                (false, _) => title_block(false, alike, &manner),
-            };
-            PreviewItem::Block {
-                title,
-                when: When::Always,
-                nodes: Some(alike.clone()),
-                measured_nodes: None,
-                last: last.clone(),
-                items,
-            }
-        };
-        let mut found = Vec::new();
-        let shape_of = |(nodes, items): &(NodeSet, Vec<PreviewItem>)| {
-            let node = nodes.first().expect("a group has a node");
-            shape_on(items, node)
-        };
-        while let Some(group) = groups.first() {
-            let (first, shape) = (&group.0, shape_of(group));
-            let (alike, others): (Vec<_>, Vec<_>) =
-                groups.iter().cloned().partition(|group| shape_of(group) == shape);
-            let turns: Vec<PreviewItem> = alike
-                .iter()
-                .map(|(nodes, items)| block_of(nodes, items))
-                .collect();
-            let all = alike
-                .iter()
-                .fold(NodeSet::default(), |all, (nodes, _)| all.with_all(nodes));
-            match turns.len() {
-                1 => found.extend(turns),
-                _ => found.push(PreviewItem::Loop {
-                    title: format!("on {all}{manner}"),
-                    example: first.to_string(),
-                    turns: turns.into_iter().map(|turn| vec![turn]).collect(),
-                }),
-            }
-            groups = others;
-        }
-        found
-    }
-
-    /// How the nodes of an `on` are taken.
-    fn manner(&self, context: &BlockContext, on: &OnStep) -> String {
-        let text = |written: &Spanned<Expression>| self.message(context, written);
-        let mode = match &on.mode {
-            Mode::Serially => "one after another".to_owned(),
-            Mode::InParallel => "all at once".to_owned(),
-            Mode::InBatches(sizes) => {
-                let sizes: Vec<String> = sizes.iter().map(text).collect();
-                format!("in batches of {}", sizes.join(" "))
-            }
-            Mode::By(variable) => format!("one {variable} after another"),
-        };
-        let options = on.options.iter().filter_map(|option| match &option.node {
-            OnOption::Last(fact) => Some(format!(", {} last", fact.node)),
-            OnOption::Tolerating(count) => Some(format!(", of which {} may fail", text(count))),
-            OnOption::AtMost(count) => Some(format!(", at most {} at once", text(count))),
-            _ => None,
-        });
-        format!(", {mode}{}", options.collect::<String>())
     }
 
     fn change_group(

@@ -4,15 +4,25 @@ mod builder;
 mod command;
 mod guards;
 mod items;
+mod nodes;
 mod services;
 mod text;
 
 use serde::Serialize;
 
+use crate::diagnostic::Span;
 use crate::inventory::NodeSet;
 
+pub(crate) use builder::forecast;
 pub use builder::{PreviewContext, explain_plan, preview_plan};
 pub use text::{write_commands, write_preview};
+
+/// What is known about a run before anything is measured.
+#[derive(Default)]
+pub(crate) struct Forecast {
+    /// The first necessary step for which the limit leaves no node, and the nodes that could run it.
+    pub skipped: Option<(Span, NodeSet)>,
+}
 
 /// Something that a plan will do, or that decides about it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

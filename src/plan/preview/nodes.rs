@@ -1,0 +1,143 @@
+//! An `on` block in a preview: nodes with the same steps are shown once.
+
+use super::builder::{BlockContext, PreviewBuilder, remark};
+use super::items::{forget, name, shape_on, title_block};
+use super::{PreviewItem, When};
+use crate::diagnostic::Spanned;
+use crate::evaluate::{ExecutionTarget, describe_nodes};
+use crate::inventory::NodeSet;
+use crate::messages;
+use crate::plan::{OnStep, Step};
+use crate::syntax::{Expression, Mode, OnOption};
+use crate::value::Value;
+
+impl PreviewBuilder<'_> {
+    pub fn on(&self, context: &BlockContext, step: &Step, on: &OnStep) -> Vec<PreviewItem> {
+        let manner = self.manner(context, on);
+        let as_root = on
+            .options
+            .iter()
+            .any(|option| matches!(option.node, OnOption::AsRoot));
+        let body_at = |place: ExecutionTarget, node: Value| {
+            let mut inner = context.clone();
+            inner.frame.place = place;
+            inner.as_root |= as_root;
+            if let Some(name) = &on.each {
+                inner = inner.with(name, node);
+            }
+            self.steps(inner, &on.body)
+        };
+        let Some(nodes) = self.told(context, |evaluator, frame| evaluator.nodes(frame, &on.nodes)) else {
+            let items = body_at(ExecutionTarget::Nowhere, Value::unknown("it is measured later"));
+            let described = describe_nodes(&on.nodes.node);
+            let title = title_block(on.any, &described, &manner);
+            return match items.is_empty() {
+                true => items,
+                false => vec![PreviewItem::Block {
+                    title,
+                    when: When::Perhaps,
+                    nodes: None,
+                    measured_nodes: Some(described),
+                    last: None,
+                    items,
+                }],
+            };
+        };
+        let Some(nodes) = self.limit.select(step.id, &nodes) else {
+            let refusal = remark(format!("refused: {}", messages::limit_skips_step(&nodes)));
+            self.forecast
+                .borrow_mut()
+                .skipped
+                .get_or_insert((step.span, nodes));
+            return vec![refusal];
+        };
+        let explained = self.explained.borrow().clone();
+        let mut groups: Vec<(NodeSet, Vec<PreviewItem>)> = Vec::new();
+        for node in self
+            .limit
+            .by_preference(&nodes)
+            .take(if on.any { 1 } else { usize::MAX })
+        {
+            // All nodes are described in the same way, so that equal ones can be found.
+            self.explained.borrow_mut().clone_from(&explained);
+            let items = body_at(ExecutionTarget::Node(node.clone()), Value::Node(node.clone()));
+            let items = forget(items, node);
+            match groups.iter_mut().find(|(_, known)| *known == items) {
+                Some((alike, _)) => alike.insert(node.clone()),
+                None => groups.push((std::iter::once(node.clone()).collect(), items)),
+            }
+        }
+        groups.retain(|(_, items)| !items.is_empty());
+        let last = on.options.iter().rev().find_map(|option| match &option.node {
+            OnOption::Last(fact) if nodes.len() > 1 => Some(fact.node.clone()),
+            _ => None,
+        });
+        let block_of = |alike: &NodeSet, items: &[PreviewItem]| {
+            let items = match alike.first() {
+                Some(node) if alike.len() == 1 => name(items.to_vec(), node),
+                _ => items.to_vec(),
+            };
+            let title = match (on.any, nodes.len()) {
+                (true, _) => title_block(true, &nodes, ""),
+                (false, 1) => title_block(false, alike, ""),
+                (false, _) => title_block(false, alike, &manner),
+            };
+            PreviewItem::Block {
+                title,
+                when: When::Always,
+                nodes: Some(alike.clone()),
+                measured_nodes: None,
+                last: last.clone(),
+                items,
+            }
+        };
+        let mut found = Vec::new();
+        let shape_of = |(nodes, items): &(NodeSet, Vec<PreviewItem>)| {
+            let node = nodes.first().expect("a group has a node");
+            shape_on(items, node)
+        };
+        while let Some(group) = groups.first() {
+            let (first, shape) = (&group.0, shape_of(group));
+            let (alike, others): (Vec<_>, Vec<_>) =
+                groups.iter().cloned().partition(|group| shape_of(group) == shape);
+            let turns: Vec<PreviewItem> = alike
+                .iter()
+                .map(|(nodes, items)| block_of(nodes, items))
+                .collect();
+            let all = alike
+                .iter()
+                .fold(NodeSet::default(), |all, (nodes, _)| all.with_all(nodes));
+            match turns.len() {
+                1 => found.extend(turns),
+                _ => found.push(PreviewItem::Loop {
+                    title: format!("on {all}{manner}"),
+                    example: first.to_string(),
+                    turns: turns.into_iter().map(|turn| vec![turn]).collect(),
+                }),
+            }
+            groups = others;
+        }
+        found
+    }
+
+    /// How the nodes of an `on` are taken.
+    fn manner(&self, context: &BlockContext, on: &OnStep) -> String {
+        let text = |written: &Spanned<Expression>| self.message(context, written);
+        let mode = match &on.mode {
+            Mode::Serially => "one after another".to_owned(),
+            Mode::InParallel => "all at once".to_owned(),
+            Mode::InBatches(sizes) => {
+                let sizes: Vec<String> = sizes.iter().map(text).collect();
+                format!("in batches of {}", sizes.join(" "))
+            }
+            Mode::By(variable) => format!("one {variable} after another"),
+        };
+        let options = on.options.iter().filter_map(|option| match &option.node {
+            OnOption::Last(fact) => Some(format!(", {} last", fact.node)),
+            OnOption::Tolerating(count) => Some(format!(", of which {} may fail", text(count))),
+            OnOption::AtMost(count) => Some(format!(", at most {} at once", text(count))),
+            _ => None,
+        });
+        format!(", {mode}{}", options.collect::<String>())
+    }
+}
