@@ -9,6 +9,7 @@ mod corpus;
 mod docs;
 mod expanded_for_real;
 mod facts;
+mod failing_programs;
 mod file_cycles;
 mod golden;
 mod golden_check;
