@@ -116,7 +116,11 @@ pub(in crate::check) fn behind(words: &[Word]) -> Vec<WrappedCommand> {
     }
     match name {
         "su" | "runuser" | "script" => {
-            if let Some(text) = after_option(&words[1..], "-c", &["--command", "--session-command"]) {
+            // After `runuser -u USER --`, a `-c` belongs to the command, as in `psql -c`.
+            let is_direct = matches!(words, [_, option, _, end, ..] if option[0] == "-u" && end[0] == "--");
+            if !is_direct
+                && let Some(text) = after_option(&words[1..], "-c", &["--command", "--session-command"])
+            {
                 return vec![WrappedCommand::Text(text, Dialect::Other)];
             }
             if name != "runuser" {
@@ -311,6 +315,7 @@ mod tests {
             ("su - root -c reboot", "text reboot"),
             ("su -lc reboot root", "text reboot"),
             ("runuser -u root -- reboot", "reboot"),
+            ("runuser -u postgres -- psql -c x", "psql -c x"),
             ("xargs -r -n 1 kill -9", "kill -9"),
             ("/bin/sh -ec reboot", "text reboot"),
             ("bash -o pipefail -c reboot", "text reboot"),
