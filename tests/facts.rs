@@ -17,6 +17,8 @@ use quorate::project::{InventoryChoice, Project};
 use quorate::syntax::{Expression, Statement, Test, parse_script};
 use quorate::value::Truth;
 
+mod takeover;
+
 const FACTS: [&str; 11] = [
     "health",
     "mds",
