@@ -134,6 +134,15 @@ impl Bypasses {
         }
         for (index, entry) in declared.services.entries.iter().enumerate() {
             all.add_own_command(&entry.item, index);
+            let unit = declared.settings.unit(&entry.module, &entry.name);
+            for name in unit
+                .iter()
+                .flat_map(|unit| unit.names.iter().chain(&unit.given_names))
+            {
+                all.units
+                    .entry(name.trim_end_matches(".service").to_owned())
+                    .or_insert(index);
+            }
         }
         for (index, entry) in declared.verbs.entries.iter().enumerate() {
             if entry.item.stands_for.is_empty() {
@@ -266,13 +275,11 @@ impl Bypasses {
         if let Some(owner) = unit.split_once('@').and_then(|(name, _)| self.units.get(name)) {
             return vec![*owner];
         }
-        if !unit.contains(['*', '?', '[']) {
-            return Vec::new();
-        }
+        let is_pattern = |name: &str| name.contains(['*', '?', '[']);
         let named = self
             .units
             .iter()
-            .filter(|(name, _)| super::pattern::meet(unit, name));
+            .filter(|(name, _)| (is_pattern(unit) || is_pattern(name)) && super::pattern::meet(unit, name));
         named.map(|(_, owner)| *owner).collect()
     }
 
@@ -346,6 +353,10 @@ fn managed<'w>(words: &[&'w str]) -> Option<(&'static str, Vec<&'w str>)> {
         _ if is_script => (*told.first()?, vec![command]),
         "service" | "rc-service" | "invoke-rc.d" => (*told.get(1)?, vec![*told.first()?]),
         "systemctl" | "initctl" | "supervisorctl" | "sv" | "monit" => (*told.first()?, told[1..].to_vec()),
+        "docker" | "podman" => {
+            let told = told.strip_prefix(&["container"]).unwrap_or(&told);
+            (*told.first()?, told[1..].to_vec())
+        }
         // Of upstart.
         "stop" | "start" | "restart" => (command, told),
         _ => return None,

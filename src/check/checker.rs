@@ -7,6 +7,7 @@ use super::findings::{Findings, list_names};
 use super::program::ParameterDefinition;
 use super::reading::{NamedValue, Reference, Seen};
 use super::scope::{Binding, Role, Scope};
+use super::settings::{Setting, SettingError};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeSet};
 use crate::syntax::Variable;
@@ -185,8 +186,8 @@ impl Checker<'_, '_> {
         words: Option<Arc<Vec<String>>>,
     ) {
         let text = name.node.as_str();
-        let is_reserved =
-            matches!(text, "node" | "cluster" | "it") || self.inventory.variables.contains_key(text);
+        let is_reserved = matches!(text, "node" | "cluster" | "it")
+            || (!self.is_built_in && self.inventory.variables.contains_key(text));
         if is_reserved {
             self.findings.push(NameError::ReservedName {
                 name: name.node.clone(),
@@ -199,6 +200,12 @@ impl Checker<'_, '_> {
                 name: name.node.clone(),
                 at: name.span,
                 first,
+            });
+        } else if let Some(setting) = self.declared.settings.own(&self.module, text) {
+            self.findings.push(NameError::ShadowedName {
+                name: name.node.clone(),
+                at: name.span,
+                first: Some(setting.span),
             });
         } else if !self.is_built_in
             && let Found::One(index) = self.declared.constants.find(&self.module, text)
@@ -294,6 +301,18 @@ impl Checker<'_, '_> {
             "cluster" => return Type::String,
             _ => {}
         }
+        if let Some((kind, span)) = self
+            .setting(&name.node)
+            .map(|setting| (setting.kind.clone(), setting.span))
+        {
+            self.refer(name.span, span);
+            if kind == Type::Secret {
+                self.findings
+                    .push_setting(SettingError::secret_outside_environment(&name.node, name.span));
+                return Type::Any;
+            }
+            return kind;
+        }
         if let Some(index) = self.find_one(&self.declared.constants, name) {
             self.learned.used.insert(Definition::Constant(index));
             let known = self.learned.constants.get(index);
@@ -310,6 +329,16 @@ impl Checker<'_, '_> {
         }
         self.report_unknown_variable(name);
         Type::Any
+    }
+
+    /// The setting or client that `$name` means here.
+    pub(super) fn setting(&self, name: &str) -> Option<&Setting> {
+        let is_taken = || {
+            !matches!(self.declared.constants.find(&self.module, name), Found::Nothing)
+                || self.inventory.variables.contains_key(name)
+        };
+        let setting = self.declared.settings.find(&self.module, name, is_taken);
+        setting.filter(|_| self.scope.get(name).is_none())
     }
 
     fn node_in_hand(&mut self, at: Span) -> Type {

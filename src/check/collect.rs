@@ -1,4 +1,5 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
+use std::sync::Arc;
 
 use super::bypass::Bypasses;
 use super::error::{EffectError, NameError, UseError};
@@ -7,7 +8,9 @@ use super::model::{CommandPattern, ModelDefinition};
 use super::program::{Constant, FactDefinition, GuardDefinition, ParameterDefinition, VerbDefinition};
 use super::program::{Membership, Module, ServiceDefinition};
 use super::services::{ServiceNotes, collect_service};
+use super::settings::{Settings, is_setting_statement};
 pub(super) use super::symbol_table::{Entry, Found, SymbolTable};
+use super::visibility::Visibility;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
 use crate::syntax::{
@@ -39,6 +42,8 @@ pub(super) struct Declared {
     /// The plain commands that go round what is declared.
     pub(super) bypasses: Bypasses,
     pub(super) standard_modules: HashSet<String>,
+    pub(super) visibility: Arc<Visibility>,
+    pub(super) settings: Settings,
     pub(super) title: Option<String>,
 }
 
@@ -67,12 +72,32 @@ impl Declared {
 }
 
 /// Reads the declarations of all modules and of the script.
-pub(super) fn collect_declarations(modules: &[Module], main: &Module, findings: &mut Findings) -> Declared {
+pub(super) fn collect_declarations(
+    modules: &[Module],
+    main: &Module,
+    inventory: &Inventory,
+    findings: &mut Findings,
+) -> Declared {
     let mut declared = Declared::default();
     for module in modules {
         collect_module(module, false, &mut declared, findings);
     }
     collect_module(main, true, &mut declared, findings);
+    declared.visibility = Arc::new(Visibility::new(modules, main, inventory));
+    for visibility in [
+        &mut declared.facts.visibility,
+        &mut declared.guards.visibility,
+        &mut declared.services.visibility,
+        &mut declared.verbs.visibility,
+        &mut declared.constants.visibility,
+    ] {
+        visibility.clone_from(&declared.visibility);
+    }
+    declared.constants.hide_new(|_| true);
+    declared
+        .facts
+        .hide_new(|name| inventory.group(name).is_some() || inventory.find(name).is_some());
+    declared.settings = Settings::collect(modules, &declared, inventory, findings);
     declared.models.sort_by_key(|entry| entry.module != main.name);
     for module in modules.iter().chain([main]) {
         check_with(module, &declared, findings);
@@ -88,6 +113,7 @@ fn collect_module(module: &Module, is_main: bool, declared: &mut Declared, findi
     }
     for statement in &module.script.statements {
         match &statement.node {
+            node if !is_main && is_setting_statement(&module.script, node) => {}
             Statement::Declaration(declaration) => {
                 collect_declaration(module, is_main, declaration, declared, findings);
             }

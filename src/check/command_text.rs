@@ -200,7 +200,13 @@ impl Checker<'_, '_> {
         for part in &template.parts {
             match &part.node {
                 TemplatePart::Text(written) => text.add_text(written, part.span),
-                TemplatePart::Variable(variable) => text.add_value(self.known_words(variable), part.span),
+                TemplatePart::Variable(variable) => match self.setting(&variable.name.node) {
+                    // A client is judged by its usual name, however this installation calls it.
+                    Some(setting) if setting.kind == Type::Command => {
+                        text.add_text(&setting.default.to_string(), part.span)
+                    }
+                    _ => text.add_value(self.known_words(variable), part.span),
+                },
             }
         }
         text

@@ -28,6 +28,12 @@ impl<'a> Findings<'a> {
         self.problems.push_meant(finding, self.meant.take());
     }
 
+    /// Reports a wrong setting. No override can make up for it.
+    pub(super) fn push_setting(&mut self, finding: super::settings::SettingError) {
+        self.is_broken = true;
+        self.problems.push(finding);
+    }
+
     /// The known name that was meant by `wanted`, which is reported next.
     pub(super) fn nearest<'b>(
         &self,

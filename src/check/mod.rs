@@ -31,12 +31,14 @@ mod reading;
 mod safety;
 mod scope;
 mod services;
+mod settings;
 mod shadows;
 mod shell;
 mod statements;
 mod symbol_table;
 mod types;
 mod uses;
+mod visibility;
 
 pub use error::{
     CheckError, CommandError, EffectError, NameError, NodeError, SafetyError, ServiceError, TypeError,
@@ -50,6 +52,8 @@ pub use program::{
     Program, ServiceDefinition, VerbDefinition,
 };
 pub use reading::{NamedValue, Reading, Reference};
+pub(crate) use settings::{Setting, UnitDefinition, is_setting_statement};
+pub(crate) use shell::{ProgramCall, find_program_calls};
 pub use uses::{Use, find_uses};
 
 use std::sync::Arc;
@@ -89,7 +93,7 @@ pub fn read_scripts(
             at: Span::new(main.base, main.base),
         });
     }
-    let declared = collect::collect_declarations(modules, main, &mut findings);
+    let declared = collect::collect_declarations(modules, main, inventory, &mut findings);
     check_declared(modules, main, Extent::Whole, inventory, declared, &mut findings)
 }
 
@@ -105,7 +109,7 @@ pub fn check_line(
     problems: &mut Problems,
 ) -> Option<Program> {
     let mut findings = Findings::new(problems);
-    let mut declared = collect::collect_declarations(modules, line, &mut findings);
+    let mut declared = collect::collect_declarations(modules, line, inventory, &mut findings);
     for statement in &line.script.statements {
         if let Statement::Declaration(declaration) = &statement.node {
             uses::refuse_in_session(declaration, statement.span, &mut findings);
@@ -210,6 +214,8 @@ fn make_program(mut declared: Declared, learned: Learned, main: &Module, body: B
         groups: declared.groups.into_iter().collect(),
         standard_modules: declared.standard_modules,
         reads_limit: learned.limit_readers.contains(&main.name),
+        bystanders: declared.visibility.bystanders.clone(),
+        settings: declared.settings,
         bypasses: declared.bypasses,
         looking: learned.looking,
         judged: Arc::default(),

@@ -5,10 +5,11 @@ use foldhash::HashMap;
 
 use super::bypass::Bypasses;
 use super::model::ModelDefinition;
+use super::settings::Settings;
 use crate::diagnostic::{Span, Spanned};
 use crate::guard::Budget;
 use crate::inventory::Inventory;
-use crate::syntax::{Block, Expression, GuardCall, Script, Template, Test, Variable};
+use crate::syntax::{Block, Expression, GuardCall, Script, Template, TemplatePart, Test, Variable};
 use crate::value::Type;
 
 /// A file that takes part: the script itself or a module it uses.
@@ -53,6 +54,9 @@ pub struct Program {
     /// The modules that come with quorate.
     pub(super) standard_modules: HashSet<String>,
     pub(super) reads_limit: bool,
+    /// The modules that are loaded only because the inventory lists their systems.
+    pub(crate) bystanders: HashSet<String>,
+    pub(crate) settings: Settings,
     /// The plain commands that go round what is declared.
     pub(super) bypasses: Bypasses,
     /// Parameters that are carried out where one only looks, and where that is.
@@ -254,6 +258,37 @@ impl Program {
         self.standard_modules.contains(module)
     }
 
+    /// The setting or client that `$name` means in `module`, unless a variable in scope has that name.
+    pub(crate) fn setting(
+        &self,
+        module: &str,
+        name: &str,
+        inventory: &Inventory,
+    ) -> Option<&super::settings::Setting> {
+        self.settings.find(module, name, || {
+            self.constant(module, name).is_some() || inventory.variables.contains_key(name)
+        })
+    }
+
+    /// Whether a standard module wrote a command for its system. `files` works on the user's behalf, and so does a
+    /// command that was passed in.
+    pub(crate) fn is_module_command(&self, module: &str, template: &Template) -> bool {
+        let is_passed_in = matches!(template.parts.first().map(|part| &part.node),
+            Some(TemplatePart::Variable(first)) if self.settings.own(module, &first.name.node).is_none());
+        self.is_standard(module) && module != "files" && !is_passed_in
+    }
+
+    /// The command of a service for an action, with the unit or container that the inventory names.
+    pub(crate) fn service_command<'p>(
+        &'p self,
+        service: &'p ServiceDefinition,
+        action: &str,
+    ) -> &'p Template {
+        let unit = self.settings.unit(&service.module, &service.name);
+        unit.and_then(|unit| unit.commands.get(action))
+            .unwrap_or(&service.command)
+    }
+
     /// Whether the script itself uses the group `outside_limit`.
     pub(crate) fn reads_limit(&self) -> bool {
         self.reads_limit
@@ -332,7 +367,9 @@ impl Program {
 
 /// Every definition once: each stands under its full name, which has a dot.
 fn all<T>(map: &HashMap<String, Arc<T>>, name_of: impl Fn(&T) -> (&String, &String)) -> Vec<&Arc<T>> {
-    let full = map.iter().filter(|(key, _)| key.contains('.'));
+    let full = map
+        .iter()
+        .filter(|(key, _)| key.contains('.') && !key.contains(' '));
     let mut found: Vec<&Arc<T>> = full.map(|(_, definition)| definition).collect();
     found.sort_by(|left, right| name_of(left).cmp(&name_of(right)));
     found
@@ -341,5 +378,7 @@ fn all<T>(map: &HashMap<String, Arc<T>>, name_of: impl Fn(&T) -> (&String, &Stri
 /// Definitions are kept under `module.name`, and under `name` alone where only one module has it.
 fn look_up<'a, T>(map: &'a HashMap<String, Arc<T>>, module: &str, name: &str) -> Option<&'a Arc<T>> {
     // Names are looked up at each step: to put them together so takes a third of what `format!` does.
-    map.get(&[module, ".", name].concat()).or_else(|| map.get(name))
+    map.get(&[module, ".", name].concat())
+        .or_else(|| map.get(name))
+        .or_else(|| map.get(&[module, " ", name].concat()))
 }

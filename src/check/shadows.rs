@@ -10,7 +10,10 @@ use crate::library::is_later_name;
 
 /// Reports definitions that would hide those of a used module, and with them its guards.
 pub(super) fn check_shadows(modules: &[Module], main: &Module, declared: &Declared, findings: &mut Findings) {
-    let seen = collect_seen(modules, main);
+    let mut seen = collect_seen(modules, main);
+    for names in seen.values_mut() {
+        names.retain(|name| !declared.visibility.bystanders.contains(name));
+    }
     report_hidden("constant", &declared.constants, &seen, findings);
     report_hidden("fact", &declared.facts, &seen, findings);
     report_hidden("guard", &declared.guards, &seen, findings);

@@ -1,16 +1,22 @@
 use std::collections::HashSet;
+use std::sync::Arc;
 
 use foldhash::HashMap;
 
 use super::program::Module;
+use super::visibility::{Candidate, Visibility};
 use crate::diagnostic::{Span, Spanned};
-use crate::library::is_later_name;
+use crate::library::{is_later_name, release_of_name};
 
 /// All definitions of one kind, found by `module.name`, or by `name` where only one module has it.
 pub(super) struct SymbolTable<T> {
     pub(super) entries: Vec<Entry<T>>,
     full: HashMap<String, usize>,
     short: HashMap<String, Vec<usize>>,
+    kind: &'static str,
+    pub(super) visibility: Arc<Visibility>,
+    /// The entries that a bare name finds only in shipped files.
+    hidden: HashSet<usize>,
 }
 
 /// A definition and where it comes from.
@@ -37,6 +43,9 @@ impl<T> Default for SymbolTable<T> {
             entries: Vec::new(),
             full: HashMap::default(),
             short: HashMap::default(),
+            kind: "",
+            visibility: Arc::default(),
+            hidden: HashSet::new(),
         }
     }
 }
@@ -47,7 +56,7 @@ impl<T> SymbolTable<T> {
     pub(super) fn add(
         &mut self,
         module: &Module,
-        kind: &str,
+        kind: &'static str,
         name: &Spanned<String>,
         item: T,
     ) -> Result<(), Span> {
@@ -55,6 +64,7 @@ impl<T> SymbolTable<T> {
         if let Some(first) = self.full.get(&full) {
             return Err(self.entries[*first].span);
         }
+        self.kind = kind;
         let index = self.entries.len();
         self.full.insert(full, index);
         self.short.entry(name.node.clone()).or_default().push(index);
@@ -69,12 +79,31 @@ impl<T> SymbolTable<T> {
         Ok(())
     }
 
-    /// Those of the definitions with one name that it may mean where no module is named.
-    fn meant(&self, places: &[usize]) -> Vec<usize> {
-        let gives_way = |place: &usize| self.entries[*place].gives_way;
-        let yields = !places.iter().all(gives_way);
-        let meant = places.iter().filter(|place| !(yields && gives_way(place)));
-        meant.copied().collect()
+    /// Hides new names of standard modules from users' scripts, where they may already mean something else.
+    pub(super) fn hide_new(&mut self, may_be_taken: impl Fn(&str) -> bool) {
+        for (index, entry) in self.entries.iter().enumerate() {
+            if entry.gives_way
+                && may_be_taken(&entry.name)
+                && release_of_name(&entry.module, self.kind, &entry.name).is_none()
+            {
+                self.hidden.insert(index);
+            }
+        }
+    }
+
+    /// Those of the definitions of `name` that it may mean in `module`.
+    fn meant(&self, module: &str, name: &str, places: &[usize]) -> Vec<usize> {
+        let visible = places
+            .iter()
+            .filter(|index| !self.hidden.contains(index) || self.visibility.is_shipped(module));
+        let candidates = visible.map(|&index| Candidate {
+            index,
+            module: &self.entries[index].module,
+            is_built_in: self.entries[index].is_built_in,
+        });
+        let mut candidates = candidates.collect();
+        self.visibility.narrow(module, (self.kind, name), &mut candidates);
+        candidates.iter().map(|candidate| candidate.index).collect()
     }
 
     /// What `name` means in `module`: its own, else the only one of that name, else `other.name`.
@@ -83,7 +112,8 @@ impl<T> SymbolTable<T> {
             if let Some(own) = short.iter().find(|index| self.entries[**index].module == module) {
                 return Found::One(*own);
             }
-            return match self.meant(short).as_slice() {
+            return match self.meant(module, name, short).as_slice() {
+                [] => Found::Nothing,
                 [one] => Found::One(*one),
                 several => Found::Several(several.to_vec()),
             };
@@ -112,23 +142,30 @@ impl<T> SymbolTable<T> {
         self.short.keys().map(String::as_str)
     }
 
-    /// The map that a program looks things up in.
-    pub(super) fn into_map(self) -> HashMap<String, std::sync::Arc<T>> {
-        let single: HashSet<usize> = self
-            .short
-            .values()
-            .map(|places| self.meant(places))
-            .filter(|meant| meant.len() == 1)
-            .map(|meant| meant[0])
-            .collect();
-        let mut map = HashMap::default();
-        for (index, entry) in self.entries.into_iter().enumerate() {
-            let item = std::sync::Arc::new(entry.item);
-            if single.contains(&index) {
-                map.insert(entry.name.clone(), item.clone());
+    /// The map that a program looks things up in. Its keys are `module.name`; `name` where that means one thing; and
+    /// `viewer name` where a module sees something else.
+    pub(super) fn into_map(self) -> HashMap<String, Arc<T>> {
+        let mut keys: Vec<(String, usize)> = Vec::new();
+        for (name, places) in &self.short {
+            if let [only] = places[..]
+                && !self.hidden.contains(&only)
+            {
+                keys.push((name.clone(), only));
+                continue;
             }
-            map.insert(format!("{}.{}", entry.module, entry.name), item);
+            for viewer in self.visibility.modules().chain([""]) {
+                if let Found::One(index) = self.find(viewer, name) {
+                    keys.push((format!("{viewer} {name}"), index));
+                }
+            }
         }
-        map
+        let items: Vec<Arc<T>> = self
+            .entries
+            .into_iter()
+            .map(|entry| Arc::new(entry.item))
+            .collect();
+        let keys = keys.into_iter().chain(self.full);
+        keys.map(|(key, index)| (key, Arc::clone(&items[index])))
+            .collect()
     }
 }

@@ -9,7 +9,7 @@ use super::exit::{Exit, Stop};
 use super::run::prepare_opened;
 use super::streams::error_style;
 use crate::inventory::NodeSet;
-use crate::project::{InventoryChoice, Project, read_limit};
+use crate::project::{InventoryChoice, read_limit};
 
 /// Copies files and folders to nodes: a run like any other.
 pub(super) fn copy_files(flags: &CopyFlags, color: Color) -> Result<Exit, Stop> {
@@ -23,7 +23,7 @@ pub(super) fn copy_files(flags: &CopyFlags, color: Color) -> Result<Exit, Stop> 
     if let Some(missing) = files.iter().find(|file| !Path::new(file).exists()) {
         return Err(Stop::Usage(format!("there is no {missing} on this machine")));
     }
-    let mut project = Project::new(&flags.cluster.choice_or(InventoryChoice::Found))?;
+    let mut project = flags.cluster.open(InventoryChoice::Found)?;
     let nodes = read_limit(nodes, project.inventory())?;
     let problems = project.check_text("copy", &write_runbook(flags, files.len(), &nodes));
     let mut set = vec![format!("target={target}")];
@@ -67,7 +67,7 @@ pub(super) fn fetch_files(flags: &FetchFlags, color: Color) -> Result<Exit, Stop
             "{folder}: the last word is the folder of this machine where the files go"
         )));
     }
-    let mut project = Project::new(&flags.cluster.choice_or(InventoryChoice::Found))?;
+    let mut project = flags.cluster.open(InventoryChoice::Found)?;
     let as_root = if flags.as_root { ", as root" } else { "" };
     let mut text =
         "## Fetches files from a set of nodes.\nrunbook fetch-files\n\nparam folder: path\n".to_owned();

@@ -26,7 +26,7 @@ pub(super) fn tell_runbooks(flags: &RunbooksFlags) -> Result<Exit, Stop> {
         };
         match (&flags.to, list_module(known.name)) {
             (Some(folder), _) => write_new(&folder.join(known.file), known.text)?,
-            (None, Some(entries)) => print(&describe_module(&entries))?,
+            (None, Some(entries)) => print(&(describe_module(&entries) + &describe_settings(known.name)))?,
             (None, None) => print(known.text)?,
         }
     }
@@ -46,6 +46,32 @@ fn list_all() -> String {
         table(MODULES),
         table(CLUSTERS)
     )
+}
+
+/// The settings of a standard module, with their types and defaults.
+fn describe_settings(module: &str) -> String {
+    let mut project = Project::simulated();
+    project.check_text(&format!("stdlib/{module}"), &format!("use {module}\n"));
+    let settings = project
+        .program()
+        .into_iter()
+        .flat_map(|program| program.settings.of_module(module));
+    let rows = settings.map(|setting| {
+        let default = match setting.default.to_string().as_str() {
+            "" => String::new(),
+            default => format!(" = {default}"),
+        };
+        format!(
+            "  {}: {}{default}\n      {}\n",
+            setting.name,
+            setting.kind,
+            setting.about.as_deref().unwrap_or_default()
+        )
+    });
+    match rows.collect::<Vec<_>>().concat().as_str() {
+        "" => String::new(),
+        rows => format!("\nSettings: [systems.{module}] in cluster.toml\n{rows}"),
+    }
 }
 
 /// What a module declares, kind by kind.

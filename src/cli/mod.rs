@@ -16,6 +16,7 @@ mod exit;
 mod expand;
 mod format;
 mod history;
+mod init;
 mod inventory;
 mod library;
 mod lsp;
@@ -30,6 +31,7 @@ mod repl;
 mod resume;
 mod run;
 mod show;
+mod status;
 mod streams;
 mod watch;
 
@@ -113,6 +115,8 @@ fn carry_out_command_line() -> ExitCode {
 
 fn carry_out_command(command: &Command, color: Color) -> Result<Exit, Stop> {
     match command {
+        Command::Init(flags) => init::write_inventory(flags),
+        Command::Status(flags) => status::show_status(flags, color),
         Command::Repl(flags) => repl::open_prompt(flags, color),
         Command::Run(flags) => run::run_script(flags, color),
         Command::On(flags) => on::run_on_nodes(flags, color),

@@ -36,7 +36,7 @@ pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> 
             "`{flag}` stands after the command and would be a part of it: write it before the nodes; if the command has such a flag, put the whole command in quotes"
         )));
     }
-    let mut project = open_cluster(flags)?;
+    let mut project = flags.cluster.apply(open_cluster(flags)?);
     let nodes = read_limit(&flags.nodes, project.inventory())?;
     let problems = project.check_text("on", &write_runbook(flags, &nodes));
     let opened = (project, problems);

@@ -29,6 +29,8 @@ pub(super) struct PlanRequest<'a> {
     pub needs_secrets: bool,
     /// Whether it is only read, so that parameters may have no value.
     pub is_outline: bool,
+    /// `--become`.
+    pub becomes: bool,
 }
 
 impl<'a> PlanRequest<'a> {
@@ -41,6 +43,7 @@ impl<'a> PlanRequest<'a> {
             former_overrides: &[],
             needs_secrets: true,
             is_outline: false,
+            becomes: flags.cluster.becomes,
         })
     }
 }
@@ -72,6 +75,9 @@ pub(super) fn prepare_plan(
     request: PlanRequest<'_>,
     style: Style,
 ) -> Result<PreparedPlan, Stop> {
+    if request.becomes {
+        project.become_root();
+    }
     let mut given = request.given;
     let inventory = project.inventory().clone();
     let limit = request

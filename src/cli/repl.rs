@@ -5,7 +5,7 @@ use super::arguments::{Color, ReplFlags, RunFlags, RunbookFlags};
 use super::exit::{Exit, Stop};
 use super::run::{check_ssh_config, run_script};
 use super::streams::{is_coloured, is_live, say};
-use crate::project::{InventoryChoice, Project, history_file};
+use crate::project::{InventoryChoice, history_file};
 use crate::repl::{PromptOptions, converse};
 
 /// Whether somebody sits there to talk with.
@@ -19,7 +19,7 @@ pub(super) fn open_prompt(flags: &ReplFlags, color: Color) -> Result<Exit, Stop>
         return run_script(&as_script(flags), color);
     }
     check_ssh_config(flags.ssh.ssh_config.as_deref())?;
-    let project = Project::new(&flags.cluster.choice_or(InventoryChoice::FoundOrSimulated))?;
+    let project = flags.cluster.open(InventoryChoice::FoundOrSimulated)?;
     if flags.cluster.sim.is_none() && project.is_simulated() {
         say("no inventory found: this is the simulated cluster\n");
     }

@@ -246,6 +246,7 @@ fn prepare(flags: &ResumeFlags, interrupted: &Interrupted, style: Style) -> Resu
         former_overrides: &opening.overrides,
         needs_secrets: true,
         is_outline: false,
+        becomes: flags.becomes || interrupted.became_root(),
     };
     prepare_plan(interrupted.open(flags.inventory.as_deref())?, request, style)
 }

@@ -346,12 +346,12 @@ impl Context<'_> {
         Ok(match reply {
             Reply::Ran { status: 0, .. } => Truth::Yes,
             Reply::Ran { status, .. } if no.contains(&Value::Int(i64::from(status))) => Truth::No,
-            Reply::Ran { status, errors, .. } => {
-                let said = errors
-                    .trim()
-                    .lines()
-                    .last()
-                    .map_or(String::new(), |line| format!(": {line}"));
+            Reply::Ran {
+                status,
+                errors,
+                output,
+            } => {
+                let said = super::probe::error_summary(&errors, &output);
                 Truth::Unknown(
                     format!(
                         "{}{said}",

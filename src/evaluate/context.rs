@@ -133,6 +133,14 @@ impl Frame {
         frame
     }
 
+    /// The same place with a variable whose value is not available, so that whatever uses it fails.
+    pub(crate) fn without(&self, name: &str) -> Frame {
+        Frame {
+            scope: self.scope.bind(name, None),
+            ..self.clone()
+        }
+    }
+
     /// The same place, looking at a row: its columns are names, and it is `$it`.
     #[must_use]
     pub fn looking_at(&self, row: Arc<Row>) -> Frame {
@@ -149,7 +157,7 @@ pub struct Scope(Option<Rc<Binding>>);
 #[derive(Debug)]
 struct Binding {
     name: String,
-    value: Value,
+    value: Option<Value>,
     older: Scope,
     /// Of this variable and all older ones.
     fingerprint: OnceCell<u64>,
@@ -161,7 +169,9 @@ impl Hash for Scope {
             *binding.fingerprint.get_or_init(|| {
                 let mut hasher = FixedState::default().build_hasher();
                 (&binding.name, &binding.older).hash(&mut hasher);
-                binding.value.fingerprint(&mut hasher);
+                if let Some(value) = &binding.value {
+                    value.fingerprint(&mut hasher);
+                }
                 hasher.finish()
             })
         });
@@ -187,6 +197,10 @@ impl Scope {
     /// This scope with one more variable.
     #[must_use]
     pub fn with(&self, name: &str, value: Value) -> Scope {
+        self.bind(name, Some(value))
+    }
+
+    fn bind(&self, name: &str, value: Option<Value>) -> Scope {
         Scope(Some(Rc::new(Binding {
             name: name.to_owned(),
             value,
@@ -197,6 +211,10 @@ impl Scope {
 
     /// The value of a variable.
     pub fn get(&self, name: &str) -> Option<&Value> {
+        self.find(name)?.as_ref()
+    }
+
+    pub(super) fn find(&self, name: &str) -> Option<&Option<Value>> {
         let mut scope = self;
         while let Some(binding) = &scope.0 {
             if binding.name == name {

@@ -50,8 +50,13 @@ impl Context<'_> {
             }
             Expression::Group(inner) => self.evaluate(frame, inner)?,
             Expression::Pipeline { source, filters } => {
-                let source = self.evaluate(frame, source)?;
-                self.pipe(frame, source, filters)?
+                let value = self.evaluate(frame, source)?;
+                match (self.pipe(frame, value, filters), &source.node) {
+                    (Err(Stop::Fail(error)), Expression::Command(call)) if !call.acts => {
+                        return Err(self.with_cause(frame, call, *error, at));
+                    }
+                    (result, _) => result?,
+                }
             }
             Expression::On(on) => self.probe_on(frame, on, at)?,
             Expression::Locally(body) => {
@@ -208,8 +213,9 @@ impl Context<'_> {
 
     pub(super) fn variable(&self, frame: &Frame, variable: &Variable, at: Span) -> Result<Value, Stop> {
         let name = variable.name.node.as_str();
-        let mut value = match frame.scope.get(name) {
-            Some(value) => value.clone(),
+        let mut value = match frame.scope.find(name) {
+            Some(Some(value)) => value.clone(),
+            Some(None) => return Err(unknown(name, "only the run knows it", at)),
             None => self.outer_variable(frame, name, at)?,
         };
         for field in &variable.fields {
@@ -229,6 +235,16 @@ impl Context<'_> {
             }
             "cluster" => return Ok(Value::text(self.inventory.name.as_str())),
             _ => {}
+        }
+        if let Some(setting) = self.program.setting(&frame.module, name, self.inventory) {
+            let value = setting.value(frame.place.node(), self.inventory).cloned();
+            return value.ok_or_else(|| {
+                EvaluateError::NeedsNode {
+                    what: format!("`${name}`"),
+                    at,
+                }
+                .into()
+            });
         }
         if let Some(constant) = self.program.constant(&frame.module, name) {
             return self.evaluate(
@@ -302,7 +318,8 @@ impl Context<'_> {
             Expression::Text(template) => self.command_line(frame, template),
             Expression::Group(inner) => self.command(frame, inner),
             _ => match self.evaluate(frame, written)? {
-                Value::Command(command) => Ok(CommandLine::from_quoted(Value::Command(command).to_string())),
+                Value::Command(command) => Ok(CommandLine::from_quoted(Value::Command(command).to_string())
+                    .with_privilege(self.privilege(frame, None))),
                 Value::Unknown(why) => {
                     let what = "the command".to_owned();
                     Err(EvaluateError::Unknown {

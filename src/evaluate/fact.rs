@@ -30,7 +30,12 @@ impl Context<'_> {
             true => "[]".to_owned(),
             false => format!("{arguments:?}"),
         };
-        let key = [&fact.module, ".", &fact.name, "(", &given, ")@", node].concat();
+        let user = if self.measured.as_root.get() {
+            " as root"
+        } else {
+            ""
+        };
+        let key = [&fact.module, ".", &fact.name, "(", &given, ")@", node, user].concat();
         let circumstances = self.circumstances();
         if let Some(value) = self.measured.fact(&key, &circumstances) {
             return Ok(value);

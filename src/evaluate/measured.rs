@@ -1,4 +1,4 @@
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::fmt;
 use std::hash::BuildHasher;
 use std::rc::Rc;
@@ -81,6 +81,8 @@ pub struct Measured {
     /// What was asked by the facts that are being measured, the innermost last.
     asked: RefCell<Vec<Vec<Ask>>>,
     memo: Rc<Memo>,
+    /// Whether the evaluation is inside a block `as root`, which also covers the facts that it calls.
+    pub(super) as_root: Cell<bool>,
 }
 
 /// Answers a probe while the evaluation waits.
@@ -109,6 +111,7 @@ impl Measured {
             facts: RefCell::default(),
             asked: RefCell::default(),
             memo: Rc::clone(memo),
+            as_root: Cell::new(false),
         }
     }
 

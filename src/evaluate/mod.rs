@@ -27,5 +27,6 @@ pub use context::{Context, ExecutionTarget, Frame, Groups, Mask, Scope};
 pub use describe::{describe, describe_nodes, describe_quantifier};
 pub use error::EvaluateError;
 pub use measured::{Ask, Measured, Memo, Reply, Stop};
+pub(crate) use probe::error_summary;
 pub use probe::gather;
 pub use text::command_words;

@@ -2,10 +2,10 @@ use std::sync::Arc;
 
 use super::{Ask, Context, EvaluateError, ExecutionTarget, Frame, Reply, Stop};
 use crate::diagnostic::{Span, Spanned};
-use crate::inventory::NodeName;
+use crate::inventory::{NodeName, NodeSet};
 use crate::messages;
-use crate::syntax::{CommandCall, Expression, On};
-use crate::value::{Column, Row, Table, Type, Value};
+use crate::syntax::{CommandCall, Expression, On, OnOption};
+use crate::value::{Column, Privilege, Row, Table, Type, Value};
 
 /// How long a probe may take unless told.
 const PROBE_LIMIT: std::time::Duration = std::time::Duration::from_secs(30);
@@ -39,11 +39,7 @@ impl Context<'_> {
                 errors,
             } => {
                 if !self.accepted(frame, &call.named)?.contains(&i64::from(status)) {
-                    let said = errors
-                        .trim()
-                        .lines()
-                        .last()
-                        .map_or(String::new(), |line| format!(": {line}"));
+                    let said = error_summary(&errors, &output);
                     return Err(EvaluateError::ProbeFailed {
                         command,
                         node: place,
@@ -57,17 +53,48 @@ impl Context<'_> {
                 if let Some(Value::Regex(pattern)) = self.named(frame, &call.named, "expect", &Type::Regex)? {
                     let expected = regex::Regex::new(&pattern).expect("the checker has read it");
                     if !expected.is_match(output) {
-                        return Err(EvaluateError::OutputDiffers {
+                        let error = EvaluateError::OutputDiffers {
                             command,
                             node: place,
                             pattern: pattern.to_string(),
                             at,
-                        }
-                        .into());
+                        };
+                        return Err(if call.acts {
+                            error.into()
+                        } else {
+                            self.with_cause(frame, call, error, at)
+                        });
                     }
                 }
                 Ok(Value::text(output))
             }
+        }
+    }
+
+    /// Replaces an error about unexpected output with the command's own complaint, if it made one. Some clients
+    /// print theirs as a single line of normal output.
+    pub(super) fn with_cause(
+        &self,
+        frame: &Frame,
+        call: &CommandCall,
+        error: EvaluateError,
+        at: Span,
+    ) -> Stop {
+        match self.answered(frame, &call.command, &call.named, at) {
+            Ok((ask, Reply::Ran { output, errors, .. }))
+                if !errors.trim().is_empty() || output.trim().lines().count() == 1 =>
+            {
+                let node = ask.node.as_ref().map_or("this machine", NodeName::as_str);
+                let said = error_summary(&errors, &output);
+                let why = match error {
+                    EvaluateError::OutputDiffers { .. } => {
+                        messages::probe_printed(&ask.command, &node) + &said
+                    }
+                    _ => format!("{}{said} ({error})", messages::probe_printed(&ask.command, &node)),
+                };
+                EvaluateError::Said { why, at }.into()
+            }
+            _ => error.into(),
         }
     }
 
@@ -98,9 +125,15 @@ impl Context<'_> {
             Some(Value::Secret(secret)) => Some(secret),
             _ => None,
         };
+        let mut command = self.command(frame, command)?;
+        if self.named(frame, named, "as-root", &Type::Bool)? == Some(Value::Bool(false)) {
+            command.privilege = Privilege::Login;
+        } else if self.measured.as_root.get() && node.is_some() {
+            command.privilege = Privilege::Root;
+        }
         let ask = Ask {
             node,
-            command: self.command(frame, command)?,
+            command,
             limit,
             input,
         };
@@ -163,6 +196,16 @@ impl Context<'_> {
         if nodes.is_empty() && !on.or_none {
             return Err(EvaluateError::NoNodes { at: on.nodes.span }.into());
         }
+        let outer = self.measured.as_root.get();
+        self.measured
+            .as_root
+            .set(outer || on.options.iter().any(|option| option.node == OnOption::AsRoot));
+        let result = self.probe_nodes(frame, on, &nodes, at);
+        self.measured.as_root.set(outer);
+        result
+    }
+
+    fn probe_nodes(&self, frame: &Frame, on: &On, nodes: &NodeSet, at: Span) -> Result<Value, Stop> {
         if on.any {
             return self.probe_any(frame, on, nodes.iter(), at);
         }
@@ -202,6 +245,24 @@ impl Context<'_> {
             at,
         }
         .into())
+    }
+}
+
+/// What a failed command printed, after a colon; nothing if it printed nothing.
+///
+/// Some programs name the cause first and add advice or a stack trace, and others name it last. So this takes both
+/// ends of standard error, or else the last line of the output.
+pub(crate) fn error_summary(errors: &str, output: &str) -> String {
+    let mut lines = errors.trim().lines().map(str::trim);
+    match (lines.next(), lines.next_back()) {
+        // A long first line is a log record, not a message for people.
+        (Some(first), Some(last)) if first != last && first.len() <= 200 => format!(": {first} ... {last}"),
+        (_, Some(line)) | (Some(line), None) => format!(": {line}"),
+        (None, None) => output
+            .trim()
+            .lines()
+            .next_back()
+            .map_or_else(String::new, |line| format!(": {}", line.trim())),
     }
 }
 

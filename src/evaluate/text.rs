@@ -1,7 +1,8 @@
-use super::{Context, Frame, Stop};
+use super::{Context, ExecutionTarget, Frame, Stop};
 use crate::diagnostic::Spanned;
+use crate::inventory::NodeSet;
 use crate::syntax::{Expression, Quoting, Template, TemplatePart};
-use crate::value::{CommandLine, Value, quote};
+use crate::value::{CommandLine, Privilege, Value};
 
 impl Context<'_> {
     /// The text of a template, its values put in as they print.
@@ -96,19 +97,37 @@ impl Context<'_> {
         } else {
             text.trim()
         };
-        Ok(CommandLine::from_quoted(trimmed))
+        Ok(CommandLine::from_quoted(trimmed).with_privilege(self.privilege(frame, Some(template))))
+    }
+
+    /// Whether the inventory makes a command run as root. Runs and plans both decide by this.
+    pub(crate) fn privilege(&self, frame: &Frame, template: Option<&Template>) -> Privilege {
+        let installation = &self.inventory.installation;
+        if !installation.uses_root() {
+            return Privilege::Login;
+        }
+        let covers = |nodes: &NodeSet| match &frame.place {
+            ExecutionTarget::Node(node) => nodes.contains(node),
+            ExecutionTarget::Local => false,
+            // A plan shows a command whose node only the run will know.
+            ExecutionTarget::Nowhere => !nodes.is_empty(),
+        };
+        let module = &*frame.module;
+        if covers(&installation.root) {
+            return match self.program.is_standard(module) && module != "files" {
+                true => Privilege::RootWherePermitted,
+                false => Privilege::Root,
+            };
+        }
+        let is_of_module = template.is_some_and(|template| self.program.is_module_command(module, template));
+        match is_of_module && covers(&installation.root_for_modules) {
+            true => Privilege::RootWherePermitted,
+            false => Privilege::Login,
+        }
     }
 }
 
 /// A value as words of a command, quoted; a list is several words.
 pub fn command_words(value: &Value) -> String {
-    match value {
-        Value::List(values) => values
-            .iter()
-            .map(|value| quote(&value.to_string()).into_owned())
-            .collect::<Vec<String>>()
-            .join(" "),
-        Value::Command(command) => Value::Command(command.clone()).to_string(),
-        other => quote(&other.to_string()).into_owned(),
-    }
+    value.command_words()
 }

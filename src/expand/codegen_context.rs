@@ -93,6 +93,7 @@ impl CodegenContext {
         let code = format!("var(\"value_{}\")", variable.name);
         self.scope.variables.retain(|(known, _)| known != name);
         self.variables.retain(|(known, _)| known != name);
+        self.scope.hide_constant(name);
         if !variable.is_secret {
             self.scope.variables.push((name.to_owned(), code));
         }

@@ -96,7 +96,10 @@ impl Expander<'_> {
         arguments: &Arguments,
     ) -> Result<(String, String), super::ExpandError> {
         let command = match arguments.positional.first() {
-            Some(written) => self.command(function, scope, written)?,
+            Some(written) => {
+                let code = self.command(function, scope, written)?;
+                self.mark_probe(scope, written, code)
+            }
             None => "\"!f`succeeds` needs a command\"".to_owned(),
         };
         let limit = self.probe_limit(function, scope, &arguments.named)?;

@@ -65,7 +65,7 @@ impl Expander<'_> {
         let (key, value) = (function.local("key"), function.local("value"));
         function.line("if (place == \"@\") place = \"\"");
         let given: String = names.iter().map(|(name, _)| format!(" SUBSEP {name}")).collect();
-        function.line(format!("{key} = \"{name}\" SUBSEP place{given}"));
+        function.line(format!("{key} = \"{name}\" SUBSEP place in_root{given}"));
         function.line(format!("if ({key} in measured) return measured[{key}]"));
         for (name, kind) in &names {
             function.line(format!(
@@ -423,10 +423,12 @@ impl Expander<'_> {
         }
         helper.line(format!("{count} = split(substr({all}, 2), {names}, \" \")"));
         let node = helper.local("node");
-        let inner = match &on.each {
+        let mut inner = match &on.each {
             Some(name) => scope.with(&name.node, &node),
             None => scope.clone(),
         };
+        // The settings of the caller's node do not apply in the block.
+        inner.known.place = crate::evaluate::ExecutionTarget::Nowhere;
         let body = self.body_call(&inner, &on.body, &format!("{names}[{index}]"))?;
         helper.line(format!(
             "{made} = {}",
@@ -434,7 +436,18 @@ impl Expander<'_> {
         ));
         helper.line(format!("for ({index} = 1; {index} <= {count}; {index}++) {{"));
         helper.line(format!("{node} = \"n\" {names}[{index}]"));
-        helper.line(format!("{value} = {body}"));
+        if on
+            .options
+            .iter()
+            .any(|option| option.node == crate::syntax::OnOption::AsRoot)
+        {
+            let outer = helper.local("outer_user");
+            helper.line(format!(
+                "{outer} = in_root; in_root = \"%root \"; {value} = {body}; in_root = {outer}"
+            ));
+        } else {
+            helper.line(format!("{value} = {body}"));
+        }
         if on.any {
             helper.line(format!("if (!failed({value}) || needs({value})) return {value}"));
             helper.line(format!("{made} = {made} \"\\036\" esc(message({value}))"));

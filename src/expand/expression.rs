@@ -7,8 +7,8 @@ use super::function::Function;
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::{ExecutionTarget, Frame, describe};
 use crate::syntax::{
-    ArithmeticOperator, CommandCall, CompareOperator, Expression, FilterForm, NodeExpression, Quoting,
-    Template, TemplatePart, Variable,
+    ArithmeticOperator, CompareOperator, Expression, FilterForm, NodeExpression, Quoting, Template,
+    TemplatePart, Variable,
 };
 use crate::value::{Type, Value};
 
@@ -43,7 +43,13 @@ impl Scope {
     pub fn with(&self, name: &str, code: &str) -> Scope {
         let mut scope = self.clone();
         scope.variables.push((name.to_owned(), code.to_owned()));
+        scope.hide_constant(name);
         scope
+    }
+
+    /// Keeps a constant or client of the same name from being put in for a variable.
+    pub fn hide_constant(&mut self, name: &str) {
+        self.known = self.known.without(name);
     }
 
     fn variable(&self, name: &str) -> Option<&str> {
@@ -154,12 +160,16 @@ impl Expander<'_> {
             }
             Expression::Group(inner) => self.expression(function, scope, inner),
             Expression::Pipeline { source, filters } => {
-                let source = self.expression(function, scope, source)?;
-                self.pipe(function, scope, source, filters)
+                let output = self.expression(function, scope, source)?;
+                let result = self.pipe(function, scope, output.clone(), filters)?;
+                Ok(match source.node {
+                    Expression::Command(_) => format!("with_cause({result}, {output})"),
+                    _ => result,
+                })
             }
             Expression::On(on) => self.probe_on(scope, on),
             Expression::Locally(body) => self.body_call(scope, body, "\"@\""),
-            Expression::Command(call) => self.probe(function, scope, call, at),
+            Expression::Command(call) => self.probe(function, scope, call),
             _ => self.condition(function, scope, written),
         }
     }
@@ -267,6 +277,13 @@ impl Expander<'_> {
     }
 
     fn constant_of_module(&mut self, scope: &Scope, name: &str, at: Span) -> Code {
+        if let Some(setting) = self
+            .plan
+            .program
+            .setting(&scope.module, name, &self.plan.inventory)
+        {
+            return Ok(self.setting_code(setting));
+        }
         let Some(constant) = self.plan.program.constant(&scope.module, name).cloned() else {
             return Err(ExpandError::CannotBeSaid {
                 what: format!("`${name}`"),
@@ -318,66 +335,6 @@ impl Expander<'_> {
         }
         let trims = u8::from(template.quoting != Quoting::Single);
         Ok(format!("command_end({code}, {trims})"))
-    }
-
-    /// `probe "command"` as a value.
-    fn probe(&mut self, function: &mut Function, scope: &Scope, call: &CommandCall, at: Span) -> Code {
-        let _ = at;
-        let command = self.command(function, scope, &call.command)?;
-        let limit = self.probe_limit(function, scope, &call.named)?;
-        let ok = self.statuses(function, scope, &call.named, "ok", "0")?;
-        let expected = call.named.iter().find(|(name, _)| name.node == "expect");
-        let Some((_, expected)) = expected else {
-            return Ok(format!("probe_value(place, {command}, {limit}, {ok})"));
-        };
-        let expected = self.expression(function, scope, expected)?;
-        Ok(format!(
-            "probe_value(place, {command}, {limit}, {ok}, {expected})"
-        ))
-    }
-
-    /// How long a probe may take, in seconds.
-    pub fn probe_limit(
-        &mut self,
-        function: &mut Function,
-        scope: &Scope,
-        named: &[(Spanned<String>, Spanned<Expression>)],
-    ) -> Code {
-        if let Some((_, input)) = named.iter().find(|(name, _)| name.node == "input") {
-            return Err(ExpandError::ProbeInput { at: input.span });
-        }
-        let Some((_, limit)) = named.iter().find(|(name, _)| name.node == "limit") else {
-            return Ok("\"d30000\"".to_owned());
-        };
-        self.argument(function, scope, limit, &Type::Duration)
-    }
-
-    /// Statuses of a command, as numbers with blanks between.
-    pub fn statuses(
-        &mut self,
-        function: &mut Function,
-        scope: &Scope,
-        named: &[(Spanned<String>, Spanned<Expression>)],
-        name: &str,
-        usual: &str,
-    ) -> Code {
-        let Some((_, written)) = named.iter().find(|(known, _)| known.node == name) else {
-            return Ok(awk_string(usual));
-        };
-        if let Some(text) = self.constant_statuses(scope, written) {
-            return Ok(awk_string(&text));
-        }
-        let code = self.expression(function, scope, written)?;
-        Ok(format!("statuses({code})"))
-    }
-
-    /// Statuses that are known now.
-    pub fn constant_statuses(&self, scope: &Scope, written: &Spanned<Expression>) -> Option<String> {
-        let wanted = Type::List(Box::new(Type::Int));
-        let value = self.compute(&scope.known, |evaluator, frame| {
-            evaluator.default_value(frame, written, &wanted)
-        });
-        value.map(|value| value.to_string())
     }
 
     /// The nodes that a written set means: `N` and their names.

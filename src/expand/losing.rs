@@ -92,18 +92,16 @@ impl Expander<'_> {
         let mut again = vec![vec![format!("lost=$lost_{number}")]];
         let services = uses.iter().map(|one| one.service.clone()).collect();
         for service in order_services(&self.plan.program, ServiceAction::Start, services) {
-            let name = self.service_name(&service);
-            let one = Use {
-                service,
-                name,
-                instances: Instances::All,
+            let Some(one) = uses
+                .iter()
+                .find(|one| std::sync::Arc::ptr_eq(&one.service, &service))
+            else {
+                continue;
             };
-            let commands = self.commands(context, &one, "status")?;
-            again.push(vec![format!(
-                "runs_again {} {}",
-                one.name,
-                commands.words.join(" ")
-            )]);
+            // Statements inside the block have named other instances since.
+            self.names_instances = true;
+            again.extend(self.bind_instances(context, one)?);
+            again.push(self.about_state(context, one, "runs_again")?);
         }
         let mut close = all_of(again);
         close.push("go_on_skipping".to_owned());

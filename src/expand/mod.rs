@@ -23,6 +23,7 @@ mod expression;
 mod fill_in;
 mod function;
 mod guarded;
+mod installation;
 mod inventory;
 mod lines;
 mod lock;
@@ -31,6 +32,7 @@ mod names;
 mod node_block;
 mod own;
 mod pipeline;
+mod probe;
 mod role;
 mod script;
 mod service;
@@ -58,11 +60,23 @@ struct ShellFeatures {
     leaves_daemons: bool,
     /// Whether the inventory puts something into the environment of commands.
     has_environment: bool,
+    has_become: bool,
+    has_secrets: bool,
+    /// Whether commands of services may go to real hosts.
+    has_units: bool,
 }
 
 impl ShellFeatures {
     fn of(plan: &Plan, options: &Expansion, leaves_daemons: bool) -> ShellFeatures {
+        let (installation, is_real) = (&plan.inventory.installation, !plan.inventory.is_simulated);
         ShellFeatures {
+            has_become: installation.uses_root(),
+            has_secrets: is_real
+                && plan
+                    .inventory
+                    .nodes()
+                    .any(|node| installation.secrets(&node.name).next().is_some()),
+            has_units: is_real && !plan.program.all_services().is_empty(),
             with_lock: lock::takes_lock(plan, options),
             on_simulated_hosts: plan.inventory.is_simulated,
             leaves_daemons: leaves_daemons && !plan.inventory.is_simulated,
@@ -80,6 +94,7 @@ fn shell_library(features: ShellFeatures) -> Vec<String> {
         include_str!("shell/commands.sh"),
         include_str!("shell/endings.sh"),
         include_str!("shell/flow.sh"),
+        include_str!("shell/installation.sh"),
         include_str!("shell/nodes.sh"),
         include_str!("shell/person.sh"),
         include_str!("shell/questions.sh"),
@@ -95,6 +110,9 @@ fn shell_library(features: ShellFeatures) -> Vec<String> {
         (" # with the lock", features.with_lock),
         (" # on simulated hosts", features.on_simulated_hosts),
         (" # on real hosts", !features.on_simulated_hosts),
+        (" # with become", features.has_become),
+        (" # with secrets", features.has_secrets),
+        (" # with units", features.has_units),
         (" # with daemons", features.leaves_daemons),
         (" # with an environment", features.has_environment),
     ];

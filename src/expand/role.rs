@@ -61,6 +61,12 @@ impl Expander<'_> {
             instances: Instances::All,
         };
         let context = self.hook_here(&one);
+        if self.plan.watches_for_crashes(service) {
+            let template = self.plan.program.service_command(service, "status");
+            let command = self.service_template(&context, &one, template, "status")?;
+            self.service_commands
+                .insert(format!("{name}.crashes"), command.text);
+        }
         let may_go = self.may_go(&context, &one, &hooks.before_stop)?;
         if !may_go.is_empty() {
             lines.extend(self.hook_function("may_go", name, all_of(may_go)));
@@ -325,7 +331,7 @@ impl Expander<'_> {
         };
         let takes_away = u8::from(acting.takes_away);
         let mut all = Vec::new();
-        for service in self.plan.program.all_services() {
+        for service in self.plan.compared_services() {
             let is_empty = self
                 .plan
                 .inventory

@@ -121,12 +121,22 @@ pub fn expand_plan(plan: &Plan, sources: &SourceMap, options: &Expansion) -> Res
     let steps = expander.steps(&context, &plan.steps, false)?;
     let steps = scope_without_status(steps);
     let mut body = expander.check_limit();
+    if ShellFeatures::of(plan, options, false).has_secrets {
+        body.push(vec!["read_secret_settings".to_owned()]);
+    }
     body.extend(compared);
     body.push(if body.is_empty() {
         steps
     } else {
         block("{", steps, "}")
     });
+    if expander
+        .services
+        .iter()
+        .any(|(service, _)| plan.watches_for_crashes(service))
+    {
+        body.push(vec!["check_for_crashes".to_owned()]);
+    }
     let mut body = all_of(body);
     if takes_down(&plan.steps) {
         body.push("end_stops".to_owned());
@@ -267,6 +277,7 @@ impl Expander<'_> {
             self.environment_function(),
             secrets_function(&parameters.secrets),
         ];
+        own.extend(self.installation_tables());
         own.extend(self.dispatchers());
         own.extend(self.shell_functions.clone());
         let mut main = self.main(parameters);
@@ -323,6 +334,11 @@ impl Expander<'_> {
             start,
             shell,
             self.lock_function().join("\n"),
+            if used.contains("wrap_for_systemd") {
+                super::installation::unit_function()
+            } else {
+                String::new()
+            },
             relay_function(leaves_daemons && !self.plan.inventory.is_simulated),
             awk(format!(
                 "awk_library() {{\n    cat <<'END_OF_AWK'\n{inventory}\n{library}END_OF_AWK\n}}"

@@ -298,7 +298,7 @@ impl Expander<'_> {
         one: &Use,
         action: &str,
     ) -> Result<Commands, ExpandError> {
-        let template = one.service.command.clone();
+        let template = self.plan.program.service_command(&one.service, action).clone();
         let mut commands = Commands {
             before: Vec::new(),
             words: Vec::new(),
@@ -390,7 +390,7 @@ impl Expander<'_> {
     }
 
     /// Gives the hooks of a service the instances of this statement.
-    fn bind_instances(
+    pub fn bind_instances(
         &mut self,
         context: &CodegenContext,
         one: &Use,

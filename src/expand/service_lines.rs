@@ -25,7 +25,12 @@ impl Expander<'_> {
         let form = if uses.len() == 1 { "service" } else { "next" };
         let mut lines = Vec::new();
         for one in uses {
-            let command = self.service_template(context, one, &one.service.command, word)?;
+            let command = self.service_template(
+                context,
+                one,
+                self.plan.program.service_command(&one.service, word),
+                word,
+            )?;
             if !command.before.is_empty() || !self.list_commands(one, action)? {
                 return Ok(None);
             }
@@ -48,7 +53,11 @@ impl Expander<'_> {
     fn list_commands(&mut self, one: &Use, action: ServiceAction) -> Result<bool, ExpandError> {
         let service = &one.service;
         let any_node = CodegenContext::fresh(&service.module, Target::Hand);
-        let mut needed = vec![("status", &service.command, "status")];
+        let mut needed = vec![(
+            "status",
+            self.plan.program.service_command(service, "status"),
+            "status",
+        )];
         needed.extend(
             service
                 .optional
@@ -56,7 +65,11 @@ impl Expander<'_> {
                 .map(|test| ("installed", test, action.word())),
         );
         if action == ServiceAction::Restart {
-            needed.push(("start", &service.command, "start"));
+            needed.push((
+                "start",
+                self.plan.program.service_command(service, "start"),
+                "start",
+            ));
         }
         for (purpose, template, action) in needed {
             let command = self.service_template(&any_node, one, template, action)?;

@@ -174,7 +174,9 @@ impl Expander<'_> {
         match &context.target {
             Target::Local => format!("locally {command}"),
             _ => {
-                let sudo = if context.as_root { " sudo" } else { "" };
+                let becomes =
+                    self.plan.inventory.installation.root.len() == self.plan.inventory.nodes().count();
+                let sudo = if context.as_root || becomes { " sudo" } else { "" };
                 // Values stand in it as they are now; `--` shows that this is meant.
                 let values = if command.starts_with('"') { " --" } else { "" };
                 self.leaves_daemons |= !values.is_empty() || may_leave_daemon(command);
@@ -184,7 +186,10 @@ impl Expander<'_> {
     }
 
     fn command_step(&mut self, context: &CodegenContext, call: &CommandCall, gives: bool) -> Lines {
-        let command = self.command_word(context, &call.command)?;
+        let mut command = self.command_word(context, &call.command)?;
+        if let Expression::Text(template) = &call.command.node {
+            command = self.mark_word(&context.scope.module, template, command);
+        }
         let mut before = command.before.clone();
         let power = find_power_command(command.text.trim_matches(['"', '\'']));
         if let Some(power) = power.filter(|_| call.acts && !matches!(context.target, Target::Local)) {

@@ -122,7 +122,7 @@ impl Expander<'_> {
             Some(line) => Word::known(line.as_str()),
             None => self.template_word(context, template)?,
         };
-        Ok(word)
+        Ok(self.mark_word(&context.scope.module, template, word))
     }
 
     /// A command text between double quotes, its values put in.
@@ -163,6 +163,15 @@ impl Expander<'_> {
                     {
                         text.push_str("$node");
                         self.close_name(&mut text, "node", template, index);
+                        continue;
+                    }
+                    let (plan, name) = (self.plan, &variable.name.node);
+                    if context.has_node()
+                        && context.shell_variable(name).is_none()
+                        && let Some(setting) =
+                            plan.program.setting(&context.scope.module, name, &plan.inventory)
+                    {
+                        text.push_str(&self.setting_words(setting));
                         continue;
                     }
                     let written = crate::evaluate::describe(&Expression::Variable(variable.clone()));

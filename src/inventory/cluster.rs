@@ -2,7 +2,7 @@ use core::net::IpAddr;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::time::Duration;
 
-use super::{InventoryError, LockSettings, Node, NodeName, NodeSet};
+use super::{Installation, InventoryError, LockSettings, Node, NodeName, NodeSet};
 use crate::diagnostic::nearest;
 use crate::messages;
 
@@ -31,6 +31,7 @@ pub struct Inventory {
     pub notify: Option<String>,
     /// The source of groups that may be left out: `web` is also `SOURCE:web`.
     pub default_source: Option<String>,
+    pub(crate) installation: Installation,
     /// The nodes that `--limit` leaves out.
     outside_limit: NodeSet,
     /// Those of them that it excludes by name.
@@ -125,6 +126,7 @@ impl Inventory {
             lock: LockSettings::default(),
             notify: None,
             default_source: None,
+            installation: Installation::default(),
             outside_limit: NodeSet::default(),
             excluded: NodeSet::default(),
             nodes,

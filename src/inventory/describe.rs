@@ -35,7 +35,7 @@ pub fn describe_inventory(inventory: &Inventory) -> String {
             lines.push(format!("  {value:width$}  {:>3}  {nodes}", nodes.len()));
         }
     }
-    lines.join("\n") + "\n"
+    lines.join("\n") + "\n" + &inventory.installation.describe()
 }
 
 /// Writes an inventory as JSON for other programs: `{"groups": {GROUP: [NODE]}, "hosts": {NODE: {"address",

@@ -6,6 +6,7 @@ mod cluster;
 mod describe;
 mod error;
 mod fold;
+mod installation;
 mod lock;
 mod node;
 mod nodeset;
@@ -17,6 +18,9 @@ pub(crate) use cluster::OUTSIDE_LIMIT;
 pub use cluster::{ALL_NODES, Inventory, SshSettings};
 pub use describe::{describe_inventory, write_inventory, write_kept_inventory};
 pub use error::InventoryError;
+pub(crate) use installation::{
+    GivenSetting, Installation, MEMBER_NAME, NodeSecret, SecretSource, SettingValue, secret_variable,
+};
 pub use lock::{LOCK_GROUP, LockSettings};
 pub use node::{Login, Node, NodeName, forget_node, name_node};
 pub use nodeset::NodeSet;

@@ -21,6 +21,7 @@ mod stdlib;
 mod table;
 mod template;
 mod text;
+mod unit;
 
 use crate::value::{Type, Value};
 
@@ -31,7 +32,9 @@ pub use json::JSON_PROGRAM;
 pub use lock::{LOCK_MARK, LOCK_PROGRAM, lock_file};
 pub use pattern::{read_regex, write_extended};
 pub use shipped::{CLUSTERS, MODULES, RUNBOOKS, Shipped};
+pub(crate) use stdlib::release_of_name;
 pub use stdlib::{is_later_module, is_later_name, stdlib, stdlib_names};
+pub(crate) use unit::{SURVEY_PROGRAM, UNIT_PROGRAM, UnitState};
 
 /// A step of a pipeline: one row of [`FILTERS`].
 pub struct Filter {

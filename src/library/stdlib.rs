@@ -8,6 +8,17 @@ pub fn stdlib(name: &str) -> Option<&'static str> {
 /// The names that the standard modules had in the first release, a line each: `MODULE KIND NAME`.
 const RELEASED: &str = include_str!("../../stdlib/released-names.txt");
 
+/// The names that each release added, in the same form.
+const RELEASES: [&str; 2] = [RELEASED, include_str!("../../stdlib/released-names-2.txt")];
+
+/// The number of the release in which a standard module got a name, from 0; `None` if it is not released yet.
+pub(crate) fn release_of_name(module: &str, kind: &str, name: &str) -> Option<usize> {
+    let wanted = format!("{module} {kind} {name}");
+    RELEASES
+        .iter()
+        .position(|names| names.lines().any(|line| line == wanted))
+}
+
 /// Whether a standard module got this name after the first release: a script that has had the same name of
 /// its own since then keeps it.
 pub fn is_later_name(module: &str, kind: &str, name: &str) -> bool {

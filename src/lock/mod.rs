@@ -32,3 +32,4 @@ pub use holder::{Holder, HolderKind};
 pub use nodes::NodeSeats;
 pub use seat::{Action, Age, Reply, Seats};
 pub use survey::Sighting;
+pub(crate) use survey::find_holder;

@@ -1,5 +1,5 @@
 use super::holder::Holder;
-use super::seat::{Age, Reply};
+use super::seat::{Action, Age, Reply, Seats};
 use crate::messages;
 
 /// A holder as its seats show it.
@@ -107,6 +107,24 @@ impl Survey {
         }
         found.sort_by_key(|sighting| std::cmp::Reverse(sighting.seat_count));
         found
+    }
+}
+
+/// Who holds a lock now, without touching it. Fails if too few seats answer to be sure that it is free.
+pub(crate) async fn find_holder(seats: &dyn Seats) -> Result<Option<Sighting>, String> {
+    let names = seats.names();
+    let replies = (0..names.len()).map(|seat| seats.ask(seat, "nobody", &Action::Look));
+    let survey = Survey {
+        replies: futures_util::future::join_all(replies).await,
+        names,
+    };
+    match survey.sightings().into_iter().next() {
+        None if survey.answered() < survey.majority() => Err(format!(
+            "{} of its {} places answer",
+            survey.answered(),
+            survey.size()
+        )),
+        holder => Ok(holder),
     }
 }
 

@@ -27,6 +27,7 @@ messages! {
     other_columns(fact, wanted, found) =
         "fact `{fact}` wants the columns {wanted}, and the output has none of them: its header is {found}";
     lagging_view(node) = "{node} is out by this run, and the view lags";
+    probe_printed(command, node) = "`{command}` on {node} printed";
     probe_ended_with(command, node, status) = "`{command}` on {node} ended with status {status}";
     no_answer_to(node, command, why) = "{node} did not answer `{command}`: {why}";
     probe_output_differs(command, node, pattern) =

@@ -5,6 +5,7 @@ use super::messages;
 messages! {
     not_reached(node, why) = "{node} could not be reached: {why}";
     took_longer(limit) = "it took longer than {limit}";
+    secret_not_read(setting, system) = "the setting `{setting}` of [systems.{system}] cannot be read";
     connection_lost() = "the connection was lost";
     not_started(command, why) = "`{command}` was not started: {why}";
     login_shell_ended(status) = "the login shell ended with status {status} before the command";

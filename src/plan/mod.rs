@@ -19,7 +19,7 @@ pub use error::PlanError;
 pub(crate) use limit::{LIMIT_ORDER, LIMIT_SKIPS_STEP, LimitRule, NodeLimit};
 pub use order::{DEFAULT_FAN_OUT, batches, domain_of, order_services};
 pub use outline::{PathParts, describe_step, describe_test, describe_undo, identify_step};
-pub(crate) use preview::forecast;
+pub(crate) use preview::{Forecast, PlannedChange, forecast};
 pub use preview::{
     Obstacles, PreviewContext, PreviewItem, explain_plan, preview_plan, write_commands, write_preview,
 };

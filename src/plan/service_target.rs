@@ -28,6 +28,31 @@ pub fn service_key(service: &ServiceDefinition) -> String {
     [&service.module, ".", &service.name].concat()
 }
 
+impl super::step::Plan {
+    /// Whether a service is checked for a crash loop after its start. Only real hosts count restarts.
+    pub(crate) fn watches_for_crashes(&self, service: &ServiceDefinition) -> bool {
+        !self.inventory.is_simulated
+            && self
+                .program
+                .settings
+                .unit(&service.module, &service.name)
+                .is_some()
+    }
+
+    /// Whether the inventory puts a service of a real node into a container.
+    pub(crate) fn is_container(
+        &self,
+        service: &ServiceDefinition,
+        node: &crate::inventory::NodeName,
+    ) -> bool {
+        let settings = &self.program.settings;
+        let unit = settings.unit(&service.module, &service.name);
+        let setting = unit.and_then(|unit| settings.own(&unit.module, &unit.setting("container")));
+        let name = setting.and_then(|setting| setting.value(Some(node), &self.inventory));
+        name.is_some_and(|name| *name != Value::text(""))
+    }
+}
+
 impl ServiceTarget {
     /// The services that the values of a statement name, in their order, each with the instances behind them; none
     /// when a value is not known yet.

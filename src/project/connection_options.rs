@@ -5,10 +5,10 @@ use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use tokio::runtime::Runtime;
 
 use super::ProjectError;
-use super::load::describe_failure;
-use crate::inventory::SshSettings;
+use super::read::describe_failure;
+use crate::inventory::{Inventory, SshSettings};
 use crate::report::neutralise_text;
-use crate::transport::{SshOptions, Tee, Terminal, TerminalSecrets};
+use crate::transport::{SshOptions, SshTransport, Tee, Terminal, TerminalSecrets};
 
 /// As many open files as a run asks the system for.
 const MOST_FILES: u64 = 65_536;
@@ -25,6 +25,24 @@ pub struct ConnectionOptions {
 }
 
 impl ConnectionOptions {
+    /// Connects to real hosts for work that is not a run, and closes the connections afterwards.
+    pub(super) fn visit<T>(
+        &self,
+        inventory: &Arc<Inventory>,
+        terminal: &Terminal,
+        work: impl AsyncFnOnce(&SshTransport) -> T,
+    ) -> Result<T, ProjectError> {
+        let runtime = open_runtime()?;
+        let transport = SshTransport::new(
+            inventory.clone(),
+            self.over(&inventory.ssh, terminal, Arc::default()),
+        );
+        let result = runtime.block_on(work(&transport));
+        runtime.block_on(transport.close());
+        runtime.shutdown_background();
+        Ok(result)
+    }
+
     /// Puts these over the settings of an inventory; passwords are asked for, and reasons told, at the terminal.
     pub(super) fn over(&self, settings: &SshSettings, terminal: &Terminal, tee: Arc<Tee>) -> SshOptions {
         let mut settings = settings.clone();

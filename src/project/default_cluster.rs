@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::load::{find_runbook, find_shipped, read_runbook};
+use super::read::{find_runbook, find_shipped, read_runbook};
 use super::{InventoryChoice, Project, ProjectError};
 use crate::library::Shipped;
 

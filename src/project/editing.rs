@@ -2,7 +2,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::journal_folder::cache_folder;
-use super::load::describe_failure;
+use super::read::describe_failure;
 use super::{Project, ProjectError};
 use crate::check::Reading;
 use crate::diagnostic::Problems;

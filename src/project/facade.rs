@@ -6,22 +6,21 @@ use std::time::Duration;
 
 use super::connection_options::open_runtime;
 use super::elsewhere::leave_word;
-use super::load::{Implied, Texts, load_script, read_runbook};
+use super::load::{Implied, Texts, load_script};
 use super::locking::RunLock;
 use super::options::{Chosen, InventoryChoice, choose_inventory};
 use super::other_names::add_other_names;
+use super::read::read_runbook;
 use super::real_run::RealRun;
 use super::signals::listen;
 use super::simulated_run::{SimulatedRun, ThinkingPerson};
-use super::{ProjectError, Setting, load};
+use super::{ProjectError, Setting, read};
 use crate::check::{Program, Reading, read_scripts};
-use crate::diagnostic::{Problem, Problems, SourceMap, Span, Style, nearest, render_json, render_problem};
+use crate::diagnostic::{Problem, Problems, SourceMap, Span, Style, render_json, render_problem};
 use crate::expand::{ExpandError, Expansion, expand_plan};
 use crate::inventory::Inventory;
 use crate::journal::{Entry, Event, Record, Recorder, RunFailure, WithOverridden};
-use crate::library::{is_later_module, stdlib, stdlib_names};
 use crate::lock::HolderKind;
-use crate::messages;
 use crate::plan::{Plan, PlanError, build_plan};
 use crate::report::RunError;
 use crate::run::{Ending, JournalOptions, RunOptions, run_journaled, run_plan};
@@ -39,7 +38,7 @@ const MOST_DRAWN: usize = 30;
 /// A cluster, a script for it, and the texts of both.
 pub struct Project {
     sources: SourceMap,
-    inventory: Arc<Inventory>,
+    pub(super) inventory: Arc<Inventory>,
     file: Option<PathBuf>,
     shape: Option<Shape>,
     program: Option<Arc<Program>>,
@@ -133,21 +132,21 @@ impl Project {
         name: &str,
         text: &str,
     ) -> Result<Problems, ProjectError> {
-        let implied = self.implied_module()?;
+        let implied = self.implied_modules()?;
         let folder = path.parent().unwrap_or(Path::new(""));
-        Ok(self.check(name, text, folder, implied.as_ref()))
+        Ok(self.check(name, text, folder, &implied))
     }
 
     /// Checks a text as if it were a file called `name`.
     pub fn check_text(&mut self, name: &str, text: &str) -> Problems {
         // Without its module, the script's own findings still say what is missing.
-        let implied = self.implied_module().ok().flatten();
+        let implied = self.implied_modules().unwrap_or_default();
         // Its modules stand beside the file of that name.
         let folder = Path::new(name).parent().unwrap_or(Path::new(""));
-        self.check(name, text, folder, implied.as_ref())
+        self.check(name, text, folder, &implied)
     }
 
-    fn check(&mut self, name: &str, text: &str, folder: &Path, implied: Option<&Implied>) -> Problems {
+    fn check(&mut self, name: &str, text: &str, folder: &Path, implied: &[Implied]) -> Problems {
         let mut problems = Problems::new();
         self.main = self.sources.end();
         let loaded = load_script(
@@ -176,37 +175,6 @@ impl Project {
         problems.sort();
         self.program = is_sound.then(|| Arc::clone(self.reading.names()));
         problems
-    }
-
-    pub(super) fn implied_module(&self) -> Result<Option<Implied>, ProjectError> {
-        let Some(system) = &self.inventory.system else {
-            return Ok(None);
-        };
-        let standard = stdlib(system).map(|_| Implied::Standard(system.clone()));
-        if standard.is_some() && !is_later_module(system) {
-            return Ok(standard);
-        }
-        let folder = self
-            .file
-            .as_deref()
-            .and_then(Path::parent)
-            .unwrap_or(Path::new(""));
-        let beside = folder.join(format!("{system}.runbook"));
-        if beside.is_file() {
-            return Ok(Some(Implied::File(beside)));
-        }
-        if standard.is_some() {
-            return Ok(standard);
-        }
-        let help = match nearest(system, stdlib_names()) {
-            Some(known) => messages::did_you_mean(&known),
-            None => format!("write the module as `{}`", beside.display()),
-        };
-        Err(ProjectError::UnknownSystem {
-            inventory: self.inventory_name(),
-            system: system.clone(),
-            help: Some(help),
-        })
     }
 
     /// The cluster's inventory.
@@ -448,7 +416,7 @@ impl Project {
     pub fn write_text(path: &Path, text: &str) -> Result<(), ProjectError> {
         std::fs::write(path, text).map_err(|error| ProjectError::NotWritten {
             path: path.display().to_string(),
-            why: load::describe_failure(&error),
+            why: read::describe_failure(&error),
         })
     }
 

@@ -153,6 +153,11 @@ impl Interrupted {
         })?
     }
 
+    /// Whether the run, or a resume of it, had `--become`.
+    pub(crate) fn became_root(&self) -> bool {
+        self.inventory.ends_with(super::journaled_run::BECOME_FLAG)
+    }
+
     /// What is known of it.
     pub fn past(&self) -> &RunHistory {
         &self.past

@@ -8,7 +8,7 @@ use etcetera::BaseStrategy;
 use jiff::Timestamp;
 
 use super::ProjectError;
-use super::load::describe_failure;
+use super::read::describe_failure;
 use crate::journal::{
     Account, Entry, HandedOver, Journal, RunJournal, Verification, is_shared, output_folder_of, share_file,
     verify_folder,

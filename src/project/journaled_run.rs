@@ -4,7 +4,7 @@ use std::path::Path;
 use std::rc::Rc;
 
 use super::journal_folder::{describe_self, journal_folder, name_run, name_side, write_now};
-use super::load::find_runbook;
+use super::read::find_runbook;
 use super::{LivenessLock, Project, ProjectError};
 use crate::inventory::{describe_inventory, write_kept_inventory};
 use crate::journal::{Journal, JournalError, Opening, RunJournal};
@@ -13,6 +13,9 @@ use crate::plan::Plan;
 use crate::run::RunOptions;
 use crate::transport::QuestionListener;
 use crate::value::Value;
+
+/// Follows the JSON of a stored inventory if the run had `--become`. It is a part of the journal's format.
+pub(super) const BECOME_FLAG: &str = "--become\n";
 
 /// A run that is being written down.
 pub struct JournaledRun {
@@ -186,6 +189,9 @@ impl Project {
         let inventory = self.inventory();
         let mut text = hide_secrets(&describe_inventory(inventory));
         text.push_str(&write_kept_inventory(inventory));
+        if inventory.installation.has_become_flag {
+            text.push_str(BECOME_FLAG);
+        }
         text
     }
 }

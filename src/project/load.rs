@@ -1,174 +1,18 @@
 use std::collections::BTreeMap;
-use std::fs::{self, File};
-use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::ProjectError;
 use super::file_verbs::{FILES, wants_files};
+use super::read::read_text;
 use super::standard::StandardModule;
-use crate::check::{Module, Use, UseError, find_uses};
+use crate::check::{Module, Use, UseError, find_uses, is_setting_statement};
 use crate::diagnostic::{Problems, SourceMap, Span, Spanned, nearest};
-use crate::library::{RUNBOOKS, Shipped, is_later_module, stdlib, stdlib_names};
+use crate::library::{is_later_module, stdlib, stdlib_names};
 use crate::messages;
 use crate::syntax::{
     Declaration, KnownStatements, Script, Statement, is_page, parse_page, parse_script, parse_script_again,
 };
-
-/// Most of a file that is read, in MiB; the reader of scripts takes no more.
-const MOST_MIB: u64 = 8;
-
-/// Reads a text file, or standard input for `-`, and says what it is to be called.
-///
-/// # Errors
-///
-/// [`ProjectError`] when there is no such file, it is a folder, too large or not UTF-8.
-pub fn read_text(path: &Path) -> Result<(String, String), ProjectError> {
-    let is_stdin = path.as_os_str() == "-";
-    let name = if is_stdin {
-        "standard input".to_owned()
-    } else {
-        path.display().to_string()
-    };
-    let bytes = if is_stdin {
-        read_capped(io::stdin().lock())
-    } else {
-        read_file(path)
-    };
-    let bytes = bytes.map_err(|error| explain_failure(path, &name, &error))?;
-    if bytes.len() as u64 > MOST_MIB << 20 {
-        return Err(ProjectError::TooLarge {
-            path: name,
-            most_mib: MOST_MIB,
-        });
-    }
-    match String::from_utf8(bytes) {
-        Ok(text) => Ok((name, text)),
-        Err(error) => {
-            let at = error.utf8_error().valid_up_to();
-            let bytes = error.as_bytes();
-            let line = bytes[..at].iter().filter(|byte| **byte == b'\n').count() + 1;
-            Err(ProjectError::NotUtf8 {
-                path: name,
-                line,
-                byte: bytes[at],
-            })
-        }
-    }
-}
-
-/// Reads a runbook: the file at `path`, or else the one of that name that comes with quorate.
-pub(super) fn read_runbook(path: &Path) -> Result<(String, String), ProjectError> {
-    or_shipped(read_text(&find_runbook(path)), path, RUNBOOKS)
-}
-
-/// The runbook that comes with quorate and that `path` means, if there is no such file.
-pub(super) fn find_shipped(path: &Path) -> Option<&'static Shipped> {
-    let found = find_runbook(path);
-    let name = path.to_str().filter(|_| !found.exists() || found.is_dir())?;
-    Shipped::find(RUNBOOKS, name)
-}
-
-/// The file that is meant by `path`, which may leave its ending out.
-pub(super) fn find_runbook(path: &Path) -> PathBuf {
-    let whole = path.with_added_extension("runbook");
-    match !path.exists() && path.as_os_str() != "-" && whole.is_file() {
-        true => whole,
-        false => path.to_owned(),
-    }
-}
-
-/// What was read; where there is no such file, or it is a folder, what comes with quorate under that name.
-pub(super) fn or_shipped(
-    read: Result<(String, String), ProjectError>,
-    path: &Path,
-    all: &[Shipped],
-) -> Result<(String, String), ProjectError> {
-    let is_missing = matches!(
-        read,
-        Err(ProjectError::NoFile { .. } | ProjectError::IsFolder { .. })
-    );
-    let shipped = path.to_str().and_then(|name| Shipped::find(all, name));
-    match shipped.filter(|_| is_missing) {
-        Some(shipped) => Ok((shipped.file.to_owned(), shipped.text.to_owned())),
-        None => read.map_err(|error| match error {
-            ProjectError::NoFile { path, help } => {
-                let near = nearest(&path, all.iter().map(|one| one.name));
-                let near = near.map(|near| messages::did_you_mean(&near));
-                let list = || Some("`quorate runbooks` lists what comes with quorate".to_owned());
-                ProjectError::NoFile {
-                    path,
-                    help: help.or(near).or_else(list),
-                }
-            }
-            other => other,
-        }),
-    }
-}
-
-fn read_file(path: &Path) -> io::Result<Vec<u8>> {
-    let file = File::open(path)?;
-    if file.metadata()?.is_dir() {
-        return Err(io::ErrorKind::IsADirectory.into());
-    }
-    read_capped(file)
-}
-
-/// Reads one byte more than the limit, to notice that a file is too large.
-fn read_capped(source: impl Read) -> io::Result<Vec<u8>> {
-    let mut bytes = Vec::new();
-    source.take((MOST_MIB << 20) + 1).read_to_end(&mut bytes)?;
-    Ok(bytes)
-}
-
-fn explain_failure(path: &Path, name: &str, error: &io::Error) -> ProjectError {
-    let path_text = name.to_owned();
-    match error.kind() {
-        io::ErrorKind::IsADirectory => ProjectError::IsFolder { path: path_text },
-        io::ErrorKind::NotFound => ProjectError::NoFile {
-            path: path_text,
-            help: suggest_file(path),
-        },
-        _ => ProjectError::NotRead {
-            path: path_text,
-            why: describe_failure(error),
-        },
-    }
-}
-
-/// What the system said, without the number that means nothing to an operator.
-pub(super) fn describe_failure(error: &io::Error) -> String {
-    let text = error.to_string();
-    let plain = text.split(" (os error").next().unwrap_or(&text);
-    plain.to_lowercase()
-}
-
-/// The file beside it whose name is nearest.
-fn suggest_file(path: &Path) -> Option<String> {
-    let folder = path
-        .parent()
-        .filter(|folder| !folder.as_os_str().is_empty())
-        .unwrap_or(Path::new("."));
-    let entries = match fs::read_dir(folder) {
-        Ok(entries) => entries,
-        Err(_) => return Some(format!("there is no folder `{}`, either", folder.display())),
-    };
-    let mut names: Vec<String> = entries
-        .flatten()
-        .map(|entry| entry.file_name().to_string_lossy().into_owned())
-        .collect();
-    if folder == Path::new(".") {
-        names.extend(RUNBOOKS.iter().map(|shipped| shipped.name.to_owned()));
-    }
-    let wanted = path.file_name()?.to_str()?;
-    let near = nearest(wanted, names.iter().map(String::as_str))?;
-    let near = if folder == Path::new(".") {
-        PathBuf::from(near)
-    } else {
-        folder.join(near)
-    };
-    Some(messages::did_you_mean(&near.display()))
-}
 
 /// Texts that are read in place of files.
 #[derive(Debug, Clone, Default)]
@@ -221,7 +65,7 @@ pub(super) fn load_script(
     name: &str,
     text: &str,
     folder: &Path,
-    implied: Option<&Implied>,
+    implied: &[Implied],
     texts: &mut Texts,
     sources: &mut SourceMap,
     problems: &mut Problems,
@@ -242,28 +86,25 @@ pub(super) fn load_script(
         path: Vec::new(),
     };
     let mut declared = declared_module(&script);
-    // The module of the inventory's system may be the very file.
-    let is_itself =
-        matches!(implied, Some(Implied::File(path)) if declared.is_some() && Key::of_file(path) == own);
-    loader.path.push((own, name.to_owned()));
+    loader.path.push((own.clone(), name.to_owned()));
     // A standard module that is itself checked must not meet its double.
     let is_standard = declared.as_deref().is_some_and(|name| {
-        let is_implied = implied.is_some_and(|implied| implied.name() == name);
+        let is_implied = implied.iter().any(|implied| implied.name() == name);
         stdlib(name).is_some_and(|known| is_implied || known == text || !is_later_module(name))
     });
     // The script's own lines come first: they may say which groups are meant.
     loader.follow_uses(&script, folder);
-    match implied.filter(|_| !is_standard && !is_itself) {
-        // One of the script's own files stands in for it.
-        Some(implied) if loader.modules.iter().any(|it| it.name == implied.name()) => {}
-        Some(Implied::Standard(system)) => {
-            loader.use_standard(system, BTreeMap::new(), Span::default());
+    for implied in implied.iter().filter(|_| !is_standard) {
+        match implied {
+            // One of the script's own files stands in for it.
+            _ if loader.modules.iter().any(|it| it.name == implied.name()) => {}
+            Implied::Standard(system) => loader.use_standard(system, BTreeMap::new(), Span::default()),
+            Implied::File(path) if declared.is_some() && Key::of_file(path) == own => {}
+            Implied::File(path) => {
+                let written = path.display().to_string();
+                loader.use_file(path, &written, BTreeMap::new(), Span::default());
+            }
         }
-        Some(Implied::File(path)) => {
-            let written = path.display().to_string();
-            loader.use_file(path, &written, BTreeMap::new(), Span::default());
-        }
-        None => {}
     }
     let name = declared.clone().or_else(|| declared_runbook(&script));
     if name.as_deref() != Some(FILES) && wants_files(text, &script, &loader.modules) {
@@ -271,7 +112,10 @@ pub(super) fn load_script(
     }
     // What is only a module is read as one: the whole of it knows its values.
     if let Some(name) = &declared
-        && script.statements.iter().all(is_of_module)
+        && script
+            .statements
+            .iter()
+            .all(|it| is_of_module(it) || is_setting_statement(&script, &it.node))
     {
         let is_head = |statement: &Spanned<Statement>| matches!(&statement.node, Statement::Declaration(declaration) if matches!(**declaration, Declaration::Module(_)));
         let head = script

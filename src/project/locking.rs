@@ -60,23 +60,7 @@ impl LockOptions {
             return Ok(None);
         }
         let inventory = &plan.inventory;
-        let settings = &inventory.lock;
-        let limit = seat_limit(settings.lease);
-        let seats: Box<dyn Seats + 'a> = match settings.etcd.is_empty() {
-            true => {
-                let nodes = inventory.lock_nodes();
-                let own = nodes
-                    .iter()
-                    .filter(|node| transport.is_local(node))
-                    .cloned()
-                    .collect();
-                Box::new(NodeSeats::new(transport, nodes, own, &inventory.name, limit))
-            }
-            false => {
-                let seat = EtcdSeat::open(settings, &inventory.name, limit);
-                Box::new(seat.map_err(|why| ProjectError::Given(format!("the maintenance lock: {why}")))?)
-            }
-        };
+        let seats = open_seats(inventory, transport)?;
         let title = plan.program.title.clone().unwrap_or_default();
         let claim = self.claim(kind, title, inventory);
         Ok(Some(RunLock {
@@ -338,6 +322,31 @@ pub(super) fn refuse(plan: &Plan, failure: RunFailure) -> (Ending, [Event; 2]) {
         failure: Some(failure),
     };
     (ending, [begun, ended].map(|what| Event { at, what }))
+}
+
+/// The places where the lock of a cluster is kept.
+pub(super) fn open_seats<'a>(
+    inventory: &Inventory,
+    transport: &'a SshTransport,
+) -> Result<Box<dyn Seats + 'a>, ProjectError> {
+    let settings = &inventory.lock;
+    let limit = seat_limit(settings.lease);
+    let seats: Box<dyn Seats + 'a> = match settings.etcd.is_empty() {
+        true => {
+            let nodes = inventory.lock_nodes();
+            let own = nodes
+                .iter()
+                .filter(|node| transport.is_local(node))
+                .cloned()
+                .collect();
+            Box::new(NodeSeats::new(transport, nodes, own, &inventory.name, limit))
+        }
+        false => {
+            let seat = EtcdSeat::open(settings, &inventory.name, limit);
+            Box::new(seat.map_err(|why| ProjectError::Given(format!("the maintenance lock: {why}")))?)
+        }
+    };
+    Ok(seats)
 }
 
 /// A listener that hears nothing of the lock, which is no part of what a runbook does.

@@ -7,6 +7,7 @@
 
 mod connection_options;
 mod default_cluster;
+mod discovery;
 mod documenting;
 mod editing;
 mod elsewhere;
@@ -24,6 +25,8 @@ mod other_names;
 mod overrides;
 mod own_machine;
 mod parameters;
+mod preflight;
+mod read;
 mod real_run;
 mod rehearsing;
 mod session;
@@ -31,7 +34,9 @@ mod setting;
 mod signals;
 mod simulated_run;
 mod standard;
+mod status;
 mod surroundings;
+mod systems;
 #[cfg(test)]
 mod tests;
 mod watching;
@@ -48,11 +53,11 @@ pub use journal_folder::{
 };
 pub use journaled_run::{JournaledRun, RunArguments};
 pub use limit::read_limit;
-pub use load::read_text;
 pub use locking::LockOptions;
 pub use options::InventoryChoice;
 pub use overrides::{check_overrides, drop_overridden, read_overrides};
 pub use parameters::{ask_for_value, missing_parameters};
+pub use read::read_text;
 pub use rehearsing::{NOT_SEEN, RehearsalOptions};
 pub use session::{
     Background, CheckedLine, Declared, Done, DoneKind, JournaledLine, Meaning, MeaningKind, Saved, Session,
@@ -60,4 +65,5 @@ pub use session::{
 };
 pub use setting::Setting;
 pub use signals::catch_interrupt;
+pub(crate) use status::{LockStatus, Status};
 pub use watching::{Life, WatchedRun};

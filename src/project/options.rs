@@ -1,7 +1,7 @@
 use std::path::{Path, PathBuf};
 
 use super::ProjectError;
-use super::load::{or_shipped, read_text};
+use super::read::{or_shipped, read_text};
 use super::surroundings::Machine;
 use crate::inventory::{Inventory, NodeName, NodeSet, read_inventory, read_inventory_at};
 use crate::library::CLUSTERS;

@@ -11,6 +11,8 @@ use crate::run::{OWN_MACHINE, Override};
 const RUN_FINDINGS: &[&str] = &[
     "inventory-differs",
     OWN_MACHINE,
+    crate::run::CRASH_LOOP,
+    super::preflight::INSTALLATION,
     crate::plan::LIMIT_ORDER,
     crate::plan::LIMIT_SKIPS_STEP,
     // Of commands whose values show only in the run what they do.

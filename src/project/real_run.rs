@@ -2,9 +2,10 @@ use tokio::runtime::Runtime;
 
 use super::locking::{RunLock, WithLock, refuse, run_under_lock};
 use super::own_machine::OwnMachine;
+use super::preflight::check_installation;
 use super::signals::{InFlight, Signals};
 use crate::inventory::NodeSet;
-use crate::journal::{Event, Recorder};
+use crate::journal::{Event, EventKind, Recorder};
 use crate::plan::Plan;
 use crate::run::{Ending, RunOptions};
 use crate::transport::{Clock, DryTransport, Io, Person, SshTransport, Terminal, Transport};
@@ -61,13 +62,22 @@ impl RealRun<'_> {
         };
         let mut recorder = WithLock::new(recorder, self.lock);
         let mut recorder = InFlight::new(&mut recorder);
-        let ended = self.runtime.block_on(run_under_lock(
-            self.lock,
-            walk(io, options, &mut recorder),
-            self.signals,
-            &options.stop_requested,
-            self.terminal,
-        ));
+        let misfit = match self.has_begun {
+            true => None,
+            false => self
+                .runtime
+                .block_on(check_installation(plan, options, self.transport)),
+        };
+        let ended = match misfit {
+            Some(failure) => Err(failure),
+            None => self.runtime.block_on(run_under_lock(
+                self.lock,
+                walk(io, options, &mut recorder),
+                self.signals,
+                &options.stop_requested,
+                self.terminal,
+            )),
+        };
         match ended {
             Ok(Some(ended)) => ended,
             Ok(None) => {
@@ -76,7 +86,10 @@ impl RealRun<'_> {
                 Ok(ending)
             }
             Err(failure) => {
-                let (ending, events) = refuse(plan, failure);
+                let (ending, mut events) = refuse(plan, failure);
+                if let EventKind::RunStarted { dry_run, .. } = &mut events[0].what {
+                    *dry_run = options.dry_run;
+                }
                 // A run that was taken up is still what it was before.
                 let is_new = self.lock.is_none_or(|lock| !lock.goes_on());
                 for event in &events {

@@ -1,6 +1,5 @@
 use std::sync::Arc;
 
-use super::connection_options::open_runtime;
 use super::options::not_simulated;
 use super::{ConnectionOptions, Project, ProjectError};
 use crate::inventory::NodeSet;
@@ -10,7 +9,7 @@ use crate::rehearsal::{
 };
 use crate::run::{Override, RunOptions, survey};
 use crate::transport::simulated::{Shape, Sight};
-use crate::transport::{Answers, Io, SshTransport, SystemClock, Tee, Terminal};
+use crate::transport::{Answers, Io, SystemClock, Terminal};
 
 /// Begins each line that tells what could not be seen.
 pub const NOT_SEEN: &str = "# Not seen, and as in the built-in cluster:";
@@ -39,6 +38,7 @@ impl Project {
         progress: &Progressing<'_>,
     ) -> Result<Rehearsal, ProjectError> {
         let shape = self.shape_to_rehearse()?;
+        let plan = &for_simulated_hosts(plan);
         Ok(rehearse_plan(self.scene(plan, wishes, &shape), effort, progress))
     }
 
@@ -54,6 +54,7 @@ impl Project {
         schedule: &Schedule,
     ) -> Result<(Vec<Finding>, Coverage), ProjectError> {
         let shape = self.shape_to_rehearse()?;
+        let plan = &for_simulated_hosts(plan);
         let replay = replay_schedule(self.scene(plan, wishes, &shape), schedule);
         let (last, count) = (schedule.last(), replay.coverage.points);
         if last > count {
@@ -91,25 +92,14 @@ impl Project {
             program.expect("only a script that checks is rehearsed"),
             self.inventory().clone(),
         );
-        let runtime = open_runtime()?;
-        let tee = Arc::new(Tee::new(None, None, std::iter::empty()));
-        let options = connection.over(&plan.inventory.ssh, terminal, tee);
-        let (transport, clock) = (
-            SshTransport::new(plan.inventory.clone(), options),
-            SystemClock::new(),
-        );
-        let nobody = Answers::default();
-        let io = Io {
-            transport: &transport,
-            clock: &clock,
-            person: &nobody,
-        };
-        let sight = runtime.block_on(async {
-            let sight = survey(&plan, io, &RunOptions::default(), &Shape::SEEN_BY).await;
-            transport.close().await;
-            sight
-        });
-        runtime.shutdown_background();
+        let sight = connection.visit(&plan.inventory, terminal, async |transport| {
+            let io = Io {
+                transport,
+                clock: &SystemClock::new(),
+                person: &Answers::default(),
+            };
+            survey(&plan, io, &RunOptions::default(), &Shape::SEEN_BY).await
+        })?;
         let inventory = self.inventory();
         if sight.silent.len() == inventory.nodes().count() {
             let name = &inventory.name;
@@ -135,6 +125,15 @@ impl Project {
             None => Shape::of_inventory(self.inventory()).map_err(not_simulated),
         }
     }
+}
+
+/// Simulated hosts have the default installation, whatever the inventory says about the real ones.
+fn for_simulated_hosts(plan: &Plan) -> Plan {
+    let mut plan = plan.clone();
+    if !plan.inventory.installation.systems.is_empty() {
+        Arc::make_mut(&mut plan.inventory).is_simulated = true;
+    }
+    plan
 }
 
 /// A shape, and above it what it is and what could not be seen for it.

@@ -11,7 +11,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use super::ProjectError;
 use super::connection_options::open_runtime;
-use super::load::describe_failure;
+use super::read::describe_failure;
 use crate::diagnostic::Span;
 use crate::inventory::NodeSet;
 use crate::journal::{DebtKind, Event, EventKind, Recorder, RunFailure, RunFailureKind, StepPlace};

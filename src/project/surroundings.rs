@@ -11,7 +11,7 @@ use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 
 use super::ProjectError;
-use super::load::{describe_failure, read_text};
+use super::read::{describe_failure, read_text};
 use crate::inventory::{Found, InventoryError, Surroundings};
 use crate::messages;
 use crate::value::{quote, write_duration};

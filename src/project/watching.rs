@@ -5,7 +5,7 @@ use tokio::runtime::Runtime;
 
 use super::connection_options::open_runtime;
 use super::journal_folder::{age_of, journal_folder};
-use super::load::describe_failure;
+use super::read::describe_failure;
 use super::signals::Signals;
 use super::{LivenessLock, ProjectError, describe_self};
 use crate::journal::{Entry, Journal};

@@ -86,6 +86,13 @@ impl Conversation {
         let failed = |error| format!("quorate cannot be started: {error}");
         let mut command = Command::new(std::env::current_exe().map_err(failed)?);
         command.args(["run", file]).args(&self.manner.again);
+        command.args(
+            self.session
+                .inventory()
+                .installation
+                .has_become_flag
+                .then_some("--become"),
+        );
         for word in words {
             match word.starts_with('-') {
                 true => command.arg(word),

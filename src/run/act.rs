@@ -6,7 +6,7 @@ use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::measure::CUT;
 use super::settle::CompletionCheck;
-use crate::evaluate::ExecutionTarget;
+use crate::evaluate::{ExecutionTarget, error_summary};
 use crate::journal::{CaughtBy, EventKind, RunFailureKind, StepResult};
 use crate::messages;
 use crate::plan::{Step, describe_step};
@@ -259,7 +259,7 @@ impl Executor<'_> {
             output_file: act.output_file.clone(),
             limit: act.limit.or(self.options.timeout).unwrap_or(ACT_LIMIT),
             purpose: act.purpose,
-            as_root: context.as_root && act.as_root,
+            as_root: (context.as_root || act.command.needs_root()) && act.as_root,
             may_disconnect: act.may_disconnect,
             path: context.path.clone(),
             is_kept: context.is_kept,
@@ -342,22 +342,14 @@ impl Executor<'_> {
     ) -> Result<Outcome, Interrupt> {
         match replied {
             Ok(outcome) if !act.ok.contains(&i64::from(outcome.status)) => {
-                let said = if outcome.errors.trim().is_empty() {
-                    &outcome.output
-                } else {
-                    &outcome.errors
-                };
-                let said = said
-                    .trim()
-                    .lines()
-                    .last()
-                    .map_or(String::new(), |line| format!(": {line}"));
+                let said = error_summary(&outcome.errors, &outcome.output);
                 let message = format!("{}{said}", messages::ended_with(&act.command, &outcome.status));
                 Err(context.fail(RunFailureKind::Failed, message))
             }
             Ok(outcome) => match &act.expect {
                 Some(expected) if !expected.is_match(&outcome.output) => {
-                    let message = messages::output_differs(&act.command, &expected);
+                    let message = messages::output_differs(&act.command, &expected)
+                        + &error_summary(&outcome.errors, &outcome.output);
                     Err(context.fail(RunFailureKind::Failed, message))
                 }
                 _ => Ok(outcome),

@@ -353,7 +353,7 @@ impl Executor<'_> {
         let Some(acting) = self.plan.acting() else {
             return Ok(());
         };
-        for service in self.plan.program.all_services() {
+        for service in self.plan.compared_services() {
             if service.members.is_none() || service.budget.is_none() {
                 continue;
             }
@@ -511,7 +511,7 @@ pub(super) fn count_members(
 }
 
 /// How a group differs from the members of its role.
-fn differences(group: &NodeSet, counted: &Counted) -> Option<String> {
+pub(super) fn differences(group: &NodeSet, counted: &Counted) -> Option<String> {
     let missing = counted.named.difference(group);
     let extra = group.difference(&counted.named);
     let mut parts = Vec::new();

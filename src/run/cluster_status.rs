@@ -242,7 +242,7 @@ fn look_at_role(
 }
 
 /// Why a member could not be taken away now: by its budget, or by the guards before its stop.
-fn why_not_stop(
+pub(super) fn why_not_stop(
     executor: &Executor<'_>,
     evaluator: &Context<'_>,
     service: &Arc<ServiceDefinition>,
@@ -258,11 +258,20 @@ fn why_not_stop(
             .loss(&budget.node, &target, counted, Some(&node))
             .is_allowed()
     {
-        return Ok(Some(format!("{} may lose {}", service.name, budget.node)));
+        return Ok(Some(match counted.down.is_empty() {
+            true => format!("{} may lose {}", service.name, budget.node),
+            false => format!(
+                "{} may lose {}, and is down on {}",
+                service.name, budget.node, counted.down
+            ),
+        }));
     }
-    let frame = Frame::fresh(&service.module, ExecutionTarget::Node(node));
+    let mut frame = target.frame(&ExecutionTarget::Node(node), "stop");
     for statement in &service.before_stop {
-        if let Statement::Require { test, .. } = &statement.node {
+        if let Statement::Let { name, value } = &statement.node {
+            frame = frame.with(&name.node, evaluator.evaluate(&frame, value)?);
+        }
+        if let Statement::Require { test, .. } | Statement::Wait { test, .. } = &statement.node {
             let verdict = evaluator.judge(&frame, test)?;
             if !verdict.holds() {
                 return Ok(Some(verdict.reason));
@@ -274,14 +283,14 @@ fn why_not_stop(
 
 /// What must be asked before everything can be evaluated.
 #[derive(Default)]
-struct Needs {
+pub(super) struct Needs {
     asks: Vec<Ask>,
     known: HashSet<Ask>,
 }
 
 impl Needs {
     /// The value, unless something must be asked for it, or it cannot be had.
-    fn take<T>(&mut self, found: Result<T, Stop>) -> Option<T> {
+    pub(super) fn take<T>(&mut self, found: Result<T, Stop>) -> Option<T> {
         match found {
             Ok(value) => return Some(value),
             Err(Stop::Need(asks)) => {
@@ -296,7 +305,7 @@ impl Needs {
         None
     }
 
-    fn end<T>(self, found: T) -> Result<T, Stop> {
+    pub(super) fn end<T>(self, found: T) -> Result<T, Stop> {
         match self.asks.is_empty() {
             true => Ok(found),
             false => Err(Stop::Need(self.asks)),
@@ -322,7 +331,7 @@ fn guards_before_stop(evaluator: &Context<'_>, service: &ServiceDefinition) -> V
 }
 
 /// What a guard answers that is given nothing; `None` for one that needs more.
-fn verdict_of(evaluator: &Context<'_>, name: &str) -> Result<Option<Verdict>, Stop> {
+pub(super) fn verdict_of(evaluator: &Context<'_>, name: &str) -> Result<Option<Verdict>, Stop> {
     let frame = Frame::fresh(&evaluator.program.module, ExecutionTarget::Nowhere);
     let Some(guard) = evaluator.program.guard(&frame.module, name) else {
         return Ok(None);
@@ -342,7 +351,7 @@ fn verdict_of(evaluator: &Context<'_>, name: &str) -> Result<Option<Verdict>, St
     evaluator.guard(&frame, &call).map(Some)
 }
 
-fn value_of(evaluator: &Context<'_>, fact: &str) -> Result<Value, Stop> {
+pub(super) fn value_of(evaluator: &Context<'_>, fact: &str) -> Result<Value, Stop> {
     let frame = Frame::fresh(&evaluator.program.module, ExecutionTarget::Nowhere);
     let call = Expression::Call {
         name: Spanned::new(fact.to_owned(), Span::default()),

@@ -147,7 +147,9 @@ impl Executor<'_> {
         let outcome = self.steps(&mut context, &self.plan.steps, &cleanups).await;
         session.keep(&self.plan.steps, &context.frame.scope, &outcome);
         let outcome = self.clean_up(outcome, cleanups).await;
-        self.ask_left_stopped(&context, outcome).await
+        let value = self.ask_left_stopped(&context, outcome).await?;
+        self.check_for_crashes(&context).await?;
+        Ok(value)
     }
 
     pub(super) fn record(&self, what: EventKind) {

@@ -146,7 +146,9 @@ impl Executor<'_> {
             });
             return Ok(());
         }
-        self.after_start(context, target).await
+        self.after_start(context, target).await?;
+        self.watch_for_crashes(target, node);
+        Ok(())
     }
 
     /// Asks `after start`, and gives the token back once it holds.

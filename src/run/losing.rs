@@ -12,7 +12,7 @@ use crate::messages;
 use crate::plan::ServiceTarget;
 use crate::plan::Step;
 use crate::syntax::{Arguments, ServiceAction};
-use crate::value::{CommandLine, Type, Value};
+use crate::value::{CommandLine, Privilege, Type, Value};
 
 /// How long a reboot may take unless told.
 pub(super) const REBOOT_LIMIT: Duration = Duration::from_secs(15 * 60);
@@ -76,17 +76,20 @@ impl Executor<'_> {
         // Started again in their own order: what is needed comes up, and is asked, first.
         let services = target.iter().map(|one| one.service.clone()).collect();
         for service in crate::plan::order_services(&self.plan.program, ServiceAction::Start, services) {
-            let one = ServiceTarget {
-                service,
-                instances: Value::list(Vec::new()),
+            let Some(one) = target
+                .iter()
+                .find(|one| std::sync::Arc::ptr_eq(&one.service, &service))
+                .cloned()
+            else {
+                continue;
             };
             if !self.group_of(&one.service).contains(node) {
                 self.return_token(node, &one);
                 continue;
             }
-            if self.status(context, node, &one).await? != Some(true) {
-                let message = messages::down_after_losing(&one.service.name, &node);
-                let help = messages::start_inside_losing(&one.service.name);
+            if !self.comes_up(context, node, &one).await? {
+                let message = messages::down_after_losing(&one.name(), &node);
+                let help = messages::start_inside_losing(&one.name());
                 return Err(context.fail(RunFailureKind::Failed, message).with_help(help));
             }
             self.after_start(context, &one).await?;
@@ -115,6 +118,9 @@ impl Executor<'_> {
             context.fail(RunFailureKind::Failed, message)
         })?;
         let mut act = Act::new("reboot".to_owned(), CommandLine::from_quoted("reboot"));
+        if self.plan.inventory.installation.root.contains(&node) {
+            act.command.privilege = Privilege::Root;
+        }
         act.may_disconnect = true;
         act.settles = CompletionCheck::NewBoot(before.clone());
         if self.carry_out(&inner, &act).await?.is_none() {

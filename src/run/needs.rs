@@ -55,7 +55,7 @@ impl Executor<'_> {
         needed: &ServiceTarget,
     ) -> Result<Option<String>, Interrupt> {
         if need.on_same_node {
-            let runs = self.status(context, node, needed).await? == Some(true);
+            let runs = self.comes_up(context, node, needed).await?;
             return Ok((!runs).then(|| messages::not_running_here(&node)));
         }
         let Some(loss) = self.loss_now(context, needed).await? else {

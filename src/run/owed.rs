@@ -127,7 +127,9 @@ impl Executor<'_> {
                         evaluator.command(frame, &call.command)
                     });
                     let mut text = match command {
-                        Some(command) if context.as_root => as_root_text(&command.to_string()),
+                        Some(command) if context.as_root || command.needs_root() => {
+                            as_root_text(&command.to_string())
+                        }
                         Some(command) => command.to_string(),
                         None => describe_step(&step.kind),
                     };
@@ -288,10 +290,15 @@ impl Executor<'_> {
             let mut inner = context.clone();
             inner.frame = one.frame(&context.frame.place, action.word());
             let command = self.told(&inner, |evaluator, frame| {
-                evaluator.command_line(frame, &one.service.command)
+                evaluator.command_line(
+                    frame,
+                    self.plan.program.service_command(&one.service, action.word()),
+                )
             });
             let text = match command {
-                Some(command) if context.as_root => as_root_text(&command.to_string()),
+                Some(command) if context.as_root || command.needs_root() => {
+                    as_root_text(&command.to_string())
+                }
                 Some(command) => command.to_string(),
                 None => format!("{} {}", action.word(), one.name()),
             };

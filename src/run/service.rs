@@ -12,11 +12,12 @@ use crate::check::ServiceDefinition;
 use crate::evaluate::{Ask, Context, Frame, Reply};
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{EventKind, RunFailureKind};
+use crate::library::UnitState;
 use crate::messages;
 use crate::plan::ServiceTarget;
 use crate::plan::{Hooks, order_services};
 use crate::syntax::{Arguments, ServiceAction, ServiceCall, Template};
-use crate::value::{CommandLine, Value};
+use crate::value::{CommandKind, CommandLine, Privilege, Value};
 
 /// Whether a node has a service.
 pub(super) enum Presence {
@@ -46,10 +47,13 @@ impl Executor<'_> {
             }
             ServiceAction::Status => {
                 for one in &target {
-                    let (what, value) = match self.status(context, &node, one).await? {
-                        Some(true) => (one.service.name.clone(), "running"),
-                        Some(false) => (one.service.name.clone(), "stopped"),
-                        None => (one.service.name.clone(), "unknown"),
+                    let what = one.service.name.clone();
+                    let value = match self.unit_state(context, &node, one).await? {
+                        UnitState::Running | UnitState::Crashed => "running",
+                        UnitState::Stopped => "stopped",
+                        UnitState::OnDemand => "on demand",
+                        UnitState::Changing => "starting or stopping",
+                        UnitState::Missing | UnitState::Unknown => "unknown",
                     };
                     let place = context.place();
                     self.record(EventKind::Shown {
@@ -190,7 +194,42 @@ impl Executor<'_> {
         }
     }
 
-    async fn probe_status(&self, context: &ExecutionContext, node: &NodeName, command: CommandLine) -> Reply {
+    /// The command that starts, stops, restarts or queries a service on the current node.
+    pub(super) async fn action_command(
+        &self,
+        context: &ExecutionContext,
+        target: &ServiceTarget,
+        action: ServiceAction,
+    ) -> Result<CommandLine, Interrupt> {
+        let (program, service) = (&self.plan.program, &target.service);
+        let template = program.service_command(service, action.word());
+        let mut command = self
+            .service_command(context, target, template, action.word())
+            .await?;
+        // In an outage `after start` follows once all nodes have started, so a start need not wait for its peers.
+        let leaves_it_starting = action == ServiceAction::Start
+            && context.starts.is_some()
+            && program
+                .settings
+                .unit(&service.module, &service.name)
+                .is_some_and(|unit| unit.waits_for_peers);
+        command.kind = if leaves_it_starting {
+            CommandKind::StartWithPeers
+        } else {
+            CommandKind::Service
+        };
+        if command.needs_root() && action != ServiceAction::Status {
+            command.privilege = Privilege::Root;
+        }
+        Ok(command)
+    }
+
+    pub(super) async fn probe_status(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        command: CommandLine,
+    ) -> Reply {
         self.ask(
             context,
             &Ask {
@@ -201,61 +240,6 @@ impl Executor<'_> {
             },
         )
         .await
-    }
-
-    /// Whether a service runs, by its own `status`: 0 runs, 1 to 3 stopped, anything else is not known,
-    /// nor is it when its instances differ.
-    ///
-    /// # Source
-    ///
-    /// Linux Standard Base, "Init Script Actions": 0 running, 1 and 2 dead, 3 not running, 4 unknown.
-    pub(super) async fn status(
-        &self,
-        context: &ExecutionContext,
-        node: &NodeName,
-        target: &ServiceTarget,
-    ) -> Result<Option<bool>, Interrupt> {
-        if target.names_all() {
-            return self.status_of_one(context, node, target).await;
-        }
-        let mut states = Vec::new();
-        for one in target.one_by_one() {
-            states.push(self.status_of_one(context, node, &one).await?);
-        }
-        let first = states.first().copied().flatten();
-        Ok(first.filter(|_| states.iter().all(|state| *state == first)))
-    }
-
-    async fn status_of_one(
-        &self,
-        context: &ExecutionContext,
-        node: &NodeName,
-        target: &ServiceTarget,
-    ) -> Result<Option<bool>, Interrupt> {
-        // The node still shows the state before the changes that a dry run skipped.
-        if self.options.dry_run
-            && self.has_held_back()
-            && let Some(runs) = self.state.borrow().last_seen(&target.full_key(), node)
-        {
-            return Ok(Some(runs));
-        }
-        let command = self
-            .service_command(context, target, &target.service.command, "status")
-            .await?;
-        let reply = self.probe_status(context, node, command).await;
-        let running = match &reply {
-            Reply::Ran { status: 0, .. } => Some(true),
-            Reply::Ran { status: 1..=3, .. } => Some(false),
-            Reply::Ran { .. } => None,
-            Reply::Silent(why) => {
-                let message = messages::unknown_state(&node, &why);
-                return Err(context.fail(RunFailureKind::Unreachable, message));
-            }
-        };
-        if let Some(running) = running {
-            self.record_state(target, node, running);
-        }
-        Ok(running)
     }
 
     /// Remembers what a service was last known to be doing.
@@ -278,11 +262,10 @@ impl Executor<'_> {
         action: ServiceAction,
     ) -> Result<(), Interrupt> {
         for one in target.one_by_one() {
-            let command = self
-                .service_command(context, &one, &one.service.command, action.word())
-                .await?;
+            let command = self.action_command(context, &one, action).await?;
             let what = format!("{} {}", action.word(), one.name());
             let mut act = Act::new(what, command);
+            act.limit = self.service_limit(&one, context.node());
             act.settles = match action {
                 ServiceAction::Stop => CompletionCheck::Service(one, false),
                 ServiceAction::Start => CompletionCheck::Service(one, true),
@@ -405,6 +388,7 @@ impl Executor<'_> {
     ) -> Result<(), Interrupt> {
         // A token is for an act that is about to begin.
         self.check_deadline(context)?;
+        self.check_for_crashes(context).await?;
         let leaving: Vec<&ServiceTarget> = target
             .iter()
             .filter(|one| !context.is_losing(one, node))
@@ -499,7 +483,13 @@ impl Executor<'_> {
                 let is_refused = matches!(&refused, Interrupt::RunFailure(failure) if failure.kind == RunFailureKind::Refused);
                 // A service that is already stopped, for example by an interrupted restart, may be started although
                 // the stop is refused.
-                if !is_refused || self.status(context, node, target).await? != Some(false) {
+                // So may one in a crash loop; to start a unit that is still starting does no harm.
+                if !is_refused
+                    || !matches!(
+                        self.unit_state(context, node, target).await?,
+                        UnitState::Stopped | UnitState::Changing
+                    )
+                {
                     return Err(refused);
                 }
                 ServiceAction::Start

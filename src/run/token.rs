@@ -13,6 +13,8 @@ use crate::value::{Secret, Value};
 /// What a run remembers besides its events. The step cache copies it often, so its large parts are shared.
 #[derive(Debug, Clone, Default)]
 pub(super) struct State {
+    /// The units that this run has started, and has yet to check for a crash loop.
+    pub started: Vec<(crate::plan::ServiceTarget, NodeName)>,
     /// Who is in which group now.
     pub groups: Rc<Groups>,
     /// Members that this run has out: the pools.

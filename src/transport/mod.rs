@@ -19,6 +19,7 @@ mod notify;
 mod output;
 mod path;
 mod person;
+mod secret_settings;
 mod secrets;
 pub mod simulated;
 mod ssh;

@@ -14,8 +14,10 @@ mod unit;
 mod value;
 
 pub use order::compare_values;
+pub(crate) use quote::{CommandKind, Privilege};
 pub use quote::{CommandLine, as_root_anywhere, as_root_text, quote, with_environment};
 pub use secret::Secret;
+pub(crate) use secret::receive_secret;
 pub use table::{Row, Table};
 pub use truth::Truth;
 pub use types::{Column, Type};

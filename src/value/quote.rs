@@ -43,25 +43,63 @@ pub fn as_root_anywhere(command: &str) -> String {
 ///
 /// Only rendering a command text makes one, so a value cannot slip in unquoted.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct CommandLine(Arc<str>);
+pub struct CommandLine {
+    text: Arc<str>,
+    pub(crate) privilege: Privilege,
+    pub(crate) kind: CommandKind,
+}
+
+/// Whether a command runs as root outside a block `as root`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) enum Privilege {
+    Login,
+    /// As root; but where sudoers list single commands, programs that they omit run as the login.
+    RootWherePermitted,
+    Root,
+}
+
+/// What a real host must know about a command, besides its text.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) enum CommandKind {
+    Plain,
+    /// The command of a service.
+    Service,
+    /// The start of a service that is not ready until its peers start, too.
+    StartWithPeers,
+}
 
 impl CommandLine {
     /// Takes a text that is a whole, well-quoted command.
     pub fn from_quoted(text: impl Into<Arc<str>>) -> Self {
-        CommandLine(text.into())
+        CommandLine {
+            text: text.into(),
+            privilege: Privilege::Login,
+            kind: CommandKind::Plain,
+        }
+    }
+
+    pub(crate) fn with_privilege(self, privilege: Privilege) -> Self {
+        CommandLine { privilege, ..self }
+    }
+
+    pub(crate) fn needs_root(&self) -> bool {
+        self.privilege != Privilege::Login
     }
 
     /// The command as typed.
     pub fn as_str(&self) -> &str {
-        &self.0
+        &self.text
     }
 }
 
 impl fmt::Display for CommandLine {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         // A long command may say in its first line what it does.
-        let title = self.0.strip_prefix(": ").and_then(|rest| rest.split_once('\n'));
-        out.write_str(title.map_or(&self.0, |(title, _)| title))
+        let title = self
+            .text
+            .strip_prefix(": ")
+            .and_then(|rest| rest.split_once('\n'));
+        out.write_str(title.map_or(&self.text, |(title, _)| title))
     }
 }
 

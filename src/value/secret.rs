@@ -1,6 +1,9 @@
 use std::fmt;
 use std::sync::Arc;
 
+use super::quote::quote;
+use crate::inventory::{NodeSecret, SecretSource};
+
 /// A text that is never printed, logged or put on a command line.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Secret(Arc<str>);
@@ -26,5 +29,17 @@ impl fmt::Debug for Secret {
 impl fmt::Display for Secret {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         out.write_str("***")
+    }
+}
+
+/// The shell code that sets the variable of a secret on its node.
+pub(crate) fn receive_secret(secret: &NodeSecret<'_>) -> String {
+    let variable = secret.variable();
+    // A probe may accept 1 as an answer.
+    match secret.source {
+        SecretSource::NodeFile(file) => {
+            format!("{variable}=$($with_root head -n 1 {}) || exit 125; ", quote(file))
+        }
+        _ => format!("IFS= read -r {variable} || exit 125; "),
     }
 }

@@ -82,6 +82,19 @@ pub struct ValueError {
 }
 
 impl Value {
+    /// The value as words of a command, quoted; a list is several words.
+    pub(crate) fn command_words(&self) -> String {
+        match self {
+            Value::List(values) => values
+                .iter()
+                .map(|value| super::quote(&value.to_string()).into_owned())
+                .collect::<Vec<String>>()
+                .join(" "),
+            Value::Command(command) => Value::Command(command.clone()).to_string(),
+            other => super::quote(&other.to_string()).into_owned(),
+        }
+    }
+
     /// Text.
     pub fn text(text: impl Into<Arc<str>>) -> Value {
         Value::Text(text.into())

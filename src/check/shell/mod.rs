@@ -6,6 +6,7 @@
 mod behind;
 mod letters;
 mod plain;
+mod programs;
 mod read;
 mod status;
 #[cfg(test)]
@@ -14,6 +15,7 @@ mod text;
 
 pub(super) use behind::{WrappedCommand, behind, own_name};
 pub(super) use letters::LookAlike;
+pub(crate) use programs::{ProgramCall, find_program_calls};
 pub(super) use read::read_command;
 pub(super) use status::Quotes;
 pub(super) use text::{CommandText, UNKNOWN, is_mark};

@@ -14,6 +14,9 @@ pub(in crate::cli) struct ResumeFlags {
     /// Continue even though the runbook or the inventory has changed since.
     #[arg(long)]
     pub accept_changes: bool,
+    /// Run the remaining commands as root; a run that had this flag keeps it.
+    #[arg(long = "become")]
+    pub becomes: bool,
     /// Record that a step was done by hand or is to be skipped, and why; runs nothing. May be repeated.
     #[arg(long, num_args = 4, value_names = ["done|skip", "STEP", "NODE", "WHY"])]
     pub mark: Vec<String>,

@@ -1,4 +1,5 @@
 mod copy;
+mod installation;
 mod journal;
 mod library;
 mod on;
@@ -12,6 +13,7 @@ use std::time::Duration;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
 pub(super) use copy::{CopyFlags, FetchFlags};
+pub(super) use installation::{InitFlags, StatusFlags};
 pub(super) use journal::{ExportFlags, HistoryFlags, ResumeFlags, ShowFlags, ShowFormat, WatchFlags};
 pub(super) use library::{CompletionFlags, ManFlags, ModulesFlags, NewFlags, RunbooksFlags};
 pub(super) use on::OnFlags;
@@ -72,6 +74,14 @@ pub(super) enum Color {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
+    /// Look at hosts, changing nothing, and write their inventory.
+    #[command(after_help = "Example: quorate init 'db[1-3]' --name shop")]
+    Init(InitFlags),
+    /// Show each system's health, the hosts that can be taken down, and the lock.
+    #[command(
+        after_help = "Exit codes: 0 healthy, 4 not healthy or a wrong setting, 5 a host is unreachable.\n\nExample: quorate status --sim=etcd_member_down"
+    )]
+    Status(StatusFlags),
     /// Open the prompt: the same language, one line at a time.
     #[command(after_help = "Example: quorate repl -i cluster.toml")]
     Repl(ReplFlags),

@@ -41,6 +41,7 @@ impl RehearseFlags {
         let mut flags = self.clone();
         flags.from_live = None;
         flags.runbook.cluster = ClusterFlags {
+            becomes: false,
             sim: Some(Some(file.to_path_buf())),
             inventory: None,
         };

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 
-use crate::project::{ConnectionOptions, InventoryChoice, LockOptions};
+use crate::project::{ConnectionOptions, InventoryChoice, LockOptions, Project, ProjectError};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(in crate::cli) enum Format {
@@ -33,9 +33,25 @@ pub(in crate::cli) struct ClusterFlags {
         reason = "no flag, a bare flag, and a flag with its file are three things"
     )]
     pub sim: Option<Option<PathBuf>>,
+    /// Run all commands on the nodes as root, through sudo.
+    #[arg(long = "become")]
+    pub becomes: bool,
 }
 
 impl ClusterFlags {
+    /// Opens the cluster that is named; otherwise `unnamed` says where to look for one.
+    pub fn open(&self, unnamed: InventoryChoice) -> Result<Project, ProjectError> {
+        Project::new(&self.choice_or(unnamed)).map(|project| self.apply(project))
+    }
+
+    /// Applies `--become`.
+    pub fn apply(&self, mut project: Project) -> Project {
+        if self.becomes {
+            project.become_root();
+        }
+        project
+    }
+
     /// The cluster that is named; otherwise `unnamed` says where to look for one.
     pub fn choice_or(&self, unnamed: InventoryChoice) -> InventoryChoice {
         match (&self.sim, &self.inventory) {

@@ -35,7 +35,7 @@ function answer(place, command, limit,    seconds, number, path) {
     if (failed(limit)) return limit
     if (failed(command)) return command
     seconds = limit == "" ? "30" : number_text(int((substr(limit, 2) + 999) / 1000))
-    answer_command = substr(command, 2)
+    answer_command = (place == "@" || command ~ /^c%login / ? "" : in_root) substr(command, 2)
     answer_place = place == "@" ? "this machine" : place
     if (!((place, seconds, answer_command) in ask_number)) {
         path = ENVIRON["QUORATE_LOOK"] "/" (++ask_count) ".ask"
@@ -44,6 +44,7 @@ function answer(place, command, limit,    seconds, number, path) {
         ask_number[place, seconds, answer_command] = ask_count
     }
     number = ask_number[place, seconds, answer_command]
+    sub(/^(%(root|login|module) )+/, "", answer_command)
     if (!(number in answered)) read_answer(number)
     if (answered[number] == "") return "!?"
     answer_silent = answered[number] ~ /^silent/ ? substr(answered[number], 8) : ""
@@ -70,7 +71,7 @@ function probe_value(place, command, limit, ok, expected,    why) {
     if (answer_silent != "") return "!u" not_answered()
     if (!index(" " ok " ", " " answer_status " ")) return "!f" ended_with() said_last()
     if (expected != "" && !(answer_out ~ awk_pattern(expected)))
-        return "!f" @probe_output_differs(answer_command, answer_place, written_pattern(expected))
+        return complains() ? "!f" complaint() : "!f" @probe_output_differs(answer_command, answer_place, written_pattern(expected))
     return "t" answer_out
 }
 
@@ -101,10 +102,34 @@ function ended_with() {
     return @probe_ended_with(answer_command, answer_place, answer_status)
 }
 
-# A colon and the last line of stderr, if there is one.
-function said_last(    line) {
-    line = last_line(answer_err)
+# A colon and the first and last line of stderr, or else the last line of the output.
+function said_last(    lines, count, first, line) {
+    count = text_lines(trim(answer_err), lines)
+    first = count ? trim(lines[1]) "" : ""
+    line = trim(count ? lines[count] : last_line(answer_out)) ""
+    if (count > 1 && first != line && length(first) <= 200) line = first " ... " line
     return line == "" ? "" : ": " line
+}
+
+# Whether the last probe printed an error, or a single line that may be one.
+function complains(    lines) {
+    return trim(answer_err) != "" || text_lines(trim(answer_out), lines) == 1
+}
+
+# What the last probe printed instead of its usual output.
+function complaint() {
+    return @probe_printed(answer_command, answer_place) said_last()
+}
+
+# Adds a probe's own complaint to the error of a filter. `output` is the probe's result, just looked up again.
+function with_cause(result, output) {
+    if (!failed(result) || needs(result) || failed(output) || !complains()) return result
+    return "!f" complaint() " (" message(result) ")"
+}
+
+# Puts a marker before a command; see `prepare_command`.
+function marked(marker, command) {
+    return failed(command) ? command : "c" marker substr(command, 2)
 }
 
 # Converts a list of exit statuses to a space-separated string.

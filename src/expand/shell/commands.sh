@@ -2,6 +2,8 @@
 end_settings() {
     limit='' ok=0 expect='' expect_words='' input='' looks='' may_disconnect=''
     acting_for='' # if remember_state
+    for_service='' # if remember_state # with units
+    stays_login='' # with become
     input_file='' # if read_file
     output_file='' # if write_file
 }
@@ -24,10 +26,12 @@ locally() {
 act() {
     if [ -z "$looks" ] && ! time_is_left; then end_settings && return 1; fi # if begin_within
     if [ -z "$looks" ] && ! confirm_lock; then end_settings && return 1; fi # with the lock
+    [ -z "$acting_for" ] || act_for_service "$acting_for" # if remember_state
     if [ -n "$looks" ]; then limit=${limit:-30}; else limit=${limit:-$act_limit}; fi
     carry_out "$1" "$2"
     as_root=${rooted:-$as_root} rooted='' # if as_login
     keep_file # if write_file
+    set -- "$1" "${2#%module }" # with become
     called=$2
     case $2 in
     ': '*"$newline"*) called=${2#: } called=${called%%"$newline"*} ;;
@@ -47,10 +51,12 @@ carry_out() {
     answer=${answer_path:-$work/answer$body}
     : >"$answer.log"
     late=''
+    prepare_command "$1" "$2"
+    set -- "$1" "$command"
     if add_environment "$1" "$2"; then set -- "$1" "$command"; fi # with an environment
     command=$2
     if is_here "$1"; then
-        if [ -n "$as_root" ] && [ "$(id -u)" != 0 ]; then command="sudo -n sh -c $(quote "$2")"; fi
+        if [ -n "$use_root" ] && [ "$(id -u)" != 0 ]; then command="sudo -n sh -c $(quote "$2")"; fi
         started=$(date +%s)
         send_input | timeout -k 1 "$limit" sh -c "$command" >"$answer.out" 2>"$answer.err"
         outcome=$?
@@ -61,7 +67,7 @@ carry_out() {
         return 0
     fi
     wrap_command "$2" # on real hosts
-    if [ -n "$as_root" ]; then command="sudo -n sh -c $(quote "$2")"; fi # on simulated hosts
+    if [ -n "$use_root" ]; then command="sudo -n sh -c $(quote "$2")"; fi # on simulated hosts
     send_input | log_in "$1" "$command" >"$answer.out" 2>"$answer.err"
     outcome=$?
     if take_marks; then return 0; fi # on real hosts
@@ -124,6 +130,7 @@ too_late() {
 # Makes the next command run as the login user, even in a block that runs as root.
 as_login() {
     rooted=$as_root as_root=''
+    stays_login=yes # with become
 }
 
 # Makes the next command read its input from a local file.
@@ -156,6 +163,7 @@ put_output() {
 
 # Prints the input for the next command. A directory is sent as a tar archive.
 send_input() {
+    printf '%s' "$secret_input" # with secrets
     [ -z "$input" ] || printf '%s' "$input"
     if [ -d "$input_file" ]; then tar -C "$input_file" -cf - .; elif [ -n "$input_file" ]; then cat "$input_file"; fi # if read_file
 }
@@ -164,6 +172,7 @@ send_input() {
 show_output() {
     unless_broken_off
     hide_secrets
+    hide_secret_settings # with secrets
     if [ "$1" = @ ]; then say "this machine: $2"; else say "$1: $2"; fi
     for stream in "$answer.out" "$answer.err"; do
         [ ! -s "$stream" ] || tr '\000-\010\013-\037\177' '?' <"$stream" | awk '{ print "    " $0 }'
@@ -201,16 +210,18 @@ judge_outcome() {
         ;;
     esac
     if [ -n "$expect" ] && ! PATTERN=$expect awk 'BEGIN { RS = "\001" } { text = text $0 } END { exit text !~ ENVIRON["PATTERN"] }' "$answer.out"; then
-        halt failed "@output_differs($2, $expect_words)"
+        last_words
+        halt failed "@output_differs($2, $expect_words)$said"
         return 1
     fi
     return 0
 }
 
-# Sets $said to a colon and the last line of stderr, or of stdout if stderr is blank.
+# Sets $said to a colon and the first and last line of stderr, or the last line of stdout if stderr is blank.
 last_words() {
-    said=$(sed '/[^[:space:]]/!d; s/[[:space:]]*$//' "$answer.err" | tail -n 1)
-    [ -n "$said" ] || said=$(sed '/[^[:space:]]/!d; s/[[:space:]]*$//' "$answer.out" | tail -n 1)
+    said=$(sed '/[^[:space:]]/!d; s/^[[:space:]]*//; s/[[:space:]]*$//' "$answer.err" |
+        awk 'NR == 1 { first = $0 } { last = $0 } END { print (first "" != last && length(first) <= 200 ? first " ... " : "") last }')
+    [ -n "$said" ] || said=$(sed '/[^[:space:]]/!d; s/^[[:space:]]*//; s/[[:space:]]*$//' "$answer.out" | tail -n 1)
     said=${said:+: $said}
 }
 

@@ -205,6 +205,7 @@ begins_nothing_more() {
 
 # Fails if a signal forbids new work. Called before each statement outside a node block.
 goes_on() {
+    acting_for='' # if remember_state
     if begins_nothing_more; then return 1; fi
     return 0
 }

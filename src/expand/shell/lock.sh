@@ -113,6 +113,8 @@ ask_seats() {
 }
 
 ask_seat() {
+    stays_login=yes # with become
+    for_service='' # if remember_state # with units
     body=.lock.$2 as_root='' input='' limit=10 new_text=$(cat "$work/lock/ours") former_text=''
     case $1 in
     replace) former_text=$(cat "$work/lock/text.$2") ;;

@@ -102,6 +102,7 @@ probe() {
     limit=${limit:-30} input=''
     carry_out "$1" "$2"
     hide_secrets
+    hide_secret_settings # with secrets
     end_settings
 }
 

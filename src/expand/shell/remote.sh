@@ -6,7 +6,7 @@ wrap_command() {
     opening="echo $mark && echo $mark >&2 || exit 1; "
     marked="${opening}PATH=\$PATH:/usr/sbin:/sbin; $1"
     root_shell="s=sudo; command -v sudo >/dev/null || { command -v doas >/dev/null && s=doas; }; \$s -n sh -c"
-    if [ -n "$as_root" ]; then marked="$root_shell $(quote "$opening$1")"; fi
+    if [ -n "$use_root" ]; then marked="$root_shell $(quote "$opening$1")"; fi
     handed="\"\$1\""
     case $marked in
     *[\\!]* | *"$newline"* | *"$return"*)

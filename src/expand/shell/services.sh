@@ -55,22 +55,48 @@ state_of() {
     shift
     state=none
     for status_command in "$@"; do
+        for_service=$asked_for # with units
         probe "$node" "$status_command"
         case $outcome in
-        0) one_state=running ;;
+        0 | 153) one_state=running ;;
         1 | 2 | 3) one_state=stopped ;;
+        150) one_state='on demand' ;;
+        151) one_state='starting or stopping' ;;
         unreachable | unknown)
             halt unreachable "@unknown_state($node, $why)"
             return 1
             ;;
         *) one_state='' ;;
         esac
-        case $state in
-        none | "$one_state") state=$one_state ;;
+        case $state:$one_state in
+        none:* | "$one_state":*) state=$one_state ;;
+        *starting*) state='starting or stopping' ;;
+        running:on* | on*:running) state='on demand' ;;
         *) state='' ;;
         esac
     done
-    if [ -n "$state" ]; then remember_state "$asked_for" "$state"; fi
+    case $state in
+    running | stopped) remember_state "$asked_for" "$state" ;;
+    esac
+}
+
+# The same, but waits while the service is starting. One that starts on demand counts as running.
+settled_state_of() {
+    about_unit "$1"
+    now
+    starting_since=$now
+    while state_of "$@" || return 1; do
+        case $state:$unit_options in
+        running:* | on*) state=running && return 0 ;;
+        starting*) patience=${unit_options%%,*} ;;
+        *container) patience=60 ;;
+        *) return 0 ;;
+        esac
+        now
+        [ "$((now - starting_since))" -lt "$patience" ] || return 0
+        goes_on || return 1
+        sleep 1
+    done
 }
 
 # Caches the state of a service on this node. Each `on`, operator prompt and raw command clears the cache.
@@ -159,6 +185,7 @@ end_section() {
 # Prepares to take services down on this node. Checks all their budgets (how many members may be down), guards and
 # dependents, then takes their tokens. If any check refuses, no token is taken.
 take_away() {
+    check_for_crashes || return 1 # with units
     time_is_left || return 1
     together=' ' held=''
     for service in "$@"; do
@@ -181,7 +208,7 @@ is_down_already() {
     [ "$kind" = refused ] || return 1
     kind=''
     state_of "$@" || return 1
-    if [ "$state" = stopped ]; then
+    if [ "$state" = stopped ] || [ "$state" = 'starting or stopping' ]; then
         note_found "$1"
         is_down=yes
         return 0
@@ -415,6 +442,7 @@ after_going_down() {
 # Records a start and runs `after start`. During an outage, defers that hook to the end of the `on`.
 has_started() {
     remember_state "$1" running
+    [ -n "$starts$losing" ] || : >"$work/started.$1@$node" # with units
     is_back "$1"
     case " $losing " in
     *" $1@$node "*) return 0 ;;
@@ -517,11 +545,10 @@ runs_again() {
         return 0
         ;;
     esac
-    instance=''
-    bind "of_$1" L
-    state_of "$@" || return 1
+    settled_state_of "$@" || return 1
     if [ "$state" != running ]; then
         about_service "$1"
+        name=$name${instance:+ $instance}
         halt failed "@down_after_losing($name, $node)" \
             "@start_inside_losing($name)"
         return 1
@@ -534,7 +561,7 @@ needs_here() {
     needing=$1
     shift
     instance=''
-    state_of "$@" || return 1
+    settled_state_of "$@" || return 1
     [ "$state" != running ] || return 0
     about_service "$needing"
     needing=$name
@@ -641,7 +668,7 @@ runs_there() {
     esac
     case $kind in
     unreachable) state=stopped ;;
-    '') state=${state:-running} ;;
+    '') [ "$state" = stopped ] || state=running ;;
     *) state=running ;;
     esac
     remember_state "$dependent" "$state"

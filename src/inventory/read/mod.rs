@@ -33,6 +33,15 @@ const DEEPEST: usize = 16;
 /// [`InventoryError`] for a format that is not known or not sure, and for whatever is wrong in
 /// the files. Nothing is half read.
 pub fn read_inventory_at(path: &str, surroundings: &dyn Surroundings) -> Result<Inventory, InventoryError> {
+    read_any(path, surroundings, false)
+}
+
+/// `is_imported`: the `hosts` of a cluster.toml name this inventory.
+fn read_any(
+    path: &str,
+    surroundings: &dyn Surroundings,
+    is_imported: bool,
+) -> Result<Inventory, InventoryError> {
     if let Found::Folder(names) = surroundings.look(path)? {
         return read_folder(path.trim_end_matches('/'), &names, surroundings);
     }
@@ -49,7 +58,15 @@ pub fn read_inventory_at(path: &str, surroundings: &dyn Surroundings) -> Result<
     };
     let source = Source::new(path, text.as_str());
     match detect_format(path, &source, surroundings)? {
-        Format::Native => return native::read_native(path, &text),
+        Format::Native if is_imported => {
+            let help = "`hosts` takes an inventory of Ansible or ClusterShell, or a list of hosts";
+            return Err(source
+                .beginning()
+                .refuse("one cluster.toml cannot take its hosts from another", help));
+        }
+        Format::Native => {
+            return native::read_native(path, &text, &|hosts| read_any(hosts, surroundings, true));
+        }
         Format::ClusterShellYaml(tree) => {
             let mut sources = Sources::default();
             sources.read_yaml(&tree)?;

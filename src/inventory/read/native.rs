@@ -1,7 +1,8 @@
 mod environment;
+mod groups;
 mod lock;
+mod systems;
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 use std::sync::Arc;
@@ -11,11 +12,11 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use crate::diagnostic::nearest;
-use crate::inventory::{Inventory, InventoryError, Node, NodeName, NodeSet};
+use crate::inventory::{ALL_NODES, Inventory, InventoryError, MEMBER_NAME, Node, NodeName, NodeSet};
 use crate::messages;
 
 /// Keys at the top of the file.
-const TOP_KEYS: [&str; 8] = [
+const TOP_KEYS: [&str; 11] = [
     "name",
     "system",
     "variables",
@@ -24,18 +25,22 @@ const TOP_KEYS: [&str; 8] = [
     "nodes",
     "lock",
     "notify",
+    "hosts",
+    "become",
+    "systems",
 ];
 
 /// Keys of a node with a meaning of their own; every other one is a variable.
 const NODE_KEYS: [&str; 2] = ["address", "aliases"];
 
-/// How deep groups may lie in groups.
-const DEEPEST_GROUP: usize = 64;
-
 type Value<'a> = Spanned<DeValue<'a>>;
 
-/// Reads a `cluster.toml`; `name` is the file's.
-pub(super) fn read_native(name: &str, text: &str) -> Result<Inventory, InventoryError> {
+/// Reads a `cluster.toml`; `name` is the file's. `import` reads the inventory that `hosts` names.
+pub(super) fn read_native(
+    name: &str,
+    text: &str,
+    import: &dyn Fn(&str) -> Result<Inventory, InventoryError>,
+) -> Result<Inventory, InventoryError> {
     let file = File {
         text,
         source: Arc::new(NamedSource::new(name, text.to_owned())),
@@ -67,8 +72,24 @@ pub(super) fn read_native(name: &str, text: &str) -> Result<Inventory, Inventory
         let what = format!("the constant `{}`", key.get_ref());
         variables.insert(key.get_ref().to_string(), file.scalar_of(value, &what)?);
     }
+    let mut imported = match top.get("hosts") {
+        Some(value) => import(&file.beside(file.text_of(value, "`hosts`")?))?,
+        None => Inventory::default(),
+    };
     let mut nodes = file.read_nodes(top)?;
-    let groups = file.read_groups(top, &nodes)?;
+    for mut node in imported.nodes {
+        if let Some(own) = nodes.remove(&node.name) {
+            node.address = own.address.or(node.address);
+            node.login.is_local |= own.login.is_local;
+            node.aliases.extend(own.aliases);
+            node.environment.extend(own.environment);
+            node.withheld.retain(|name, _| !own.variables.contains_key(name));
+            node.variables.extend(own.variables);
+        }
+        nodes.insert(node.name.clone(), node);
+    }
+    imported.groups.remove(ALL_NODES);
+    let groups = file.read_groups(top, &nodes, imported.groups)?;
     for host in groups.values().flatten() {
         nodes
             .entry(host.clone())
@@ -81,11 +102,31 @@ pub(super) fn read_native(name: &str, text: &str) -> Result<Inventory, Inventory
             node.environment.extend(own);
         }
     }
+    let mut installation = imported.installation;
+    let hosts = systems::Hosts {
+        all: nodes.keys().cloned().collect(),
+        groups: &groups,
+    };
+    file.read_installation(top, &hosts, &mut installation)?;
+    for given in installation
+        .systems
+        .values()
+        .filter_map(|settings| settings.get(MEMBER_NAME))
+    {
+        for node in nodes.values_mut() {
+            let alias = given.on(Some(&node.name)).map(ToString::to_string);
+            node.aliases
+                .extend(alias.filter(|alias| alias != node.name.as_str() && !node.aliases.contains(alias)));
+        }
+    }
+    let system = system.or(imported.system.as_deref());
     let nodes = nodes.into_values().collect();
     let lock = file.read_lock(top)?;
     let notify = file.read_notify(top)?;
     let built = Inventory::build(cluster, system, nodes, groups, variables);
     let mut inventory = built.map_err(|error| file.point_out(error))?;
+    inventory.installation = installation;
+    inventory.default_source = imported.default_source;
     inventory.lock = lock;
     inventory.notify = notify;
     Ok(inventory)
@@ -102,6 +143,19 @@ struct File<'a> {
 }
 
 impl<'a> File<'a> {
+    /// A path that is relative to this file.
+    fn beside(&self, path: &str) -> String {
+        match self.source.name().rsplit_once('/') {
+            Some((folder, _)) if !path.starts_with('/') => format!("{folder}/{path}"),
+            _ => path.to_owned(),
+        }
+    }
+
+    fn unreadable(&self, why: String, at: Range<usize>) -> InventoryError {
+        let source = super::source::Source::new(self.source.name(), self.text);
+        source.place(at.start, at.len()).refuse(why, "")
+    }
+
     /// The table under a key at the top, if it is there.
     fn table<'t>(&self, top: &'t DeTable<'a>, key: &str) -> Result<Option<&'t DeTable<'a>>, InventoryError> {
         let Some(value) = top.get(key) else {
@@ -210,26 +264,6 @@ impl<'a> File<'a> {
         let connection = node.variables.get("connection");
         node.login.is_local = node.address.is_none() && connection.is_some_and(|way| way == "local");
         Ok(node)
-    }
-
-    fn read_groups(
-        &self,
-        top: &DeTable<'a>,
-        nodes: &BTreeMap<NodeName, Node>,
-    ) -> Result<BTreeMap<String, NodeSet>, InventoryError> {
-        let Some(table) = self.table(top, "groups")? else {
-            return Ok(BTreeMap::new());
-        };
-        let groups = Groups {
-            file: self,
-            table,
-            nodes,
-            known: RefCell::default(),
-        };
-        for key in table.keys() {
-            groups.resolve(key.get_ref(), key.span(), &[])?;
-        }
-        Ok(groups.known.into_inner())
     }
 
     /// Expands a set written in the string at `at`.
@@ -354,71 +388,6 @@ impl<'a> File<'a> {
             file: self.source.clone(),
             at: span(key.span()),
         }
-    }
-}
-
-/// The groups while they are put in each other.
-struct Groups<'f, 'a> {
-    file: &'f File<'a>,
-    table: &'f DeTable<'a>,
-    nodes: &'f BTreeMap<NodeName, Node>,
-    known: RefCell<BTreeMap<String, NodeSet>>,
-}
-
-impl Groups<'_, '_> {
-    /// Whether a node of this name has an entry of its own.
-    fn is_described(&self, name: &str) -> bool {
-        self.nodes.contains_key(&NodeName::from(name))
-    }
-
-    /// The nodes of a group used at `at`; `chain` are the groups that are being resolved.
-    fn resolve(&self, name: &str, at: Range<usize>, chain: &[&str]) -> Result<NodeSet, InventoryError> {
-        if let Some(set) = self.known.borrow().get(name) {
-            return Ok(set.clone());
-        }
-        if chain.contains(&name) || chain.len() > DEEPEST_GROUP {
-            return Err(InventoryError::CyclicGroup {
-                group: name.to_owned(),
-                chain: chain.join(", "),
-                file: self.file.source.clone(),
-                at: span(at),
-            });
-        }
-        let mut chain = chain.to_vec();
-        chain.push(name);
-        let mut whole = NodeSet::default();
-        let what = format!("group `{name}`");
-        let value = &self.table[name];
-        for (text, at) in self.file.texts_of(value, &what)? {
-            // What goes wrong in an inner group is told in place of "there is no such group".
-            let failed = RefCell::new(None);
-            let look_up = |inner: &str| {
-                let inner_at = at.clone();
-                self.table.get(inner)?;
-                self.resolve(inner, inner_at, &chain)
-                    .map_err(|error| failed.replace(Some(error)))
-                    .ok()
-            };
-            let set = self.file.expand(text, at.clone(), &look_up);
-            if let Some(error) = failed.take() {
-                return Err(error);
-            }
-            let set = set?;
-            let is_group = |host: &&NodeName| {
-                self.table.contains_key(host.as_str()) && !self.is_described(host.as_str())
-            };
-            if let Some(group) = set.iter().find(is_group) {
-                return Err(InventoryError::WrittenSet {
-                    text: text.to_owned(),
-                    why: format!("`{group}` is a group; within a group write `@{group}`"),
-                    file: self.file.source.clone(),
-                    at: span(at),
-                });
-            }
-            whole.insert_all(&set);
-        }
-        self.known.borrow_mut().insert(name.to_owned(), whole.clone());
-        Ok(whole)
     }
 }
 

@@ -9,7 +9,7 @@ use crate::evaluate::{Context, ExecutionTarget, Frame, Groups, Measured, Stop, d
 use crate::inventory::NodeSet;
 use crate::plan::{NodeLimit, Plan, Step, StepKind};
 use crate::syntax::{Arguments, Expression, ServiceAction, SimpleWord};
-use crate::value::{Truth, Value, as_root_text, write_duration};
+use crate::value::{Truth, Value, write_duration};
 
 /// What is known before a plan begins, besides its parameters.
 #[derive(Default)]
@@ -227,21 +227,7 @@ impl PreviewBuilder<'_> {
                 )));
                 items
             }
-            StepKind::Reboot(_) => vec![
-                remark("guard: every service of the node may be missing"),
-                PreviewItem::Command {
-                    as_root: context.as_root.then(|| "reboot".to_owned()),
-                    command: if context.as_root {
-                        as_root_text("reboot")
-                    } else {
-                        "reboot".to_owned()
-                    },
-                    changes: true,
-                    is_complete: true,
-                    input: None,
-                },
-                remark("waits until the node is back"),
-            ],
+            StepKind::Reboot(_) => self.reboot(context),
             StepKind::Losing(services, body) => self.losing(context, services, body),
             StepKind::Verb {
                 verb,

@@ -5,13 +5,43 @@ use super::builder::{BlockContext, PreviewBuilder};
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::{command_words, describe};
 use crate::syntax::{CommandCall, Expression, Template, TemplatePart, Variable};
-use crate::value::{Value, as_root_text, quote};
+use crate::value::{Privilege, Type, Value, as_root_text, quote};
 
 impl PreviewBuilder<'_> {
+    /// The context of a command, as root if the inventory says so.
+    pub fn with_user(&self, context: &BlockContext, template: Option<&Template>) -> BlockContext {
+        let privilege = self.told(context, |evaluator, frame| {
+            Ok(evaluator.privilege(frame, template))
+        });
+        BlockContext {
+            as_root: context.as_root || privilege != Some(Privilege::Login),
+            ..context.clone()
+        }
+    }
+
     pub fn command(&self, context: &BlockContext, call: &CommandCall) -> PreviewItem {
+        let template = match &call.command.node {
+            Expression::Text(template) => Some(template),
+            _ => None,
+        };
+        let context = &mut self.with_user(context, template);
+        let as_root = self.told(context, |evaluator, frame| {
+            evaluator.named(frame, &call.named, "as-root", &Type::Bool)
+        });
+        context.as_root &= as_root.flatten() != Some(Value::Bool(false));
         let known = self.told(context, |evaluator, frame| {
             evaluator.command(frame, &call.command)
         });
+        if let (Some(command), Some(node)) = (&known, context.frame.place.node())
+            && call.acts
+            && context.as_root
+            && command.needs_root()
+        {
+            self.forecast
+                .borrow_mut()
+                .root_commands
+                .push((node.clone(), command.clone()));
+        }
         let is_complete = known.is_some();
         let text = match (known, &call.command.node) {
             (Some(command), _) => command.as_str().to_owned(),
@@ -48,7 +78,7 @@ impl PreviewBuilder<'_> {
             PreviewItem::Remark {
                 text: text.to_owned(),
             },
-            self.copy_command(context),
+            self.copy_command(&self.with_user(context, None)),
         ]
     }
 

@@ -8,10 +8,17 @@ mod nodes;
 mod services;
 mod text;
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
 use serde::Serialize;
 
+use crate::check::ServiceDefinition;
 use crate::diagnostic::Span;
-use crate::inventory::NodeSet;
+use crate::inventory::{NodeName, NodeSet};
+use crate::plan::{Plan, ServiceTarget};
+use crate::syntax::ServiceAction;
+use crate::value::CommandLine;
 
 pub(crate) use builder::forecast;
 pub use builder::{PreviewContext, explain_plan, preview_plan};
@@ -22,6 +29,38 @@ pub use text::{write_commands, write_preview};
 pub(crate) struct Forecast {
     /// The first necessary step for which the limit leaves no node, and the nodes that could run it.
     pub skipped: Option<(Span, NodeSet)>,
+    /// The service commands and reboots, as far as their nodes are known.
+    pub changes: Vec<PlannedChange>,
+    /// The other changes that the inventory's `become` runs as root.
+    pub root_commands: Vec<(NodeName, CommandLine)>,
+    /// The modules whose services are managed or taken down; `None` stands for one that only the run can name.
+    pub modules: BTreeSet<Option<String>>,
+}
+
+/// A step that manages a service or reboots a node.
+pub(crate) struct PlannedChange {
+    pub node: NodeName,
+    /// `None` for a reboot. The action is `Status` if the service goes down by other means.
+    pub service: Option<(ServiceTarget, ServiceAction)>,
+    /// Whether it is in a block `as root`.
+    pub as_root: bool,
+}
+
+impl Plan {
+    /// The services whose members must match the inventory. A system that merely shares the hosts does not hold up a
+    /// run that leaves it alone.
+    pub(crate) fn compared_services(&self) -> Vec<&Arc<ServiceDefinition>> {
+        let mut services = self.program.all_services();
+        if !self.program.bystanders.is_empty() {
+            let touched = forecast(self, None).modules;
+            services.retain(|it| {
+                !self.program.bystanders.contains(&it.module)
+                    || touched.contains(&None)
+                    || touched.contains(&Some(it.module.clone()))
+            });
+        }
+        services
+    }
 }
 
 /// Something that a plan will do, or that decides about it.

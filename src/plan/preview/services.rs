@@ -1,13 +1,55 @@
 //! Services in a preview: their commands, with the guards before and the waits after them.
 
-use super::PreviewItem;
 use super::builder::{BlockContext, PreviewBuilder, remark};
+use super::{PlannedChange, PreviewItem};
 use crate::evaluate::describe;
 use crate::plan::{ServiceTarget, Step};
 use crate::syntax::{Arguments, ServiceAction};
 use crate::value::{Value, as_root_text};
 
 impl PreviewBuilder<'_> {
+    pub fn reboot(&self, context: &BlockContext) -> Vec<PreviewItem> {
+        self.note_change(context, None);
+        for service in self.plan.program.all_services() {
+            let target = ServiceTarget::of(service.clone(), &[]);
+            if service.budget.is_some() && self.is_here(context, &target) {
+                self.note_change(context, Some((target, ServiceAction::Status)));
+            }
+        }
+        let as_root = self.with_user(context, None).as_root;
+        vec![
+            remark("guard: every service of the node may be missing"),
+            PreviewItem::Command {
+                as_root: as_root.then(|| "reboot".to_owned()),
+                command: if as_root {
+                    as_root_text("reboot")
+                } else {
+                    "reboot".to_owned()
+                },
+                changes: true,
+                is_complete: true,
+                input: None,
+            },
+            remark("waits until the node is back"),
+        ]
+    }
+
+    fn note_change(&self, context: &BlockContext, service: Option<(ServiceTarget, ServiceAction)>) {
+        let mut forecast = self.forecast.borrow_mut();
+        forecast.modules.extend(
+            service
+                .iter()
+                .map(|(target, _)| Some(target.service.module.clone())),
+        );
+        if let Some(node) = context.frame.place.node() {
+            forecast.changes.push(PlannedChange {
+                node: node.clone(),
+                service,
+                as_root: context.as_root,
+            });
+        }
+    }
+
     pub fn losing(&self, context: &BlockContext, services: &Arguments, body: &[Step]) -> Vec<PreviewItem> {
         let used = self
             .targets(context, ServiceAction::Stop, services)
@@ -18,6 +60,7 @@ impl PreviewBuilder<'_> {
             .collect();
         let mut items = Vec::new();
         for one in &used {
+            self.note_change(context, Some((one.clone(), ServiceAction::Status)));
             items.extend(self.hooks(context, one, ServiceAction::Stop));
         }
         items.extend(self.steps(context.clone(), body));
@@ -91,7 +134,9 @@ impl PreviewBuilder<'_> {
             for single in one.one_by_one() {
                 let mut inner = context.clone();
                 inner.frame = single.frame(&context.frame.place, action.word());
-                let template = &single.service.command;
+                self.note_change(context, Some((single.clone(), action)));
+                let template = self.plan.program.service_command(&single.service, action.word());
+                let context = &self.with_user(&inner, Some(template));
                 let known = self.told(&inner, |evaluator, frame| evaluator.command_line(frame, template));
                 let is_complete = known.is_some();
                 let text = known.map_or_else(
@@ -127,7 +172,13 @@ impl PreviewBuilder<'_> {
     ) -> Option<Vec<ServiceTarget>> {
         let words = arguments.positional.iter();
         let values = words.map(|word| self.told(context, |evaluator, frame| evaluator.evaluate(frame, word)));
-        let values: Vec<Value> = values.collect::<Option<_>>()?;
-        ServiceTarget::read(&self.plan.program, &context.frame.module, action, values)
+        let values: Option<Vec<Value>> = values.collect();
+        let targets = values.and_then(|values| {
+            ServiceTarget::read(&self.plan.program, &context.frame.module, action, values)
+        });
+        if targets.is_none() {
+            self.forecast.borrow_mut().modules.insert(None);
+        }
+        targets
     }
 }

@@ -26,7 +26,7 @@ const NAME: &str = "prompt";
 #[derive(Clone)]
 pub struct Background {
     inventory: Arc<Inventory>,
-    implied: Option<Implied>,
+    implied: Vec<Implied>,
     /// The texts of the modules; that of a line comes after them.
     sources: SourceMap,
     modules: Arc<Vec<Module>>,
@@ -124,13 +124,13 @@ impl CheckedLine {
 
 impl Background {
     /// What stands behind the first line: the module of the inventory's system.
-    pub(super) fn new(inventory: Arc<Inventory>, implied: Option<Implied>) -> Background {
+    pub(super) fn new(inventory: Arc<Inventory>, implied: Vec<Implied>) -> Background {
         let (mut sources, mut problems) = (SourceMap::default(), Problems::new());
         let loaded = load_script(
             NAME,
             "",
             Path::new(""),
-            implied.as_ref(),
+            &implied,
             &mut Texts::default(),
             &mut sources,
             &mut problems,
@@ -260,7 +260,7 @@ impl Background {
             whole.push_str(&known.text);
         }
         let mut main = if line.has_uses() {
-            let (implied, sources) = (self.implied.as_ref(), &mut line.sources);
+            let (implied, sources) = (&self.implied, &mut line.sources);
             *sources = SourceMap::default();
             let loaded = load_script(
                 name,

@@ -25,7 +25,7 @@ pub use reading::is_unfinished;
 pub use save::{Done, DoneKind, Saved};
 pub use vocabulary::{Meaning, MeaningKind, Vocabulary};
 
-use super::load::find_shipped;
+use super::read::find_shipped;
 use super::{Project, ProjectError, read_text};
 use crate::diagnostic::Problems;
 use crate::expand::{ExpandError, Expansion, expand_plan};
@@ -68,9 +68,17 @@ impl Session {
     /// # Errors
     ///
     /// [`ProjectError`] when the module of the inventory's system cannot be found, or signals cannot be had.
-    pub fn open(project: Project, options: SessionOptions) -> Result<Session, ProjectError> {
+    pub fn open(mut project: Project, options: SessionOptions) -> Result<Session, ProjectError> {
+        // Loading the modules gives the inventory's groups the names that these use.
+        let mut loaded = Project::on(
+            project.inventory().clone(),
+            project.inventory_file().map(Into::into),
+            None,
+        );
+        loaded.check_text("prompt", "");
+        project.inventory = loaded.inventory;
         let inventory = project.inventory().clone();
-        let background = Background::new(inventory.clone(), project.implied_module()?);
+        let background = Background::new(inventory.clone(), project.implied_modules()?);
         let config = options.connection.config.clone();
         let io = SessionIo::open(&inventory, project.shape(), options)?;
         let shells = io.shells(&inventory, config.as_ref());

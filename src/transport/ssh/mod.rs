@@ -25,11 +25,11 @@ mod openssh;
 mod pattern;
 mod reply;
 mod stream;
+mod sudoers;
 mod text;
 
-use std::borrow::Cow;
 use std::cell::RefCell;
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -39,14 +39,17 @@ use tokio::sync::OnceCell;
 
 use super::daemon::{is_relayed, relay_output};
 use super::output::OutputFile;
-use super::{Input, LocalTransport, Outcome, Request, Secrets, Tee, Transport, TransportError};
+use super::secret_settings::SecretSettings;
+use super::{Input, LocalTransport, Outcome, Purpose, Request, Secrets, Tee, Transport, TransportError};
 use crate::inventory::{Inventory, Node, NodeName, SshSettings};
+use crate::library::UNIT_PROGRAM;
 use crate::messages;
-use crate::value::{CommandLine, Secret, with_environment, write_duration};
+use crate::value::{CommandKind, CommandLine, Secret, with_environment, write_duration};
 use client::Target;
 use failure::Lost;
 use network::Network;
 use reply::Reply;
+use sudoers::{IS_LIMITED, WITH_ROOT, split_command};
 use text::{As, LONGEST, is_plain_command, new_mark, write_sent};
 
 /// How often the password of `sudo` is asked for.
@@ -74,6 +77,9 @@ pub struct SshTransport {
     password: OnceCell<Result<Secret, String>>,
     /// The hosts that have taken it.
     proved: RefCell<HashSet<String>>,
+    /// Whether the sudoers of a node allow only single commands, once a shell was refused there.
+    limited: RefCell<HashMap<Option<NodeName>, bool>>,
+    secret_settings: SecretSettings,
     mark: String,
     tee: Arc<Tee>,
 }
@@ -89,6 +95,8 @@ impl SshTransport {
             secrets,
             password: OnceCell::new(),
             proved: RefCell::default(),
+            limited: RefCell::default(),
+            secret_settings: SecretSettings::default(),
             mark: new_mark(),
             tee: options.tee,
         }
@@ -119,14 +127,107 @@ impl SshTransport {
         login.is_local || (!is_told && self.local.is_here(name))
     }
 
-    /// The command of a request with what the inventory puts into the environment of its node.
-    fn in_environment<'r>(&self, request: &'r Request) -> Cow<'r, str> {
-        let command = request.command.as_str();
-        let node = request.node.as_ref();
-        match node.and_then(|name| self.inventory.node(name.as_str())) {
-            Some(node) => with_environment(command, &node.environment),
-            None => Cow::Borrowed(command),
+    /// A command of a request with what it needs on its node, and its input.
+    fn complete(&self, request: &Request, command: &str) -> Result<(String, Option<Input>), String> {
+        let mut input = request.input.clone();
+        let Some(node) = request
+            .node
+            .as_ref()
+            .and_then(|name| self.inventory.node(name.as_str()))
+        else {
+            return Ok((command.to_owned(), input));
+        };
+        let (mut code, secrets) =
+            self.secret_settings
+                .deliver(&self.inventory.installation, &node.name, command)?;
+        if !secrets.is_empty() {
+            let input = input.get_or_insert_with(|| Secret::new("").into());
+            input.text = Secret::new(secrets + input.text.reveal());
         }
+        match request.command.kind {
+            CommandKind::Plain => {}
+            CommandKind::Service => code.push_str(&UNIT_PROGRAM),
+            CommandKind::StartWithPeers => code.extend(["with_peers=yes; ", &UNIT_PROGRAM]),
+        }
+        Ok((
+            with_environment(&(code + command), &node.environment).into_owned(),
+            input,
+        ))
+    }
+
+    /// Reads the secrets of a system now, so that no password manager asks in the middle of a run.
+    pub(crate) fn read_secrets(&self, system: &str, node: &NodeName) -> Result<(), String> {
+        let mut secrets = self
+            .inventory
+            .installation
+            .secrets(node)
+            .filter(|secret| secret.system == system);
+        secrets.try_for_each(|secret| self.secret_settings.read(&secret).map(drop))
+    }
+
+    /// Why one of these commands could not run as root on a node. None of them is sent.
+    pub(crate) async fn why_not_root(
+        &self,
+        node: &NodeName,
+        commands: &[CommandLine],
+        limit: Duration,
+    ) -> Option<String> {
+        let nothing = Request {
+            as_root: true,
+            ..Request::plain(
+                Some(node.clone()),
+                CommandLine::from_quoted("true"),
+                limit,
+                Purpose::Probe,
+            )
+        };
+        match self.carry_out(&nothing).await {
+            Err(TransportError::Unreachable { why, .. }) => return Some(why),
+            Ok(outcome) if outcome.status != 0 => return Some(outcome.errors.trim().to_owned()),
+            _ if self.limited.borrow().get(&nothing.node) != Some(&true) => return None,
+            _ => {}
+        }
+        let mut checks = String::new();
+        for command in commands {
+            match split_command(command) {
+                Some(split) => checks.push_str(&split.check),
+                None => return Some(needs_shell(command)),
+            }
+        }
+        let check = Request::plain(
+            Some(node.clone()),
+            CommandLine::from_quoted(checks + "true"),
+            limit,
+            Purpose::Probe,
+        );
+        let outcome = self.carry_out(&check).await.ok()?;
+        (outcome.status != 0).then(|| outcome.errors.trim().to_owned())
+    }
+
+    /// Whether the sudoers of a host allow only single commands.
+    async fn is_limited(&self, target: &Target, request: &Request) -> Result<bool, Lost> {
+        if let Some(known) = self.limited.borrow().get(&request.node) {
+            return Ok(*known);
+        }
+        let question = Request::plain(
+            request.node.clone(),
+            CommandLine::from_quoted(IS_LIMITED),
+            request.limit,
+            Purpose::Probe,
+        );
+        let reply = self
+            .send(target, &question, As::Login, None)
+            .await
+            .and_then(Reply::judge);
+        let reply = reply.map_err(|_| Lost::NotRun("sudo does not answer".to_owned()))?;
+        self.limited
+            .borrow_mut()
+            .insert(request.node.clone(), reply.status == 0);
+        Ok(reply.status == 0)
+    }
+
+    async fn carry_out_split(&self, target: &Target, request: &Request) -> Result<Outcome, Lost> {
+        self.send(target, request, As::RootByProgram, None).await?.judge()
     }
 
     async fn carry_out_there(&self, target: &Target, request: &Request) -> Result<Outcome, Lost> {
@@ -134,8 +235,11 @@ impl SshTransport {
         if request.as_root && self.network.user(target).await.map_err(Lost::NotRun)? != "root" {
             who = As::Root;
         }
-        let input = request.input.as_ref();
-        let reply = self.send(target, request, who, input, None).await?;
+        // Each refusal of a shell is an incident in sudo's log, so one is enough.
+        if who == As::Root && self.limited.borrow().get(&request.node) == Some(&true) {
+            return self.carry_out_split(target, request).await;
+        }
+        let reply = self.send(target, request, who, None).await?;
         if who == As::Root && reply.is_refused_by_doas() {
             return Err(Lost::NotRun(format!(
                 "doas refuses, and takes no password without a terminal; write `permit nopass USER` into doas.conf: {}",
@@ -151,16 +255,19 @@ impl SshTransport {
                 last_line(&reply)
             )));
         }
+        if self.is_limited(target, request).await? {
+            return self.carry_out_split(target, request).await;
+        }
         if is_plain_command(request.command.as_str()) {
-            // Its sudoers may allow this command, but no shell.
-            let direct = self.send(target, request, As::RootDirectly, input, None).await?;
+            // Its sudoers may allow this command without the password that a shell needs.
+            let direct = self.send(target, request, As::RootDirectly, None).await?;
             if direct.is_begun() {
                 return direct.judge();
             }
         }
         let password = self.prove_password(target, request, &reply).await?;
         let reply = self
-            .send(target, request, As::RootByPassword, input, Some(&password))
+            .send(target, request, As::RootByPassword, Some(&password))
             .await?;
         if reply.is_refused_by_sudo() {
             return Err(Lost::NotRun(format!(
@@ -224,7 +331,7 @@ impl SshTransport {
             ..request.clone()
         };
         let reply = self
-            .send(target, &nothing, As::RootByPassword, None, Some(password))
+            .send(target, &nothing, As::RootByPassword, Some(password))
             .await?;
         Ok(reply.is_refused_by_sudo().then(|| last_line(&reply)))
     }
@@ -235,19 +342,37 @@ impl SshTransport {
         target: &Target,
         request: &Request,
         who: As,
-        input: Option<&Input>,
         password: Option<&Secret>,
     ) -> Result<Reply, Lost> {
+        let split = match who {
+            As::RootByProgram => Some(
+                split_command(&request.command).ok_or_else(|| Lost::NotRun(needs_shell(&request.command)))?,
+            ),
+            _ => None,
+        };
+        let text = split
+            .as_ref()
+            .map_or(request.command.as_str(), |split| &split.text);
+        let (command, input) = self.complete(request, text).map_err(Lost::NotRun)?;
+        let input = input.as_ref();
         let command = match who {
             // Without a shell nothing can be set for it.
-            As::RootDirectly => Cow::Borrowed(request.command.as_str()),
-            _ => self.in_environment(request),
+            As::RootDirectly => text.to_owned(),
+            As::RootByProgram => format!("{WITH_ROOT}{command}"),
+            _ => command,
         };
         let is_relayed = is_relayed(request) && who != As::RootDirectly;
-        let sent = match is_relayed {
-            true => write_sent(&relay_output(&command), &self.mark, who),
-            false => write_sent(&command, &self.mark, who),
+        let command = if is_relayed {
+            relay_output(&command)
+        } else {
+            command
         };
+        let sent = write_sent(
+            split.as_ref().map_or("", |split| &split.check),
+            &command,
+            &self.mark,
+            who,
+        );
         if sent.len() > LONGEST {
             return Err(Lost::NotRun(format!(
                 "the command is {} bytes long as it is sent; a host takes {LONGEST}",
@@ -297,16 +422,25 @@ impl Transport for SshTransport {
         if let Some(why) = node.and_then(|node| node.login.refusal.clone()) {
             return Err(tell(Lost::NotRun(why), name, request.limit));
         }
-        if self.is_here(name, node) {
+        let outcome = if self.is_here(name, node) {
+            let completed = self.complete(request, request.command.as_str());
+            let (command, input) = completed.map_err(|why| tell(Lost::NotRun(why), name, request.limit))?;
             let request = Request {
-                command: CommandLine::from_quoted(self.in_environment(request).into_owned()),
+                command: CommandLine::from_quoted(command),
+                input,
                 ..request.clone()
             };
-            return self.local.carry_out_here(&request).await;
-        }
-        let ended = self.carry_out_there(&aim(name, node), request).await;
-        ended.map_err(|lost| tell(lost, name, request.limit))
+            self.local.carry_out_here(&request).await?
+        } else {
+            let ended = self.carry_out_there(&aim(name, node), request).await;
+            ended.map_err(|lost| tell(lost, name, request.limit))?
+        };
+        Ok(outcome.without(&self.secret_settings.hidden()))
     }
+}
+
+fn needs_shell(command: &CommandLine) -> String {
+    format!("sudoers allow only single commands, and `{command}` needs a shell")
 }
 
 /// The words after `ssh` that reach a node: options, and the host last.

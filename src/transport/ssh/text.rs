@@ -28,6 +28,8 @@ pub(super) enum As {
     Root,
     /// As root, by a `sudo` that allows this command and no shell.
     RootDirectly,
+    /// As the login, with `sudo` before each program: sudoers allow no shell at all.
+    RootByProgram,
     /// As root, by `sudo` with a password, which is the first line of the input.
     RootByPassword,
 }
@@ -42,13 +44,14 @@ pub(super) fn new_mark() -> String {
 /// What is sent to the login shell for a command: `sh` writes the mark to both streams, then it
 /// carries the command out.
 ///
-/// Without the mark the command has not begun: where it cannot be written, `sh` ends.
-pub(super) fn write_sent(command: &str, mark: &str, who: As) -> String {
+/// Without the mark the command has not begun: where it cannot be written, `sh` ends. So does a `check` that fails.
+pub(super) fn write_sent(check: &str, command: &str, mark: &str, who: As) -> String {
     let begun = format!("echo {mark} && echo {mark} >&2 || exit 1; ");
     let marked = format!("{begun}{command}");
     let text = match who {
         // Debian has the folders of `service` and `reboot` on the path of root only.
         As::Login => format!("{begun}PATH=$PATH:/usr/sbin:/sbin; {command}"),
+        As::RootByProgram => format!("PATH=$PATH:/usr/sbin:/sbin; {check}{marked}"),
         As::Root => as_root_anywhere(&marked),
         // It is asked first: a refusal behind the mark would count as the command's own status.
         As::RootDirectly => {
@@ -140,12 +143,12 @@ mod tests {
 
     #[test]
     fn the_mark_comes_first_and_the_status_last() {
-        let sent = write_sent("echo out; exit 7", "M-1", As::Login);
+        let sent = write_sent("", "echo out; exit 7", "M-1", As::Login);
         assert_eq!(run("sh", &sent), Some((7, "M-1\nout\n".to_owned())));
-        let wrong = write_sent("echo out; )", "M-1", As::Login);
+        let wrong = write_sent("", "echo out; )", "M-1", As::Login);
         assert_eq!(run("sh", &wrong), Some((2, String::new())));
         assert_eq!(
-            write_sent("id", "M-1", As::Root),
+            write_sent("", "id", "M-1", As::Root),
             r#"exec sh -c 's=sudo; command -v sudo >/dev/null || { command -v doas >/dev/null && s=doas; }; $s -n sh -c '"'"'echo M-1 && echo M-1 >&2 || exit 1; id'"'"''"#
         );
     }

@@ -85,6 +85,7 @@ pub(super) fn finish(
     let order = draft.order();
 
     let mut nodes = Vec::with_capacity(draft.hosts.len());
+    let mut root_for_modules = NodeSet::default();
     let mut members: Vec<Vec<NodeName>> = vec![Vec::new(); draft.groups.len()];
     for host in &draft.hosts {
         let mut within = draft.ancestors(host.groups.iter().copied());
@@ -101,6 +102,9 @@ pub(super) fn finish(
             known.insert(name, value);
         }
         nodes.push(make_node(&node, &known)?);
+        if becomes_root(&known) {
+            root_for_modules.insert(node.clone());
+        }
         for group in within {
             members[group].push(node.clone());
         }
@@ -127,7 +131,23 @@ pub(super) fn finish(
         groups,
         BTreeMap::new(),
     );
-    built.map_err(|error| locate(&draft, &of_all, error))
+    let mut inventory = built.map_err(|error| locate(&draft, &of_all, error))?;
+    inventory.installation.root_for_modules = root_for_modules;
+    Ok(inventory)
+}
+
+/// Whether Ansible becomes root on a host in a way that quorate can, too.
+fn becomes_root(known: &BTreeMap<&str, &Tree>) -> bool {
+    let is = |name: &str, words: &[&str]| {
+        let text = known.get(name)?.to_text().unwrap_or_default();
+        Some(words.contains(&text.to_lowercase().as_str()))
+    };
+    is("ansible_become", &["yes", "y", "true", "t", "on", "1"]) == Some(true)
+        && is("ansible_become_user", &["root"]) != Some(false)
+        && is(
+            "ansible_become_method",
+            &["sudo", "ansible.builtin.sudo", "doas", "community.general.doas"],
+        ) != Some(false)
 }
 
 /// Adds the place to an error about the inventory as a whole.

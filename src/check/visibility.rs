@@ -1,0 +1,93 @@
+//! Which definition a bare name means when several modules have it.
+
+use std::collections::{HashMap, HashSet};
+
+use super::program::Module;
+use super::uses::find_uses;
+use crate::inventory::Inventory;
+use crate::library::{RUNBOOKS, is_later_module, release_of_name};
+
+/// How the modules of a script came to be loaded.
+#[derive(Default)]
+pub(super) struct Visibility {
+    /// The modules that each one names in its `use` lines.
+    uses: HashMap<String, HashSet<String>>,
+    /// The standard modules, and the script if it is a shipped runbook.
+    shipped: HashSet<String>,
+    /// The module of the inventory's `system`, unless a `use` names it.
+    implied: Option<String>,
+    /// The modules that are loaded only because `[systems]` lists them.
+    pub bystanders: HashSet<String>,
+}
+
+/// One definition of a name.
+pub(super) struct Candidate<'a> {
+    pub index: usize,
+    pub module: &'a str,
+    pub is_built_in: bool,
+}
+
+impl Visibility {
+    pub fn new(modules: &[Module], main: &Module, inventory: &Inventory) -> Visibility {
+        let mut visibility = Visibility::default();
+        for module in modules.iter().chain([main]) {
+            let used = find_uses(&module.script).into_iter().map(|used| {
+                let file = used.module.node.rsplit('/').next().unwrap_or_default();
+                file.trim_end_matches(".runbook").to_owned()
+            });
+            visibility
+                .uses
+                .entry(module.name.clone())
+                .or_default()
+                .extend(used);
+            if module.is_built_in || RUNBOOKS.iter().any(|runbook| *runbook.text == *module.text) {
+                visibility.shipped.insert(module.name.clone());
+            }
+        }
+        let is_unused = |name: &&String| visibility.uses.values().all(|used| !used.contains(*name));
+        visibility.implied = inventory.system.as_ref().filter(is_unused).cloned();
+        let listed = inventory.installation.systems.keys().filter(is_unused);
+        visibility.bystanders = listed
+            .filter(|name| Some(*name) != inventory.system.as_ref())
+            .cloned()
+            .collect();
+        visibility
+    }
+
+    pub fn modules(&self) -> impl Iterator<Item = &str> {
+        self.uses.keys().map(String::as_str)
+    }
+
+    pub fn is_shipped(&self, module: &str) -> bool {
+        self.shipped.contains(module)
+    }
+
+    /// Narrows the definitions of `name` to those that it can mean in `viewer`. If several remain, it is ambiguous.
+    pub fn narrow(&self, viewer: &str, (kind, name): (&str, &str), candidates: &mut Vec<Candidate<'_>>) {
+        let is_used = |it: &Candidate<'_>| self.uses.get(viewer).is_some_and(|used| used.contains(it.module));
+        if self.is_shipped(viewer) {
+            prefer(candidates, is_used);
+        }
+        prefer(candidates, |it| !self.bystanders.contains(it.module));
+        // A name that a standard module got after its first release must not capture one that scripts used before.
+        let release = |it: &Candidate<'_>| release_of_name(it.module, kind, name);
+        prefer(candidates, |it| !it.is_built_in || release(it).is_some());
+        prefer(candidates, |it| {
+            !it.is_built_in || is_later_module(it.module) || release(it) == Some(0)
+        });
+        prefer(candidates, |it| self.implied.as_deref() != Some(it.module));
+        // A later module gives way to the user's own and to the basics, but not to another system.
+        if candidates.iter().any(|it| !it.is_built_in || it.module == "base") {
+            prefer(candidates, |it| !it.is_built_in || !is_later_module(it.module));
+        } else {
+            prefer(candidates, is_used);
+        }
+    }
+}
+
+/// Keeps only the preferred candidates, if there are any.
+fn prefer(candidates: &mut Vec<Candidate<'_>>, is_preferred: impl Fn(&Candidate<'_>) -> bool) {
+    if candidates.len() > 1 && candidates.iter().any(&is_preferred) {
+        candidates.retain(is_preferred);
+    }
+}

@@ -1,0 +1,76 @@
+# Decides whether COMMAND runs as root on PLACE, and adds what it needs there. Sets $use_root and $command. A marker
+# before the command says that a fact asks for root or for the login, or that a standard module wrote it.
+prepare_command() {
+    use_root=$as_root command=$2
+    case $command in # if evaluate
+    '%root '*) use_root=yes command=${command#* } ;; # if evaluate
+    '%login '*) command=${command#* } ;; # if evaluate
+    esac # if evaluate
+    apply_become "$1" "$2" # with become
+    [ -z "${for_service-}" ] || wrap_for_systemd # if remember_state # with units
+    secret_input='' && pass_secrets "$1" # with secrets
+}
+
+# Applies the inventory's `become` and `ansible_become`.
+apply_become() {
+    command=${command#%module }
+    [ -z "${stays_login-}" ] || return 0
+    case $2 in
+    '%login '*) return 0 ;;
+    '%module '*) if modules_become_root "$1"; then use_root=yes; fi ;;
+    esac
+    if becomes_root "$1"; then use_root=yes; fi
+}
+
+# Puts the functions for systemd before the command of a service.
+wrap_for_systemd() {
+    about_unit "$for_service"
+    case ${starts:+outage}:$unit_options:"$command " in
+    outage:*waits-for-peers*' start '*) command="with_peers=yes; $command" ;;
+    esac
+    command=$(unit_program)$newline$command
+}
+
+# Marks the next command as that of a service, with the service's time limit.
+act_for_service() {
+    about_unit "$1"
+    for_service=$1 # with units
+    limit=${limit:-${unit_options%%,*}}
+}
+
+# Sets $secret_line to the first line that a command prints. Arguments: the setting, its system, and the command.
+read_secret() {
+    unread="@secret_not_read($1, $2)"
+    shift 2
+    secret_line=$("$@") || secret_line=''
+    secret_line=${secret_line%%"$newline"*}
+    secret_line=${secret_line%"$return"}
+    [ -n "$secret_line" ] || halt refused "$unread"
+}
+
+# Sends a secret through standard input if $command refers to it. Arguments: its variable, the code that sets the
+# variable, and its value unless the node has it.
+pass_secret() {
+    case $command in
+    *"\"\$$1\""*) command=$2$command secret_input=${3+$3$newline}$secret_input ;;
+    esac
+}
+
+# Refuses to move on to another node if a unit has crashed since this script started it.
+check_for_crashes() {
+    for watched in "$work"/started.*; do
+        watched_node=${watched##*@} watched_service=${watched##*/started.}
+        if [ ! -e "$watched" ] || [ "$watched_node" = "$node" ]; then continue; fi
+        current_node=$node node=$watched_node outcome=0
+        command_of "${watched_service%@*}" crashes
+        if [ -n "$service_command" ]; then for_service=${watched_service%@*} && probe "$node" "$service_command"; fi
+        node=$current_node
+        case $outcome in
+        151 | 153)
+            about_service "${watched_service%@*}"
+            refuse crash-loop "@crashes($name, $watched_node)" "@read_its_log($watched_node)" || return 1
+            ;;
+        esac
+        rm -f "$watched"
+    done
+}

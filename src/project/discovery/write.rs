@@ -1,0 +1,139 @@
+//! Writes what was found as a cluster.toml.
+
+use std::collections::BTreeMap;
+
+use toml::Value;
+
+use super::{Discovery, System};
+use crate::inventory::NodeSet;
+use crate::value::Type;
+
+/// A detected text as the value of a setting; `None` if it is not of that type. For a secret, the text names a file.
+pub(super) fn to_toml(text: &str, kind: &Type) -> Option<Value> {
+    Some(match kind {
+        Type::Int => Value::Integer(text.parse().ok()?),
+        Type::Bool => Value::Boolean(matches!(text, "yes" | "true")),
+        Type::Secret if text.starts_with('/') => BTreeMap::from([("node-file", text)]).into(),
+        Type::Secret => return None,
+        Type::List(_) if text.contains(' ') => text.split(' ').collect::<Vec<_>>().into(),
+        _ => text.into(),
+    })
+}
+
+fn quoted(text: &impl ToString) -> Value {
+    Value::String(text.to_string())
+}
+
+fn key(name: &impl ToString) -> String {
+    let name = name.to_string();
+    match name
+        .chars()
+        .all(|letter| letter.is_ascii_alphanumeric() || "-_".contains(letter))
+    {
+        true => name,
+        false => quoted(&name).to_string(),
+    }
+}
+
+impl Discovery {
+    /// The systems that were found, and their hosts.
+    pub fn summary(&self) -> Vec<String> {
+        self.systems
+            .iter()
+            .map(|(name, system)| format!("{name} on {}", system.nodes))
+            .collect()
+    }
+
+    /// What the user has to look at.
+    pub fn open_points(&self) -> Vec<String> {
+        let notes = self.notes.iter().map(|(text, nodes)| match nodes.is_empty() {
+            true => text.clone(),
+            false => format!("{nodes}: {text}"),
+        });
+        let secrets = self.systems.iter().flat_map(|(name, system)| {
+            system
+                .secrets
+                .iter()
+                .map(move |secret| format!("{name} needs a secret: set `{secret}` in [systems.{name}]"))
+        });
+        notes
+            .chain(secrets)
+            .map(|text| text.replace(char::is_control, " "))
+            .collect()
+    }
+
+    /// The inventory. `hosts` is the inventory of another tool that the hosts come from.
+    pub fn to_inventory(&self, name: &str, hosts: Option<&str>) -> String {
+        let mut lines: Vec<String> = self
+            .open_points()
+            .iter()
+            .map(|text| format!("# {text}"))
+            .collect();
+        lines.push(format!("name = {}", quoted(&name)));
+        lines.extend(hosts.map(|file| format!("hosts = {}", quoted(&file))));
+        match self.root.len() {
+            0 => {}
+            count if count + self.unreachable.len() == self.hosts.len() => {
+                lines.push("become = true".to_owned())
+            }
+            _ => lines.push(format!("become = {}", quoted(&self.root))),
+        }
+        lines.push("\n[groups]".to_owned());
+        lines.extend(
+            self.groups
+                .iter()
+                .map(|(group, nodes)| format!("{} = {}", key(group), quoted(nodes))),
+        );
+        for (name, system) in &self.systems {
+            write_system(&key(name), system, &mut lines);
+        }
+        for (node, host) in &self.hosts {
+            let is_grouped = self.groups.values().any(|nodes| nodes.contains(node));
+            if is_grouped && host.aliases.is_empty() && host.variables.is_empty() {
+                continue;
+            }
+            lines.push(format!("\n[nodes.{}]", key(node)));
+            if !host.aliases.is_empty() {
+                lines.push(format!(
+                    "aliases = {}",
+                    Value::Array(host.aliases.iter().map(quoted).collect())
+                ));
+            }
+            lines.extend(
+                host.variables
+                    .iter()
+                    .map(|(name, value)| format!("{} = {}", key(name), quoted(value))),
+            );
+        }
+        lines.join("\n") + "\n"
+    }
+}
+
+fn write_system(name: &str, system: &System, lines: &mut Vec<String>) {
+    let mut nodes_of_line: BTreeMap<String, NodeSet> = BTreeMap::new();
+    for (setting, values) in &system.settings {
+        for (node, value) in values {
+            nodes_of_line
+                .entry(format!("{setting} = {value}"))
+                .or_default()
+                .insert(node.clone());
+        }
+    }
+    lines.push(format!("\n[systems.{name}]"));
+    let mut tables: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for (line, nodes) in nodes_of_line {
+        match nodes == system.nodes {
+            true => lines.push(line),
+            false => tables.entry(key(&nodes)).or_default().push(line),
+        }
+    }
+    for secret in &system.secrets {
+        lines.push(format!(
+            "# {secret} = {{ command = \"pass show {name}\" }}    # or env, file, node-file"
+        ));
+    }
+    for (nodes, own) in tables {
+        lines.push(format!("\n[systems.{name}.nodes.{nodes}]"));
+        lines.extend(own);
+    }
+}

@@ -1,0 +1,257 @@
+//! Whether the inventory fits the hosts: sudo, units, clients and passwords. A run checks this before its first change.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures_util::stream::{self, StreamExt};
+use serde::Serialize;
+
+use crate::diagnostic::Span;
+use crate::evaluate::{Reply, error_summary};
+use crate::inventory::{NodeName, NodeSet};
+use crate::journal::{RunFailure, RunFailureKind};
+use crate::library::UnitState;
+use crate::plan::{DEFAULT_FAN_OUT, Forecast, Plan, PlannedChange, ServiceTarget, forecast};
+use crate::run::{Inspector, RunOptions};
+use crate::syntax::ServiceAction;
+use crate::transport::{SshTransport, SystemClock};
+use crate::value::{CommandLine, Privilege};
+
+/// The name of these checks for `--override`.
+pub(super) const INSTALLATION: &str = "installation";
+/// The guard in which a module checks its client and credentials on a node.
+const SETTINGS_GUARD: &str = "settings-work";
+pub(super) const SUDO_LIMIT: Duration = Duration::from_secs(30);
+/// Exits with 0 if the login may manage services, with 2 if only polkit can tell, and with 1 if not. A `systemctl`
+/// elsewhere in the path is the site's own wrapper.
+const MAY_MANAGE: &str = r#"[ "$(id -u)" != 0 ] && [ -d /run/systemd/system ] || exit 0
+case $(command -v systemctl) in /usr/bin/* | /bin/*) ;; *) exit 0 ;; esac
+! command -v pkcheck >/dev/null || exit 2; exit 1"#;
+
+/// Something in the inventory that does not fit some hosts.
+#[derive(Debug, Serialize)]
+pub(crate) struct Fault {
+    pub nodes: Vec<NodeName>,
+    pub message: String,
+}
+
+impl std::fmt::Display for Fault {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(
+            out,
+            "{}: {}",
+            self.nodes.iter().cloned().collect::<NodeSet>(),
+            self.message
+        )
+    }
+}
+
+/// Why a run must not begin.
+pub(super) async fn check_installation(
+    plan: &Plan,
+    options: &RunOptions,
+    transport: &SshTransport,
+) -> Option<RunFailure> {
+    if plan.acting().is_none()
+        || (plan.program.settings.all.is_empty()
+            && !plan.inventory.installation.uses_root()
+            && !plan.program.is_standard("systemd"))
+    {
+        return None;
+    }
+    let mut work = forecast(plan, options.limit.as_ref());
+    let is_checked = |node: &NodeName| {
+        !options
+            .overrides
+            .iter()
+            .any(|it| it.name == INSTALLATION && it.node.as_ref().is_none_or(|only| only == node))
+    };
+    work.changes.retain(|change| is_checked(&change.node));
+    work.root_commands.retain(|(node, _)| is_checked(node));
+    let faults: Vec<String> = find_faults(plan, &work, transport)
+        .await
+        .iter()
+        .map(Fault::to_string)
+        .collect();
+    (!faults.is_empty()).then(|| RunFailure {
+        kind: RunFailureKind::Refused,
+        message: format!("the inventory does not fit the hosts, so nothing was changed:\n{}", faults.join("\n")),
+        help: Some(format!("`quorate init HOSTS -o -` prints the settings that it finds; --override {INSTALLATION}=WHY skips this check")),
+        at: Span::default(),
+        node: None,
+    })
+}
+
+/// What would keep this work from being done. Nodes that do not answer are left to the guards.
+pub(super) async fn find_faults(plan: &Plan, work: &Forecast, transport: &SshTransport) -> Vec<Fault> {
+    let mut by_node: BTreeMap<&NodeName, (Vec<&PlannedChange>, Vec<CommandLine>)> = BTreeMap::new();
+    for change in &work.changes {
+        by_node.entry(&change.node).or_default().0.push(change);
+    }
+    for (node, command) in &work.root_commands {
+        by_node.entry(node).or_default().1.push(command.clone());
+    }
+    let found: Vec<_> = Inspector::with(plan, transport, &SystemClock::new(), async |inspector| {
+        let checks = by_node.into_iter().map(async |(node, (changes, commands))| {
+            (
+                node,
+                NodeCheck {
+                    plan,
+                    inspector,
+                    transport,
+                    node,
+                }
+                .run(&changes, commands)
+                .await,
+            )
+        });
+        stream::iter(checks).buffered(DEFAULT_FAN_OUT).collect().await
+    })
+    .await;
+    let mut faults: BTreeMap<String, Vec<NodeName>> = BTreeMap::new();
+    for (node, messages) in found {
+        for message in messages {
+            faults.entry(message).or_default().push(node.clone());
+        }
+    }
+    faults
+        .into_iter()
+        .map(|(message, nodes)| Fault { nodes, message })
+        .collect()
+}
+
+struct NodeCheck<'a, 'w> {
+    plan: &'a Plan,
+    inspector: &'a Inspector<'w>,
+    transport: &'a SshTransport,
+    node: &'a NodeName,
+}
+
+impl NodeCheck<'_, '_> {
+    async fn run(&self, changes: &[&PlannedChange], root_commands: Vec<CommandLine>) -> BTreeSet<String> {
+        let mut faults = BTreeSet::new();
+        let Reply::Ran { status, .. } = self
+            .inspector
+            .probe(self.node, CommandLine::from_quoted(MAY_MANAGE), false)
+            .await
+        else {
+            return faults;
+        };
+        // Older inventories may rely on polkit.
+        let may_manage = status == 0 || (status == 2 && self.plan.inventory.installation.systems.is_empty());
+        if let Some(fault) = self.check_privileges(changes, root_commands, may_manage).await {
+            return BTreeSet::from([fault]);
+        }
+        let (mut services, mut modules) = (BTreeSet::new(), BTreeSet::new());
+        for change in changes {
+            // The runbook may install what it only starts.
+            let Some((target, _)) = change
+                .service
+                .as_ref()
+                .filter(|(_, action)| *action != ServiceAction::Start)
+            else {
+                continue;
+            };
+            if services.insert(target.key()) {
+                faults.extend(self.check_unit(target, change.as_root).await);
+            }
+            if modules.insert(&target.service.module) {
+                faults.extend(self.check_settings(&target.service.module, change.as_root).await);
+            }
+        }
+        faults
+    }
+
+    async fn check_privileges(
+        &self,
+        changes: &[&PlannedChange],
+        mut root_commands: Vec<CommandLine>,
+        may_manage: bool,
+    ) -> Option<String> {
+        let installation = &self.plan.inventory.installation;
+        for change in changes {
+            let command = match &change.service {
+                Some((_, ServiceAction::Status)) => continue,
+                Some((target, action)) => self.inspector.service_command(self.node, target, *action).await,
+                None if installation.root.contains(self.node) => {
+                    Some(CommandLine::from_quoted("reboot").with_privilege(Privilege::Root))
+                }
+                None => Some(CommandLine::from_quoted("reboot")),
+            };
+            let Some(command) = command else { continue };
+            // A user's own service may need no root, and neither does a container of the login.
+            let needs_root = change.service.as_ref().is_none_or(|(target, _)| {
+                self.plan.program.is_standard(&target.service.module)
+                    && !self.plan.is_container(&target.service, self.node)
+            });
+            if change.as_root || command.needs_root() {
+                root_commands.push(command);
+            } else if needs_root && !may_manage {
+                return Some(format!(
+                    "`{command}` needs root; set `become = true` in cluster.toml, or give --become"
+                ));
+            }
+        }
+        if root_commands.is_empty() {
+            return None;
+        }
+        let why = self
+            .transport
+            .why_not_root(self.node, &root_commands, SUDO_LIMIT)
+            .await?;
+        Some(format!("{why}; correct sudoers, or the setting `become`"))
+    }
+
+    async fn check_unit(&self, target: &ServiceTarget, as_root: bool) -> Option<String> {
+        let service = &target.service;
+        let unit = self
+            .plan
+            .program
+            .settings
+            .unit(&service.module, &service.name)
+            .filter(|_| service.optional.is_none())?;
+        let command = self
+            .inspector
+            .service_command(self.node, target, ServiceAction::Status)
+            .await?;
+        match self.inspector.probe(self.node, command, as_root).await {
+            Reply::Ran {
+                status,
+                output,
+                errors,
+            } if UnitState::of_status(status) == UnitState::Missing => Some(format!(
+                "{} was not found{}; set `{}` or `{}` in [systems.{}]",
+                service.name,
+                error_summary(&errors, &output).trim_end_matches('.'),
+                unit.setting("unit"),
+                unit.setting("container"),
+                unit.module
+            )),
+            _ => None,
+        }
+    }
+
+    async fn check_settings(&self, module: &str, as_root: bool) -> Option<String> {
+        if let Err(why) = self.transport.read_secrets(module, self.node) {
+            return Some(why);
+        }
+        let verdict = self
+            .inspector
+            .guard(module, SETTINGS_GUARD, self.node, as_root)
+            .await
+            .filter(|it| !it.holds())?;
+        // Without settings, it has always been enough that the client works on some of the hosts.
+        if !self.plan.inventory.installation.systems.contains_key(module)
+            && self.inspector.system(module).await.healthy.is_some()
+        {
+            return None;
+        }
+        // A client that hangs is no sign of a wrong setting; restarting its server may be the cure.
+        (verdict.truth == crate::value::Truth::No).then(|| {
+            format!(
+                "{} in [systems.{module}]",
+                verdict.reason.split_whitespace().collect::<Vec<_>>().join(" ")
+            )
+        })
+    }
+}

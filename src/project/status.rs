@@ -1,0 +1,190 @@
+//! The state of all systems of an inventory, for `quorate status`.
+
+use std::collections::BTreeSet;
+
+use futures_util::future::join_all;
+use futures_util::stream::{self, StreamExt};
+use serde::Serialize;
+
+use super::locking::open_seats;
+use super::preflight::{Fault, find_faults};
+use super::standard::StandardModule;
+use super::{ConnectionOptions, Project, ProjectError};
+use crate::diagnostic::Problems;
+use crate::evaluate::Reply;
+use crate::inventory::NodeName;
+use crate::library::stdlib_names;
+use crate::lock::find_holder;
+use crate::plan::{DEFAULT_FAN_OUT, Forecast, Plan, PlannedChange, ServiceTarget};
+use crate::run::{Inspector, SystemStatus};
+use crate::syntax::{Declaration, ServiceAction, Statement};
+use crate::transport::simulated::SimulatedCluster;
+use crate::transport::{Clock, SystemClock, Terminal, Transport};
+use crate::value::CommandLine;
+
+/// What `quorate status` shows.
+#[derive(Serialize)]
+pub(crate) struct Status {
+    pub cluster: String,
+    pub simulated: bool,
+    pub systems: Vec<SystemStatus>,
+    pub hosts: Vec<HostStatus>,
+    pub problems: Vec<Fault>,
+    pub lock: LockStatus,
+}
+
+#[derive(Serialize)]
+pub(crate) struct HostStatus {
+    pub name: NodeName,
+    pub reachable: bool,
+    /// Whether every system on it can spare it now; `None` if no guarded system runs on it.
+    pub can_go_down: Option<bool>,
+    pub reasons: Vec<String>,
+}
+
+#[derive(Serialize)]
+#[serde(tag = "state", rename_all = "snake_case")]
+pub(crate) enum LockStatus {
+    Free,
+    Held {
+        owner: String,
+        run: String,
+        expired: bool,
+        description: String,
+    },
+    Unknown {
+        description: String,
+    },
+}
+
+impl Project {
+    /// Loads the modules of the inventory's systems, and the standard modules whose groups it has.
+    pub(crate) fn load_systems(&mut self) -> Result<Problems, ProjectError> {
+        let has_group = |module: &&str| {
+            StandardModule::find(module).is_some_and(|module| module.script().statements.iter().any(|statement| {
+                matches!(&statement.node, Statement::Declaration(declaration)
+                    if matches!(&**declaration, Declaration::Group { name, also, .. }
+                        if also.iter().chain([&name.node]).any(|group| self.inventory.group(group).is_some_and(|nodes| !nodes.is_empty()))))
+            }))
+        };
+        let uses: String = stdlib_names()
+            .filter(has_group)
+            .flat_map(|module| ["use ", module, "\n"])
+            .collect();
+        let beside = self.inventory_file().map(ToOwned::to_owned).unwrap_or_default();
+        self.check_named(&beside, "status", &format!("language 1\n{uses}"))
+    }
+
+    /// Measures the systems of a plan, and changes nothing.
+    pub(crate) fn status(&self, plan: &Plan, connection: &ConnectionOptions) -> Result<Status, ProjectError> {
+        if let Some(shape) = self.shape() {
+            let cluster = SimulatedCluster::new(shape.clone());
+            cluster.learn(&plan.program, &plan.inventory);
+            return Ok(cluster.block_on(measure(plan, &cluster.transport(), &cluster.clock())));
+        }
+        connection.visit(&plan.inventory, &Terminal::new(None), async |transport| {
+            let problems = find_faults(plan, &restart_of_everything(plan), transport).await;
+            let lock = match find_holder(&*open_seats(&plan.inventory, transport)?).await {
+                Ok(None) => LockStatus::Free,
+                Ok(Some(seen)) => LockStatus::Held {
+                    expired: seen.is_past(),
+                    description: seen.describe(),
+                    owner: seen.holder.owner,
+                    run: seen.holder.run,
+                },
+                Err(description) => LockStatus::Unknown { description },
+            };
+            Ok(Status {
+                problems,
+                lock,
+                ..measure(plan, transport, &SystemClock::new()).await
+            })
+        })?
+    }
+}
+
+/// The work that the settings must be good for.
+fn restart_of_everything(plan: &Plan) -> Forecast {
+    let mut work = Forecast::default();
+    for service in plan.program.all_services() {
+        if service.budget.is_none()
+            && plan
+                .program
+                .settings
+                .unit(&service.module, &service.name)
+                .is_none()
+        {
+            continue;
+        }
+        for node in plan.inventory.group(&service.group).into_iter().flatten() {
+            let service = Some((ServiceTarget::of(service.clone(), &[]), ServiceAction::Restart));
+            work.changes.push(PlannedChange {
+                node: node.clone(),
+                service,
+                as_root: false,
+            });
+        }
+    }
+    let root = plan.inventory.installation.root.iter();
+    work.root_commands = root
+        .map(|node| (node.clone(), CommandLine::from_quoted("true")))
+        .collect();
+    work
+}
+
+async fn measure(plan: &Plan, transport: &dyn Transport, clock: &dyn Clock) -> Status {
+    let inventory = &plan.inventory;
+    let is_measurable = |service: &&std::sync::Arc<crate::check::ServiceDefinition>| {
+        service.members.is_some()
+            || plan
+                .program
+                .guard("", &format!("{}.healthy", service.module))
+                .is_some()
+    };
+    let services = plan.program.all_services().into_iter().filter(is_measurable);
+    let modules: BTreeSet<&str> = services.map(|service| service.module.as_str()).collect();
+    Inspector::with(plan, transport, clock, async |inspector| {
+        let systems = join_all(modules.iter().map(|module| inspector.system(module))).await;
+        let hosts = inventory.nodes().map(async |node| {
+            let reply = inspector
+                .probe(&node.name, CommandLine::from_quoted("true"), false)
+                .await;
+            host_status(&node.name, reply, &systems)
+        });
+        Status {
+            cluster: inventory.name.clone(),
+            simulated: inventory.is_simulated,
+            hosts: stream::iter(hosts).buffered(DEFAULT_FAN_OUT).collect().await,
+            systems,
+            problems: Vec::new(),
+            lock: LockStatus::Free,
+        }
+    })
+    .await
+}
+
+fn host_status(node: &NodeName, reply: Reply, systems: &[SystemStatus]) -> HostStatus {
+    if let Reply::Silent(why) = reply {
+        return HostStatus {
+            name: node.clone(),
+            reachable: false,
+            can_go_down: Some(false),
+            reasons: vec![why],
+        };
+    }
+    let reason = |system: &SystemStatus| {
+        Some(format!(
+            "{} ({})",
+            system.obstacles.get(node)?.as_ref()?,
+            system.name
+        ))
+    };
+    let reasons: Vec<String> = systems.iter().filter_map(reason).collect();
+    let is_guarded = systems.iter().any(|system| system.obstacles.contains_key(node));
+    HostStatus {
+        name: node.clone(),
+        reachable: true,
+        can_go_down: is_guarded.then_some(reasons.is_empty()),
+        reasons,
+    }
+}

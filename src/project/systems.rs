@@ -1,0 +1,52 @@
+//! The modules and the user that an inventory asks for.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use super::load::Implied;
+use super::{Project, ProjectError};
+use crate::diagnostic::nearest;
+use crate::library::{is_later_module, stdlib, stdlib_names};
+use crate::messages;
+
+impl Project {
+    /// `--become`: all commands on nodes run as root.
+    pub(crate) fn become_root(&mut self) {
+        let inventory = Arc::make_mut(&mut self.inventory);
+        inventory.installation.root = inventory.nodes().map(|node| node.name.clone()).collect();
+        inventory.installation.has_become_flag = true;
+    }
+
+    /// The modules of the inventory's `system` and `[systems]`.
+    pub(super) fn implied_modules(&self) -> Result<Vec<Implied>, ProjectError> {
+        let systems = self
+            .inventory
+            .system
+            .iter()
+            .chain(self.inventory.installation.systems.keys());
+        systems.map(|system| self.module_of(system)).collect()
+    }
+
+    fn module_of(&self, system: &str) -> Result<Implied, ProjectError> {
+        let folder = self
+            .inventory_file()
+            .and_then(Path::parent)
+            .unwrap_or(Path::new(""));
+        let beside = folder.join(format!("{system}.runbook"));
+        if is_later_module(system) && beside.is_file() {
+            return Ok(Implied::File(beside));
+        }
+        if stdlib(system).is_some() {
+            return Ok(Implied::Standard(system.to_owned()));
+        }
+        let help = match nearest(system, stdlib_names()) {
+            Some(known) => messages::did_you_mean(&known),
+            None => format!("write the module as `{}`", beside.display()),
+        };
+        Err(ProjectError::UnknownSystem {
+            inventory: self.inventory_name(),
+            system: system.to_owned(),
+            help: Some(help),
+        })
+    }
+}

@@ -1,0 +1,162 @@
+//! The state of a service on a node, by its own `status`.
+
+use std::time::Duration;
+
+use super::act::ACT_LIMIT;
+use super::execution_context::{ExecutionContext, Interrupt};
+use super::executor::Executor;
+use crate::evaluate::{ExecutionTarget, Reply};
+use crate::inventory::NodeName;
+use crate::journal::RunFailureKind;
+use crate::library::UnitState;
+use crate::messages;
+use crate::plan::ServiceTarget;
+use crate::syntax::ServiceAction;
+
+/// The name for `--override` when a unit crashes after its start.
+pub(crate) const CRASH_LOOP: &str = "crash-loop";
+/// The pause between two looks at a service that is starting.
+const STARTING_EVERY: Duration = Duration::from_secs(1);
+/// How long after a boot a container may take to appear. Its engine starts it, so systemd has no job for it.
+const CONTAINER_GRACE: Duration = Duration::from_secs(60);
+
+impl Executor<'_> {
+    /// Whether a service runs; `None` if that is unknown, or its instances differ.
+    pub(super) async fn status(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+    ) -> Result<Option<bool>, Interrupt> {
+        Ok(self.unit_state(context, node, target).await?.runs())
+    }
+
+    pub(super) async fn unit_state(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+    ) -> Result<UnitState, Interrupt> {
+        if target.names_all() {
+            return self.state_of_one(context, node, target).await;
+        }
+        let mut states = Vec::new();
+        for one in target.one_by_one() {
+            states.push(self.state_of_one(context, node, &one).await?);
+        }
+        let common = states.into_iter().reduce(|one, other| match (one, other) {
+            _ if one == other => one,
+            (UnitState::Changing, _) | (_, UnitState::Changing) => UnitState::Changing,
+            _ if one.runs() == Some(true) && other.runs() == Some(true) => UnitState::Crashed,
+            _ if one.serves() && other.serves() => UnitState::OnDemand,
+            _ => UnitState::Unknown,
+        });
+        Ok(common.unwrap_or(UnitState::Unknown))
+    }
+
+    /// Whether a service serves clients, once it has finished starting.
+    pub(super) async fn comes_up(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+    ) -> Result<bool, Interrupt> {
+        let began = self.now();
+        let limit = self.service_limit(target, Some(node)).unwrap_or(ACT_LIMIT);
+        let is_container = self.plan.is_container(&target.service, node);
+        loop {
+            let state = self.unit_state(context, node, target).await?;
+            let patience = match state {
+                UnitState::Changing => limit,
+                _ if is_container => CONTAINER_GRACE,
+                _ => Duration::ZERO,
+            };
+            if state.serves() || self.now() >= began + patience {
+                return Ok(state.serves());
+            }
+            let pause = self.io.clock.sleep(STARTING_EVERY);
+            self.wait_unless_interrupted(context, &target.name(), pause)
+                .await?;
+        }
+    }
+
+    pub(super) fn watch_for_crashes(&self, target: &ServiceTarget, node: &NodeName) {
+        if self.plan.watches_for_crashes(&target.service) && !self.options.dry_run {
+            self.state
+                .borrow_mut()
+                .started
+                .push((target.clone(), node.clone()));
+        }
+    }
+
+    /// Refuses to move on to another node if a unit has crashed since this run started it. Between two crashes it can
+    /// look healthy to every guard.
+    pub(super) async fn check_for_crashes(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
+        let started = std::mem::take(&mut self.state.borrow_mut().started);
+        for (index, (target, node)) in started.iter().enumerate() {
+            if context.node() == Some(node) {
+                self.watch_for_crashes(target, node);
+                continue;
+            }
+            let mut there = context.further("crashes");
+            there.frame.place = ExecutionTarget::Node(node.clone());
+            // The budgets deal with a node that does not answer.
+            if let Ok(UnitState::Crashed | UnitState::Changing) = self.unit_state(&there, node, target).await
+            {
+                let (message, help) = (
+                    messages::crashes(&target.name(), node),
+                    messages::read_its_log(node),
+                );
+                let refused = self.refuse(&there, CRASH_LOOP, message, Some(help));
+                // A runbook that tolerates this failure must meet it again at the next node.
+                refused.inspect_err(|_| {
+                    self.state
+                        .borrow_mut()
+                        .started
+                        .extend_from_slice(&started[index..])
+                })?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The time limit of a service's commands: its own, or `--timeout` if that is longer.
+    pub(super) fn service_limit(&self, target: &ServiceTarget, node: Option<&NodeName>) -> Option<Duration> {
+        let settings = &self.plan.program.settings;
+        let unit = settings.unit(&target.service.module, &target.service.name);
+        unit.and_then(|unit| settings.start_limit(unit, node))
+            .max(self.options.timeout)
+    }
+
+    async fn state_of_one(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+    ) -> Result<UnitState, Interrupt> {
+        // The node still shows the state before the changes that a dry run skipped.
+        if self.options.dry_run
+            && self.has_held_back()
+            && let Some(runs) = self.state.borrow().last_seen(&target.full_key(), node)
+        {
+            return Ok(if runs {
+                UnitState::Running
+            } else {
+                UnitState::Stopped
+            });
+        }
+        let command = self
+            .action_command(context, target, ServiceAction::Status)
+            .await?;
+        let state = match self.probe_status(context, node, command).await {
+            Reply::Ran { status, .. } => UnitState::of_status(status),
+            Reply::Silent(why) => {
+                return Err(context.fail(RunFailureKind::Unreachable, messages::unknown_state(&node, &why)));
+            }
+        };
+        if let Some(running) = state.runs() {
+            self.record_state(target, node, running);
+        }
+        Ok(state)
+    }
+}

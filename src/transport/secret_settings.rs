@@ -1,0 +1,94 @@
+//! Delivers the inventory's secrets through standard input, so that they are in no process list or log of sudo.
+
+use std::cell::RefCell;
+use std::collections::HashMap;
+use std::path::PathBuf;
+
+use crate::inventory::{Installation, NodeName, NodeSecret, SecretSource};
+use crate::messages;
+use crate::value::{Secret, receive_secret};
+
+/// A shorter secret is not removed from output: that would take much else with it.
+const SHORTEST_HIDDEN: usize = 4;
+
+/// Reads each secret once, when a command first needs it.
+#[derive(Default)]
+pub(super) struct SecretSettings {
+    known: RefCell<HashMap<SecretSource, Result<Secret, String>>>,
+}
+
+impl SecretSettings {
+    /// For the secrets that a command refers to: the code that receives them, and the input that this code reads.
+    pub fn deliver(
+        &self,
+        installation: &Installation,
+        node: &NodeName,
+        command: &str,
+    ) -> Result<(String, String), String> {
+        let (mut code, mut input) = (String::new(), String::new());
+        for secret in installation.secrets(node) {
+            if command.contains(&format!("\"${}\"", secret.variable())) {
+                code.push_str(&receive_secret(&secret));
+                if let Some(value) = self.read(&secret)? {
+                    input.extend([value.reveal(), "\n"]);
+                }
+            }
+        }
+        Ok((code, input))
+    }
+
+    /// The value of a secret, unless it stays on its node.
+    pub fn read(&self, secret: &NodeSecret<'_>) -> Result<Option<Secret>, String> {
+        if let Some(known) = self.known.borrow().get(secret.source) {
+            return known.clone().map(Some);
+        }
+        let text = match secret.source {
+            SecretSource::NodeFile(_) => return Ok(None),
+            SecretSource::Environment(name) => std::env::var(name).map_err(|_| format!("${name} is not set")),
+            SecretSource::File(file) => {
+                let in_home = file
+                    .strip_prefix("~/")
+                    .and_then(|rest| Some(std::env::home_dir()?.join(rest)));
+                let path = in_home.unwrap_or_else(|| PathBuf::from(file));
+                std::fs::read_to_string(path).map_err(|error| format!("{file}: {error}"))
+            }
+            SecretSource::Command(command) => run_command(command),
+        };
+        let value = text.and_then(|text| match text.trim_start_matches('\u{feff}').lines().next() {
+            None | Some("") => Err("it is empty".to_owned()),
+            Some(line) => Ok(Secret::new(line)),
+        });
+        let value = value.map_err(|why| {
+            format!(
+                "{}: {why}",
+                messages::secret_not_read(&secret.setting, &secret.system)
+            )
+        });
+        self.known
+            .borrow_mut()
+            .insert(secret.source.clone(), value.clone());
+        value.map(Some)
+    }
+
+    /// The secrets that must be removed from output.
+    pub fn hidden(&self) -> Vec<Secret> {
+        let known = self.known.borrow();
+        known
+            .values()
+            .flatten()
+            .filter(|secret| secret.reveal().len() >= SHORTEST_HIDDEN)
+            .cloned()
+            .collect()
+    }
+}
+
+/// It keeps the terminal, because a password manager may ask for its passphrase. The error does not quote the
+/// command, which may contain a token.
+fn run_command(command: &str) -> Result<String, String> {
+    let output = duct::cmd!("sh", "-c", command).stdout_capture().unchecked().run();
+    let output = output.map_err(|error| error.to_string())?;
+    match output.status.success() {
+        true => String::from_utf8(output.stdout).map_err(|_| "it is not UTF-8".to_owned()),
+        false => Err(format!("its command failed ({})", output.status)),
+    }
+}
