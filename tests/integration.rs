@@ -15,6 +15,7 @@ mod golden;
 mod golden_check;
 mod golden_run;
 mod house;
+mod installation;
 mod inventories;
 mod journal;
 mod limit;

@@ -101,6 +101,7 @@ mod tests {
             let named = |name: &str| (!name.is_empty()).then(|| PathBuf::from(name));
             let flags = ReplFlags {
                 cluster: ClusterFlags {
+                    becomes: false,
                     inventory: inventory.and_then(named),
                     sim: shape.map(named),
                 },

@@ -15,7 +15,7 @@ pub(super) fn show_status(flags: &StatusFlags, color: Color) -> Result<Exit, Sto
     check_ssh_config(flags.ssh.ssh_config.as_deref())?;
     let mut project = flags.cluster.open(InventoryChoice::Found)?;
     let problems = project.load_systems()?;
-    let Some(program) = project.program().cloned() else {
+    let Some(program) = project.program().filter(|_| !problems.has_errors()).cloned() else {
         say(&project.render(&problems, error_style(color)));
         return Ok(Exit::NotChecked);
     };

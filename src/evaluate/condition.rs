@@ -169,8 +169,12 @@ impl Context<'_> {
         let (ask, reply) = self.answered(frame, command, &arguments.named, written.span)?;
         let node = name_place(&ask);
         Ok(match reply {
-            Reply::Ran { status, .. } => messages::probe_ended_with(&ask.command, &node, &status),
-            Reply::Silent(why) => messages::no_answer_to(&node, &ask.command, &why),
+            Reply::Ran { status, .. } => {
+                messages::probe_ended_with(&super::probe::abbreviate(&ask.command), &node, &status)
+            }
+            Reply::Silent(why) => {
+                messages::no_answer_to(&node, &super::probe::abbreviate(&ask.command), &why)
+            }
         })
     }
 
@@ -355,12 +359,14 @@ impl Context<'_> {
                 Truth::Unknown(
                     format!(
                         "{}{said}",
-                        messages::probe_ended_with(&ask.command, &node, &status)
+                        messages::probe_ended_with(&super::probe::abbreviate(&ask.command), &node, &status)
                     )
                     .into(),
                 )
             }
-            Reply::Silent(why) => Truth::Unknown(messages::no_answer_to(&node, &ask.command, &why).into()),
+            Reply::Silent(why) => Truth::Unknown(
+                messages::no_answer_to(&node, &super::probe::abbreviate(&ask.command), &why).into(),
+            ),
         })
     }
 }

@@ -5,7 +5,7 @@ use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{NodeName, NodeSet};
 use crate::messages;
 use crate::syntax::{CommandCall, Expression, On, OnOption};
-use crate::value::{Column, Privilege, Row, Table, Type, Value};
+use crate::value::{Column, CommandLine, Privilege, Row, Table, Type, Value};
 
 /// How long a probe may take unless told.
 const PROBE_LIMIT: std::time::Duration = std::time::Duration::from_secs(30);
@@ -24,7 +24,7 @@ impl Context<'_> {
             .node
             .as_ref()
             .map_or("this machine".to_owned(), NodeName::to_string);
-        let command = ask.command.to_string();
+        let command = abbreviate(&ask.command);
         match reply {
             Reply::Silent(why) => Err(EvaluateError::NoAnswer {
                 command,
@@ -87,10 +87,16 @@ impl Context<'_> {
                 let node = ask.node.as_ref().map_or("this machine", NodeName::as_str);
                 let said = error_summary(&errors, &output);
                 let why = match error {
-                    EvaluateError::OutputDiffers { .. } => {
-                        messages::probe_printed(&ask.command, &node) + &said
+                    EvaluateError::OutputDiffers { .. } if errors.trim().is_empty() => {
+                        format!("{error}{said}")
                     }
-                    _ => format!("{}{said} ({error})", messages::probe_printed(&ask.command, &node)),
+                    EvaluateError::OutputDiffers { .. } => {
+                        messages::probe_printed(&abbreviate(&ask.command), &node) + &said
+                    }
+                    _ => format!(
+                        "{}{said} ({error})",
+                        messages::probe_printed(&abbreviate(&ask.command), &node)
+                    ),
                 };
                 EvaluateError::Said { why, at }.into()
             }
@@ -245,6 +251,15 @@ impl Context<'_> {
             at,
         }
         .into())
+    }
+}
+
+/// A command for an error message. With all its TLS options it would bury the cause, so a long one is cut after a word.
+pub(super) fn abbreviate(command: &CommandLine) -> String {
+    let text = command.to_string();
+    match text.bytes().take(60).rposition(|byte| byte == b' ') {
+        Some(end) if text.len() > 160 => format!("{} ...", &text[..end]),
+        _ => text,
     }
 }
 

@@ -174,6 +174,9 @@ mod tests {
     #[test]
     fn the_libraries_name_messages_that_exist() {
         let features = crate::expand::ShellFeatures {
+            has_become: true,
+            has_secrets: true,
+            has_units: true,
             with_lock: true,
             on_simulated_hosts: false,
             leaves_daemons: true,

@@ -65,7 +65,7 @@ impl Expander<'_> {
     pub fn mark_probe(&self, scope: &Scope, written: &Spanned<Expression>, code: String) -> String {
         match &written.node {
             Expression::Text(template) if self.needs_module_mark(&scope.module, template) => {
-                format!("marked({}, {code})", awk_string(MODULE_MARK))
+                format!("with_marker({}, {code})", awk_string(MODULE_MARK))
             }
             _ => code,
         }
@@ -221,7 +221,7 @@ impl Expander<'_> {
                         .position(|known| *known == print)
                         .unwrap_or(sources.len());
                     let line = format!(
-                        "read_secret {} {} {print}",
+                        "read_setting {} {} {print}",
                         quoted(secret.setting),
                         quoted(secret.system)
                     );

@@ -18,7 +18,7 @@ impl Expander<'_> {
             evaluator.named(frame, &call.named, "as-root", &Type::Bool)
         });
         if as_root.flatten() == Some(Value::Bool(false)) {
-            command = format!("marked(\"%login \", {command})");
+            command = format!("with_marker(\"%login \", {command})");
         }
         let limit = self.probe_limit(function, scope, &call.named)?;
         let ok = self.statuses(function, scope, &call.named, "ok", "0")?;

@@ -75,6 +75,13 @@ pub struct TakenBack {
 }
 
 impl RunHistory {
+    /// Whether a step has sent this command.
+    pub(crate) fn has_sent(&self, path: &StepPath, command: &str) -> bool {
+        self.rows()
+            .iter()
+            .any(|row| row.path == *path && row.key().words == command)
+    }
+
     /// Reads what is known from the entries of a run.
     pub fn read<'e>(entries: impl IntoIterator<Item = &'e Entry>) -> RunHistory {
         let mut past = RunHistory::default();

@@ -13,6 +13,7 @@ messages! {
     still_running(service, node) = "{service} still runs on {node} after it was stopped";
     perhaps_running(service, node) =
         "{service} was stopped on {node}, and its own status does not say whether it runs";
+    changing_state() = "starting or stopping";
     crashes(service, node) = "{service} has crashed on {node} since this run started it";
     read_its_log(node) = "see `journalctl` on {node}; --override crash-loop=WHY continues anyway";
     down_after_losing(service, node) = "{service} does not run on {node} at the end of `losing`";

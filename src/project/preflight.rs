@@ -15,7 +15,7 @@ use crate::plan::{DEFAULT_FAN_OUT, Forecast, Plan, PlannedChange, ServiceTarget,
 use crate::run::{Inspector, RunOptions};
 use crate::syntax::ServiceAction;
 use crate::transport::{SshTransport, SystemClock};
-use crate::value::{CommandLine, Privilege};
+use crate::value::{CommandLine, Privilege, Truth};
 
 /// The name of these checks for `--override`.
 pub(super) const INSTALLATION: &str = "installation";
@@ -247,11 +247,14 @@ impl NodeCheck<'_, '_> {
             return None;
         }
         // A client that hangs is no sign of a wrong setting; restarting its server may be the cure.
-        (verdict.truth == crate::value::Truth::No).then(|| {
-            format!(
-                "{} in [systems.{module}]",
-                verdict.reason.split_whitespace().collect::<Vec<_>>().join(" ")
-            )
+        if verdict.truth != Truth::No {
+            return None;
+        }
+        let reason = verdict.reason.split_whitespace().collect::<Vec<_>>().join(" ");
+        Some(if reason.ends_with('.') {
+            reason
+        } else {
+            format!("{reason} in [systems.{module}]")
         })
     }
 }

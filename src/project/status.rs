@@ -94,12 +94,46 @@ impl Project {
                 },
                 Err(description) => LockStatus::Unknown { description },
             };
-            Ok(Status {
+            let mut status = Status {
                 problems,
                 lock,
                 ..measure(plan, transport, &SystemClock::new()).await
-            })
+            };
+            status.apply_problems(plan);
+            Ok(status)
         })?
+    }
+}
+
+impl Status {
+    fn apply_problems(&mut self, plan: &Plan) {
+        let faulty: BTreeSet<&NodeName> = self.problems.iter().flat_map(|fault| &fault.nodes).collect();
+        for host in self
+            .hosts
+            .iter_mut()
+            .filter(|host| host.can_go_down == Some(true) && faulty.contains(&host.name))
+        {
+            host.can_go_down = Some(false);
+            host.reasons.push("its settings must be fixed first".to_owned());
+        }
+        // To a client, a wrong port or certificate can look like a cluster that is down.
+        let is_explained = !faulty.is_empty() || self.hosts.iter().any(|host| !host.reachable);
+        for system in self
+            .systems
+            .iter()
+            .filter(|system| system.healthy.is_none() && !is_explained)
+        {
+            let settings = plan.program.settings.of_client(&system.name).join(", ");
+            if !settings.is_empty() {
+                self.problems.push(Fault {
+                    nodes: system.obstacles.keys().cloned().collect(),
+                    message: format!(
+                        "if {0} runs, check these in [systems.{0}]: {settings}",
+                        system.name
+                    ),
+                });
+            }
+        }
     }
 }
 

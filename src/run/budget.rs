@@ -375,6 +375,16 @@ impl Executor<'_> {
                 },
             };
             let cure = match (&counted.blind, group.is_within(&counted.named)) {
+                (Some(_), _)
+                    if self
+                        .plan
+                        .inventory
+                        .installation
+                        .systems
+                        .contains_key(&service.module) =>
+                {
+                    "`quorate status` shows which settings to check"
+                }
                 (Some(_), _) => {
                     "make the command that lists the members work, and check that its output can be read (a simulation \
                      takes the output from a `simulate` block)"

@@ -16,7 +16,7 @@ use super::{Ending, RunOptions};
 use crate::diagnostic::Spanned;
 use crate::evaluate::{ExecutionTarget, Frame, Memo};
 use crate::inventory::NodeName;
-use crate::journal::{Event, EventKind, Recorder, RunFailureKind};
+use crate::journal::{Event, EventKind, Recorder, RunFailureKind, RunHistory};
 use crate::messages;
 use crate::plan::{
     DEFAULT_FAN_OUT, NodeLimit, PathParts, Plan, Step, StepKind, describe_step, identify_step,
@@ -96,6 +96,8 @@ pub(super) struct Executor<'w> {
     began: Duration,
     /// What facts have come to before.
     pub memo: Rc<Memo>,
+    /// What the journal had when this run was resumed.
+    pub past: Option<Rc<RunHistory>>,
     /// Steps that need not be gone over.
     pub cursor: Option<CacheCursor<'w>>,
     /// Whether this is a whole runbook and not a line of a session: what it has stopped must run at its end.
@@ -123,6 +125,7 @@ impl<'w> Executor<'w> {
             decided: Cell::new(None),
             began: io.clock.now(),
             memo: options.memo.clone().unwrap_or_default(),
+            past: None,
             cursor: None,
             is_runbook: false,
         }

@@ -205,9 +205,15 @@ impl Inspector<'_> {
                     | Statement::Simple(crate::syntax::SimpleWord::Note, _)
             )
         };
-        for node in &group {
+        let differs = service.members.is_some() && differences(&group, &counted).is_some();
+        for node in &counted.members.union(&group) {
             let why = match why_not_stop(&self.0, evaluator, service, &counted, node.clone()) {
-                _ if counted.blind.is_some() => Some("its members cannot be counted".to_owned()),
+                _ if counted.blind.is_some()
+                    || (counted.down == counted.members && counted.gone.is_empty()) =>
+                {
+                    Some("its members cannot be counted".to_owned())
+                }
+                _ if differs => Some(format!("`{}` does not match the members", service.group)),
                 Ok(None) if !service.before_stop.iter().all(is_plain) => Some(format!(
                     "only a run can check the `before stop` of {}",
                     service.name

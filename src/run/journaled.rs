@@ -62,7 +62,13 @@ pub async fn run_journaled(
         let step_cache = options.step_cache.as_ref();
         let step_cache = step_cache.map(|step_cache| (step_cache, step_cache.shared_with(&past)));
         let stop = options.stop_requested.clone();
-        let replaying = ReplayingIo::new(io, journal_options.sources, journal_options.journal, past, stop);
+        let replaying = ReplayingIo::new(
+            io,
+            journal_options.sources,
+            journal_options.journal,
+            past.clone(),
+            stop,
+        );
         let replaying = match journal_options.watch {
             Some(watch) => replaying.watched(watch),
             None => replaying,
@@ -82,6 +88,7 @@ pub async fn run_journaled(
         let session = SessionState::default();
         let mut executor = Executor::new(plan, io, options, &session, &mut journaled);
         executor.is_runbook = true;
+        executor.past = Some(past);
         executor.cursor =
             step_cache.map(|(step_cache, shared)| CacheCursor::new(step_cache, shared, &replaying));
         let ended = replaying.drive(run_executor(executor, &session), journal_options.may_pass_over);

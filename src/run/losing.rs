@@ -87,6 +87,7 @@ impl Executor<'_> {
                 self.return_token(node, &one);
                 continue;
             }
+            let one = self.as_journaled(context, one).await;
             if !self.comes_up(context, node, &one).await? {
                 let message = messages::down_after_losing(&one.name(), &node);
                 let help = messages::start_inside_losing(&one.name());
@@ -95,6 +96,18 @@ impl Executor<'_> {
             self.after_start(context, &one).await?;
         }
         Ok(())
+    }
+
+    /// Earlier versions ended a `losing` without its instances. A resume must replay such an end as it happened.
+    async fn as_journaled(&self, context: &ExecutionContext, target: ServiceTarget) -> ServiceTarget {
+        let Some(past) = self.past.as_ref().filter(|_| !target.names_all()) else {
+            return target;
+        };
+        let all = ServiceTarget::of(target.service.clone(), &[]);
+        match self.action_command(context, &all, ServiceAction::Status).await {
+            Ok(command) if past.has_sent(&context.path, command.as_str()) => all,
+            _ => target,
+        }
     }
 
     /// `reboot`: takes the node out of all its roles, and waits for a new boot id.

@@ -52,7 +52,7 @@ impl Executor<'_> {
                         UnitState::Running | UnitState::Crashed => "running",
                         UnitState::Stopped => "stopped",
                         UnitState::OnDemand => "on demand",
-                        UnitState::Changing => "starting or stopping",
+                        UnitState::Changing => messages::changing_state(),
                         UnitState::Missing | UnitState::Unknown => "unknown",
                     };
                     let place = context.place();

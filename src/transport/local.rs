@@ -56,6 +56,19 @@ fn name_machine() -> String {
     gethostname().map_or_else(|_| String::new(), |name| name.to_string_lossy().into_owned())
 }
 
+/// The output of a command that prints a secret.
+///
+/// It keeps the terminal, because a password manager may ask for its passphrase. The error does not quote the
+/// command, which may contain a token.
+pub(super) fn read_from_command(command: &str) -> Result<String, String> {
+    let output = duct::cmd!("sh", "-c", command).stdout_capture().unchecked().run();
+    let output = output.map_err(|error| error.to_string())?;
+    match output.status.success() {
+        true => String::from_utf8(output.stdout).map_err(|_| "it is not UTF-8".to_owned()),
+        false => Err(format!("its command failed ({})", output.status)),
+    }
+}
+
 impl LocalTransport {
     /// Learns this machine's name and who the user is; output goes through `tee`.
     pub fn new(tee: Arc<Tee>) -> Self {

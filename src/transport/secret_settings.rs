@@ -52,7 +52,7 @@ impl SecretSettings {
                 let path = in_home.unwrap_or_else(|| PathBuf::from(file));
                 std::fs::read_to_string(path).map_err(|error| format!("{file}: {error}"))
             }
-            SecretSource::Command(command) => run_command(command),
+            SecretSource::Command(command) => super::local::read_from_command(command),
         };
         let value = text.and_then(|text| match text.trim_start_matches('\u{feff}').lines().next() {
             None | Some("") => Err("it is empty".to_owned()),
@@ -79,16 +79,5 @@ impl SecretSettings {
             .filter(|secret| secret.reveal().len() >= SHORTEST_HIDDEN)
             .cloned()
             .collect()
-    }
-}
-
-/// It keeps the terminal, because a password manager may ask for its passphrase. The error does not quote the
-/// command, which may contain a token.
-fn run_command(command: &str) -> Result<String, String> {
-    let output = duct::cmd!("sh", "-c", command).stdout_capture().unchecked().run();
-    let output = output.map_err(|error| error.to_string())?;
-    match output.status.success() {
-        true => String::from_utf8(output.stdout).map_err(|_| "it is not UTF-8".to_owned()),
-        false => Err(format!("its command failed ({})", output.status)),
     }
 }

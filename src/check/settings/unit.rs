@@ -61,6 +61,18 @@ impl UnitDefinition {
 }
 
 impl Settings {
+    /// The names of a module's own settings, without those that its `unit` lines add.
+    pub fn of_client<'s>(&'s self, module: &'s str) -> Vec<&'s str> {
+        let units = self.units.iter().filter(|unit| unit.module == module);
+        let lines: Vec<_> = units
+            .filter_map(|unit| Some(self.own(module, &unit.setting("unit"))?.span))
+            .collect();
+        self.of_module(module)
+            .filter(|it| !lines.contains(&it.span))
+            .map(|it| it.name.as_str())
+            .collect()
+    }
+
     /// How long the commands of a service may take on a node, if its module or the inventory says so.
     pub fn start_limit(&self, unit: &UnitDefinition, node: Option<&NodeName>) -> Option<Duration> {
         match self

@@ -45,6 +45,8 @@ function answer(place, command, limit,    seconds, number, path) {
     }
     number = ask_number[place, seconds, answer_command]
     sub(/^(%(root|login|module) )+/, "", answer_command)
+    if (length(answer_command) > 160 && match(substr(answer_command, 1, 60), / [^ ]*$/))
+        answer_command = substr(answer_command, 1, RSTART) "..."
     if (!(number in answered)) read_answer(number)
     if (answered[number] == "") return "!?"
     answer_silent = answered[number] ~ /^silent/ ? substr(answered[number], 8) : ""
@@ -71,7 +73,7 @@ function probe_value(place, command, limit, ok, expected,    why) {
     if (answer_silent != "") return "!u" not_answered()
     if (!index(" " ok " ", " " answer_status " ")) return "!f" ended_with() said_last()
     if (expected != "" && !(answer_out ~ awk_pattern(expected)))
-        return complains() ? "!f" complaint() : "!f" @probe_output_differs(answer_command, answer_place, written_pattern(expected))
+        return trim(answer_err) != "" ? "!f" complaint() : "!f" @probe_output_differs(answer_command, answer_place, written_pattern(expected)) (complains() ? said_last() : "")
     return "t" answer_out
 }
 
@@ -128,7 +130,7 @@ function with_cause(result, output) {
 }
 
 # Puts a marker before a command; see `prepare_command`.
-function marked(marker, command) {
+function with_marker(marker, command) {
     return failed(command) ? command : "c" marker substr(command, 2)
 }
 

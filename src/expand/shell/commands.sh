@@ -157,7 +157,10 @@ keep_file() {
 put_output() {
     case $output_file in
     */) tar -xof "$answer.out" -C "$output_file" ;;
-    *) mv "$answer.out" "$output_file" ;;
+    *)
+        if [ -d "$output_file" ]; then echo "$output_file: Is a directory" >&2 && return 1; fi
+        mv "$answer.out" "$output_file"
+        ;;
     esac
 }
 

@@ -39,7 +39,7 @@ act_for_service() {
 }
 
 # Sets $secret_line to the first line that a command prints. Arguments: the setting, its system, and the command.
-read_secret() {
+read_setting() {
     unread="@secret_not_read($1, $2)"
     shift 2
     secret_line=$("$@") || secret_line=''

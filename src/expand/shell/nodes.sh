@@ -94,9 +94,9 @@ refuse_skipped_step() {
 # Refuses a limit that puts the node of a `last` before others. Arguments: the fact, and all nodes of the block.
 limit_keeps_order() {
     nodes_left
-    only_nodes "$nodes" "${holders-}"
+    only_nodes "$nodes" "${role_nodes-}"
     too_early=$nodes
-    without_nodes "$2" "$on_nodes ${holders-}"
+    without_nodes "$2" "$on_nodes ${role_nodes-}"
     if [ -z "$too_early" ] || [ -z "$nodes" ] || is_closed; then return 0; fi
     fold_nodes "$nodes"
     left_out=$folded
@@ -431,7 +431,7 @@ read_last() {
         sleep 5
     done
     last_nodes=${value#N}
-    holders=$last_nodes # if limit_keeps_order
+    role_nodes=$last_nodes # if limit_keeps_order
     early=''
     for name in $last_nodes; do
         if [ -e "$on/value.$name" ]; then early="$early $name"; fi

@@ -61,7 +61,7 @@ state_of() {
         0 | 153) one_state=running ;;
         1 | 2 | 3) one_state=stopped ;;
         150) one_state='on demand' ;;
-        151) one_state='starting or stopping' ;;
+        151) one_state=changing ;;
         unreachable | unknown)
             halt unreachable "@unknown_state($node, $why)"
             return 1
@@ -70,7 +70,7 @@ state_of() {
         esac
         case $state:$one_state in
         none:* | "$one_state":*) state=$one_state ;;
-        *starting*) state='starting or stopping' ;;
+        *changing*) state=changing ;;
         running:on* | on*:running) state='on demand' ;;
         *) state='' ;;
         esac
@@ -88,12 +88,12 @@ settled_state_of() {
     while state_of "$@" || return 1; do
         case $state:$unit_options in
         running:* | on*) state=running && return 0 ;;
-        starting*) patience=${unit_options%%,*} ;;
-        *container) patience=60 ;;
+        changing:*) start_patience=${unit_options%%,*} ;;
+        *container) start_patience=60 ;;
         *) return 0 ;;
         esac
         now
-        [ "$((now - starting_since))" -lt "$patience" ] || return 0
+        [ "$((now - starting_since))" -lt "$start_patience" ] || return 0
         goes_on || return 1
         sleep 1
     done
@@ -144,6 +144,7 @@ tell_state() {
     is_due "$1" || return 0
     state_of "$@" || return 1
     about_service "$1"
+    [ "$state" != changing ] || state='@changing_state()'
     say "  $node: $name: ${state:-unknown}"
 }
 
@@ -208,7 +209,7 @@ is_down_already() {
     [ "$kind" = refused ] || return 1
     kind=''
     state_of "$@" || return 1
-    if [ "$state" = stopped ] || [ "$state" = 'starting or stopping' ]; then
+    if [ "$state" = stopped ] || [ "$state" = changing ]; then
         note_found "$1"
         is_down=yes
         return 0

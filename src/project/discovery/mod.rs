@@ -22,6 +22,9 @@ use crate::value::{CommandLine, Privilege, Value};
 /// The fact in which a module describes its installation on a node.
 const DETECTION_FACT: &str = "detected-settings";
 
+const UNKNOWN_UNIT: &str =
+    "a server runs under an unknown unit or container; add its group and `unit` by hand";
+
 /// What was found on all hosts.
 #[derive(Default)]
 pub(crate) struct Discovery {
@@ -81,6 +84,7 @@ impl Project {
         let problems = self.check_named(file, "init", &text)?;
         let program = self
             .program()
+            .filter(|_| !problems.has_errors())
             .cloned()
             .ok_or_else(|| ProjectError::Given(self.render_plain(&problems)))?;
         let mut plan = Plan::of_nothing(program, self.inventory.clone());
@@ -182,7 +186,7 @@ impl Discovery {
                     .iter()
                     .filter(|unit| unit.module == module);
                 let managed: String = units
-                    .map(|unit| describe_unit(plan, unit, &self.hosts[&node]))
+                    .map(|unit| describe_unit(plan, unit, &self.hosts[&node], &text))
                     .collect();
                 self.add_lines(plan, module, &node, &(managed + &text));
             }
@@ -198,26 +202,42 @@ impl Discovery {
             .any(|it| it.module == module && it.budget.is_some());
         let is_system = has_budget || plan.program.settings.of_module(module).next().is_some();
         let mut system = self.systems.remove(module).unwrap_or_default();
-        let is_member = pairs(text).any(|(key, _)| key == "group");
+        let vetoed: Vec<&str> = pairs(text)
+            .filter(|(key, _)| *key == "not-group")
+            .map(|(_, group)| group)
+            .collect();
+        let is_member = pairs(text).any(|(key, group)| key == "group" && !vetoed.contains(&group));
         for (key, value) in pairs(text) {
             let host = self.hosts.entry(node.clone()).or_default();
             match (key, key.strip_prefix("variable.")) {
                 ("note", _) => self.note(format!("{module}: {value}"), node),
-                _ if !is_member => self.note(format!("{module}: a server runs, but its unit or container is unknown; add its group and `unit` by hand"), node),
+                ("group" | "not-group", _) if vetoed.contains(&value) => {}
+                _ if !is_member && !vetoed.is_empty() => {}
+                _ if !is_member => self.note(format!("{module}: {UNKNOWN_UNIT}"), node),
                 ("group", _) => {
-                    self.groups.entry(value.to_owned()).or_default().insert(node.clone());
+                    self.groups
+                        .entry(value.to_owned())
+                        .or_default()
+                        .insert(node.clone());
                     system.nodes.insert(node.clone());
                 }
                 ("member", _) => drop(system.members.insert(value.to_owned())),
                 ("secret", _) => drop(system.secrets.insert(value.to_owned())),
                 ("alias", _) => drop(host.facts.insert(("name".to_owned(), value.to_owned()))),
                 (_, Some(name)) => drop(host.variables.insert(name.to_owned(), value.to_owned())),
-                _ => match plan.program.settings.own(module, key).and_then(|setting| Some((setting, write::to_toml(value, &setting.kind)?))) {
+                _ => match plan
+                    .program
+                    .settings
+                    .own(module, key)
+                    .and_then(|setting| Some((setting, write::to_toml(value, &setting.kind)?)))
+                {
                     Some((setting, written)) => {
                         let values = system.settings.entry(key.to_owned()).or_default();
                         // Beside a container even the default unit counts: it says that systemd manages the container.
-let has_container = key.strip_suffix("unit").is_some_and(|prefix| pairs(text).any(|(other, _)| other.strip_suffix("container") == Some(prefix)));
-match setting.default.to_string() == value && !has_container {
+                        let has_container = key.strip_suffix("unit").is_some_and(|prefix| {
+                            pairs(text).any(|(other, _)| other.strip_suffix("container") == Some(prefix))
+                        });
+                        match setting.default.to_string() == value && !has_container {
                             true => values.remove(node),
                             false => values.insert(node.clone(), written),
                         };
@@ -258,7 +278,10 @@ match setting.default.to_string() == value && !has_container {
                 let is_local = name
                     .parse::<std::net::IpAddr>()
                     .is_ok_and(|ip| ip.is_loopback() || ip.is_unspecified());
-                is_local || name == "localhost" || owners.contains_key(name) || inventory.find(name).is_some()
+                let node = inventory
+                    .find(name)
+                    .or_else(|| owners.get(name)?.first().cloned());
+                is_local || name == "localhost" || node.is_some_and(|node| system.nodes.contains(&node))
             };
             let others: Vec<&str> = system
                 .members
@@ -287,7 +310,7 @@ enum Login {
 }
 
 /// How a host manages a service, in the form of a module's detection.
-fn describe_unit(plan: &Plan, unit: &UnitDefinition, host: &Host) -> String {
+fn describe_unit(plan: &Plan, unit: &UnitDefinition, host: &Host, detected: &str) -> String {
     let containers = ["docker", "podman"]
         .into_iter()
         .flat_map(|engine| host.all(engine).map(move |name| (engine, name)));
@@ -318,7 +341,7 @@ fn describe_unit(plan: &Plan, unit: &UnitDefinition, host: &Host) -> String {
     if names.len() <= 1 && !is_default {
         names.clone_from(&units);
     }
-    if names.len() > 1 {
+    if names.len() > 1 && !pairs(detected).any(|(key, _)| key == unit.setting("unit")) {
         lines.push(format!(
             "note={} could be any of {}; check `{}` and `{}`",
             unit.service,
