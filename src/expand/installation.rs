@@ -98,9 +98,7 @@ impl Expander<'_> {
                 .names
                 .take(&format!("setting_{}", setting.name.replace('/', "_")));
             self.functions.remember(&key, &name);
-            let print = |value: &crate::value::Value| {
-                format!("printf %s {}", super::word::quoted(&value.command_words()))
-            };
+            let print = |value: &crate::value::Value| format!("printf %s {}", single(&value.command_words()));
             let rows = setting
                 .by_node
                 .iter()
@@ -200,20 +198,19 @@ impl Expander<'_> {
         for node in self.node_names() {
             let mut calls = Vec::new();
             for secret in self.plan.inventory.installation.secrets(node) {
-                let quoted = super::word::quoted;
                 let print = match secret.source {
-                    SecretSource::Command(command) => Some(format!("sh -c {}", quoted(command))),
+                    SecretSource::Command(command) => Some(format!("sh -c {}", single(command))),
                     SecretSource::Environment(name) => Some(format!("printenv {name}")),
                     SecretSource::File(file) => Some(match file.strip_prefix("~/") {
-                        Some(rest) => format!("cat \"$HOME\"/{}", quoted(rest)),
-                        None => format!("cat -- {}", quoted(file)),
+                        Some(rest) => format!("cat \"$HOME\"/{}", single(rest)),
+                        None => format!("cat -- {}", single(file)),
                     }),
                     SecretSource::NodeFile(_) => None,
                 };
                 let mut call = format!(
                     "pass_secret {} {}",
                     secret.variable(),
-                    quoted(&receive_secret(&secret))
+                    single(&receive_secret(&secret))
                 );
                 if let Some(print) = print {
                     let number = sources
@@ -222,8 +219,8 @@ impl Expander<'_> {
                         .unwrap_or(sources.len());
                     let line = format!(
                         "read_setting {} {} {print}",
-                        quoted(secret.setting),
-                        quoted(secret.system)
+                        single(secret.setting),
+                        single(secret.system)
                     );
                     if number == sources.len() {
                         // A system that merely shares the hosts must not hold the script up.

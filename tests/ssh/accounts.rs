@@ -167,9 +167,28 @@ fn sudoers_may_allow_single_commands() {
         };
         assert_eq!(as_root("/usr/bin/id -u"), r#"0 "0\n" """#);
         assert_eq!(as_root("id -u"), r#"0 "0\n" """#);
-        for other in ["id -g", "id -u; id -u"] {
-            assert_begins(other, &as_root(other), "unreachable: sudo wants a password");
-        }
+        assert_eq!(as_root("id -u && id -u"), r#"0 "0\n0\n" """#);
+        assert_eq!(
+            as_root("id -u && id -g"),
+            "unreachable: sudoers do not allow `id -g`"
+        );
+        assert_begins(
+            "a file",
+            &as_root("id -u >/root/id"),
+            "unreachable: sudoers allow only single commands",
+        );
+    }
+}
+
+#[test]
+fn sudoers_may_waive_the_password_for_some_commands() {
+    let server = Server::start("");
+    let reach = log_in(&server, "ops", false, Some(PASSWORD));
+    for (command, questions) in [("id -g", 0), ("id -u", 1)] {
+        let mut request = request("127.0.0.1", command);
+        request.as_root = true;
+        assert_eq!(describe(reach.carry_out(request)), r#"0 "0\n" """#, "{command}");
+        assert_eq!(reach.knows.asked.borrow().len(), questions, "{command}");
     }
 }
 

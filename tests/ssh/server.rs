@@ -372,7 +372,7 @@ fn write_accounts(at: &Path) {
     .expect("it can be written");
     let rights = "Defaults !syslog\nroot ALL=(ALL) ALL\nops ALL=(ALL) ALL\nfree ALL=(ALL) NOPASSWD: ALL\n\
                   noisy ALL=(ALL) NOPASSWD: ALL\nDefaults:noisy requiretty\n\
-                  fish ALL=(ALL) NOPASSWD: /usr/bin/id -u\n";
+                  fish ALL=(ALL) NOPASSWD: /usr/bin/id -u\nops ALL=(ALL) NOPASSWD: /usr/bin/id -g\n";
     fs::write(at.join("sudoers"), rights).expect("it can be written");
     script.push_str(&format!(
         "set -e\nchown 0:0 {0}/passwd {0}/shadow {0}/sudoers\nchmod 644 {0}/passwd\nchmod 600 {0}/shadow\n\

@@ -44,12 +44,12 @@ use super::{Input, LocalTransport, Outcome, Purpose, Request, Secrets, Tee, Tran
 use crate::inventory::{Inventory, Node, NodeName, SshSettings};
 use crate::library::UNIT_PROGRAM;
 use crate::messages;
-use crate::value::{CommandKind, CommandLine, Secret, with_environment, write_duration};
+use crate::value::{CommandKind, CommandLine, Privilege, Secret, with_environment, write_duration};
 use client::Target;
 use failure::Lost;
 use network::Network;
 use reply::Reply;
-use sudoers::{IS_LIMITED, WITH_ROOT, split_command};
+use sudoers::{IS_LIMITED, WITH_ROOT, calls_program, lacks_password, split_command};
 use text::{As, LONGEST, is_plain_command, new_mark, write_sent};
 
 /// How often the password of `sudo` is asked for.
@@ -227,7 +227,20 @@ impl SshTransport {
     }
 
     async fn carry_out_split(&self, target: &Target, request: &Request) -> Result<Outcome, Lost> {
-        self.send(target, request, As::RootByProgram, None).await?.judge()
+        let reply = self.send(target, request, As::RootByProgram, None).await?;
+        let refusal = last_line(&reply);
+        let may_repeat = request.purpose == Purpose::Probe || is_plain_command(request.command.as_str());
+        match reply.judge() {
+            Err(Lost::NotRun(_)) if !refusal.is_empty() => Err(Lost::NotRun(refusal)),
+            // Taken for the command's own status, this would mean that a service is stopped.
+            Ok(outcome) if may_repeat && outcome.status != 0 && lacks_password(&outcome.errors) => {
+                Err(Lost::NotRun(format!(
+                    "sudo wants a password for `{}`; list it with NOPASSWD",
+                    request.command
+                )))
+            }
+            ended => ended,
+        }
     }
 
     async fn carry_out_there(&self, target: &Target, request: &Request) -> Result<Outcome, Lost> {
@@ -258,11 +271,21 @@ impl SshTransport {
         if self.is_limited(target, request).await? {
             return self.carry_out_split(target, request).await;
         }
-        if is_plain_command(request.command.as_str()) {
+        if is_plain_command(request.command.as_str()) && calls_program(&request.command) {
             // Its sudoers may allow this command without the password that a shell needs.
-            let direct = self.send(target, request, As::RootDirectly, None).await?;
-            if direct.is_begun() {
-                return direct.judge();
+            let command = request.command.clone().with_privilege(Privilege::Root);
+            match self
+                .carry_out_split(
+                    target,
+                    &Request {
+                        command,
+                        ..request.clone()
+                    },
+                )
+                .await
+            {
+                Err(Lost::NotRun(_)) => {}
+                ended => return ended,
             }
         }
         let password = self.prove_password(target, request, &reply).await?;
@@ -356,12 +379,10 @@ impl SshTransport {
         let (command, input) = self.complete(request, text).map_err(Lost::NotRun)?;
         let input = input.as_ref();
         let command = match who {
-            // Without a shell nothing can be set for it.
-            As::RootDirectly => text.to_owned(),
             As::RootByProgram => format!("{WITH_ROOT}{command}"),
             _ => command,
         };
-        let is_relayed = is_relayed(request) && who != As::RootDirectly;
+        let is_relayed = is_relayed(request);
         let command = if is_relayed {
             relay_output(&command)
         } else {

@@ -49,11 +49,6 @@ impl Reply {
         self.is_complete && !self.output.is_begun() && self.errors.noise().lines().any(is_refusal)
     }
 
-    /// Whether the command began.
-    pub fn is_begun(&self) -> bool {
-        self.output.is_begun()
-    }
-
     /// Whether `sudo` refused since it has no terminal: `Defaults requiretty`, which RHEL 6 sets. All versions say it
     /// in these words, and a password would not help.
     pub fn wants_terminal(&self) -> bool {

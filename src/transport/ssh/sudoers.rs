@@ -7,7 +7,7 @@ use crate::value::{CommandKind, CommandLine, Privilege, quote};
 pub(super) const IS_LIMITED: &str = "sudo -n -l >/dev/null && ! sudo -n -l sh -c true >/dev/null";
 
 /// Runs a program as root if sudoers allow that, and otherwise as the login.
-pub(super) const WITH_ROOT: &str = r#"with_root() { if sudo -n -l "$@" >/dev/null 2>&1 </dev/null; then sudo -n "$@"; else command "$@"; fi; }; with_root=with_root; "#;
+pub(super) const WITH_ROOT: &str = r#"with_root() { if sudo -n -l "$@" >/dev/null 2>&1 </dev/null; then LANGUAGE=C sudo -n "$@"; else command "$@"; fi; }; with_root=with_root; "#;
 
 /// A command in which each program goes through sudo by itself.
 pub(super) struct SplitCommand {
@@ -46,4 +46,20 @@ fn check_call(call: &ProgramCall) -> String {
         "sudo -n -l {words} >/dev/null || {{ printf '%s\\n' {} >&2; exit 1; }}; ",
         quote(&refusal)
     )
+}
+
+pub(super) fn calls_program(command: &CommandLine) -> bool {
+    !find_program_calls(command.as_str()).0.is_empty()
+}
+
+/// Whether sudo allows a command only with a password. `sudo -l` does not show that, and the exit status is a plain 1.
+///
+/// # Source
+///
+/// The output of sudo 1.9.13 and sudo-rs 0.2.5.
+pub(super) fn lacks_password(errors: &str) -> bool {
+    let mut of_sudo = errors
+        .lines()
+        .filter_map(|line| line.strip_prefix("sudo: ").or(line.strip_prefix("sudo-rs: ")));
+    of_sudo.any(|line| ["a password is required", "interactive authentication is required"].contains(&line))
 }

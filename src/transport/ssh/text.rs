@@ -26,9 +26,7 @@ pub(super) enum As {
     Login,
     /// As root, by `sudo` without a password, or by `doas` where there is no `sudo`.
     Root,
-    /// As root, by a `sudo` that allows this command and no shell.
-    RootDirectly,
-    /// As the login, with `sudo` before each program: sudoers allow no shell at all.
+    /// As the login, with `sudo` before each program: sudoers allow no shell without a password.
     RootByProgram,
     /// As root, by `sudo` with a password, which is the first line of the input.
     RootByPassword,
@@ -53,10 +51,6 @@ pub(super) fn write_sent(check: &str, command: &str, mark: &str, who: As) -> Str
         As::Login => format!("{begun}PATH=$PATH:/usr/sbin:/sbin; {command}"),
         As::RootByProgram => format!("PATH=$PATH:/usr/sbin:/sbin; {check}{marked}"),
         As::Root => as_root_anywhere(&marked),
-        // It is asked first: a refusal behind the mark would count as the command's own status.
-        As::RootDirectly => {
-            format!("sudo -n -l {command} >/dev/null || exit 1; {begun}exec sudo -n {command}")
-        }
         As::RootByPassword => format!("sudo -k -S -p '' sh -c {}", quote(&marked)),
     };
     write_shell_words(&text)
