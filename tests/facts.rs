@@ -17,6 +17,7 @@ use quorate::project::{InventoryChoice, Project};
 use quorate::syntax::{Expression, Statement, Test, parse_script};
 use quorate::value::Truth;
 
+mod installed;
 mod takeover;
 
 const FACTS: [&str; 11] = [
