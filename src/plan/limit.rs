@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::step::{OnStep, Plan, Step, StepId, StepKind};
 use crate::inventory::{NodeName, NodeSet};
-use crate::syntax::ServiceAction;
+use crate::syntax::{ServiceAction, SimpleWord};
 
 /// The name for `--override` when a limit leaves no node for a step that the selected hosts need.
 pub(crate) const LIMIT_SKIPS_STEP: &str = "limit-skips-step";
@@ -44,12 +44,15 @@ struct Nesting {
     is_nested: bool,
     /// It can refer to that node, by `each` or by a parameter.
     knows_node: bool,
+    /// It belongs to a hook or a standard verb, so it is never the main loop of a runbook.
+    is_procedure: bool,
 }
 
 impl Nesting {
     const FOR_A_NODE: Nesting = Nesting {
         is_nested: true,
         knows_node: true,
+        is_procedure: true,
     };
 }
 
@@ -81,8 +84,11 @@ impl NodeLimit {
                     inner.knows_node |= !on.any && on.each.is_some();
                 }
                 // A user's verb at the top may hold the main loop. A standard verb is one procedure.
-                StepKind::Verb { verb, .. } if outer.is_nested || plan.program.is_standard(&verb.module) => {
-                    inner = Nesting::FOR_A_NODE;
+                StepKind::Verb { verb, .. } if plan.program.is_standard(&verb.module) => {
+                    inner = Nesting::FOR_A_NODE
+                }
+                StepKind::Verb { verb, .. } if !outer.is_procedure => {
+                    inner.knows_node = outer.is_nested && !verb.parameters.is_empty()
                 }
                 _ => {}
             }
@@ -122,11 +128,20 @@ impl NodeLimit {
 }
 
 fn choose_rule(on: &OnStep, outer: Nesting) -> LimitRule {
-    let is_guard = |kind: &StepKind| matches!(kind, StepKind::Require(..) | StepKind::Wait { .. });
+    let is_guard = |kind: &StepKind| {
+        matches!(
+            kind,
+            StepKind::Require(..) | StepKind::Wait { .. } | StepKind::Simple(SimpleWord::Fail, _)
+        )
+    };
     let only_guards = !on.body.iter().any(Step::acts) && contains(&on.body, &is_guard);
     match takes_own_node_down(&on.body) {
         true if outer.is_nested => LimitRule::InsideOrRefuse,
         true => LimitRule::Inside,
+        // A loop that names its own nodes may be a rollout, which must not grow beyond the limit.
+        false if !on.any && on.each.is_some() && outer.is_nested && !outer.is_procedure && !only_guards => {
+            LimitRule::InsideOrRefuse
+        }
         false if on.any || outer.knows_node => LimitRule::Everywhere,
         false if outer.is_nested || only_guards => LimitRule::InsideOrOutside,
         false => LimitRule::Inside,
