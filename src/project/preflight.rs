@@ -227,6 +227,27 @@ impl NodeCheck<'_, '_> {
                 unit.setting("container"),
                 unit.module
             )),
+            // systemd loads any instance of a template, so a mistyped one looks stopped, and its stop would be skipped.
+            Reply::Ran { status, .. }
+                if UnitState::of_status(status) == UnitState::Stopped
+                    && service.members.is_some()
+                    && self
+                        .plan
+                        .inventory
+                        .installation
+                        .systems
+                        .contains_key(&unit.module) =>
+            {
+                let is_healthy = self.inspector.system(&unit.module).await.healthy == Some(true);
+                is_healthy.then(|| {
+                    format!(
+                        "the unit of {} is stopped although its server answers; correct `{}` in [systems.{}]",
+                        service.name,
+                        unit.setting("unit"),
+                        unit.module
+                    )
+                })
+            }
             _ => None,
         }
     }

@@ -27,6 +27,11 @@ impl SecretSettings {
     ) -> Result<(String, String), String> {
         let (mut code, mut input) = (String::new(), String::new());
         for secret in installation.secrets(node) {
+            // Any command may print a secret, so read now those that need no password manager. An error counts only
+            // for a command that uses the secret.
+            if !matches!(secret.source, SecretSource::Command(_)) {
+                let _ = self.read(&secret);
+            }
             if command.contains(&format!("\"${}\"", secret.variable())) {
                 code.push_str(&receive_secret(&secret));
                 if let Some(value) = self.read(&secret)? {

@@ -60,6 +60,10 @@ unit_status() {
         echo "no unit matches$names" >&2
         return 4
     fi
+    # One instance that was started by hand must not hide those that are still stopped.
+    for unit in $(cat "$note" 2>/dev/null); do
+        [ $status -ne 0 ] || [ "$(property ActiveState "$unit")" = active ] || return 152
+    done
     for unit in $units; do
         case $status:$(property NRestarts "$unit") in
         0:[1-9]*) [ $(($(cut -d. -f1 /proc/uptime) - $(property ActiveEnterTimestampMonotonic "$unit") / 1000000)) -ge 120 ] || return 153 ;;
@@ -89,7 +93,7 @@ unit_stop() {
         for socket in $(sockets "$unit"); do listening="$listening $socket"; done
         case $pattern:$(property ActiveState "$unit") in yes:activ* | yes:reloading) running="$running $unit" ;; esac
     done
-    if [ -n "$listening$running" ]; then mkdir -p "$notes" && echo "$listening$running" >"$note" || return; fi
+    if [ -n "$listening$running" ]; then mkdir -p "$notes" && echo "$listening$running" >>"$note" || return; fi
     # The next client would start the service again.
     [ -z "$listening" ] || send systemctl stop $listening || return
     send "$@"
