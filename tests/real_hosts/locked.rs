@@ -29,6 +29,10 @@ pub fn trials() -> Vec<Trial> {
             "locked::a_script_that_is_broken_off_undoes_its_take_over",
             script_broken_off,
         ),
+        Trial::test(
+            "locked::script_renews_only_with_a_majority",
+            script_loses_its_majority,
+        ),
         Trial::test("locked::two_scripts_at_once", two_scripts),
         Trial::test("locked::another_name_hides_nobody", another_name),
         Trial::test("locked::a_script_is_clean", script_is_clean),
@@ -453,6 +457,26 @@ fn script_takes_over() -> Result<(), Failed> {
         let after = yard.run(&[]);
         assert_eq!(after.code, 0, "{shell}: {}", after.said);
     }
+    Ok(())
+}
+
+fn script_loses_its_majority() -> Result<(), Failed> {
+    let yard = Yard::open(false, SCRIPT_LEASE);
+    let first = yard.start(yard.script(&yard.long(), "dash"));
+    let record = |host: &str| yard.site.host(host).folder.join("tmp/quorate-lock-pcs1");
+    let began = Instant::now();
+    // A renewal in flight may still see a majority and restore one record. A holder that has lost removes the last one.
+    while record("n3").exists() {
+        for host in ["n1", "n2"] {
+            let _ = fs::remove_file(record(host));
+        }
+        assert!(began.elapsed() < PATIENCE, "one of three nodes is enough for it");
+        std::thread::sleep(Duration::from_millis(50));
+    }
+    yard.let_go();
+    let ended = first.end();
+    assert_eq!(ended.code, 7, "{}", ended.said);
+    assert!(!yard.mark("second").exists());
     Ok(())
 }
 

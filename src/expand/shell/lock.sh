@@ -151,9 +151,10 @@ take_seats() {
 }
 
 # Counts the replies of the given lock nodes. Sets the counts $taken, $still, $silent and $answered, and the node
-# lists $theirs, $untaken and $missing.
+# lists $theirs, $untaken and $missing. $lock_size is set here too, because `keep_lock` shares no variables with the runbook.
 count_replies() {
-    taken=0 still=0 silent=0 answered=0 theirs='' untaken='' missing=''
+    taken=0 still=0 silent=0 answered=0 theirs='' untaken='' missing='' lock_size=0
+    for seat in $lock_nodes; do lock_size=$((lock_size + 1)); done
     for seat in $1; do
         IFS= read -r reply <"$work/lock/reply.$seat"
         case $reply in
@@ -173,8 +174,7 @@ count_replies() {
 # nodes we must hold).
 judge_seats() {
     count_replies "$lock_nodes"
-    lock_size=0 former='' alive='' untaken_count=0
-    for seat in $lock_nodes; do lock_size=$((lock_size + 1)); done
+    former='' alive='' untaken_count=0
     for seat in $untaken; do untaken_count=$((untaken_count + 1)); done
     needed=$((lock_size / 2 + 1))
     for seat in $theirs; do
