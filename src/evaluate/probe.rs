@@ -82,7 +82,7 @@ impl Context<'_> {
     ) -> Stop {
         match self.answered(frame, &call.command, &call.named, at) {
             Ok((ask, Reply::Ran { output, errors, .. }))
-                if !errors.trim().is_empty() || output.trim().lines().count() == 1 =>
+                if !errors.trim().is_empty() || repeats_one_line(&output) =>
             {
                 let node = ask.node.as_ref().map_or("this machine", NodeName::as_str);
                 let said = error_summary(&errors, &output);
@@ -279,6 +279,12 @@ pub(crate) fn error_summary(errors: &str, output: &str) -> String {
             .next_back()
             .map_or_else(String::new, |line| format!(": {}", line.trim())),
     }
+}
+
+/// A client that prints its errors on standard output repeats one for each request.
+fn repeats_one_line(output: &str) -> bool {
+    let mut lines = output.lines().map(str::trim).filter(|line| !line.is_empty());
+    lines.next().is_some_and(|first| lines.all(|line| line == first))
 }
 
 fn describe_nodes(on: &On) -> String {

@@ -90,32 +90,23 @@ impl Expander<'_> {
         action: ServiceAction,
         arguments: &Arguments,
     ) -> Result<Vec<Use>, ExpandError> {
-        let mut services: Vec<Arc<ServiceDefinition>> = Vec::new();
-        let mut known = Vec::new();
-        let mut unknown = Vec::new();
+        let (mut leading, mut trailing, mut unknown) = (Vec::new(), Vec::new(), Vec::new());
         for word in &arguments.positional {
             match self.constant(&context.scope, word) {
-                Some(value) => {
-                    let values = match value {
-                        Value::List(values) => values.to_vec(),
-                        single => vec![single],
-                    };
-                    for value in values {
-                        let service = self
-                            .plan
-                            .program
-                            .service(&context.scope.module, &value.to_string());
-                        match service {
-                            Some(service) if known.is_empty() && unknown.is_empty() => {
-                                services.push(service.clone())
-                            }
-                            _ => known.push(value),
-                        }
-                    }
-                }
-                None if services.is_empty() => return Err(ExpandError::UnknownService { at: word.span }),
+                Some(value) if unknown.is_empty() => leading.push(value),
+                Some(value) => trailing.push(value),
                 None => unknown.push(word),
             }
+        }
+        let (services, mut known) = crate::plan::ServiceTarget::split(
+            &self.plan.program,
+            &context.scope.module,
+            leading,
+            !unknown.is_empty(),
+        );
+        known.extend(trailing);
+        if let ([], [word, ..]) = (&services[..], &unknown[..]) {
+            return Err(ExpandError::UnknownService { at: word.span });
         }
         let instances = match (known.is_empty(), unknown.as_slice()) {
             (true, []) => Instances::All,

@@ -34,7 +34,7 @@ pub use pattern::{read_regex, write_extended};
 pub use shipped::{CLUSTERS, MODULES, RUNBOOKS, Shipped};
 pub(crate) use stdlib::release_of_name;
 pub use stdlib::{is_later_module, is_later_name, stdlib, stdlib_names};
-pub(crate) use unit::{SURVEY_PROGRAM, UNIT_PROGRAM, UnitState};
+pub(crate) use unit::{SERVER_UNIT_PROGRAM, SURVEY_PROGRAM, UNIT_PROGRAM, UnitState};
 
 /// A step of a pipeline: one row of [`FILTERS`].
 pub struct Filter {

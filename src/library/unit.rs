@@ -62,3 +62,6 @@ impl UnitState {
 
 /// Lists the names, addresses, units and containers of a host.
 pub(crate) const SURVEY_PROGRAM: &str = include_str!("shell/survey.sh");
+
+/// Finds the unit in which a server really runs.
+pub(crate) const SERVER_UNIT_PROGRAM: &str = include_str!("shell/server_unit.sh");

@@ -62,26 +62,50 @@ impl ServiceTarget {
         action: ServiceAction,
         values: Vec<Value>,
     ) -> Option<Vec<ServiceTarget>> {
-        let (mut services, mut instances) = (Vec::new(), Vec::new());
-        for value in values {
-            let single = match value {
-                Value::Unknown(_) => return None,
-                Value::List(items) => items.to_vec(),
-                single => vec![single],
-            };
-            for value in single {
-                match program.service(module, &value.to_string()) {
-                    Some(service) if instances.is_empty() => services.push(service.clone()),
-                    _ => instances.push(value),
-                }
-            }
+        if values.iter().any(|value| matches!(value, Value::Unknown(_))) {
+            return None;
         }
+        let (services, instances) = ServiceTarget::split(program, module, values, false);
         let ordered = order_services(program, action, services).into_iter();
         Some(
             ordered
                 .map(|service| ServiceTarget::of(service, &instances))
                 .collect(),
         )
+    }
+
+    /// Separates the services at the start of a statement's values from the instances behind them. `has_more` means that
+    /// further instances follow, which only a run will know.
+    pub(crate) fn split(
+        program: &Program,
+        module: &str,
+        values: Vec<Value>,
+        has_more: bool,
+    ) -> (Vec<Arc<ServiceDefinition>>, Vec<Value>) {
+        let flatten = |value| match value {
+            Value::List(items) => items.to_vec(),
+            single => vec![single],
+        };
+        let mut values: Vec<Value> = values.into_iter().flat_map(flatten).collect();
+        let mut services: Vec<_> = values
+            .iter()
+            .map_while(|value| program.service(module, &value.to_string()).cloned())
+            .collect();
+        // In `restart unit etcd`, the instance that `unit` needs has the name of another service.
+        let needs_instance = |service: &Arc<ServiceDefinition>| {
+            service
+                .instance
+                .as_ref()
+                .is_some_and(|it| !it.is_rest && it.default.is_none())
+        };
+        if services.len() == values.len()
+            && !has_more
+            && let Some(at) = services.iter().position(needs_instance)
+        {
+            services.truncate(at + 1);
+        }
+        let instances = values.split_off(services.len());
+        (services, instances)
     }
 
     /// A service with the instances that a statement names.

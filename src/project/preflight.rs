@@ -6,16 +6,17 @@ use std::time::Duration;
 use futures_util::stream::{self, StreamExt};
 use serde::Serialize;
 
+use crate::check::UnitDefinition;
 use crate::diagnostic::Span;
 use crate::evaluate::{Reply, error_summary};
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{RunFailure, RunFailureKind};
-use crate::library::UnitState;
+use crate::library::{SERVER_UNIT_PROGRAM, UnitState};
 use crate::plan::{DEFAULT_FAN_OUT, Forecast, Plan, PlannedChange, ServiceTarget, forecast};
 use crate::run::{Inspector, RunOptions};
 use crate::syntax::ServiceAction;
 use crate::transport::{SshTransport, SystemClock};
-use crate::value::{CommandLine, Privilege, Truth};
+use crate::value::{CommandLine, Privilege, Truth, quote};
 
 /// The name of these checks for `--override`.
 pub(super) const INSTALLATION: &str = "installation";
@@ -152,6 +153,7 @@ impl NodeCheck<'_, '_> {
             else {
                 continue;
             };
+            faults.extend(self.check_plain_unit(target));
             if services.insert(target.key()) {
                 faults.extend(self.check_unit(target, change.as_root).await);
             }
@@ -248,8 +250,62 @@ impl NodeCheck<'_, '_> {
                     )
                 })
             }
+            Reply::Ran { status, .. } if UnitState::of_status(status).serves() => {
+                self.check_server(unit).await
+            }
             _ => None,
         }
+    }
+
+    /// Restarting another running service would pass every guard, and leave the server as it was.
+    async fn check_server(&self, unit: &UnitDefinition) -> Option<String> {
+        self.plan.inventory.installation.systems.get(&unit.module)?;
+        let units = self.plan.program.settings.units_on(unit, self.node)?;
+        let (program, pattern) = (quote(SERVER_UNIT_PROGRAM), quote(unit.process.as_ref()?));
+        let command = format!(
+            "sh -c {program} quorate-server-unit {pattern} {}",
+            units.command_words()
+        );
+        match self
+            .inspector
+            .probe(self.node, CommandLine::from_quoted(command), false)
+            .await
+        {
+            Reply::Ran {
+                status: 0, output, ..
+            } if !output.trim().is_empty() => Some(format!(
+                "{} runs in {}, not in {units}; correct `{}` in [systems.{}]",
+                unit.service,
+                output.trim(),
+                unit.setting("unit"),
+                unit.module
+            )),
+            _ => None,
+        }
+    }
+
+    /// The module `systemd` takes any unit's name, but knows nothing of the quorum behind it.
+    fn check_plain_unit(&self, target: &ServiceTarget) -> Option<String> {
+        let (program, inventory) = (&self.plan.program, &self.plan.inventory);
+        if target.service.module != "systemd" || !program.is_standard("systemd") {
+            return None;
+        }
+        let names = target.instances.to_string();
+        let owner = program.settings.units.iter().find(|unit| {
+            let service = program.service(&unit.module, &unit.service);
+            inventory.installation.systems.contains_key(&unit.module)
+                && service.is_some_and(|it| {
+                    it.budget.is_some()
+                        && inventory
+                            .group(&it.group)
+                            .is_some_and(|group| group.contains(self.node))
+                })
+                && names.split_whitespace().any(|name| unit.is_managed_as(name))
+        })?;
+        Some(format!(
+            "`unit {names}` would bypass the guards of {}; use its service `{}`, or one of its runbooks",
+            owner.module, owner.service
+        ))
     }
 
     async fn check_settings(&self, module: &str, as_root: bool) -> Option<String> {

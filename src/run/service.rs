@@ -1,5 +1,4 @@
 use std::rc::Rc;
-use std::sync::Arc;
 
 use tokio::sync::MutexGuard;
 use tokio::task::unconstrained;
@@ -74,8 +73,7 @@ impl Executor<'_> {
         action: ServiceAction,
         arguments: &Arguments,
     ) -> Result<Vec<ServiceTarget>, Interrupt> {
-        let mut services: Vec<Arc<ServiceDefinition>> = Vec::new();
-        let mut instances = Vec::new();
+        let mut named = Vec::new();
         for word in &arguments.positional {
             let value = self.value(context, word).await?;
             let values = match value {
@@ -89,14 +87,11 @@ impl Executor<'_> {
                     })
                     .await?;
                 }
-                let name = value.to_string();
-                let known = self.plan.program.service(&context.frame.module, &name);
-                match known {
-                    Some(service) if instances.is_empty() => services.push(service.clone()),
-                    _ => instances.push(value),
-                }
+                named.push(value);
             }
         }
+        let (services, instances) =
+            ServiceTarget::split(&self.plan.program, &context.frame.module, named, false);
         if services.is_empty() {
             return Err(context.fail(RunFailureKind::Failed, "no declared service is named here"));
         }

@@ -1,4 +1,4 @@
-//! `unit SERVICE names=[…] prefix=… start-limit=… waits-for-peers=yes`: lets the inventory say how a service is
+//! `unit SERVICE names=[…] process=… prefix=… start-limit=… waits-for-peers=yes`: lets the inventory say how a service is
 //! managed.
 
 use std::collections::BTreeMap;
@@ -12,8 +12,7 @@ use crate::value::{Type, Value};
 
 /// The setting that names the program for containers.
 pub(super) const ENGINE: &str = "engine";
-const FORM: &str =
-    "write `unit SERVICE`, and optionally `names=`, `prefix=`, `start-limit=` and `waits-for-peers=`";
+const FORM: &str = "write `unit SERVICE`, and optionally `names=`, `process=`, `prefix=`, `start-limit=` and `waits-for-peers=`";
 /// Seconds until a container that does not stop is killed. The engines' own 10 are too few for a database.
 const STOP_SECONDS: u32 = 240;
 /// Turns a container's state into the exit status of a service's `status`; see `UnitState`.
@@ -28,6 +27,8 @@ pub(crate) struct UnitDefinition {
     pub prefix: String,
     /// The names that its unit has in known installations; the default comes first.
     pub names: Vec<String>,
+    /// A pattern of `pgrep -f` for its server.
+    pub process: Option<String>,
     /// The units, aliases and containers that the inventory names.
     pub given_names: Vec<String>,
     /// Whether its start returns only once enough peers run.
@@ -43,6 +44,17 @@ impl UnitDefinition {
         self.names
             .iter()
             .any(|name| crate::check::pattern::meet(name, unit))
+    }
+
+    /// Whether `systemctl` reaches this service under a name or pattern, in any known installation or in this one.
+    pub fn is_managed_as(&self, unit: &str) -> bool {
+        let mut names = self.names.iter().chain(&self.given_names);
+        names.any(|name| {
+            crate::check::pattern::meet(
+                name.trim_end_matches(".service"),
+                unit.trim_end_matches(".service"),
+            )
+        })
     }
 
     /// Whether a container is this service, also under a name like Compose's `shop-redis-1`.
@@ -71,6 +83,14 @@ impl Settings {
             .filter(|it| !lines.contains(&it.span))
             .map(|it| it.name.as_str())
             .collect()
+    }
+
+    /// The units of a service on a node.
+    pub fn units_on(&self, unit: &UnitDefinition, node: &NodeName) -> Option<&Value> {
+        Some(
+            self.own(&unit.module, &unit.setting("unit"))?
+                .at(Site::Real(Some(node))),
+        )
     }
 
     /// How long the commands of a service may take on a node, if its module or the inventory says so.
@@ -108,6 +128,7 @@ impl Reader<'_> {
         for (key, written) in &call.arguments.named {
             match key.node.as_str() {
                 "names" => unit.names = self.words(written)?,
+                "process" => unit.process = Some(self.word(written)?),
                 "prefix" => unit.prefix = format!("{}-", self.word(written)?),
                 "start-limit" => limit = Some(self.literal(written, &Type::Duration)?),
                 "waits-for-peers" => {

@@ -113,9 +113,12 @@ function said_last(    lines, count, first, line) {
     return line == "" ? "" : ": " line
 }
 
-# Whether the last probe printed an error, or a single line that may be one.
-function complains(    lines) {
-    return trim(answer_err) != "" || text_lines(trim(answer_out), lines) == 1
+# Whether the last probe printed an error, or only one line that may be one, however often.
+function complains(    lines, count, at) {
+    if (trim(answer_err) != "") return 1
+    count = text_lines(trim(answer_out), lines)
+    for (at = 2; at <= count; at++) if (trim(lines[at]) != "" && trim(lines[at]) "" != trim(lines[1])) return 0
+    return count > 0
 }
 
 # What the last probe printed instead of its usual output.
