@@ -11,13 +11,8 @@ pub(super) fn report_idle_texts(body: &Block, findings: &mut Findings) {
             Statement::Value(value) if is_text(&value.node) => {
                 findings.push(EffectError::IdleText { at: value.span });
             }
-            Statement::Finally(body) => report_idle_texts(body, findings),
-            Statement::Undo { body, otherwise } => {
-                report_idle_texts(body, findings);
-                report_idle_texts(otherwise, findings);
-            }
             other => {
-                for body in other.bodies() {
+                for body in other.blocks() {
                     report_idle_texts(body, findings);
                 }
             }

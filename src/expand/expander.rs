@@ -9,7 +9,7 @@ use crate::check::ServiceDefinition;
 use crate::diagnostic::{SourceMap, Span};
 use crate::evaluate::{Context, Frame, Groups, Measured, Stop};
 use crate::inventory::{Inventory, NodeSet};
-use crate::plan::{NodeLimit, Plan, Step, StepKind};
+use crate::plan::{NodeLimit, Plan, StepKind};
 
 /// What an expansion knows and has written so far.
 pub(super) struct Expander<'a> {
@@ -56,7 +56,11 @@ pub(super) struct Expander<'a> {
 impl<'a> Expander<'a> {
     pub fn new(plan: &'a Plan, sources: &'a SourceMap, options: &'a Expansion) -> Expander<'a> {
         let mut changing = BTreeSet::new();
-        find_changing(&plan.steps, &mut changing);
+        for step in plan.all_steps() {
+            if let StepKind::Verb { verb, .. } = &step.kind {
+                changing.extend(verb.memberships.iter().map(|membership| membership.group.clone()));
+            }
+        }
         Expander {
             plan,
             sources,
@@ -119,17 +123,6 @@ impl<'a> Expander<'a> {
     pub fn next(&mut self) -> usize {
         self.count += 1;
         self.count
-    }
-}
-
-fn find_changing(steps: &[Step], changing: &mut BTreeSet<String>) {
-    for step in steps {
-        if let StepKind::Verb { verb, .. } = &step.kind {
-            changing.extend(verb.memberships.iter().map(|membership| membership.group.clone()));
-        }
-        for body in step.kind.bodies() {
-            find_changing(body, changing);
-        }
     }
 }
 

@@ -159,15 +159,12 @@ fn relay_function(is_needed: bool) -> String {
 
 /// Whether any step stops a service, for a while or for good.
 fn takes_down(steps: &[Step]) -> bool {
-    steps.iter().any(|step| {
-        let is_stop = match &step.kind {
-            StepKind::Service(call) => {
-                matches!(call.action.node, ServiceAction::Stop | ServiceAction::Restart)
-            }
-            StepKind::Leave(..) => true,
-            _ => false,
-        };
-        is_stop || step.kind.bodies().into_iter().any(takes_down)
+    crate::plan::steps_within(steps).any(|step| match &step.kind {
+        StepKind::Service(call) => {
+            matches!(call.action.node, ServiceAction::Stop | ServiceAction::Restart)
+        }
+        StepKind::Leave(..) => true,
+        _ => false,
     })
 }
 

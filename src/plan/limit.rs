@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use super::step::{OnStep, Plan, Step, StepId, StepKind};
+use super::step::{OnStep, Plan, Step, StepId, StepKind, steps_within};
 use crate::inventory::{NodeName, NodeSet};
 use crate::syntax::{ServiceAction, SimpleWord};
 
@@ -134,7 +134,8 @@ fn choose_rule(on: &OnStep, outer: Nesting) -> LimitRule {
             StepKind::Require(..) | StepKind::Wait { .. } | StepKind::Simple(SimpleWord::Fail, _)
         )
     };
-    let only_guards = !on.body.iter().any(Step::acts) && contains(&on.body, &is_guard);
+    let only_guards =
+        !on.body.iter().any(Step::acts) && steps_within(&on.body).any(|step| is_guard(&step.kind));
     match takes_own_node_down(&on.body) {
         true if outer.is_nested => LimitRule::InsideOrRefuse,
         true => LimitRule::Inside,
@@ -146,11 +147,6 @@ fn choose_rule(on: &OnStep, outer: Nesting) -> LimitRule {
         false if outer.is_nested || only_guards => LimitRule::InsideOrOutside,
         false => LimitRule::Inside,
     }
-}
-
-fn contains(steps: &[Step], is_wanted: &dyn Fn(&StepKind) -> bool) -> bool {
-    let mut kinds = steps.iter().map(|step| &step.kind);
-    kinds.any(|kind| is_wanted(kind) || kind.bodies().into_iter().any(|body| contains(body, is_wanted)))
 }
 
 fn takes_own_node_down(steps: &[Step]) -> bool {

@@ -24,4 +24,5 @@ pub use preview::{
     Obstacles, PreviewContext, PreviewItem, explain_plan, preview_plan, write_commands, write_preview,
 };
 pub use service_target::{ServiceTarget, service_key};
+pub(crate) use step::steps_within;
 pub use step::{Acting, Hooks, OnStep, Plan, SHORTEST_SECRET, Step, StepId, StepKind};

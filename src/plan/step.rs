@@ -88,33 +88,36 @@ impl Plan {
 
     /// The names of all questions, as `--answer` takes them.
     pub fn question_names(&self) -> BTreeSet<&str> {
-        fn collect<'p>(steps: &'p [Step], names: &mut BTreeSet<&'p str>) {
-            for step in steps {
-                match &step.kind {
-                    StepKind::Manual { name, .. }
-                    | StepKind::Confirm { name, .. }
-                    | StepKind::Outage { name, .. } => {
-                        names.insert(name);
-                    }
-                    StepKind::Verb { verb, name, .. } if verb.irreversible => {
-                        names.insert(name);
-                    }
-                    _ => {}
-                }
-                for body in step.kind.bodies() {
-                    collect(body, names);
-                }
-            }
-        }
-        let mut names = BTreeSet::new();
-        collect(&self.steps, &mut names);
-        for hooks in self.hooks.values() {
-            for steps in [&hooks.before_stop, &hooks.after_stop, &hooks.after_start] {
-                collect(steps, &mut names);
-            }
-        }
-        names
+        let names = self.all_steps().filter_map(|step| match &step.kind {
+            StepKind::Manual { name, .. }
+            | StepKind::Confirm { name, .. }
+            | StepKind::Outage { name, .. } => Some(name),
+            StepKind::Verb { verb, name, .. } if verb.irreversible => Some(name),
+            _ => None,
+        });
+        names.map(String::as_str).collect()
     }
+
+    /// Every step of the runbook and of the services' hooks.
+    pub(crate) fn all_steps(&self) -> impl Iterator<Item = &Step> {
+        let hooks = self
+            .hooks
+            .values()
+            .flat_map(|hooks| [&hooks.before_stop, &hooks.after_stop, &hooks.after_start]);
+        std::iter::once(&self.steps)
+            .chain(hooks)
+            .flat_map(|steps| steps_within(steps))
+    }
+}
+
+/// These steps, each followed by those of its bodies.
+pub(crate) fn steps_within(steps: &[Step]) -> impl Iterator<Item = &Step> {
+    let mut left: Vec<&Step> = steps.iter().rev().collect();
+    std::iter::from_fn(move || {
+        let step = left.pop()?;
+        left.extend(step.kind.bodies().into_iter().flatten().rev());
+        Some(step)
+    })
 }
 
 /// What is asked round the stops and starts of a service.

@@ -7,7 +7,7 @@ use super::attempt::Attempt;
 use super::fault_plan::FaultKind;
 use crate::diagnostic::{SourceMap, Span};
 use crate::journal::{EventKind, RunFailure, StepPlace, StepResult};
-use crate::plan::{Plan, Step, StepId, StepKind, identify_step};
+use crate::plan::{Plan, Step, StepId, StepKind, identify_step, steps_within};
 use crate::syntax::{Expression, SimpleWord};
 use crate::transport::StepPath;
 use crate::transport::simulated::PassedOver;
@@ -95,8 +95,7 @@ impl Coverage {
 
     /// Says which steps of a plan no run came to.
     pub(super) fn compare(&mut self, plan: &Plan, sources: &SourceMap) {
-        let mut steps = Vec::new();
-        collect_steps(&plan.steps, &mut steps);
+        let mut steps: Vec<&Step> = steps_within(&plan.steps).collect();
         // Nothing is told of a `skip` itself.
         let mut skips = Vec::new();
         collect_skips(&plan.steps, None, &mut skips);
@@ -130,16 +129,6 @@ impl Coverage {
         let inside = |it: &Span| step.span.start <= it.start && it.end <= step.span.end;
         let mut bodies = step.kind.bodies().into_iter().flatten();
         self.reached.iter().any(inside) || bodies.any(|inner| self.is_reached(inner, parts))
-    }
-}
-
-/// All steps of a plan, each before those of its bodies.
-fn collect_steps<'p>(steps: &'p [Step], all: &mut Vec<&'p Step>) {
-    for step in steps {
-        all.push(step);
-        for body in step.kind.bodies() {
-            collect_steps(body, all);
-        }
     }
 }
 

@@ -5,7 +5,7 @@ use pulldown_cmark::{Event, Options, Parser, html};
 use super::show::{escape_markdown, wrap_html, write_fenced};
 use crate::check::ParameterDefinition;
 use crate::evaluate::describe;
-use crate::plan::{Obstacles, Plan, PreviewContext, Step, StepKind, explain_plan, write_preview};
+use crate::plan::{Obstacles, Plan, PreviewContext, StepKind, explain_plan, write_preview};
 use crate::syntax::{page_code, split_comment};
 
 const WHEN_IT_STOPS: &str = "\
@@ -112,7 +112,7 @@ fn write_guards(obstacles: &Obstacles) -> String {
 
 fn write_reasons(obstacles: &Obstacles, plan: &Plan) -> String {
     let mut written = String::new();
-    if plan.steps.iter().any(has_undo) {
+    if crate::plan::steps_within(&plan.steps).any(|step| matches!(step.kind, StepKind::Undo(..))) {
         written.push_str(
             "After a failure, quorate itself does what the plan lists under `if a later step fails`.\n\n",
         );
@@ -124,11 +124,6 @@ fn write_reasons(obstacles: &Obstacles, plan: &Plan) -> String {
         }
     }
     written
-}
-
-fn has_undo(step: &Step) -> bool {
-    let is_undo = matches!(step.kind, StepKind::Undo(..));
-    is_undo || step.kind.bodies().into_iter().flatten().any(has_undo)
 }
 
 /// Blocks are written `< … >`, which Markdown takes for HTML outside of code.

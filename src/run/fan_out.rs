@@ -14,7 +14,7 @@ use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{CaughtBy, EventKind, FanOut, RunFailure, RunFailureKind, StepResult};
 use crate::messages;
 use crate::plan::ServiceTarget;
-use crate::plan::{OnStep, Step, describe_step};
+use crate::plan::{OnStep, Step, describe_step, steps_within};
 use crate::syntax::{Mode, OnOption};
 use crate::value::{CommandLine, Value};
 
@@ -215,16 +215,13 @@ impl Executor<'_> {
 
     /// Lists what a dry run cannot walk, since the nodes are not known yet.
     fn show_held_back(&self, context: &ExecutionContext, steps: &[Step]) {
-        for step in steps {
+        for step in steps_within(steps) {
             let (place, what) = (context.at(step).place(), describe_step(&step.kind));
             self.record(EventKind::HeldBack {
                 place,
                 what,
                 command: None,
             });
-            for body in step.kind.bodies() {
-                self.show_held_back(context, body);
-            }
         }
     }
 

@@ -14,6 +14,7 @@ mod page;
 mod parse;
 mod scan;
 mod trivia;
+mod visit;
 
 pub use ast::*;
 pub use error::SyntaxError;
@@ -21,3 +22,4 @@ pub use format::format_script;
 pub use keywords::{KEYWORDS, is_word};
 pub use page::{format_page, is_page, page_code, parse_page};
 pub use parse::{KnownStatements, parse_script, parse_script_again};
+pub(crate) use visit::{Tree, find_all};

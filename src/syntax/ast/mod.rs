@@ -2,12 +2,10 @@
 
 mod declaration;
 mod expression;
-mod shift;
 mod statement;
 
 pub use declaration::*;
 pub use expression::*;
-pub(super) use shift::Shift;
 pub use statement::*;
 
 use crate::diagnostic::{Span, Spanned};

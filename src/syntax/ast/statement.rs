@@ -166,50 +166,6 @@ pub enum Statement {
     Value(Written),
 }
 
-impl Statement {
-    /// The blocks that are walked where the statement stands; what an `undo` or a `finally` holds comes
-    /// later, and is none of them.
-    pub fn bodies(&self) -> Vec<&Block> {
-        match self {
-            Statement::On(on) => vec![&on.body],
-            Statement::Locally(body)
-            | Statement::Losing { body, .. }
-            | Statement::Retry { body, .. }
-            | Statement::Within { body, .. }
-            | Statement::For { body, .. }
-            | Statement::Outage { body, .. } => vec![body],
-            Statement::Try { body, otherwise } | Statement::If { body, otherwise, .. } => {
-                std::iter::once(body).chain(otherwise).collect()
-            }
-            Statement::Wait {
-                otherwise: Some(body),
-                ..
-            } => vec![body],
-            Statement::Undo { .. }
-            | Statement::Finally(_)
-            | Statement::Declaration(_)
-            | Statement::Command(_)
-            | Statement::Service(_)
-            | Statement::Reboot(_)
-            | Statement::Leave { .. }
-            | Statement::Manual { .. }
-            | Statement::Confirm { .. }
-            | Statement::Simple(..)
-            | Statement::Let { .. }
-            | Statement::Require { .. }
-            | Statement::Wait { otherwise: None, .. }
-            | Statement::Check { .. }
-            | Statement::Steady(_)
-            | Statement::Irreversible
-            | Statement::UndoWithCaller
-            | Statement::Membership { .. }
-            | Statement::DoneWhen(_)
-            | Statement::Verb(_)
-            | Statement::Value(_) => Vec::new(),
-        }
-    }
-}
-
 /// The word of a statement that has one value and nothing else.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SimpleWord {

@@ -1,6 +1,6 @@
 use std::collections::HashMap;
 
-use crate::syntax::{Block, Shift};
+use crate::syntax::{Block, Tree};
 
 /// Statements that were read before, by their text: while somebody types, most lines stay as they are.
 ///

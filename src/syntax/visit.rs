@@ -1,76 +1,106 @@
-use super::*;
+//! The only list of each node's children. Searches use it; flow analyses keep their own exhaustive matches.
 
-/// Moves the places of a tree to where the same text stands now.
-pub trait Shift {
-    /// Adds to each place; an earlier one is reached by wrapping round.
-    fn shift(&mut self, by: u32);
+use std::any::Any;
+
+use super::ast::*;
+use crate::diagnostic::{Span, Spanned};
+
+/// A node of the syntax tree.
+pub(crate) trait Tree: Any {
+    /// Moves all spans to where the same text stands now; an earlier place is reached by wrapping around.
+    fn shift(&mut self, _by: u32) {}
+
+    fn for_each_child<'t>(&'t self, _visit: &mut dyn FnMut(&'t dyn Tree)) {}
 }
 
-impl<T: Shift> Shift for Spanned<T> {
-    fn shift(&mut self, by: u32) {
-        let Span { start, end } = self.span;
-        self.span = Span::new(start.wrapping_add(by), end.wrapping_add(by));
-        self.node.shift(by);
+/// The nodes of one type below `root`, in source order. `enters` decides whether a node's children are searched.
+fn search<T: Tree>(root: &dyn Tree, enters: fn(&dyn Any) -> bool) -> Vec<&T> {
+    let mut found = Vec::new();
+    root.for_each_child(&mut |child| {
+        found.extend((child as &dyn Any).downcast_ref::<T>());
+        if enters(child) {
+            found.extend(search::<T>(child, enters));
+        }
+    });
+    found
+}
+
+/// All nodes of one type, also inside declarations, cleanups and expressions.
+pub(crate) fn find_all<T: Tree>(root: &dyn Tree) -> Vec<&T> {
+    search(root, |_| true)
+}
+
+impl Statement {
+    /// Its own blocks, without those that yield the value of an expression or belong to a declaration.
+    pub(crate) fn blocks(&self) -> Vec<&Block> {
+        search(self, |node| {
+            !(node.is::<Block>() || node.is::<Expression>() || node.is::<Declaration>())
+        })
+    }
+
+    /// The blocks that run where the statement stands; those of `undo` and `finally` run later.
+    pub fn bodies(&self) -> Vec<&Block> {
+        match self {
+            Statement::Undo { .. } | Statement::Finally(_) => Vec::new(),
+            _ => self.blocks(),
+        }
     }
 }
 
-impl<T: Shift> Shift for Box<T> {
+impl Tree for Span {
+    fn shift(&mut self, by: u32) {
+        *self = Span::new(self.start.wrapping_add(by), self.end.wrapping_add(by));
+    }
+}
+
+/// Implements both methods from one walk, in which `each(child)` stands for the work on a child.
+macro_rules! tree {
+    (<$($generic:ident),*> $kind:ty, |$node:ident, $each:ident| $walk:expr) => {
+        impl<$($generic: Tree),*> Tree for $kind {
+            fn shift(&mut self, by: u32) {
+                let ($node, $each) = (self, |child: &mut dyn Tree| child.shift(by));
+                $walk
+            }
+
+            fn for_each_child<'t>(&'t self, $each: &mut dyn FnMut(&'t dyn Tree)) {
+                let $node = self;
+                $walk
+            }
+        }
+    };
+}
+
+/// A node without children.
+macro_rules! plain {
+    ($($kind:ty),*) => { $(impl Tree for $kind {})* };
+}
+
+/// A node with children: each is named, so that a new one cannot be forgotten.
+macro_rules! parts {
+    (struct $kind:ident: $($part:ident),*) => {
+        tree!(<> $kind, |node, each| { let $kind { $($part),* } = node; $(each($part);)* });
+    };
+    (enum $kind:ident: $($variant:ident $(($($item:ident),*))? $({ $($part:ident),* })?),*) => {
+        tree!(<> $kind, |node, each| match node {
+            $($kind::$variant $(($($item),*))? $({ $($part),* })? => { $($(each($item);)*)? $($(each($part);)*)? })*
+        });
+    };
+}
+
+impl<T: Tree> Tree for Box<T> {
     fn shift(&mut self, by: u32) {
         (**self).shift(by);
     }
-}
 
-impl<T: Shift> Shift for Option<T> {
-    fn shift(&mut self, by: u32) {
-        self.iter_mut().for_each(|part| part.shift(by));
+    fn for_each_child<'t>(&'t self, visit: &mut dyn FnMut(&'t dyn Tree)) {
+        visit(&**self);
     }
 }
 
-impl<T: Shift> Shift for Vec<T> {
-    fn shift(&mut self, by: u32) {
-        self.iter_mut().for_each(|part| part.shift(by));
-    }
-}
-
-impl<A: Shift, B: Shift> Shift for (A, B) {
-    fn shift(&mut self, by: u32) {
-        self.0.shift(by);
-        self.1.shift(by);
-    }
-}
-
-/// What has no places in it.
-macro_rules! plain {
-    ($($kind:ty),*) => {
-        $(impl Shift for $kind {
-            fn shift(&mut self, _by: u32) {}
-        })*
-    };
-}
-
-/// What has parts: each is named, so that a new one cannot be forgotten.
-macro_rules! parts {
-    (struct $kind:ident: $($part:ident),*) => {
-        impl Shift for $kind {
-            fn shift(&mut self, by: u32) {
-                let $kind { $($part),* } = self;
-                $($part.shift(by);)*
-            }
-        }
-    };
-    (enum $kind:ident: $($variant:ident $(($($item:ident),*))? $({ $($part:ident),* })?),*) => {
-        impl Shift for $kind {
-            fn shift(&mut self, by: u32) {
-                match self {
-                    $($kind::$variant $(($($item),*))? $({ $($part),* })? => {
-                        $($($item.shift(by);)*)?
-                        $($($part.shift(by);)*)?
-                    })*
-                }
-            }
-        }
-    };
-}
+tree!(<T> Spanned<T>, |spanned, each| { let Spanned { node, span } = spanned; each(span); each(node); });
+tree!(<T> Option<T>, |node, each| if let Some(child) = node { each(child) });
+tree!(<T> Vec<T>, |node, each| for child in node { each(child) });
+tree!(<A, B> (A, B), |node, each| { let (first, second) = node; each(first); each(second); });
 
 plain!(String, bool, i64, Literal, Quoting, WrittenBudget);
 plain!(ArithmeticOperator, CompareOperator, ServiceAction, SimpleWord);
