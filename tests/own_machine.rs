@@ -111,7 +111,7 @@ fn it_is_not_taken_down_unasked() {
         ),
         (
             "on each server of web < run \"touch begun\"; on $server < run \"systemctl reboot\" > >",
-            true,
+            false,
         ),
         (
             "let which = locally < probe \"echo w2\" >\non $which < run \"touch begun\"; run \"halt\" >",
@@ -119,7 +119,7 @@ fn it_is_not_taken_down_unasked() {
         ),
         (
             "for word in [a] < on w1 < run \"touch begun\"; run \"init 6\" > >",
-            true,
+            false,
         ),
     ];
     for (runbook, is_begun) in refused {

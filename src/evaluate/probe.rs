@@ -132,11 +132,10 @@ impl Context<'_> {
             _ => None,
         };
         let mut command = self.command(frame, command)?;
-        if self.named(frame, named, "as-root", &Type::Bool)? == Some(Value::Bool(false)) {
-            command.privilege = Privilege::Login;
-        } else if self.measured.as_root.get() && node.is_some() {
+        if self.measured.as_root.get() && node.is_some() {
             command.privilege = Privilege::Root;
         }
+        let command = self.apply_as_root(frame, command, named)?;
         let ask = Ask {
             node,
             command,

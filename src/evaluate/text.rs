@@ -2,7 +2,7 @@ use super::{Context, ExecutionTarget, Frame, Stop};
 use crate::diagnostic::Spanned;
 use crate::inventory::NodeSet;
 use crate::syntax::{Expression, Quoting, Template, TemplatePart};
-use crate::value::{CommandLine, Privilege, Value};
+use crate::value::{CommandLine, Privilege, Type, Value};
 
 impl Context<'_> {
     /// The text of a template, its values put in as they print.
@@ -98,6 +98,19 @@ impl Context<'_> {
             text.trim()
         };
         Ok(CommandLine::from_quoted(trimmed).with_privilege(self.privilege(frame, Some(template))))
+    }
+
+    /// Exempts a command from running as root if it has `as-root=no`.
+    pub(crate) fn apply_as_root(
+        &self,
+        frame: &Frame,
+        command: CommandLine,
+        named: &[(Spanned<String>, Spanned<Expression>)],
+    ) -> Result<CommandLine, Stop> {
+        Ok(match self.named(frame, named, "as-root", &Type::Bool)? {
+            Some(Value::Bool(false)) => command.with_privilege(Privilege::Exempt),
+            _ => command,
+        })
     }
 
     /// Whether the inventory makes a command run as root. Runs and plans both decide by this.

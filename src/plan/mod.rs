@@ -7,19 +7,21 @@
 
 mod build;
 mod error;
+mod forecast;
 mod limit;
 mod order;
 mod outline;
 mod preview;
+pub(crate) mod resolve;
 mod service_target;
 mod step;
 
 pub use build::{build_outline, build_plan, lay_out_plan};
 pub use error::PlanError;
+pub(crate) use forecast::{Forecast, PlannedChange, forecast};
 pub(crate) use limit::{LIMIT_ORDER, LIMIT_SKIPS_STEP, LimitRule, NodeLimit};
 pub use order::{DEFAULT_FAN_OUT, batches, domain_of, order_services};
 pub use outline::{PathParts, describe_step, describe_test, describe_undo, identify_step};
-pub(crate) use preview::{Forecast, PlannedChange, forecast};
 pub use preview::{
     Obstacles, PreviewContext, PreviewItem, explain_plan, preview_plan, write_commands, write_preview,
 };

@@ -5,12 +5,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::check::{Program, VerbDefinition};
 use crate::diagnostic::{Span, Spanned};
-use crate::inventory::Inventory;
+use crate::inventory::{Inventory, NodeName};
 use crate::syntax::{
     Arguments, CommandCall, Expression, Mode, NodeExpression, OnOption, ServiceAction, ServiceCall,
     SimpleWord, TemplatePart, Test, Written,
 };
-use crate::value::{Secret, Value};
+use crate::value::{CommandLine, Privilege, Secret, Value};
 
 /// What will be done.
 #[derive(Debug, Clone)]
@@ -77,6 +77,18 @@ impl Plan {
             Value::Secret(secret) if secret.reveal().len() >= SHORTEST_SECRET => Some(secret),
             _ => None,
         })
+    }
+
+    /// The command that reboots a node; `None` is a node that only the run knows.
+    pub(crate) fn reboot_command(&self, node: Option<&NodeName>) -> CommandLine {
+        let (command, root) = (
+            CommandLine::from_quoted("reboot"),
+            &self.inventory.installation.root,
+        );
+        match node.map_or(!root.is_empty(), |node| root.contains(node)) {
+            true => command.with_privilege(Privilege::Root),
+            false => command,
+        }
     }
 
     /// What the plan does to services and nodes; `None` when it only looks.

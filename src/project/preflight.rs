@@ -16,7 +16,7 @@ use crate::plan::{DEFAULT_FAN_OUT, Forecast, Plan, PlannedChange, ServiceTarget,
 use crate::run::{Inspector, RunOptions};
 use crate::syntax::ServiceAction;
 use crate::transport::{SshTransport, SystemClock};
-use crate::value::{CommandLine, Privilege, Truth, quote};
+use crate::value::{CommandLine, Truth, quote};
 
 /// The name of these checks for `--override`.
 pub(super) const INSTALLATION: &str = "installation";
@@ -170,15 +170,11 @@ impl NodeCheck<'_, '_> {
         mut root_commands: Vec<CommandLine>,
         may_manage: bool,
     ) -> Option<String> {
-        let installation = &self.plan.inventory.installation;
         for change in changes {
             let command = match &change.service {
                 Some((_, ServiceAction::Status)) => continue,
                 Some((target, action)) => self.inspector.service_command(self.node, target, *action).await,
-                None if installation.root.contains(self.node) => {
-                    Some(CommandLine::from_quoted("reboot").with_privilege(Privilege::Root))
-                }
-                None => Some(CommandLine::from_quoted("reboot")),
+                None => Some(self.plan.reboot_command(Some(self.node))),
             };
             let Some(command) = command else { continue };
             // A user's own service may need no root, and neither does a container of the login.
@@ -186,7 +182,7 @@ impl NodeCheck<'_, '_> {
                 self.plan.program.is_standard(&target.service.module)
                     && !self.plan.is_container(&target.service, self.node)
             });
-            if change.as_root || command.needs_root() {
+            if command.runs_as_root(change.as_root) {
                 root_commands.push(command);
             } else if needs_root && !may_manage {
                 return Some(format!(

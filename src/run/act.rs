@@ -35,8 +35,6 @@ pub(super) struct Act {
     pub purpose: Purpose,
     /// Which statuses are success.
     pub ok: Vec<i64>,
-    /// Whether it runs as root in a block that does so.
-    pub as_root: bool,
     /// What its output must match.
     pub expect: Option<regex::Regex>,
     /// Whether it may cut its own connection.
@@ -58,7 +56,6 @@ impl Act {
             limit: None,
             purpose: Purpose::Act,
             ok: vec![0],
-            as_root: true,
             expect: None,
             may_disconnect: false,
             settles: CompletionCheck::Nobody,
@@ -164,7 +161,7 @@ impl Executor<'_> {
     ) -> Result<Act, Interrupt> {
         let command = self
             .measured(context, |evaluator, frame| {
-                evaluator.command(frame, &call.command)
+                evaluator.apply_as_root(frame, evaluator.command(frame, &call.command)?, &call.named)
             })
             .await?;
         self.judge_values(context, call, command.as_str())?;
@@ -191,9 +188,6 @@ impl Executor<'_> {
         }
         if let Some(Value::Path(path)) = named("input-file", Type::Path).await? {
             act.input = Some(Input::of_file(&path));
-        }
-        if let Some(Value::Bool(as_root)) = named("as-root", Type::Bool).await? {
-            act.as_root = as_root;
         }
         if let Some(Value::Path(path)) = named("output-file", Type::Path).await? {
             act.output_file = Some(Path::new(&*path).into());
@@ -259,7 +253,7 @@ impl Executor<'_> {
             output_file: act.output_file.clone(),
             limit: act.limit.or(self.options.timeout).unwrap_or(ACT_LIMIT),
             purpose: act.purpose,
-            as_root: (context.as_root || act.command.needs_root()) && act.as_root,
+            as_root: act.command.runs_as_root(context.as_root),
             may_disconnect: act.may_disconnect,
             path: context.path.clone(),
             is_kept: context.is_kept,
@@ -299,7 +293,7 @@ impl Executor<'_> {
             took,
         });
         if has_left {
-            self.note_effect(&place, act, judged.is_ok());
+            self.note_effect(context, act, judged.is_ok());
         }
         judged.map(Some)
     }

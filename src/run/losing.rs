@@ -12,7 +12,7 @@ use crate::messages;
 use crate::plan::ServiceTarget;
 use crate::plan::Step;
 use crate::syntax::{Arguments, ServiceAction};
-use crate::value::{CommandLine, Privilege, Type, Value};
+use crate::value::{CommandLine, Type, Value};
 
 /// How long a reboot may take unless told.
 pub(super) const REBOOT_LIMIT: Duration = Duration::from_secs(15 * 60);
@@ -130,10 +130,7 @@ impl Executor<'_> {
             let message = messages::no_boot_id(&node, &why);
             context.fail(RunFailureKind::Failed, message)
         })?;
-        let mut act = Act::new("reboot".to_owned(), CommandLine::from_quoted("reboot"));
-        if self.plan.inventory.installation.root.contains(&node) {
-            act.command.privilege = Privilege::Root;
-        }
+        let mut act = Act::new("reboot".to_owned(), self.plan.reboot_command(Some(&node)));
         act.may_disconnect = true;
         act.settles = CompletionCheck::NewBoot(before.clone());
         if self.carry_out(&inner, &act).await?.is_none() {

@@ -183,7 +183,9 @@ impl Executor<'_> {
         let evaluate = |evaluator: &Context<'_>, frame: &Frame| evaluator.command_line(frame, template);
         let written = template.parts.first().map(|part| part.span);
         let inputs = (written, target, action, &context.frame.place);
-        match self.cached(inputs, || self.told(&inner(), evaluate)) {
+        match self.cached(inputs, || {
+            self.resolver().evaluate(&self.scope(&inner()), evaluate).ok()
+        }) {
             Some(command) => Ok(command),
             None => Box::pin(self.measured(&inner(), evaluate)).await,
         }

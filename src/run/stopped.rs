@@ -32,6 +32,8 @@ pub struct StoppedService {
     target: ServiceTarget,
     /// Where in the script.
     at: Span,
+    /// Whether that is in a block `as root`.
+    as_root: bool,
     /// Whether somebody has said that it may stay so.
     is_meant: bool,
     /// Its place in the order in which they were stopped.
@@ -76,7 +78,7 @@ impl Stopped {
         &mut self,
         target: &ServiceTarget,
         node: &NodeName,
-        (at, by): (Span, ServiceAction),
+        (context, by): (&ExecutionContext, ServiceAction),
         is_sure: bool,
     ) -> bool {
         let key = (node.clone(), target.full_key());
@@ -90,7 +92,8 @@ impl Stopped {
             is_sure,
             is_restart: by == ServiceAction::Restart,
             target: target.clone(),
-            at,
+            at: context.span,
+            as_root: context.as_root,
             is_meant: false,
             number: self.count,
         };
@@ -146,14 +149,14 @@ impl Stopped {
 
 impl Executor<'_> {
     /// Remembers what an act that has left does to a service or node; `is_well`: it went well.
-    pub(super) fn note_effect(&self, place: &StepPlace, act: &Act, is_well: bool) {
-        let Some(node) = &place.node else { return };
+    pub(super) fn note_effect(&self, context: &ExecutionContext, act: &Act, is_well: bool) {
+        let Some(node) = context.node() else { return };
         match &act.settles {
             CompletionCheck::Service(target, false) => {
-                self.owe_start(target, node, (place.span, ServiceAction::Stop), is_well)
+                self.owe_start(target, node, (context, ServiceAction::Stop), is_well)
             }
             CompletionCheck::Repetition(target) if !is_well => {
-                self.owe_start(target, node, (place.span, ServiceAction::Restart), false)
+                self.owe_start(target, node, (context, ServiceAction::Restart), false)
             }
             CompletionCheck::Service(target, true) if is_well => {
                 let mut state = self.state.borrow_mut();
@@ -166,7 +169,13 @@ impl Executor<'_> {
         }
     }
 
-    fn owe_start(&self, target: &ServiceTarget, node: &NodeName, by: (Span, ServiceAction), is_sure: bool) {
+    fn owe_start(
+        &self,
+        target: &ServiceTarget,
+        node: &NodeName,
+        by: (&ExecutionContext, ServiceAction),
+        is_sure: bool,
+    ) {
         let is_new = self.state.borrow_mut().stopped.add(target, node, by, is_sure);
         if !is_new {
             return;
@@ -175,7 +184,7 @@ impl Executor<'_> {
             true => DebtKind::Stopped,
             false => DebtKind::MaybeStopped,
         };
-        let commands = self.service_commands(target, node, ServiceAction::Start);
+        let commands = self.start_commands(target, node, by.0.as_root);
         self.tell_debt(node, kind, target.name(), commands, false);
     }
 
@@ -216,7 +225,7 @@ impl Executor<'_> {
         // A boot may have started what was stopped; nobody has looked yet.
         let stopped = self.state.borrow_mut().stopped.doubt(node);
         for one in stopped {
-            let commands = self.service_commands(&one.target, node, ServiceAction::Start);
+            let commands = self.start_commands(&one.target, node, one.as_root);
             self.tell_debt(node, DebtKind::MaybeStopped, one.name, commands, false);
         }
     }

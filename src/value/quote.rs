@@ -50,8 +50,11 @@ pub struct CommandLine {
 }
 
 /// Whether a command runs as root outside a block `as root`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Default)]
 pub(crate) enum Privilege {
+    /// `as-root=no`: as the login, even in such a block.
+    Exempt,
+    #[default]
     Login,
     /// As root; but where sudoers list single commands, programs that they omit run as the login.
     RootWherePermitted,
@@ -83,7 +86,16 @@ impl CommandLine {
     }
 
     pub(crate) fn needs_root(&self) -> bool {
-        self.privilege != Privilege::Login
+        self.runs_as_root(false)
+    }
+
+    /// Decides the user, for a run and for everything that predicts one.
+    pub(crate) fn runs_as_root(&self, in_root_block: bool) -> bool {
+        match self.privilege {
+            Privilege::Exempt => false,
+            Privilege::Login => in_root_block,
+            Privilege::RootWherePermitted | Privilege::Root => true,
+        }
     }
 
     /// The command as typed.

@@ -1,25 +1,30 @@
 //! Guards and conditions in a preview, and what they say of themselves.
 
 use super::PreviewItem;
-use super::builder::{BlockContext, PreviewBuilder};
+use super::builder::PreviewBuilder;
 use super::items::commands_alone;
 use crate::check::GuardDefinition;
 use crate::diagnostic::Spanned;
 use crate::evaluate::{Stop, describe};
 use crate::plan::describe_test;
+use crate::plan::resolve::Scope;
 use crate::syntax::{Arguments, Expression, GuardCall, Test, first_sentence};
 
 impl PreviewBuilder<'_> {
     /// A guard in words; the first time also what it means, and what measures it.
-    pub fn guard(&self, context: &BlockContext, test: &Spanned<Test>, holding: &str) -> String {
+    pub fn guard(&self, scope: &Scope, test: &Spanned<Test>, holding: &str) -> String {
         let Test::Guard(call) = &test.node else {
             return format!("{}{holding}", describe_test(&test.node));
         };
-        let words = format!("{}{holding}", self.call(context, call));
+        let words = format!("{}{holding}", self.call(scope, call));
         if !self.explained.borrow_mut().insert(call.name.node.clone()) {
             return words;
         }
-        let definition = self.plan.program.guard(&context.frame.module, &call.name.node);
+        let definition = self
+            .resolver
+            .plan
+            .program
+            .guard(&scope.frame.module, &call.name.node);
         let doc = definition.and_then(|guard| guard.doc.as_deref());
         if let Some(doc) = doc {
             let mut obstacles = self.obstacles.borrow_mut();
@@ -29,7 +34,10 @@ impl PreviewBuilder<'_> {
                     .push((call.name.node.clone(), first_sentence(doc)));
             }
         }
-        let asked = match self.tried(context, |evaluator, frame| evaluator.judge(frame, test)) {
+        let asked = match self
+            .resolver
+            .evaluate(scope, |evaluator, frame| evaluator.judge(frame, test))
+        {
             Err(Stop::Need(asks)) => asks.iter().map(|ask| ask.command.to_string()).collect(),
             _ => Vec::new(),
         };
@@ -43,7 +51,7 @@ impl PreviewBuilder<'_> {
             (Some(about), Some(guard)) => {
                 format!(
                     "{words}: {}{asked}",
-                    self.fill_in(context, about, guard, &call.arguments)
+                    self.fill_in(scope, about, guard, &call.arguments)
                 )
             }
             _ => format!("{words}{asked}"),
@@ -61,40 +69,31 @@ impl PreviewBuilder<'_> {
     /// The description of a guard, with its arguments in place of its parameter names.
     fn fill_in(
         &self,
-        context: &BlockContext,
+        scope: &Scope,
         about: String,
         guard: &GuardDefinition,
         arguments: &Arguments,
     ) -> String {
         let parameters = guard.parameters.iter().enumerate();
         parameters.fold(about, |about, (place, parameter)| {
-            let named = arguments
-                .named
-                .iter()
-                .find(|(name, _)| name.node == parameter.name);
-            match named
-                .map(|(_, value)| value)
-                .or_else(|| arguments.positional.get(place))
-            {
-                Some(value) => {
-                    about.replace(&format!("`{}`", parameter.name), &self.argument(context, value))
-                }
+            match arguments.of_parameter(&parameter.name, place) {
+                Some(value) => about.replace(&format!("`{}`", parameter.name), &self.argument(scope, value)),
                 None => about,
             }
         })
     }
 
     /// An argument as it is written; of a variable the value, if that is known.
-    fn argument(&self, context: &BlockContext, written: &Spanned<Expression>) -> String {
+    fn argument(&self, scope: &Scope, written: &Spanned<Expression>) -> String {
         match &written.node {
-            Expression::Variable(_) => self.message(context, written),
+            Expression::Variable(_) => self.message(scope, written),
             other => describe(other),
         }
     }
 
     /// A guard with its arguments.
-    fn call(&self, context: &BlockContext, call: &GuardCall) -> String {
-        let value = |written: &Spanned<Expression>| self.argument(context, written);
+    fn call(&self, scope: &Scope, call: &GuardCall) -> String {
+        let value = |written: &Spanned<Expression>| self.argument(scope, written);
         let arguments = &call.arguments;
         let positional = arguments
             .positional

@@ -5,63 +5,15 @@ mod command;
 mod guards;
 mod items;
 mod nodes;
-mod services;
 mod text;
-
-use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use serde::Serialize;
 
-use crate::check::ServiceDefinition;
-use crate::diagnostic::Span;
-use crate::inventory::{NodeName, NodeSet};
-use crate::plan::{Plan, ServiceTarget};
-use crate::syntax::ServiceAction;
-use crate::value::CommandLine;
+use crate::inventory::NodeSet;
 
-pub(crate) use builder::forecast;
+use super::resolve::When;
 pub use builder::{PreviewContext, explain_plan, preview_plan};
 pub use text::{write_commands, write_preview};
-
-/// What is known about a run before anything is measured.
-#[derive(Default)]
-pub(crate) struct Forecast {
-    /// The first necessary step for which the limit leaves no node, and the nodes that could run it.
-    pub skipped: Option<(Span, NodeSet)>,
-    /// The service commands and reboots, as far as their nodes are known.
-    pub changes: Vec<PlannedChange>,
-    /// The other changes that the inventory's `become` runs as root.
-    pub root_commands: Vec<(NodeName, CommandLine)>,
-    /// The modules whose services are managed or taken down; `None` stands for one that only the run can name.
-    pub modules: BTreeSet<Option<String>>,
-}
-
-/// A step that manages a service or reboots a node.
-pub(crate) struct PlannedChange {
-    pub node: NodeName,
-    /// `None` for a reboot. The action is `Status` if the service goes down by other means.
-    pub service: Option<(ServiceTarget, ServiceAction)>,
-    /// Whether it is in a block `as root`.
-    pub as_root: bool,
-}
-
-impl Plan {
-    /// The services whose members must match the inventory. A system that merely shares the hosts does not hold up a
-    /// run that leaves it alone.
-    pub(crate) fn compared_services(&self) -> Vec<&Arc<ServiceDefinition>> {
-        let mut services = self.program.all_services();
-        if !self.program.bystanders.is_empty() {
-            let touched = forecast(self, None).modules;
-            services.retain(|it| {
-                !self.program.bystanders.contains(&it.module)
-                    || touched.contains(&None)
-                    || touched.contains(&Some(it.module.clone()))
-            });
-        }
-        services
-    }
-}
 
 /// Something that a plan will do, or that decides about it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -141,18 +93,6 @@ pub struct Obstacles {
     pub guards: Vec<(String, String)>,
     /// The messages with which the runbook ends itself, as they are written.
     pub reasons: Vec<String>,
-}
-
-/// When a block happens.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum When {
-    /// In every run that comes so far.
-    Always,
-    /// It depends on something that is measured.
-    Perhaps,
-    /// Only after a failure.
-    AfterFailure,
 }
 
 // `serde` passes a reference.

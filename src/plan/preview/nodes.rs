@@ -1,34 +1,21 @@
 //! An `on` block in a preview: nodes with the same steps are shown once.
 
-use super::builder::{BlockContext, PreviewBuilder, remark};
+use super::builder::{PreviewBuilder, remark};
 use super::items::{forget, name, shape_on, title_block};
 use super::{PreviewItem, When};
 use crate::diagnostic::Spanned;
-use crate::evaluate::{ExecutionTarget, describe_nodes};
+use crate::evaluate::describe_nodes;
 use crate::inventory::NodeSet;
 use crate::messages;
-use crate::plan::{OnStep, Step};
+use crate::plan::OnStep;
+use crate::plan::resolve::{Part, Role, Scope};
 use crate::syntax::{Expression, Mode, OnOption};
-use crate::value::Value;
 
 impl PreviewBuilder<'_> {
-    pub fn on(&self, context: &BlockContext, step: &Step, on: &OnStep) -> Vec<PreviewItem> {
-        let manner = self.manner(context, on);
-        let as_root = on
-            .options
-            .iter()
-            .any(|option| matches!(option.node, OnOption::AsRoot));
-        let body_at = |place: ExecutionTarget, node: Value| {
-            let mut inner = context.clone();
-            inner.frame.place = place;
-            inner.as_root |= as_root;
-            if let Some(name) = &on.each {
-                inner = inner.with(name, node);
-            }
-            self.steps(inner, &on.body)
-        };
-        let Some(nodes) = self.told(context, |evaluator, frame| evaluator.nodes(frame, &on.nodes)) else {
-            let items = body_at(ExecutionTarget::Nowhere, Value::unknown("it is measured later"));
+    pub fn on(&self, scope: &Scope, on: &OnStep, parts: &[Part<'_>]) -> Vec<PreviewItem> {
+        let manner = self.manner(scope, on);
+        if let [Part::Body(Role::Measured, _, body)] = parts {
+            let items = self.steps(body);
             let described = describe_nodes(&on.nodes.node);
             let title = title_block(on.any, &described, &manner);
             return match items.is_empty() {
@@ -42,26 +29,24 @@ impl PreviewBuilder<'_> {
                     items,
                 }],
             };
-        };
-        let Some(nodes) = self.limit.select(step.id, &nodes) else {
-            let refusal = remark(format!("refused: {}", messages::limit_skips_step(&nodes)));
-            self.forecast
-                .borrow_mut()
-                .skipped
-                .get_or_insert((step.span, nodes));
-            return vec![refusal];
+        }
+        let (nodes, bodies) = match parts {
+            [Part::Nodes(nodes), bodies @ ..] => (nodes, bodies),
+            [Part::Refused(nodes)] => {
+                return vec![remark(format!("refused: {}", messages::limit_skips_step(nodes)))];
+            }
+            _ => return Vec::new(),
         };
         let explained = self.explained.borrow().clone();
         let mut groups: Vec<(NodeSet, Vec<PreviewItem>)> = Vec::new();
-        for node in self
-            .limit
-            .by_preference(&nodes)
-            .take(if on.any { 1 } else { usize::MAX })
-        {
+        for part in bodies {
+            let Part::Body(_, inner, body) = part else {
+                continue;
+            };
+            let Some(node) = inner.node() else { continue };
             // All nodes are described in the same way, so that equal ones can be found.
             self.explained.borrow_mut().clone_from(&explained);
-            let items = body_at(ExecutionTarget::Node(node.clone()), Value::Node(node.clone()));
-            let items = forget(items, node);
+            let items = forget(self.steps(body), node);
             match groups.iter_mut().find(|(_, known)| *known == items) {
                 Some((alike, _)) => alike.insert(node.clone()),
                 None => groups.push((std::iter::once(node.clone()).collect(), items)),
@@ -121,8 +106,8 @@ impl PreviewBuilder<'_> {
     }
 
     /// How the nodes of an `on` are taken.
-    fn manner(&self, context: &BlockContext, on: &OnStep) -> String {
-        let text = |written: &Spanned<Expression>| self.message(context, written);
+    fn manner(&self, scope: &Scope, on: &OnStep) -> String {
+        let text = |written: &Spanned<Expression>| self.message(scope, written);
         let mode = match &on.mode {
             Mode::Serially => "one after another".to_owned(),
             Mode::InParallel => "all at once".to_owned(),

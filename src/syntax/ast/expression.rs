@@ -271,6 +271,14 @@ pub struct Arguments {
     pub named: Vec<(Spanned<String>, Spanned<Expression>)>,
 }
 
+impl Arguments {
+    /// What is written for the parameter with this name and position.
+    pub(crate) fn of_parameter(&self, name: &str, index: usize) -> Option<&Spanned<Expression>> {
+        let named = self.named.iter().find(|(key, _)| key.node == name);
+        named.map(|(_, value)| value).or(self.positional.get(index))
+    }
+}
+
 /// `quorum losing=$node`: a guard and its arguments.
 #[derive(Debug, Clone, PartialEq)]
 pub struct GuardCall {

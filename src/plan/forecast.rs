@@ -1,0 +1,115 @@
+//! What the checks before a run need to know of its steps.
+
+use std::collections::{BTreeSet, HashMap};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use super::resolve::{Command, Part, Resolver, Scope, When, for_each_part};
+use super::{NodeLimit, Plan, ServiceTarget, StepId, StepKind};
+use crate::check::{ServiceDefinition, find_power_command};
+use crate::diagnostic::Span;
+use crate::evaluate::Groups;
+use crate::inventory::{NodeName, NodeSet};
+use crate::syntax::ServiceAction;
+use crate::value::CommandLine;
+
+/// What is known about a run before anything is measured.
+#[derive(Default)]
+pub(crate) struct Forecast {
+    /// The first necessary step for which the limit leaves no node, and the nodes that could run it.
+    pub skipped: Option<(Span, NodeSet)>,
+    /// The service commands and reboots, as far as their nodes are known.
+    pub changes: Vec<PlannedChange>,
+    /// The other changes that the inventory's `become` runs as root.
+    pub root_commands: Vec<(NodeName, CommandLine)>,
+    /// The modules whose services are managed or taken down; `None` stands for one that only the run can name.
+    pub modules: BTreeSet<Option<String>>,
+    pub shutdowns: Vec<Shutdown>,
+}
+
+/// A step that certainly takes a machine down.
+pub(crate) struct Shutdown {
+    pub step: (StepId, Span),
+    pub node: NodeName,
+    pub command: String,
+}
+
+/// A step that manages a service or reboots a node.
+pub(crate) struct PlannedChange {
+    pub node: NodeName,
+    /// `None` for a reboot. The action is `Status` if the service goes down by other means.
+    pub service: Option<(ServiceTarget, ServiceAction)>,
+    /// Whether it is in a block `as root`.
+    pub as_root: bool,
+}
+
+impl Plan {
+    /// The services whose members must match the inventory. A system that merely shares the hosts does not hold up a
+    /// run that leaves it alone.
+    pub(crate) fn compared_services(&self) -> Vec<&Arc<ServiceDefinition>> {
+        let mut services = self.program.all_services();
+        if !self.program.bystanders.is_empty() {
+            let touched = forecast(self, None).modules;
+            services.retain(|it| {
+                !self.program.bystanders.contains(&it.module)
+                    || touched.contains(&None)
+                    || touched.contains(&Some(it.module.clone()))
+            });
+        }
+        services
+    }
+}
+
+pub(crate) fn forecast(plan: &Plan, limit: Option<&NodeSet>) -> Forecast {
+    let plan = &*plan.under_limit(limit);
+    let limit = NodeLimit::new(plan, limit);
+    let steps = Resolver::new(plan, &limit, Rc::default()).runbook(&[], Groups::default());
+    // Most nodes get the same commands, so each is parsed once.
+    let (mut found, mut power_commands) = (Forecast::default(), HashMap::new());
+    for_each_part(&steps, &mut |resolved, part| {
+        let (step, scope) = (resolved.step, &resolved.scope);
+        match (part, scope.node()) {
+            (Part::Refused(nodes), _) => _ = found.skipped.get_or_insert((step.span, nodes.clone())),
+            (Part::MeasuredServices, _) => _ = found.modules.insert(None),
+            (Part::TakeDown(target), _) => found.add(scope, Some((target.clone(), ServiceAction::Status))),
+            (
+                Part::Command(Command {
+                    service: service @ Some(_),
+                    ..
+                }),
+                _,
+            ) => found.add(scope, service.clone()),
+            (Part::Command(command), Some(node)) if command.acts && command.is_complete => {
+                if matches!(step.kind, StepKind::Reboot(_)) {
+                    found.add(scope, None);
+                } else if command.line.needs_root() {
+                    found.root_commands.push((node.clone(), command.line.clone()));
+                }
+                let power = power_commands
+                    .entry(command.line.as_str())
+                    .or_insert_with_key(|text| find_power_command(text));
+                if let Some(command) = power.clone().filter(|_| scope.when == When::Always) {
+                    found.shutdowns.push(Shutdown {
+                        step: (step.id, step.span),
+                        node: node.clone(),
+                        command,
+                    });
+                }
+            }
+            _ => {}
+        }
+    });
+    found
+}
+
+impl Forecast {
+    fn add(&mut self, scope: &Scope, service: Option<(ServiceTarget, ServiceAction)>) {
+        self.modules
+            .extend(service.iter().map(|(it, _)| Some(it.service.module.clone())));
+        self.changes.extend(scope.node().map(|node| PlannedChange {
+            node: node.clone(),
+            service,
+            as_root: scope.as_root,
+        }));
+    }
+}

@@ -1,0 +1,236 @@
+//! The steps that send commands: `run`, `probe`, `reboot`, and services with their hooks.
+
+use super::{Command, Part, Resolver, Role, Scope};
+use crate::diagnostic::Spanned;
+use crate::evaluate::describe;
+use crate::plan::{ServiceTarget, Step, order_services};
+use crate::syntax::{Arguments, CommandCall, Expression, ServiceAction, Template, TemplatePart};
+use crate::value::CommandLine;
+
+impl Command {
+    pub fn new(scope: &Scope, line: CommandLine, is_complete: bool) -> Command {
+        Command {
+            as_root: line.runs_as_root(scope.as_root),
+            line,
+            is_complete,
+            acts: true,
+            service: None,
+        }
+    }
+}
+
+impl<'p> Resolver<'p> {
+    pub(super) fn command(&self, scope: &Scope, call: &CommandCall) -> Command {
+        let known = self.evaluate(scope, |it, frame| it.command(frame, &call.command));
+        let is_complete = known.is_ok();
+        let line = known.unwrap_or_else(|_| match &call.command.node {
+            Expression::Text(template) => self.with_names(scope, template),
+            other => self.stand_in(scope, describe(other), None),
+        });
+        let exempt = self.evaluate(scope, |it, frame| {
+            it.apply_as_root(frame, line.clone(), &call.named)
+        });
+        Command {
+            acts: call.acts,
+            ..Command::new(scope, exempt.unwrap_or(line), is_complete)
+        }
+    }
+
+    /// A text that stands for a command, with the user that the inventory gives that command.
+    pub fn stand_in(&self, scope: &Scope, text: String, template: Option<&Template>) -> CommandLine {
+        let privilege = self.evaluate(scope, |it, frame| Ok(it.privilege(frame, template)));
+        CommandLine::from_quoted(text).with_privilege(privilege.unwrap_or_default())
+    }
+
+    /// A value as words of a command, and whether it is known; otherwise its name stands for it.
+    pub fn word(&self, scope: &Scope, written: &Spanned<Expression>) -> (String, bool) {
+        match self.value(scope, written) {
+            Some(value) => (value.command_words(), true),
+            None => (describe(&written.node), false),
+        }
+    }
+
+    fn with_names(&self, scope: &Scope, template: &Template) -> CommandLine {
+        let parts = template.parts.iter().map(|part| match &part.node {
+            TemplatePart::Text(text) => text.clone(),
+            TemplatePart::Variable(variable) => {
+                self.word(
+                    scope,
+                    &Spanned::new(Expression::Variable(variable.clone()), part.span),
+                )
+                .0
+            }
+        });
+        self.stand_in(scope, parts.collect(), Some(template))
+    }
+
+    /// The command of an action for each named instance.
+    pub fn service_commands(
+        &self,
+        scope: &Scope,
+        target: &ServiceTarget,
+        action: ServiceAction,
+    ) -> Vec<Command> {
+        let template = self.plan.program.service_command(&target.service, action.word());
+        let commands = target.one_by_one().into_iter().map(|one| {
+            let inner = scope.in_frame(one.frame(&scope.frame.place, action.word()));
+            let command = match self.evaluate(&inner, |it, frame| it.command_line(frame, template)) {
+                Ok(line) => Command::new(scope, line, true),
+                Err(_) => Command::new(scope, self.with_names(&inner, template), false),
+            };
+            Command {
+                service: Some((one, action)),
+                ..command
+            }
+        });
+        commands.collect()
+    }
+
+    pub(super) fn services(
+        &self,
+        scope: &Scope,
+        action: ServiceAction,
+        arguments: &Arguments,
+    ) -> Vec<Part<'p>> {
+        if action == ServiceAction::Status {
+            return Vec::new();
+        }
+        let Some(targets) = self.targets(scope, action, arguments) else {
+            return vec![Part::MeasuredServices];
+        };
+        // A stop checks all its guards first, and in an outage nothing waits between two starts.
+        let is_one_batch = action == ServiceAction::Stop || scope.in_outage;
+        let mut parts = Vec::new();
+        for batch in targets.chunks(if is_one_batch { usize::MAX } else { 1 }) {
+            if action != ServiceAction::Start {
+                parts.extend(self.before_stop(scope, batch));
+            }
+            for one in batch {
+                parts.extend(
+                    self.service_commands(scope, one, action)
+                        .into_iter()
+                        .map(Part::Command),
+                );
+            }
+            match action {
+                ServiceAction::Stop if scope.in_outage => {}
+                ServiceAction::Stop => parts.extend(batch.iter().filter_map(|one| {
+                    let steps = &self.plan.hooks.get(&one.key())?.after_stop;
+                    self.hook(scope, one, "stop", Role::AfterStop, steps)
+                })),
+                _ => parts.extend(self.after_start(scope, batch)),
+            }
+        }
+        parts
+    }
+
+    pub(super) fn reboot(&self, scope: &Scope) -> Vec<Part<'p>> {
+        let services = self.plan.program.all_services().into_iter();
+        let roles = services
+            .filter(|it| it.budget.is_some())
+            .map(|it| ServiceTarget::of(it.clone(), &[]));
+        let roles: Vec<_> = roles.filter(|it| self.is_here(scope, it)).collect();
+        let mut parts = self.before_stop(scope, &roles);
+        parts.push(Part::Command(Command::new(
+            scope,
+            self.plan.reboot_command(scope.node()),
+            true,
+        )));
+        parts.extend(self.after_start(scope, &roles));
+        parts
+    }
+
+    pub(super) fn losing(
+        &self,
+        scope: &Scope,
+        services: &Arguments,
+        steps: &'p [Step],
+        has_ended: &mut bool,
+    ) -> Vec<Part<'p>> {
+        let (mut parts, targets) = match self.targets(scope, ServiceAction::Stop, services) {
+            Some(targets) => (self.before_stop(scope, &targets), targets),
+            None => (vec![Part::MeasuredServices], Vec::new()),
+        };
+        let mut inner = scope.clone();
+        inner
+            .losing
+            .extend(targets.iter().map(|one| (one.key(), scope.node().cloned())));
+        parts.push(Part::Body(
+            Role::Main,
+            inner.clone(),
+            self.block(inner, steps, has_ended),
+        ));
+        parts.extend(self.after_start(scope, &targets));
+        parts
+    }
+
+    fn before_stop(&self, scope: &Scope, targets: &[ServiceTarget]) -> Vec<Part<'p>> {
+        let mut parts = Vec::new();
+        for one in targets.iter().filter(|one| !is_lost(scope, one)) {
+            parts.push(Part::TakeDown(one.clone()));
+            if let Some(hooks) = self.plan.hooks.get(&one.key()).filter(|_| !scope.in_outage) {
+                parts.extend(self.hook(scope, one, "stop", Role::Main, &hooks.before_stop));
+            }
+        }
+        parts
+    }
+
+    fn after_start(&self, scope: &Scope, targets: &[ServiceTarget]) -> Vec<Part<'p>> {
+        let services = targets.iter().map(|one| one.service.clone()).collect();
+        let ordered = order_services(&self.plan.program, ServiceAction::Start, services).into_iter();
+        let hooks = ordered.filter_map(|service| {
+            let one = targets
+                .iter()
+                .find(|one| std::sync::Arc::ptr_eq(&one.service, &service))?;
+            let steps = &self.plan.hooks.get(&one.key())?.after_start;
+            let is_due = !is_lost(scope, one) && self.is_here(scope, one);
+            is_due.then(|| self.hook(scope, one, "start", Role::Main, steps))?
+        });
+        hooks.collect()
+    }
+
+    /// A hook may manage its own service under a measured condition, so the walk never enters one twice.
+    fn hook(
+        &self,
+        scope: &Scope,
+        target: &ServiceTarget,
+        action: &str,
+        role: Role,
+        steps: &'p [Step],
+    ) -> Option<Part<'p>> {
+        let first = steps.first().filter(|it| !scope.hooks.contains(&it.id))?;
+        let mut inner = scope.in_frame(target.frame(&scope.frame.place, action));
+        inner.hooks.push(first.id);
+        Some(self.body(role, inner, steps))
+    }
+
+    /// Whether the node has a service; a node that only the run knows may have any.
+    fn is_here(&self, scope: &Scope, target: &ServiceTarget) -> bool {
+        let groups = self.groups.borrow();
+        let nodes = groups.of(&self.plan.inventory, &target.service.group);
+        scope
+            .node()
+            .is_none_or(|node| nodes.is_some_and(|nodes| nodes.contains(node)))
+    }
+
+    /// The services of a statement that the node has, in their order, if their names are known.
+    fn targets(
+        &self,
+        scope: &Scope,
+        action: ServiceAction,
+        arguments: &Arguments,
+    ) -> Option<Vec<ServiceTarget>> {
+        let values = arguments
+            .positional
+            .iter()
+            .map(|word| self.value(scope, word))
+            .collect::<Option<_>>()?;
+        let mut targets = ServiceTarget::read(&self.plan.program, &scope.frame.module, action, values)?;
+        targets.retain(|one| self.is_here(scope, one));
+        Some(targets)
+    }
+}
+
+fn is_lost(scope: &Scope, target: &ServiceTarget) -> bool {
+    scope.losing.contains(&(target.key(), scope.node().cloned()))
+}
