@@ -47,6 +47,8 @@ pub mod rehearsal;
 pub mod repl;
 pub mod report;
 pub mod run;
+mod shell;
+pub mod simulator;
 pub mod syntax;
 pub mod transport;
 pub mod value;

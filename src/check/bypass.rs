@@ -4,46 +4,16 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use regex::Regex;
-
-use super::acting::{operands, signal_of};
 use super::checker::Definition;
 use super::collect::Declared;
 use super::error::{CommandError, ServiceError};
 use super::findings::Findings;
 use super::pattern::CommandShape;
 use super::program::ServiceDefinition;
-use super::shell::{CommandText, Reading, Simple, is_mark, own_name, read_command};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
+use crate::shell::{CommandText, Reading, Simple, is_mark, killed, managed, read_command, takes_down};
 use crate::syntax::{Template, TemplatePart};
-
-/// Commands that take a whole node down.
-const POWER_COMMANDS: [&str; 6] = ["reboot", "shutdown", "poweroff", "halt", "init", "telinit"];
-
-/// What `systemctl` calls the same, and its targets.
-const POWER_ACTIONS: [&str; 12] = [
-    "reboot",
-    "poweroff",
-    "halt",
-    "kexec",
-    "soft-reboot",
-    "rescue",
-    "emergency",
-    "suspend",
-    "hibernate",
-    "hybrid-sleep",
-    "suspend-then-hibernate",
-    "exit",
-];
-
-/// Signals by which a daemon reads its files anew, or goes on.
-const MILD_SIGNALS: [&str; 12] = [
-    "0", "1", "HUP", "10", "USR1", "12", "USR2", "18", "CONT", "28", "WINCH", "URG",
-];
-
-/// Commands that end processes by their names.
-const KILLERS: [&str; 5] = ["pkill", "killall", "kill", "killproc", "start-stop-daemon"];
 
 /// The plain commands that services and verbs stand for.
 #[derive(Debug, Clone, Default)]
@@ -302,187 +272,6 @@ fn read_shapes(written: &[Spanned<Template>], findings: &mut Findings) -> Vec<Co
         }
     }
     shapes
-}
-
-/// The command by which a node goes down, if it does.
-pub(super) fn takes_down<'w>(words: &[&'w str]) -> Option<&'w str> {
-    let (first, rest) = words.split_first()?;
-    let command = own_name(first);
-    let has = |options: &[&str]| rest.iter().any(|word| options.contains(word));
-    if has(&["--help", "--version"]) {
-        return None;
-    }
-    match command {
-        // `-c` calls it off, `-k` only warns, `-w` only writes it down.
-        "shutdown" => !has(&["-c", "-k", "--show"]),
-        "reboot" | "poweroff" | "halt" => !has(&["-w", "--wtmp-only"]),
-        "init" | "telinit" => operands(rest, "t")
-            .next()
-            .is_some_and(|level| !matches!(level, "q" | "Q" | "u" | "U" | "2" | "3" | "4" | "5")),
-        "systemctl" => {
-            let mut told = operands(rest, "HMtpsno");
-            let action = told.next()?;
-            if POWER_ACTIONS.contains(&action) {
-                return Some(action);
-            }
-            let target = told.find_map(|unit| unit.strip_suffix(".target"));
-            return target
-                .filter(|target| matches!(action, "isolate" | "start") && POWER_ACTIONS.contains(target));
-        }
-        "ipmitool" => {
-            let at = rest.iter().position(|word| *word == "power");
-            at.and_then(|at| rest.get(at + 1))
-                .is_some_and(|act| matches!(*act, "off" | "cycle" | "reset" | "soft"))
-        }
-        "kexec" => has(&["-e", "--exec"]),
-        _ => false,
-    }
-    .then_some(command)
-    .filter(|command| POWER_COMMANDS.contains(command) || matches!(*command, "ipmitool" | "kexec"))
-}
-
-/// What a service manager is told to do to which units.
-fn managed<'w>(words: &[&'w str]) -> Option<(&'static str, Vec<&'w str>)> {
-    let (first, rest) = words.split_first()?;
-    let command = own_name(first);
-    let told: Vec<&str> = operands(rest, if command == "systemctl" { "HMtpsno" } else { "" }).collect();
-    let is_script = ["/etc/init.d/", "/etc/rc.d/init.d/"]
-        .iter()
-        .any(|folder| first.starts_with(folder));
-    let (action, units) = match command {
-        _ if is_script => (*told.first()?, vec![command]),
-        "service" | "rc-service" | "invoke-rc.d" => (*told.get(1)?, vec![*told.first()?]),
-        "systemctl" | "initctl" | "supervisorctl" | "sv" | "monit" => (*told.first()?, told[1..].to_vec()),
-        "docker" | "podman" => {
-            let told = told.strip_prefix(&["container"]).unwrap_or(&told);
-            (*told.first()?, told[1..].to_vec())
-        }
-        // Of upstart.
-        "stop" | "start" | "restart" => (command, told),
-        _ => return None,
-    };
-    let now = rest.contains(&"--now");
-    let action = match action {
-        "disable" | "mask" if now => "stop",
-        "enable" | "reenable" | "unmask" if now => "start",
-        "stop" | "kill" | "condstop" | "force-stop" | "freeze" => "stop",
-        "start" => "start",
-        "force-reload" => return None,
-        action if action.ends_with("restart") || action.ends_with("restart-force") => "restart",
-        "try-reload-or-restart" => "restart",
-        _ => return None,
-    };
-    let units = units
-        .into_iter()
-        .map(|unit| unit.strip_suffix(".service").unwrap_or(unit));
-    Some((action, units.collect()))
-}
-
-/// Whose processes are meant.
-#[derive(Debug)]
-enum Killed {
-    /// Those of this name.
-    Named(String),
-    /// Those whose name fits, or whose whole command line does.
-    Fitting(Box<Regex>, bool),
-    /// Those that a word speaks of, such as the path of a file with a number in it.
-    Told(String),
-}
-
-impl Killed {
-    /// What fits a pattern; one that is no pattern, or that fits anything, says nothing.
-    fn fitting(pattern: &str, is_whole: bool) -> Option<Self> {
-        let fitting = Regex::new(pattern).ok().filter(|pattern| !pattern.is_match(""))?;
-        Some(Killed::Fitting(Box::new(fitting), is_whole))
-    }
-
-    fn names(&self, daemon: &str) -> bool {
-        let is_letter = |letter: char| letter.is_alphanumeric() || letter == '-' || letter == '_';
-        match self {
-            Killed::Named(name) => name == daemon,
-            Killed::Fitting(pattern, is_whole) => match pattern.find(daemon) {
-                Some(found) => !is_whole || found.as_str() == daemon,
-                None => false,
-            },
-            Killed::Told(text) => text.split(|letter| !is_letter(letter)).any(|word| word == daemon),
-        }
-    }
-}
-
-/// The processes that a command ends by their names.
-fn killed(words: &[&str], command: &Simple, reading: &Reading) -> Vec<Killed> {
-    let Some((first, rest)) = words.split_first() else {
-        return Vec::new();
-    };
-    let name = own_name(first);
-    if !KILLERS.contains(&name) {
-        return Vec::new();
-    }
-    let signal = signal_of(rest);
-    if signal.is_some_and(|signal| MILD_SIGNALS.contains(&signal)) {
-        return Vec::new();
-    }
-    // `-KILL` is no row of letters.
-    let is_signal = |word: &str| {
-        let letters = word.strip_prefix('-').unwrap_or_default();
-        signal.is_some_and(|signal| letters.strip_prefix("SIG").unwrap_or(letters) == signal)
-    };
-    let rest: Vec<&str> = rest.iter().copied().filter(|word| !is_signal(word)).collect();
-    let has = |letter: char| {
-        let mut options = rest
-            .iter()
-            .filter(|word| word.starts_with('-') && !word.starts_with("--"));
-        options.any(|option| option.contains(letter))
-    };
-    match name {
-        "pkill" => {
-            let mut killed = Vec::new();
-            for pattern in operands(&rest, "ugGPstUFn") {
-                killed.extend(Killed::fitting(pattern, has('x')));
-                // Then the pattern is held against the whole command line.
-                killed.extend(has('f').then(|| Killed::Told(pattern.to_owned())));
-            }
-            killed
-        }
-        "killall" if has('r') => {
-            let patterns = operands(&rest, "suonyZ");
-            patterns
-                .filter_map(|pattern| Killed::fitting(pattern, false))
-                .collect()
-        }
-        "killall" | "killproc" => {
-            let names = operands(&rest, "suonyZp");
-            names
-                .map(|name| Killed::Named(own_name(name).to_owned()))
-                .collect()
-        }
-        "start-stop-daemon" if rest.iter().any(|word| matches!(*word, "--stop" | "-K")) => {
-            rest.iter().map(|word| Killed::Told((*word).to_owned())).collect()
-        }
-        "start-stop-daemon" => Vec::new(),
-        // The numbers come from other commands: `kill $(pidof mdsd)`, `pgrep mdsd | xargs kill`.
-        _ => {
-            let tellers = command
-                .fed_by
-                .iter()
-                .filter_map(|index| reading.commands.get(*index));
-            tellers.flat_map(told_by).collect()
-        }
-    }
-}
-
-/// The processes whose numbers a command prints.
-fn told_by(teller: &Simple) -> Vec<Killed> {
-    let Some((name, rest)) = teller.words.split_first() else {
-        return Vec::new();
-    };
-    let searches = matches!(own_name(&name[0]), "pgrep" | "grep" | "egrep");
-    let mut told = Vec::new();
-    for word in rest.iter().flatten().filter(|word| !word.starts_with('-')) {
-        told.extend(searches.then(|| Killed::fitting(word, false)).flatten());
-        told.push(Killed::Told(word.clone()));
-    }
-    told
 }
 
 impl Bypass {

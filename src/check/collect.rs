@@ -5,8 +5,10 @@ use super::bypass::Bypasses;
 use super::error::{EffectError, NameError, UseError};
 use super::findings::Findings;
 use super::model::{CommandPattern, ModelDefinition};
-use super::program::{Constant, FactDefinition, GuardDefinition, ParameterDefinition, VerbDefinition};
-use super::program::{Membership, Module, ServiceDefinition};
+use super::program::{
+    Constant, FactDefinition, GuardDefinition, Membership, Module, ParameterDefinition, ServiceDefinition,
+    VerbDefinition,
+};
 use super::services::{ServiceNotes, collect_service};
 use super::settings::{Settings, is_setting_statement};
 pub(super) use super::symbol_table::{Entry, Found, SymbolTable};

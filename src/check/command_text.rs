@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use miette::Diagnostic;
 
-use super::acting::find_change;
 use super::bypass::{Bypass, BypassTarget, Standpoint};
 use super::checker::{Body, Checker, NodeInHand};
 use super::collect::Found;
@@ -12,9 +11,9 @@ use super::error::{CheckError, CommandError, EffectError};
 use super::fit::name_type;
 use super::program::Program;
 use super::scope::Role;
-use super::shell::{CommandText, Dialect, LONGEST, Quotes, Reading, Simple, read_command};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
+use crate::shell::{CommandText, Dialect, LONGEST, Quotes, Reading, Simple, find_change, read_command};
 use crate::syntax::{CommandCall, Expression, Quoting, Template, TemplatePart, Variable};
 use crate::value::Type;
 

@@ -3,10 +3,7 @@
 //! Only `check` makes a [`Program`], so whoever holds one need not doubt its names and types.
 //! Every finding about a script is reported at once; those about safety leave a program that
 //! somebody who says why may still run.
-//!
-//! May import: `diagnostic`, `messages`, `inventory`, `value`, `syntax`, `library`, `guard`.
 
-mod acting;
 mod arguments;
 mod bypass;
 mod checker;
@@ -17,7 +14,6 @@ mod definitions;
 mod error;
 mod findings;
 mod fit;
-mod harmless;
 mod idle;
 mod listed_words;
 mod model;
@@ -25,7 +21,6 @@ mod names;
 mod nodes;
 mod pattern;
 mod pipeline;
-mod power;
 mod program;
 mod reading;
 mod safety;
@@ -33,27 +28,25 @@ mod scope;
 mod services;
 mod settings;
 mod shadows;
-mod shell;
 mod statements;
 mod symbol_table;
 mod types;
 mod uses;
 mod visibility;
 
+#[doc(hidden)]
+pub use crate::shell::{CarriedOut, find_carried_out, find_power_command, is_harmless, is_harmless_text};
 pub use error::{
     CheckError, CommandError, EffectError, NameError, NodeError, SafetyError, ServiceError, TypeError,
     UseError,
 };
-pub use harmless::{CarriedOut, find_carried_out, is_harmless, is_harmless_text};
 pub use model::{CommandPattern, ModelDefinition};
-pub use power::find_power_command;
 pub use program::{
     Constant, FactDefinition, GuardDefinition, Members, Membership, Module, Need, ParameterDefinition,
     Program, ServiceDefinition, VerbDefinition,
 };
 pub use reading::{NamedValue, Reading, Reference};
 pub(crate) use settings::{Setting, UnitDefinition, is_setting_statement};
-pub(crate) use shell::{ProgramCall, find_program_calls};
 pub use uses::{Use, find_uses};
 
 use std::sync::Arc;

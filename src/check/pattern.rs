@@ -1,7 +1,6 @@
 //! The commands that `stands for "…"` means, as a few words that must occur in them.
 
-use super::acting::operands;
-use super::shell::{is_mark, own_name};
+use crate::shell::{is_mark, operands, own_name};
 use crate::syntax::{Template, TemplatePart};
 
 /// The longest word that is held against a pattern; Linux has no longer path.

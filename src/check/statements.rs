@@ -1,8 +1,7 @@
 use std::time::Duration;
 
 use super::checker::{Body, Checker, NodeInHand};
-use super::command_text::Purpose;
-use super::command_text::constant_text;
+use super::command_text::{Purpose, constant_text};
 use super::error::{EffectError, NameError, NodeError, TypeError};
 use super::scope::Role;
 use crate::diagnostic::{Span, Spanned};

@@ -18,7 +18,7 @@ use crate::project::{
 use crate::rehearsal::describe_passed_over;
 use crate::report::{Detail, JsonRecorder, LiveReport, LiveView, ReportStyle, RunName};
 use crate::run::{Ending, RunOptions};
-use crate::transport::simulated::PassedOver;
+use crate::simulator::PassedOver;
 use crate::transport::{Answers, Listener, Notifier, Screen, Terminal};
 
 /// A runbook that is ready to be carried out.

@@ -2,8 +2,6 @@
 //!
 //! What was asked for goes to standard output, what is said about it to standard error. A
 //! reader that goes away ends the output quietly.
-//!
-//! May import: `diagnostic`, `messages`, `project`, and the plain types that a project gives out.
 
 mod annotations;
 mod arguments;

@@ -2,8 +2,6 @@
 //!
 //! All texts of a project lie end to end on one number line, so a [`Span`] is two numbers
 //! and finds its file by itself. Rooms hand their findings to [`Problems`] and go on.
-//!
-//! May import: nothing.
 
 mod problems;
 mod render;

@@ -3,8 +3,6 @@
 //! Nothing here looks at the world. When a probe's answer is needed and not there yet,
 //! evaluation stops with [`Stop::Need`]; whoever runs it has the probe answered, puts the
 //! answer into [`Measured`] and evaluates again. So a run, a rehearsal and a test decide alike.
-//!
-//! May import: `diagnostic`, `messages`, `inventory`, `value`, `syntax`, `library`, `guard`, `check`.
 
 mod arguments;
 mod arithmetic;

@@ -8,9 +8,6 @@
 //!
 //! What is known before the run is computed here by the evaluator itself; the rest is put as a
 //! numbered question to the awk program.
-//!
-//! May import: `diagnostic`, `messages`, `inventory`, `value`, `syntax`, `library`, `guard`, `check`,
-//! `evaluate`, `plan`.
 
 mod awk;
 mod codegen_context;

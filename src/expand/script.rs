@@ -1,7 +1,6 @@
 use std::collections::{BTreeMap, HashSet};
 use std::time::Duration;
 
-use super::ExpandError;
 use super::codegen_context::{CodegenContext, ShellVariable, Target};
 use super::encode::{awk_string, encode_type};
 use super::expander::Expander;
@@ -10,7 +9,7 @@ use super::lock::check_lock;
 use super::names::Library;
 use super::own::{function, secrets_function};
 use super::step::is_single;
-use super::{ShellFeatures, inventory_tables, library_for, shell_library};
+use super::{ExpandError, ShellFeatures, inventory_tables, library_for, shell_library};
 use crate::diagnostic::SourceMap;
 use crate::inventory::{NodeName, NodeSet, SshSettings};
 use crate::library::RELAY_PROGRAM;

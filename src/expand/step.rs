@@ -4,10 +4,10 @@ use super::expander::Expander;
 use super::lines::{ShellStatement, all_of, block, chain, comment, scope, scope_without_status, single};
 use super::own::function;
 use super::word::Word;
-use crate::check::find_power_command;
 use crate::diagnostic::Spanned;
 use crate::library::may_leave_daemon;
 use crate::plan::{Step, StepKind, describe_step, describe_test, describe_undo};
+use crate::shell::find_power_command;
 use crate::syntax::{CommandCall, Expression, SimpleWord, Written};
 use crate::value::{Type, Value};
 

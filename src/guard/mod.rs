@@ -2,8 +2,6 @@
 //!
 //! A guard judges and never looks: others measure the facts it names and hand them over.
 //! So the checker, a run, a rehearsal and a test get the same answer.
-//!
-//! May import: `diagnostic`, `inventory`, `value`.
 
 mod budget;
 mod holding;

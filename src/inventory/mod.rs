@@ -1,6 +1,4 @@
 //! Nodes, groups of them, and how sets of them are named.
-//!
-//! May import: `diagnostic`, `messages`.
 
 mod cluster;
 mod describe;

@@ -2,8 +2,6 @@
 //!
 //! An event has one definition for memory and disk. What hosts printed is kept as it came and made harmless where
 //! it is shown.
-//!
-//! May import: `diagnostic`, `inventory`, `value`, `guard`, `plan`, `transport`.
 
 mod account;
 mod debt;

@@ -4,8 +4,6 @@
 //! and what it does. Checker, documentation, completion and tests all read that table.
 //! A filter never turns what could not be measured into something sure: an unknown input
 //! gives an unknown result.
-//!
-//! May import: `diagnostic`, `messages`, `inventory`, `value`, `syntax`.
 
 mod columns;
 mod contents;

@@ -8,8 +8,6 @@
 //! No two clocks are ever compared. How old a lock is, its seat says by its own clock. A holder
 //! begins a change only while its last renewal, counted from when it was sent, is younger than
 //! the lease; whoever takes a lock over that is younger waits until a lease has passed.
-//!
-//! May import: `diagnostic`, `messages`, `inventory`, `value`, `library`, `transport`.
 
 mod error;
 mod etcd;

@@ -8,7 +8,7 @@ use futures_util::future::{Either, join, select};
 
 use super::seat::{Action, Age, Reply, Seats};
 use super::{Claim, FencedTransport, Holder, HolderKind, LockError, MaintenanceLock, Sighting, Taken};
-use crate::transport::simulated::{Shape, SimulatedCluster, VirtualClock};
+use crate::simulator::{Shape, SimulatedCluster, VirtualClock};
 use crate::transport::{Clock, Outcome, Purpose, Request, Transport, TransportError};
 use crate::value::CommandLine;
 

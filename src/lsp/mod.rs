@@ -2,8 +2,6 @@
 //!
 //! It speaks the Language Server Protocol 3.17 over standard input and output. One thread answers and
 //! checks in turn; changes that arrive during a check wait, and are then checked together.
-//!
-//! May import: `diagnostic`, `project`, `repl` for completion, and the plain types that a project gives out.
 
 mod clusters;
 mod completion;

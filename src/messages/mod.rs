@@ -2,8 +2,6 @@
 //!
 //! Code calls a message as a function: `messages::no_answer_to(&node, &command, &why)`. The shell and awk libraries of
 //! `expand` name it as `@no_answer_to(…)`, and `quorate expand` puts the text there.
-//!
-//! May import: nothing.
 
 mod evaluate;
 mod inventory;

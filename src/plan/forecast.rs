@@ -6,10 +6,11 @@ use std::sync::Arc;
 
 use super::resolve::{Command, Part, Resolver, Scope, When, for_each_part};
 use super::{NodeLimit, Plan, ServiceTarget, StepId, StepKind};
-use crate::check::{ServiceDefinition, find_power_command};
+use crate::check::ServiceDefinition;
 use crate::diagnostic::Span;
 use crate::evaluate::Groups;
 use crate::inventory::{NodeName, NodeSet};
+use crate::shell::find_power_command;
 use crate::syntax::ServiceAction;
 use crate::value::CommandLine;
 

@@ -2,8 +2,6 @@
 //!
 //! Verbs are laid out where they are called, hooks are laid out once a service; each step has
 //! a number of its own. What must be measured first stays a checked expression.
-//!
-//! May import: `diagnostic`, `messages`, `inventory`, `value`, `syntax`, `guard`, `check`, `evaluate`.
 
 mod build;
 mod error;

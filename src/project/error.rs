@@ -3,7 +3,7 @@ use thiserror::Error;
 
 use crate::inventory::InventoryError;
 use crate::journal::JournalError;
-use crate::transport::ShapeError;
+use crate::simulator::ShapeError;
 
 /// Why a project cannot be put together.
 #[derive(Debug, Error, Diagnostic)]

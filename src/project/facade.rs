@@ -24,8 +24,8 @@ use crate::lock::HolderKind;
 use crate::plan::{Plan, PlanError, build_plan};
 use crate::report::RunError;
 use crate::run::{Ending, JournalOptions, RunOptions, run_journaled, run_plan};
+use crate::simulator::{Shape, SimulatedCluster};
 use crate::syntax::{format_page, format_script, is_page, parse_page, parse_script, split_comment};
-use crate::transport::simulated::{Shape, SimulatedCluster};
 use crate::transport::{
     Answer, Answers, InTurn, Io, Person, Question, SshTransport, SteadyClock, SystemClock, Terminal,
     TerminalPerson,

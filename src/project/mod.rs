@@ -2,8 +2,6 @@
 //!
 //! Whoever offers quorate to people (the command line, a prompt, an editor) holds a
 //! [`Project`] and sees its plain results. Files are read here and nowhere above.
-//!
-//! May import: all rooms but `cli`.
 
 mod connection_options;
 mod default_cluster;

@@ -5,8 +5,7 @@ use super::read::{or_shipped, read_text};
 use super::surroundings::Machine;
 use crate::inventory::{Inventory, NodeName, NodeSet, read_inventory, read_inventory_at};
 use crate::library::CLUSTERS;
-use crate::transport::ShapeError;
-use crate::transport::simulated::{Shape, SimulatedCluster};
+use crate::simulator::{Shape, ShapeError, SimulatedCluster};
 
 /// Where inventories of the machine stand.
 const SYSTEM_INVENTORY: &str = "/etc/quorate/cluster.toml";

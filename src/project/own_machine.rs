@@ -7,10 +7,10 @@ use std::time::Duration;
 use async_trait::async_trait;
 
 use super::journal_folder::describe_self;
-use crate::check::find_power_command;
 use crate::inventory::{Node, NodeName, NodeSet};
 use crate::plan::Plan;
 use crate::run::{OWN_MACHINE, Override, describe_own_machine, find_nodes_taken_down};
+use crate::shell::find_power_command;
 use crate::transport::{Outcome, Purpose, Request, SshTransport, Transport, TransportError};
 use crate::value::CommandLine;
 

@@ -8,7 +8,7 @@ use crate::rehearsal::{
     Coverage, Effort, Finding, Progressing, Rehearsal, Scene, Schedule, rehearse_plan, replay_schedule,
 };
 use crate::run::{Override, RunOptions, survey};
-use crate::transport::simulated::{Shape, Sight};
+use crate::simulator::{Shape, Sight};
 use crate::transport::{Answers, Io, SystemClock, Terminal};
 
 /// Begins each line that tells what could not be seen.

@@ -7,7 +7,7 @@ use super::locking::without_lock_output;
 use super::{ConnectionOptions, LockOptions};
 use crate::journal::{JournalStore, OverriddenFinding, RunJournal};
 use crate::plan::Plan;
-use crate::transport::simulated::PassedOver;
+use crate::simulator::PassedOver;
 use crate::transport::{Answers, Listener, Notifier, QuestionListener, Tee, Terminal};
 
 /// How a run meets the world: who answers, how hosts are reached, where output goes.

@@ -12,7 +12,7 @@ use super::signals::{InFlight, Signals, run_with_signals};
 use crate::journal::Recorder;
 use crate::plan::Plan;
 use crate::run::{Ending, RunOptions, SessionState, run_plan, run_statement};
-use crate::transport::simulated::SimulatedCluster;
+use crate::simulator::SimulatedCluster;
 use crate::transport::{
     Answer, Clock, Decision, DryTransport, Failure, Io, Person, Question, SystemClock, Terminal, Transport,
 };

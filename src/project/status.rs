@@ -17,8 +17,8 @@ use crate::library::stdlib_names;
 use crate::lock::find_holder;
 use crate::plan::{DEFAULT_FAN_OUT, Forecast, Plan, PlannedChange, ServiceTarget};
 use crate::run::{Inspector, SystemStatus};
+use crate::simulator::SimulatedCluster;
 use crate::syntax::{Declaration, ServiceAction, Statement};
-use crate::transport::simulated::SimulatedCluster;
 use crate::transport::{Clock, SystemClock, Terminal, Transport};
 use crate::value::CommandLine;
 

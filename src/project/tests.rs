@@ -13,7 +13,7 @@ use crate::diagnostic::Style;
 use crate::journal::{Event, MemoryPages};
 use crate::plan::build_plan;
 use crate::run::{Ending, JournalOptions, RunOptions, RunOutcome, run_journaled, run_plan};
-use crate::transport::simulated::{Inspection, Shape, SimulatedCluster};
+use crate::simulator::{Inspection, Shape, SimulatedCluster};
 use crate::transport::{Answers, Clock, Io};
 
 /// A rolling stop that asks before each stop and never looks back: nothing waits until the

@@ -28,7 +28,7 @@ use crate::plan::Plan;
 use crate::run::{
     Ending, EvaluationCache, JournalOptions, Override, RunOptions, RunOutcome, StepCache, run_journaled,
 };
-use crate::transport::simulated::{Inspection, PassedOver, SimulatedCluster};
+use crate::simulator::{Inspection, PassedOver, SimulatedCluster};
 use crate::transport::{Clock, Io};
 
 /// How long it takes until somebody resumes a run.
@@ -48,7 +48,7 @@ pub struct Scene<'s> {
     /// Guards and findings that are overridden.
     pub overrides: &'s [Override],
     /// The shape of the cluster.
-    pub shape: &'s crate::transport::simulated::Shape,
+    pub shape: &'s crate::simulator::Shape,
 }
 
 impl Scene<'_> {

@@ -6,15 +6,13 @@ use std::time::Duration;
 
 use foldhash::quality::FixedState;
 
-use super::promise::{HANG, Promise, broken_now};
+use super::promise::{Promise, broken_now};
+use crate::simulator::SimulatedCluster;
+use crate::simulator::pstorage::harm::{HANG, count_missing};
 use crate::transport::Clock;
-use crate::transport::simulated::SimulatedCluster;
 
 /// How often it is looked at.
 const LOOK_EVERY: Duration = Duration::from_secs(10);
-
-/// Chunks in these states need nobody.
-const SETTLED: [&str; 4] = ["healthy", "overcommitted", "deleting", "void"];
 
 /// The cluster as it was right after a fault, without the run: what breaks here is not the fault of the runbook.
 #[derive(Debug)]
@@ -111,7 +109,7 @@ impl ControlCluster {
         (&self.broken, has_booted.collect::<Vec<bool>>()).hash(&mut hasher);
         match is_whole {
             true => self.cluster.fingerprint(false).hash(&mut hasher),
-            false => count_missing(&self.cluster)
+            false => count_missing(&self.cluster.inspect())
                 .map(|(count, _)| count)
                 .hash(&mut hasher),
         }
@@ -134,37 +132,4 @@ impl ControlCluster {
         let (vitals, now) = (self.cluster.vitals(), self.cluster.clock().now());
         self.broken.extend(broken_now(&vitals, self.reboot_count, now));
     }
-}
-
-/// How much is not as it should be.
-pub(super) fn count_missing(cluster: &SimulatedCluster) -> [(usize, &'static str); 4] {
-    let cluster = cluster.inspect();
-    let silent = cluster.metadata_servers.iter().filter(|server| !server.counts);
-    let away = cluster
-        .chunk_servers
-        .iter()
-        .filter(|server| !server.is_running || server.has_failed);
-    let without_disk = cluster.chunk_servers.iter().filter(|server| {
-        let node = cluster.nodes.get(&server.node);
-        server.is_running && node.is_some_and(|node| !node.mounts.contains(&server.repository))
-    });
-    let waiting = cluster
-        .chunks
-        .iter()
-        .filter(|(state, _)| !SETTLED.contains(*state));
-    [
-        (
-            silent.count(),
-            "of the metadata servers do not answer, or are not in step",
-        ),
-        (away.count(), "of the chunk servers do not run"),
-        (
-            without_disk.count(),
-            "of the chunk servers run on a disk that is no longer mounted",
-        ),
-        (
-            waiting.map(|(_, count)| count).sum(),
-            "of the chunks wait for a replica",
-        ),
-    ]
 }

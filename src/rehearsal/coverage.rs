@@ -8,9 +8,9 @@ use super::fault_plan::FaultKind;
 use crate::diagnostic::{SourceMap, Span};
 use crate::journal::{EventKind, RunFailure, StepPlace, StepResult};
 use crate::plan::{Plan, Step, StepId, StepKind, identify_step, steps_within};
+use crate::simulator::PassedOver;
 use crate::syntax::{Expression, SimpleWord};
 use crate::transport::StepPath;
-use crate::transport::simulated::PassedOver;
 
 /// What a rehearsal has tried.
 #[derive(Debug, Clone, Default)]

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::fault_plan::{FaultKind, Foreseen, Point};
 use crate::inventory::NodeName;
-use crate::transport::simulated::{Fault, SimulatedCluster};
+use crate::simulator::{Fault, SimulatedCluster};
 use crate::transport::{Clock, Outcome, Request, TransportError};
 
 /// How long the network of a rack is cut.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::attempt::{Start, broken_promise};
-use super::control_cluster::{ControlCluster, count_missing};
+use super::control_cluster::ControlCluster;
 use super::fault_injector::{Act, Done, FaultInjector};
 use super::invariant::{AFTERMATH, Broken, NOTICE, Progress};
 use super::promise::Promise;
@@ -14,8 +14,9 @@ use super::promised::Promised;
 use crate::journal::{DebtKind, Event, EventKind, RunFailureKind, StepResult};
 use crate::report::Ledger;
 use crate::run::Ending;
+use crate::simulator::SimulatedCluster;
+use crate::simulator::pstorage::harm::count_missing;
 use crate::transport::Clock;
-use crate::transport::simulated::SimulatedCluster;
 
 /// After so long a cluster is well again that recovers by itself.
 const RECOVERY: Duration = Duration::from_secs(3600);
@@ -95,7 +96,11 @@ pub(super) fn would_recover(events: &[Arc<Event>], injector: &FaultInjector<'_>)
         EventKind::Waited { came, .. } => Some(*came),
         _ => None,
     });
-    let is_well = |cluster: &SimulatedCluster| count_missing(cluster).iter().all(|(count, _)| *count == 0);
+    let is_well = |cluster: &SimulatedCluster| {
+        count_missing(&cluster.inspect())
+            .iter()
+            .all(|(count, _)| *count == 0)
+    };
     waited == Some(false)
         && !is_well(&injector.cluster)
         && is_well(&ControlCluster::new(&injector.cluster).at(injector.now() + RECOVERY))
@@ -103,16 +108,16 @@ pub(super) fn would_recover(events: &[Arc<Event>], injector: &FaultInjector<'_>)
 
 /// What is worse in the cluster than it would be without the run: its servers, and if told so its chunks.
 fn worse(start: &Start, injector: &FaultInjector<'_>, with_chunks: bool) -> Option<String> {
-    let now = count_missing(&injector.cluster);
+    let now = count_missing(&injector.cluster.inspect());
     if now.iter().all(|(count, _)| *count == 0) || is_too_soon(injector) {
         return None;
     }
     let (judge, until) = (injector.judge.borrow(), injector.now());
-    let mut without = vec![count_missing(&start.control.at(until))];
+    let mut without = vec![count_missing(&start.control.at(until).inspect())];
     // That what it has started crashes is for the run to see before it says that all is done.
     if !injector.only_blinks() {
         let faults = judge.left_alone().iter();
-        without.extend(faults.map(|alone| count_missing(&alone.at(until))));
+        without.extend(faults.map(|alone| count_missing(&alone.at(until).inspect())));
     }
     let mut all = now.into_iter().enumerate().take(if with_chunks { 4 } else { 3 });
     let worse = all.find(|(index, (count, _))| without.iter().all(|alone| alone[*index].0 < *count));

@@ -24,7 +24,7 @@ use super::promised::Promised;
 use super::seen::Seen;
 use crate::inventory::NodeName;
 use crate::journal::MemoryPages;
-use crate::transport::simulated::{Fault, SimulatedCluster};
+use crate::simulator::{Fault, SimulatedCluster};
 use crate::transport::{Clock, Outcome, Purpose, Question, Request, StepPath, TransportError};
 
 /// How long a node is away that comes back.

@@ -8,8 +8,8 @@ use std::time::Duration;
 use thiserror::Error;
 
 use crate::inventory::NodeName;
+use crate::simulator::CommandFault;
 use crate::transport::StepPath;
-use crate::transport::simulated::CommandFault;
 
 /// Something that goes wrong at one point of a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -7,8 +7,8 @@ use std::time::Duration;
 use super::control_cluster::ControlCluster;
 use super::promise::{Promise, broken_now};
 use super::promised::Promised;
+use crate::simulator::{Inspection, SimulatedCluster};
 use crate::transport::Clock;
-use crate::transport::simulated::{Inspection, SimulatedCluster};
 
 /// How long after a fault nobody can know of it: the view lags, and what was measured is acted on.
 pub(super) const NOTICE: Duration = Duration::from_secs(20);

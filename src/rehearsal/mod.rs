@@ -4,8 +4,6 @@
 //! A run is the real one: the same plan, the same walk, the same journal and the same resume. What
 //! it goes through are *points*: each command, probe and question, counted in the order in which
 //! they come. A *schedule* says at which of them what goes wrong, and so names a run for good.
-//!
-//! May import: `diagnostic`, `inventory`, `value`, `evaluate`, `plan`, `transport`, `journal`, `run`.
 
 mod attempt;
 mod baseline_run;

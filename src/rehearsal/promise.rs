@@ -3,10 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::transport::simulated::Vitals;
-
-/// How long clients may hang: an election takes less.
-pub(super) const HANG: Duration = Duration::from_secs(60);
+use crate::simulator::Vitals;
+use crate::simulator::pstorage::harm::Harm;
 
 /// A promise of the tool that a run must not break.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -86,23 +84,18 @@ impl Promise {
 
 /// What is broken at a time, where so many nodes had been rebooted before.
 pub(super) fn broken_now(vitals: &Vitals, reboots: usize, now: Duration) -> BTreeSet<Promise> {
-    let hangs = vitals
-        .hung_since
-        .is_some_and(|since| now.saturating_sub(since) > HANG);
-    let promises = [
-        (Promise::Majority, !vitals.has_majority),
-        (Promise::Replicas, vitals.below_least > 0),
-        (Promise::Data, vitals.lost_chunks > 0),
-        (Promise::Clients, hangs),
-        (Promise::Watchdog, vitals.watchdog_reboots > reboots),
-        (
-            Promise::Order,
-            !vitals.journal_consistent || vitals.master_was_early,
-        ),
-    ];
-    promises
-        .into_iter()
-        .filter(|(_, is_broken)| *is_broken)
-        .map(|(promise, _)| promise)
-        .collect()
+    let broken = STORAGE_PROMISES
+        .iter()
+        .filter(|(_, harm)| harm.is_done(vitals, reboots, now));
+    broken.map(|(promise, _)| promise.clone()).collect()
 }
+
+/// The promises that the model of the storage judges.
+pub(super) static STORAGE_PROMISES: [(Promise, Harm); 6] = [
+    (Promise::Majority, Harm::Majority),
+    (Promise::Replicas, Harm::Replicas),
+    (Promise::Data, Harm::Data),
+    (Promise::Clients, Harm::Clients),
+    (Promise::Watchdog, Harm::Watchdog),
+    (Promise::Order, Harm::Order),
+];

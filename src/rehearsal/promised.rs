@@ -6,8 +6,8 @@ use super::seen::Listener;
 use crate::diagnostic::Spanned;
 use crate::plan::{Plan, Step, StepId, StepKind, describe_step};
 use crate::run::{RunOptions, run_plan};
+use crate::simulator::SimulatedCluster;
 use crate::syntax::{Arguments, GuardCall, Test};
-use crate::transport::simulated::SimulatedCluster;
 use crate::transport::{Answers, Clock, Io};
 
 /// The names of the guards by which a module tells that nothing is wrong, and nothing is set for the time of some

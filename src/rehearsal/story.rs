@@ -16,7 +16,8 @@ use super::place::{find_failed_step, find_failure, find_place, find_promise};
 use super::promise::Promise;
 use crate::diagnostic::{SourceMap, keep_on_one_row};
 use crate::journal::{Event, EventKind, RunFailureKind, StepResult};
-use crate::transport::simulated::{Inspection, PassedOver};
+use crate::simulator::pstorage::harm::describe_storage;
+use crate::simulator::{Inspection, PassedOver};
 use crate::value::write_duration;
 
 /// How many lines of a story are told.
@@ -174,22 +175,6 @@ fn describe_cluster(cluster: &Inspection) -> Vec<String> {
         lines.push("every node has power, and every service runs".to_owned());
     }
     lines
-}
-
-fn describe_storage(cluster: &Inspection) -> [String; 2] {
-    let servers = format!(
-        "metadata servers: {} of {} in step, master on {}",
-        cluster.answering,
-        cluster.metadata_servers.len(),
-        cluster.master.as_deref().unwrap_or("nobody")
-    );
-    let chunks: Vec<String> = cluster
-        .chunks
-        .iter()
-        .filter(|(_, count)| **count > 0)
-        .map(|(word, count)| format!("{count} {word}"))
-        .collect();
-    [servers, format!("chunks: {}", chunks.join(", "))]
 }
 
 /// How a run ended, in words.

@@ -2,8 +2,6 @@
 //!
 //! A thread waits for the keyboard; everything else is done by the thread that holds the
 //! session, so that a cluster is asked one thing at a time.
-//!
-//! May import: `diagnostic`, `messages`, `project`, and the plain types that a project gives out.
 
 mod changes;
 mod command;

@@ -1,7 +1,7 @@
-use crate::check::is_harmless_text;
 use crate::diagnostic::nearest;
 use crate::library::{RUNBOOKS, Shipped};
 use crate::project::{Background, Vocabulary};
+use crate::shell::is_harmless_text;
 
 /// Commands of quorate that people look for at the prompt, too.
 const SUBCOMMANDS: &[&str] = &["history", "modules", "rehearse", "resume", "runbooks"];

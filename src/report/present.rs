@@ -5,8 +5,7 @@ use console::{measure_text_width, truncate_str};
 
 use super::screen::{neutralise_text, write_length};
 use super::wording::join_command;
-use crate::inventory::{NodeName, NodeSet};
-use crate::inventory::{forget_node, name_node};
+use crate::inventory::{NodeName, NodeSet, forget_node, name_node};
 use crate::journal::{Event, EventKind, RunFailureKind, StepPlace, StepResult};
 use crate::plan::StepId;
 

@@ -10,8 +10,7 @@ use crate::guard::{Budget, Holding, Look, Loss};
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::EventKind;
 use crate::messages;
-use crate::plan::ServiceTarget;
-use crate::plan::{describe_test, domain_of};
+use crate::plan::{ServiceTarget, describe_test, domain_of};
 use crate::syntax::Test;
 use crate::value::{Truth, Value, write_duration};
 

@@ -13,11 +13,10 @@ use crate::evaluate::{Ask, Context, ExecutionTarget, Frame, Reply, Stop};
 use crate::guard::Verdict;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::Event;
-use crate::plan::Plan;
-use crate::plan::ServiceTarget;
+use crate::plan::{Plan, ServiceTarget};
+use crate::simulator::Sight;
 use crate::syntax::{Arguments, Expression, GuardCall, Statement, Test};
 use crate::transport::Io;
-use crate::transport::simulated::Sight;
 use crate::value::{CommandLine, Value};
 
 /// The fact of a module that says in a few words what else matters.

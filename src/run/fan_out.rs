@@ -13,8 +13,7 @@ use crate::evaluate::{Ask, ExecutionTarget, Reply, gather};
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{CaughtBy, EventKind, FanOut, RunFailure, RunFailureKind, StepResult};
 use crate::messages;
-use crate::plan::ServiceTarget;
-use crate::plan::{OnStep, Step, describe_step, steps_within};
+use crate::plan::{OnStep, ServiceTarget, Step, describe_step, steps_within};
 use crate::syntax::{Mode, OnOption};
 use crate::value::{CommandLine, Value};
 

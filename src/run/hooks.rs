@@ -2,8 +2,7 @@ use super::execution_context::{ExecutionContext, Interrupt, Started};
 use super::executor::Executor;
 use crate::inventory::NodeName;
 use crate::journal::{CaughtBy, EventKind, RunFailureKind};
-use crate::plan::ServiceTarget;
-use crate::plan::{Hooks, Step};
+use crate::plan::{Hooks, ServiceTarget, Step};
 use crate::value::Value;
 
 impl Executor<'_> {

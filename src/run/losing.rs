@@ -9,8 +9,7 @@ use crate::evaluate::{Ask, Reply};
 use crate::inventory::NodeName;
 use crate::journal::RunFailureKind;
 use crate::messages;
-use crate::plan::ServiceTarget;
-use crate::plan::Step;
+use crate::plan::{ServiceTarget, Step};
 use crate::syntax::{Arguments, ServiceAction};
 use crate::value::{CommandLine, Type, Value};
 

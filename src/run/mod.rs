@@ -2,9 +2,6 @@
 //!
 //! The walk spawns nothing: nodes in hand are futures polled together on one thread, so a
 //! simulated cluster can drive the same walk on virtual time.
-//!
-//! May import: `diagnostic`, `messages`, `inventory`, `value`, `syntax`, `guard`, `check`, `evaluate`,
-//! `plan`, `transport`, `journal`.
 
 mod act;
 mod attempt;

@@ -13,8 +13,7 @@ use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{EventKind, RunFailureKind};
 use crate::library::UnitState;
 use crate::messages;
-use crate::plan::ServiceTarget;
-use crate::plan::{Hooks, order_services};
+use crate::plan::{Hooks, ServiceTarget, order_services};
 use crate::syntax::{Arguments, ServiceAction, ServiceCall, Template};
 use crate::value::{CommandKind, CommandLine, Privilege, Value};
 

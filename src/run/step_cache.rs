@@ -14,8 +14,7 @@ use super::token::State;
 use crate::evaluate::Scope;
 use crate::inventory::NodeName;
 use crate::journal::{Event, Retraced, RunHistory};
-use crate::plan::ServiceTarget;
-use crate::plan::Step;
+use crate::plan::{ServiceTarget, Step};
 use crate::transport::StepPath;
 use crate::value::Value;
 

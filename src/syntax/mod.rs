@@ -2,8 +2,6 @@
 //!
 //! Reading never fails as a whole: what cannot be read is reported and left out, and its
 //! neighbours are kept. The tree says what was written, not what it means.
-//!
-//! May import: `diagnostic`, `messages`, `value` (for literals with units).
 
 mod ast;
 mod error;

@@ -2,16 +2,12 @@
 //!
 //! Nothing else in quorate waits, asks or acts. The simulated cluster has the same three
 //! interfaces, so a run cannot tell it from a real one.
-//!
-//! May import: `diagnostic`, `messages`, `inventory`, `value`; the simulated cluster also `check` and `evaluate`, for
-//! what modules say that their commands print.
 
 mod archive;
 mod capture;
 mod clock;
 mod daemon;
 mod dry;
-mod error;
 mod input;
 mod io;
 mod local;
@@ -21,7 +17,6 @@ mod path;
 mod person;
 mod secret_settings;
 mod secrets;
-pub mod simulated;
 mod ssh;
 mod stop;
 mod tee;
@@ -32,9 +27,10 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::simulator::{self as simulated, ShapeError};
 pub use clock::{SteadyClock, SystemClock};
 pub use dry::DryTransport;
-pub use error::ShapeError;
 pub use input::Input;
 pub use io::Io;
 pub use local::{LocalTransport, name_user};

@@ -220,7 +220,7 @@ pub fn read_answer(kind: QuestionKind, cluster: &str, line: &str) -> Option<Answ
 #[cfg(test)]
 mod tests {
     use super::{Answers, InTurn, read_answer};
-    use crate::transport::simulated::SimulatedCluster;
+    use crate::simulator::SimulatedCluster;
     use crate::transport::{Answer, Person, Question, QuestionKind, StepPath};
     use std::collections::BTreeMap;
 

@@ -1,6 +1,4 @@
 //! What expressions yield: values, their types and units, tables, and quoting.
-//!
-//! May import: `diagnostic`, `messages`, `inventory`.
 
 mod fingerprint;
 mod order;

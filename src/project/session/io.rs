@@ -22,7 +22,7 @@ use crate::project::signals::{Signals, listen};
 use crate::project::simulated_run::SimulatedRun;
 use crate::project::{ConnectionOptions, LockOptions, ProjectError};
 use crate::run::{ClusterStatus, Ending, RunOptions, SessionState, WatchedGuard, run_statement, status};
-use crate::transport::simulated::{PassedOver, Shape, SimulatedCluster, VirtualClock};
+use crate::simulator::{PassedOver, Shape, SimulatedCluster, VirtualClock};
 use crate::transport::{
     Answers, Clock, Io, Listener, Person, Purpose, Request, SshTransport, SteadyClock, SystemClock, Tee,
     Terminal, Transport,

@@ -34,7 +34,7 @@ use crate::journal::Recorder;
 use crate::library::Shipped;
 use crate::plan::{Plan, PlanError, lay_out_plan};
 use crate::run::{ClusterStatus, Ending, RunOptions, SessionState, WatchedGuard};
-use crate::transport::simulated::PassedOver;
+use crate::simulator::PassedOver;
 use crate::transport::{Answers, Person};
 use crate::value::Value;
 use io::SessionIo;

@@ -8,7 +8,7 @@ use super::super::invariant::Judge;
 use super::super::seen::{Memory, Seen};
 use super::{Done, FaultInjector};
 use crate::journal::{Event, MemoryPages};
-use crate::transport::simulated::SimulatedCluster;
+use crate::simulator::SimulatedCluster;
 use crate::transport::{Clock, StepPath};
 
 /// All that a run has gone through.

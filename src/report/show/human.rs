@@ -8,8 +8,7 @@ use super::hash_text;
 use super::history::name_runbook;
 use super::moment::{Replay, ReplayEvent};
 use crate::diagnostic::{SourceMap, Span};
-use crate::inventory::{NodeName, NodeSet};
-use crate::inventory::{forget_node, name_node};
+use crate::inventory::{NodeName, NodeSet, forget_node, name_node};
 use crate::journal::{
     Account, BegunAnew, EventKind, Marked, Opening, Recorder, Resumption, RunFailure, RunFailureKind,
     RunState, Settled, StepPlace,

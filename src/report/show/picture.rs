@@ -6,8 +6,7 @@ use super::html::escape_html;
 use super::human::describe_resumption;
 use super::moment::{Replay, ReplayEvent};
 use super::timeline::{describe_guard, describe_result};
-use crate::inventory::forget_node;
-use crate::inventory::{NodeName, NodeSet};
+use crate::inventory::{NodeName, NodeSet, forget_node};
 use crate::journal::{Account, EventKind, StepPlace};
 use crate::report::screen::write_length;
 

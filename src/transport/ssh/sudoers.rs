@@ -1,6 +1,6 @@
 //! Commands for a login whose sudoers allow single commands, but no shell.
 
-use crate::check::{ProgramCall, find_program_calls};
+use crate::shell::{ProgramCall, find_program_calls};
 use crate::value::{CommandKind, CommandLine, Privilege, quote};
 
 /// Succeeds if sudo allows something without a password, and no shell even with one.

@@ -1,0 +1,345 @@
+//! What a command carries out that stands behind another one: `sudo`, `timeout 5`, `sh -c '…'`.
+
+use super::{Dialect, Word};
+
+/// A command that another one carries out.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum WrappedCommand {
+    /// Its words.
+    Words(Vec<Word>),
+    /// A text for a shell, as each of several that it may be.
+    Text(Vec<String>, Dialect),
+    /// A text for the shell of another host.
+    Elsewhere(String, String),
+    /// What comes in on the standard input is for a shell.
+    Input(Dialect),
+}
+
+/// A command that carries out the words behind its own options and operands.
+struct Carrier {
+    names: &'static [&'static str],
+    /// Letters of the short options that take a value.
+    valued: &'static str,
+    /// Long options that take a value as the next word.
+    long: &'static [&'static str],
+    /// Operands before the command: the seconds of `timeout`.
+    operands: usize,
+    /// Whether the rest is joined to one text, and read by a shell.
+    is_text: bool,
+}
+
+const fn carrier(names: &'static [&'static str], valued: &'static str, operands: usize) -> Carrier {
+    Carrier {
+        names,
+        valued,
+        long: &[],
+        operands,
+        is_text: false,
+    }
+}
+
+/// As their manual pages have it: sudo(8), util-linux, coreutils, findutils, openssh, pdsh and clush.
+const CARRIERS: [Carrier; 23] = [
+    Carrier {
+        long: &[
+            "--user",
+            "--group",
+            "--host",
+            "--prompt",
+            "--chdir",
+            "--chroot",
+            "--close-from",
+        ],
+        ..carrier(&["sudo", "doas"], "ugpCcrtThUDR", 0)
+    },
+    Carrier {
+        long: &["--unset", "--chdir"],
+        ..carrier(&["env"], "uC", 0)
+    },
+    carrier(
+        &[
+            "nohup", "setsid", "builtin", "busybox", "command", "time", "noglob",
+        ],
+        "fo",
+        0,
+    ),
+    carrier(&["exec"], "a", 0),
+    Carrier {
+        long: &["--signal", "--kill-after"],
+        ..carrier(&["timeout"], "sk", 1)
+    },
+    carrier(&["nice"], "n", 0),
+    carrier(&["ionice"], "cnpPu", 0),
+    carrier(&["chrt"], "TPD", 1),
+    carrier(&["taskset", "setarch"], "", 1),
+    carrier(&["stdbuf"], "ioe", 0),
+    carrier(&["xargs"], "IEeLnPsdal", 0),
+    carrier(&["flock"], "wE", 1),
+    carrier(&["chroot"], "", 1),
+    carrier(&["unshare"], "SGR", 0),
+    carrier(&["nsenter"], "tSG", 0),
+    carrier(&["strace", "ltrace"], "abeEIoOpPsuSUX", 0),
+    carrier(&["systemd-run"], "HMptuE", 0),
+    carrier(&["systemd-inhibit", "dbus-run-session"], "", 0),
+    carrier(&["runuser"], "ugGsw", 0),
+    carrier(&["cgexec"], "g", 0),
+    Carrier {
+        is_text: true,
+        ..carrier(&["eval", "watch"], "n", 0)
+    },
+    Carrier {
+        is_text: true,
+        ..carrier(&["ssh"], "BbcDEeFIiJLlmOoPpQRSWw", 1)
+    },
+    Carrier {
+        is_text: true,
+        ..carrier(&["clush", "pdsh"], "wxgXfltuNoS", 0)
+    },
+];
+
+/// Commands that read a text of the shell's language after `-c`.
+const SHELLS: [&str; 7] = ["sh", "dash", "ash", "bash", "ksh", "zsh", "mksh"];
+
+/// The name of a command without its folder.
+pub(crate) fn own_name(command: &str) -> &str {
+    command.rsplit('/').next().unwrap_or(command)
+}
+
+/// The commands that a command carries out.
+pub(crate) fn behind(words: &[Word]) -> Vec<WrappedCommand> {
+    let Some(name) = words.first().and_then(|word| word.first()) else {
+        return Vec::new();
+    };
+    let name = own_name(name);
+    if SHELLS.contains(&name) {
+        return behind_shell(name, &words[1..]).into_iter().collect();
+    }
+    match name {
+        "su" | "runuser" | "script" => {
+            // After `runuser -u USER --`, a `-c` belongs to the command, as in `psql -c`.
+            let is_direct = matches!(words, [_, option, _, end, ..] if option[0] == "-u" && end[0] == "--");
+            if !is_direct
+                && let Some(text) = after_option(&words[1..], "-c", &["--command", "--session-command"])
+            {
+                return vec![WrappedCommand::Text(text, Dialect::Other)];
+            }
+            if name != "runuser" {
+                return Vec::new();
+            }
+        }
+        // What is done when the shell ends, or a signal comes.
+        "trap" => {
+            let text = words[1..].iter().find(|word| !word[0].starts_with('-'));
+            return text
+                .map(|text| WrappedCommand::Text(text.clone(), Dialect::Same))
+                .into_iter()
+                .collect();
+        }
+        "find" => return behind_find(words),
+        // For each file in an archive.
+        "tar" => {
+            let given = |word: &Word| -> Word {
+                let text = word.iter().filter_map(|word| word.strip_prefix("--to-command="));
+                text.map(str::to_owned).collect()
+            };
+            let texts = words.iter().map(given).filter(|text| !text.is_empty());
+            return texts
+                .map(|text| WrappedCommand::Text(text, Dialect::Sh))
+                .collect();
+        }
+        "at" | "batch" => return vec![WrappedCommand::Input(Dialect::Sh)],
+        // `command -v reboot` only looks where it is.
+        "command"
+            if words
+                .get(1)
+                .is_some_and(|word| matches!(word[0].as_str(), "-v" | "-V")) =>
+        {
+            return Vec::new();
+        }
+        _ => {}
+    }
+    let Some(carrier) = CARRIERS.iter().find(|carrier| carrier.names.contains(&name)) else {
+        return Vec::new();
+    };
+    let operands = skip_options(&words[1..], carrier);
+    let rest = operands.get(carrier.operands..).unwrap_or_default();
+    let Some(first) = rest.first() else {
+        return Vec::new();
+    };
+    if name == "ssh" {
+        let host = operands[0][0].rsplit('@').next().unwrap_or_default();
+        return vec![WrappedCommand::Elsewhere(host.to_owned(), joined(rest))];
+    }
+    if carrier.is_text {
+        return vec![WrappedCommand::Text(vec![joined(rest)], dialect_behind(name))];
+    }
+    // `flock FILE -c TEXT`
+    if name == "flock" && first[0] == "-c" {
+        let text = rest.get(1).cloned();
+        return text
+            .map(|text| WrappedCommand::Text(text, Dialect::Other))
+            .into_iter()
+            .collect();
+    }
+    vec![WrappedCommand::Words(rest.to_vec())]
+}
+
+/// `eval` goes on in the same shell; who logs in may have any.
+fn dialect_behind(name: &str) -> Dialect {
+    match name {
+        "eval" => Dialect::Same,
+        _ => Dialect::Other,
+    }
+}
+
+fn joined(words: &[Word]) -> String {
+    let first: Vec<&str> = words.iter().map(|word| word[0].as_str()).collect();
+    first.join(" ")
+}
+
+/// The words behind options, their values, and settings such as `LANG=C`.
+fn skip_options<'w>(mut words: &'w [Word], carrier: &Carrier) -> &'w [Word] {
+    while let Some((word, rest)) = words.split_first() {
+        let text = word[0].as_str();
+        let takes_next = match text.strip_prefix('-') {
+            Some("-") => return rest,
+            Some(long) if long.starts_with('-') => carrier.long.contains(&text),
+            Some("") => false,
+            Some(short) => {
+                let valued = short.find(|letter| carrier.valued.contains(letter));
+                valued.is_some_and(|at| at + 1 == short.len())
+            }
+            None if is_setting(text) => false,
+            None => return words,
+        };
+        words = rest.get(usize::from(takes_next)..).unwrap_or_default();
+    }
+    words
+}
+
+/// Whether a word is `NAME=VALUE`.
+fn is_setting(word: &str) -> bool {
+    word.split_once('=').is_some_and(|(name, _)| {
+        let is_letter = |letter: char| letter.is_ascii_alphanumeric() || letter == '_';
+        !name.is_empty()
+            && name.chars().all(is_letter)
+            && !name.starts_with(|first: char| first.is_ascii_digit())
+    })
+}
+
+/// `sh -c TEXT`, `sh FILE WORDS…`, or what comes in.
+fn behind_shell(name: &str, words: &[Word]) -> Option<WrappedCommand> {
+    let dialect = match name {
+        "sh" | "dash" | "ash" => Dialect::Sh,
+        _ => Dialect::Other,
+    };
+    let mut is_text = false;
+    let mut rest = words.iter().enumerate();
+    while let Some((index, word)) = rest.next() {
+        let text = word[0].as_str();
+        let Some(option) = text.strip_prefix(['-', '+']).filter(|option| !option.is_empty()) else {
+            return Some(match is_text {
+                true => WrappedCommand::Text(word.clone(), dialect),
+                false => WrappedCommand::Words(words[index..].to_vec()),
+            });
+        };
+        if option.starts_with('-') {
+            if matches!(text, "--rcfile" | "--init-file") {
+                rest.next();
+            }
+            continue;
+        }
+        is_text |= text.starts_with('-') && option.contains('c');
+        if option.ends_with(['o', 'O']) {
+            rest.next();
+        }
+    }
+    (!is_text).then_some(WrappedCommand::Input(dialect))
+}
+
+/// The word after an option, which may have further letters before it, as in `-lc`.
+fn after_option(words: &[Word], short: &str, long: &[&str]) -> Option<Word> {
+    let letter = short.trim_start_matches('-');
+    for (index, word) in words.iter().enumerate() {
+        let text = word[0].as_str();
+        if let Some((name, value)) = text.split_once('=')
+            && long.contains(&name)
+        {
+            return Some(vec![value.to_owned()]);
+        }
+        let is_cluster = text.starts_with('-') && !text.starts_with("--") && text.ends_with(letter);
+        if is_cluster || long.contains(&text) {
+            return words.get(index + 1).cloned();
+        }
+    }
+    None
+}
+
+/// What `find` carries out for each file.
+fn behind_find(words: &[Word]) -> Vec<WrappedCommand> {
+    let mut found = Vec::new();
+    let mut rest = words;
+    while let Some(at) = rest
+        .iter()
+        .position(|word| matches!(word[0].as_str(), "-exec" | "-execdir" | "-ok" | "-okdir"))
+    {
+        rest = &rest[at + 1..];
+        let end = rest.iter().position(|word| matches!(word[0].as_str(), ";" | "+"));
+        let end = end.unwrap_or(rest.len());
+        if end > 0 {
+            found.push(WrappedCommand::Words(rest[..end].to_vec()));
+        }
+        rest = &rest[end..];
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{WrappedCommand, behind};
+
+    #[test]
+    fn what_is_carried_out_stands_behind() {
+        let cases = [
+            ("sudo -n -u root reboot", "reboot"),
+            ("sudo --user root LANG=C reboot now", "reboot now"),
+            ("env -i PATH=/bin reboot", "reboot"),
+            ("timeout -s KILL 5 reboot", "reboot"),
+            ("timeout --signal=KILL 5m reboot", "reboot"),
+            ("nice -n 10 reboot", "reboot"),
+            ("nice -10 reboot", "reboot"),
+            ("ionice -c2 -n 7 reboot", "reboot"),
+            ("stdbuf -oL reboot", "reboot"),
+            ("flock -n /run/x reboot", "reboot"),
+            ("flock /run/x -c reboot", "text reboot"),
+            ("su - root -c reboot", "text reboot"),
+            ("su -lc reboot root", "text reboot"),
+            ("runuser -u root -- reboot", "reboot"),
+            ("runuser -u postgres -- psql -c x", "psql -c x"),
+            ("xargs -r -n 1 kill -9", "kill -9"),
+            ("/bin/sh -ec reboot", "text reboot"),
+            ("bash -o pipefail -c reboot", "text reboot"),
+            ("sh -x /etc/init.d/vz stop", "/etc/init.d/vz stop"),
+            ("sh", "input"),
+            ("eval service vz stop", "text service vz stop"),
+            ("ssh -p 22 node1 service vz stop", "node1: service vz stop"),
+            ("trap reboot EXIT", "text reboot"),
+            ("find /x -exec rm {} ; -name y -exec touch {} +", "rm {}|touch {}"),
+            ("tar -xf x --to-command=reboot", "text reboot"),
+            ("command -v reboot", ""),
+            ("command reboot", "reboot"),
+            ("sudo -l", ""),
+            ("ls sudo reboot", ""),
+        ];
+        for (text, wanted) in cases {
+            let words: Vec<_> = text.split(' ').map(|word| vec![word.to_owned()]).collect();
+            let found = behind(&words).into_iter().map(|behind| match behind {
+                WrappedCommand::Words(words) => words.concat().join(" "),
+                WrappedCommand::Text(text, _) => format!("text {}", text.concat()),
+                WrappedCommand::Elsewhere(host, text) => format!("{host}: {text}"),
+                WrappedCommand::Input(_) => "input".to_owned(),
+            });
+            assert_eq!(found.collect::<Vec<_>>().join("|"), wanted, "{text}");
+        }
+    }
+}

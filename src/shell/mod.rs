@@ -1,0 +1,111 @@
+//! Command texts, read as a shell reads them.
+//!
+//! A text becomes the simple commands in it, wherever they stand: in lists, pipes, blocks and
+//! substitutions, and behind `sudo`, `timeout` or `sh -c`. It also knows what the programs of an operating
+//! system do; a system's own client is described in its module.
+
+mod acting;
+mod behind;
+mod harmless;
+mod letters;
+pub(crate) mod literal;
+mod plain;
+mod power;
+mod programs;
+mod read;
+mod services;
+mod status;
+#[cfg(test)]
+mod tests;
+mod text;
+
+pub(crate) use acting::{find_change, operands};
+pub(crate) use behind::{WrappedCommand, behind, own_name};
+pub use harmless::{CarriedOut, find_carried_out, is_harmless, is_harmless_text};
+pub(crate) use letters::LookAlike;
+pub use power::find_power_command;
+pub(crate) use power::takes_down;
+pub(crate) use programs::{ProgramCall, find_program_calls};
+pub(crate) use read::read_command;
+pub(crate) use services::{killed, managed};
+pub(crate) use status::Quotes;
+pub(crate) use text::{CommandText, UNKNOWN, is_mark};
+
+use std::ops::Range;
+use std::rc::Rc;
+
+/// The longest text that is read: Linux gives a program no longer argument.
+pub(crate) const LONGEST: usize = (128 << 10) - 1;
+
+/// A word of a command: all that it may be, one thing mostly. What is not known in it is a mark.
+pub(crate) type Word = Vec<String>;
+
+/// Which shell reads a text.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Dialect {
+    /// `sh`, which may know no more than POSIX has.
+    Sh,
+    /// Another one, such as `bash`.
+    Other,
+    /// The one that carries out the command itself.
+    Same,
+}
+
+/// A simple command.
+#[derive(Debug, Clone)]
+pub(crate) struct Simple {
+    /// Its name and what it is given; empty where a whole block is redirected.
+    pub(crate) words: Vec<Word>,
+    /// The files that its output goes to.
+    pub(crate) writes: Vec<Word>,
+    /// The commands whose output it is given, as input or as words, by their place among all.
+    pub(crate) fed_by: Vec<usize>,
+    /// Where the shell is by then, if that is written out.
+    pub(crate) folder: Option<Rc<str>>,
+    /// Who reads it.
+    pub(crate) dialect: Dialect,
+    /// Whether it is tried in a subshell, which changes nothing for what follows.
+    pub(crate) is_tried: bool,
+    /// The other host that it is carried out on.
+    pub(crate) host: Option<Rc<str>>,
+    /// Where it, or the command that carries it out, stands in the text.
+    pub(crate) at: Range<usize>,
+}
+
+/// What a command text is made of.
+#[derive(Debug, Default)]
+pub(crate) struct Reading {
+    /// All simple commands, in the order in which they are read.
+    pub(crate) commands: Vec<Simple>,
+    /// Letters outside of quotes that look like others.
+    pub(crate) look_alikes: Vec<LookAlike>,
+    /// The first `|` or `;` that hides a status.
+    pub(crate) hidden_status: Option<(&'static str, usize)>,
+    /// Why no shell can read it, and where.
+    pub(crate) unreadable: Option<(String, usize)>,
+}
+
+/// Most ways to put together the words of one command that are looked at.
+const MOST_WAYS: usize = 4096;
+
+impl Simple {
+    /// Calls `judge` with the words of the command, once for each way in which values may fill them.
+    pub(crate) fn each_way(&self, mut judge: impl FnMut(&[&str])) {
+        let ways = self.words.iter().try_fold(1_usize, |ways, word| {
+            ways.checked_mul(word.len()).filter(|ways| *ways <= MOST_WAYS)
+        });
+        // Of too many, each value is looked at beside one of the others.
+        let longest = self.words.iter().map(Vec::len).max().unwrap_or(1);
+        for way in 0..ways.unwrap_or(longest) {
+            let mut left = way;
+            let words = self.words.iter().map(|word| {
+                let choice = left % word.len();
+                if ways.is_some() {
+                    left /= word.len();
+                }
+                word[choice].as_str()
+            });
+            judge(&words.collect::<Vec<&str>>());
+        }
+    }
+}

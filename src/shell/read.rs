@@ -1,0 +1,567 @@
+use std::borrow::Cow;
+use std::collections::HashMap;
+use std::ops::Range;
+use std::rc::Rc;
+
+use shuck_ast::{
+    Assignment, AssignmentValue, BinaryOp, BourneParameterExpansion, BuiltinCommand, Command,
+    CompoundCommand, DeclOperand, HeredocBodyPart, LiteralText, ParameterExpansion, ParameterOp, Redirect,
+    RedirectKind, RedirectTarget, Span, Stmt, StmtSeq, Word as Written, WordPart, WordPartNode,
+};
+use shuck_parser::parser::{ParseResult, Parser};
+
+use super::behind::{WrappedCommand, behind, own_name};
+use super::letters::{LookAlike, find_look_alike};
+use super::plain::plain_words;
+use super::status::find_hidden_status;
+use super::{CommandText, Dialect, Reading, Simple, UNKNOWN, Word, is_mark};
+
+/// Most things that one word may be; of more, nothing is known.
+const MOST_CHOICES: usize = 10_000;
+
+/// How deep texts may stand in texts, as in `sh -c "su -c '…'"`.
+const DEEPEST: usize = 8;
+
+/// Steps that the parser may take for any text.
+const MOST_STEPS: usize = 100_000;
+
+/// Most braces that may be open, in quotes or not.
+const MOST_OPEN: usize = 500;
+
+/// Most commands that are looked at in one text.
+const MOST_COMMANDS: usize = 20_000;
+
+/// Reads a command text.
+pub(crate) fn read_command(text: &CommandText) -> Reading {
+    let mut reader = Reader {
+        values: text,
+        names: HashMap::new(),
+        folder: None,
+        commands: Vec::new(),
+        look_alikes: Vec::new(),
+        dialect: Dialect::Sh,
+        is_tried: false,
+        host: None,
+        within: None,
+        depth: 0,
+    };
+    let source = text.text();
+    if let Some(words) = plain_words(source) {
+        reader.plain(&words, 0..source.len(), &[]);
+        return Reading {
+            commands: reader.commands,
+            ..Reading::default()
+        };
+    }
+    let body = &match parse_strictly(source) {
+        Ok(body) => body,
+        Err(why) => {
+            return Reading {
+                unreadable: Some(why),
+                ..Reading::default()
+            };
+        }
+    };
+    reader.sequence(body, source, &[]);
+    Reading {
+        commands: reader.commands,
+        look_alikes: reader.look_alikes,
+        hidden_status: find_hidden_status(body, source),
+        unreadable: None,
+    }
+}
+
+/// Parses a text; the steps that this may take grow with its length.
+fn parse(source: &str) -> ParseResult {
+    Parser::with_fuel(source, MOST_STEPS + 8 * source.len()).parse()
+}
+
+/// The tree of a text, or why no shell can read it, and where.
+pub(super) fn parse_strictly(source: &str) -> Result<StmtSeq, (String, usize)> {
+    // The parser searches all of the rest for the end of each open brace.
+    let open = source
+        .matches('{')
+        .count()
+        .saturating_sub(source.matches('}').count());
+    if open > MOST_OPEN {
+        return Err((format!("{open} braces are open at its end"), 0));
+    }
+    let parsed = parse(source);
+    if !parsed.is_err() {
+        return Ok(parsed.file.body);
+    }
+    Err(match (parsed.strict_error(), parsed.diagnostics.first()) {
+        (_, Some(found)) => (found.message.clone(), found.span.start.offset().min(source.len())),
+        (shuck_parser::Error::Parse { message, .. }, None) => (message, 0),
+    })
+}
+
+/// What is known of a variable of the shell.
+#[derive(Default)]
+struct Variable {
+    /// What it may be.
+    texts: Vec<String>,
+    /// The commands whose output it holds.
+    fed_by: Vec<usize>,
+}
+
+struct Reader<'t> {
+    values: &'t CommandText,
+    names: HashMap<String, Variable>,
+    folder: Option<Rc<str>>,
+    commands: Vec<Simple>,
+    look_alikes: Vec<LookAlike>,
+    dialect: Dialect,
+    /// Whether a subshell alone is changed.
+    is_tried: bool,
+    host: Option<Rc<str>>,
+    /// Where the command stands whose text is read; none in the text itself.
+    within: Option<Range<usize>>,
+    depth: usize,
+}
+
+impl Reader<'_> {
+    fn sequence(&mut self, body: &StmtSeq, source: &str, fed_by: &[usize]) {
+        for statement in body.iter() {
+            self.statement(statement, source, fed_by);
+        }
+    }
+
+    fn statement(&mut self, statement: &Stmt, source: &str, fed_by: &[usize]) {
+        if self.commands.len() >= MOST_COMMANDS {
+            return;
+        }
+        let at = statement.span.start.offset()..statement.span.end.offset();
+        let at = self.within.clone().unwrap_or(at);
+        let mut own = fed_by.to_vec();
+        let words = match &statement.command {
+            Command::Simple(simple) => {
+                self.assignments(&simple.assignments, source);
+                let mut words = vec![self.word(&simple.name, source, &mut own)];
+                words.extend(simple.args.iter().map(|word| self.word(word, source, &mut own)));
+                words
+            }
+            Command::Builtin(builtin) => self.builtin(builtin, source, &mut own),
+            Command::Decl(declared) => {
+                for operand in &declared.operands {
+                    if let DeclOperand::Assignment(assignment) = operand {
+                        self.assignments(std::slice::from_ref(assignment), source);
+                    }
+                }
+                vec![vec![declared.variant.as_str().to_owned()]]
+            }
+            Command::Binary(binary) => {
+                let first = self.commands.len();
+                self.statement(&binary.left, source, fed_by);
+                if matches!(binary.op, BinaryOp::Pipe | BinaryOp::PipeAll) {
+                    own.extend(first..self.commands.len());
+                    self.statement(&binary.right, source, &own);
+                } else {
+                    self.statement(&binary.right, source, fed_by);
+                }
+                Vec::new()
+            }
+            Command::Compound(compound) => {
+                self.compound(compound, source, fed_by);
+                Vec::new()
+            }
+            Command::Function(function) => {
+                self.statement(&function.body, source, &[]);
+                Vec::new()
+            }
+            Command::AnonymousFunction(function) => {
+                self.statement(&function.body, source, &[]);
+                Vec::new()
+            }
+        };
+        let mut writes = Vec::new();
+        let mut input = Vec::new();
+        for redirect in &*statement.redirects {
+            self.redirect(redirect, source, &mut own, &mut writes, &mut input);
+        }
+        // An assignment alone has a name of no letters.
+        let is_empty = words.first().is_none_or(|name| name.iter().all(String::is_empty));
+        if !(is_empty && writes.is_empty()) {
+            self.add(if is_empty { Vec::new() } else { words }, writes, own, &input, at);
+        }
+    }
+
+    fn compound(&mut self, compound: &CompoundCommand, source: &str, fed_by: &[usize]) {
+        match compound {
+            CompoundCommand::If(branch) => {
+                self.sequence(&branch.condition, source, fed_by);
+                self.sequence(&branch.then_branch, source, fed_by);
+                for (condition, body) in &branch.elif_branches {
+                    self.sequence(condition, source, fed_by);
+                    self.sequence(body, source, fed_by);
+                }
+                if let Some(body) = &branch.else_branch {
+                    self.sequence(body, source, fed_by);
+                }
+            }
+            CompoundCommand::For(turns) => {
+                let mut known = Variable::default();
+                for word in turns.words.iter().flatten() {
+                    let texts = self.word(word, source, &mut known.fed_by);
+                    known.texts.extend(texts);
+                }
+                for target in &turns.targets {
+                    if let Some(name) = &target.name {
+                        self.learn(name.as_str(), &known.texts, &known.fed_by);
+                    }
+                }
+                self.sequence(&turns.body, source, fed_by);
+            }
+            CompoundCommand::While(turns) => {
+                self.sequence(&turns.condition, source, fed_by);
+                self.sequence(&turns.body, source, fed_by);
+            }
+            CompoundCommand::Until(turns) => {
+                self.sequence(&turns.condition, source, fed_by);
+                self.sequence(&turns.body, source, fed_by);
+            }
+            CompoundCommand::Case(case) => {
+                self.word(&case.word, source, &mut Vec::new());
+                for item in &case.cases {
+                    self.sequence(&item.body, source, fed_by);
+                }
+            }
+            CompoundCommand::Subshell(body) => {
+                let outside = (self.folder.clone(), std::mem::replace(&mut self.is_tried, true));
+                self.sequence(body, source, fed_by);
+                (self.folder, self.is_tried) = outside;
+            }
+            CompoundCommand::BraceGroup(body) => self.sequence(body, source, fed_by),
+            CompoundCommand::Time(time) => {
+                if let Some(command) = &time.command {
+                    self.statement(command, source, fed_by);
+                }
+            }
+            CompoundCommand::Select(turns) => self.sequence(&turns.body, source, fed_by),
+            CompoundCommand::ArithmeticFor(turns) => self.sequence(&turns.body, source, fed_by),
+            CompoundCommand::Coproc(other) => self.statement(&other.body, source, fed_by),
+            CompoundCommand::Repeat(turns) => self.sequence(&turns.body, source, fed_by),
+            CompoundCommand::Foreach(turns) => self.sequence(&turns.body, source, fed_by),
+            CompoundCommand::Always(both) => {
+                self.sequence(&both.body, source, fed_by);
+                self.sequence(&both.always_body, source, fed_by);
+            }
+            CompoundCommand::Arithmetic(_) | CompoundCommand::Conditional(_) => {}
+        }
+    }
+
+    fn builtin(&mut self, builtin: &BuiltinCommand, source: &str, fed_by: &mut Vec<usize>) -> Vec<Word> {
+        let (name, given) = match builtin {
+            BuiltinCommand::Break(it) => ("break", &it.depth),
+            BuiltinCommand::Continue(it) => ("continue", &it.depth),
+            BuiltinCommand::Return(it) => ("return", &it.code),
+            BuiltinCommand::Exit(it) => ("exit", &it.code),
+        };
+        let mut words = vec![vec![name.to_owned()]];
+        words.extend(given.iter().map(|word| self.word(word, source, fed_by)));
+        words
+    }
+
+    fn assignments(&mut self, assignments: &[Assignment], source: &str) {
+        for assignment in assignments {
+            if let AssignmentValue::Scalar(word) = &assignment.value {
+                let mut fed_by = Vec::new();
+                let texts = self.word(word, source, &mut fed_by);
+                self.learn(assignment.target.name.as_str(), &texts, &fed_by);
+            }
+        }
+    }
+
+    /// Whatever a variable is set to somewhere, it may be everywhere.
+    fn learn(&mut self, name: &str, texts: &[String], fed_by: &[usize]) {
+        let known = self.names.entry(name.to_owned()).or_default();
+        if known.texts.len() + texts.len() <= MOST_CHOICES {
+            known.texts.extend_from_slice(texts);
+        }
+        known.fed_by.extend_from_slice(fed_by);
+    }
+
+    fn redirect(
+        &mut self,
+        redirect: &Redirect,
+        source: &str,
+        fed_by: &mut Vec<usize>,
+        writes: &mut Vec<Word>,
+        input: &mut Vec<String>,
+    ) {
+        match &redirect.target {
+            RedirectTarget::Word(word) => {
+                let target = self.word(word, source, fed_by);
+                let is_copy = |text: &String| text == "-" || text.bytes().all(|byte| byte.is_ascii_digit());
+                match redirect.kind {
+                    RedirectKind::Output
+                    | RedirectKind::Clobber
+                    | RedirectKind::Append
+                    | RedirectKind::ReadWrite
+                    | RedirectKind::OutputBoth => writes.push(target),
+                    RedirectKind::DupOutput if !target.iter().all(is_copy) => writes.push(target),
+                    RedirectKind::HereString => input.extend(target),
+                    _ => {}
+                }
+            }
+            RedirectTarget::Heredoc(here) => {
+                input.push(here.body.render(source));
+                for part in &here.body.parts {
+                    if let HeredocBodyPart::CommandSubstitution { body, .. } = &part.kind {
+                        self.sequence(body, source, &[]);
+                    }
+                }
+            }
+        }
+    }
+
+    /// Adds a command, and what it carries out.
+    fn add(
+        &mut self,
+        words: Vec<Word>,
+        writes: Vec<Word>,
+        fed_by: Vec<usize>,
+        input: &[String],
+        at: Range<usize>,
+    ) {
+        let behind = behind(&words);
+        let takes_words = words.first().is_some_and(|name| own_name(&name[0]) == "xargs");
+        let simple = Simple {
+            words,
+            writes,
+            fed_by: fed_by.clone(),
+            folder: self.folder.clone(),
+            dialect: self.dialect,
+            is_tried: self.is_tried,
+            host: self.host.clone(),
+            at: at.clone(),
+        };
+        if let [name, folder] = simple.words.as_slice()
+            && name[0] == "cd"
+        {
+            let folder = folder[0].as_str();
+            self.folder = (folder.starts_with('/') && !folder.contains(is_mark)).then(|| folder.into());
+        }
+        self.commands.push(simple);
+        for behind in behind {
+            match behind {
+                WrappedCommand::Words(mut words) => {
+                    let printed = fed_by.last().and_then(|last| self.printed(*last));
+                    if let Some(printed) = printed.filter(|_| takes_words) {
+                        fill_in(&mut words, &printed);
+                    }
+                    self.add(words, Vec::new(), fed_by.clone(), input, at.clone());
+                }
+                WrappedCommand::Text(texts, dialect) => {
+                    for text in &texts {
+                        self.inner(text, dialect, &fed_by, at.clone());
+                    }
+                }
+                WrappedCommand::Elsewhere(host, text) => {
+                    let here = self.host.replace(host.as_str().into());
+                    self.inner(&text, Dialect::Other, &[], at.clone());
+                    self.host = here;
+                }
+                WrappedCommand::Input(dialect) => {
+                    let printed = fed_by.last().and_then(|last| self.printed(*last));
+                    for text in input.iter().chain(&printed) {
+                        self.inner(text, dialect, &[], at.clone());
+                    }
+                }
+            }
+        }
+    }
+
+    /// What `echo` or `printf` prints.
+    fn printed(&self, command: usize) -> Option<String> {
+        let words = &self.commands.get(command)?.words;
+        let (name, rest) = words.split_first()?;
+        matches!(own_name(&name[0]), "echo" | "printf").then(|| {
+            let words: Vec<&str> = rest.iter().map(|word| word[0].as_str()).collect();
+            words.join(" ")
+        })
+    }
+
+    /// Reads the text of a shell that a command begins. One that cannot be read does nothing.
+    fn inner(&mut self, text: &str, dialect: Dialect, fed_by: &[usize], at: Range<usize>) {
+        if self.depth >= DEEPEST || self.commands.len() >= MOST_COMMANDS {
+            return;
+        }
+        let outer = (self.dialect, self.within.replace(at.clone()));
+        if dialect != Dialect::Same {
+            self.dialect = dialect;
+        }
+        self.depth += 1;
+        if let Some(words) = plain_words(text) {
+            self.plain(&words, at, fed_by);
+        } else {
+            let parsed = parse(text);
+            self.sequence(&parsed.file.body, text, fed_by);
+        }
+        self.depth -= 1;
+        (self.dialect, self.within) = outer;
+    }
+
+    fn plain(&mut self, words: &[String], at: Range<usize>, fed_by: &[usize]) {
+        let words = words.iter().map(|word| {
+            let mut choices = vec![String::new()];
+            self.append(&mut choices, word);
+            choices
+        });
+        let words = words.collect();
+        self.add(words, Vec::new(), fed_by.to_vec(), &[], at);
+    }
+
+    /// All that a word may be; the commands whose output is in it go to `fed_by`.
+    fn word(&mut self, word: &Written, source: &str, fed_by: &mut Vec<usize>) -> Word {
+        let mut choices = vec![String::new()];
+        self.parts(&word.parts, source, false, &mut choices, fed_by);
+        choices
+    }
+
+    fn parts(
+        &mut self,
+        parts: &[WordPartNode],
+        source: &str,
+        is_quoted: bool,
+        choices: &mut Word,
+        fed_by: &mut Vec<usize>,
+    ) {
+        for part in parts {
+            match &part.kind {
+                WordPart::Literal(literal) => {
+                    let text = literal.as_str(source, part.span);
+                    if !is_quoted {
+                        let at = self
+                            .within
+                            .as_ref()
+                            .map_or(part.span.start.offset(), |within| within.start);
+                        self.look_alikes.extend(find_look_alike(text, at));
+                    }
+                    self.append(choices, &literal_text(literal, source, part.span, is_quoted));
+                }
+                WordPart::SingleQuoted { value, .. } => self.append(choices, value.slice(source)),
+                WordPart::DoubleQuoted { parts, .. } => self.parts(parts, source, true, choices, fed_by),
+                WordPart::Variable(name) => self.variable(name.as_str(), choices, fed_by),
+                WordPart::Parameter(parameter) => self.parameter(parameter, source, choices, fed_by),
+                WordPart::CommandSubstitution { body, .. } | WordPart::ProcessSubstitution { body, .. } => {
+                    let first = self.commands.len();
+                    let folder = self.folder.clone();
+                    self.sequence(body, source, &[]);
+                    self.folder = folder;
+                    fed_by.extend(first..self.commands.len());
+                    self.append_unknown(choices);
+                }
+                _ => self.append_unknown(choices),
+            }
+        }
+    }
+
+    /// `${name}` and `${name:-otherwise}`.
+    fn parameter(
+        &mut self,
+        parameter: &ParameterExpansion,
+        source: &str,
+        choices: &mut Word,
+        fed_by: &mut Vec<usize>,
+    ) {
+        match parameter.bourne() {
+            Some(BourneParameterExpansion::Access { reference }) => {
+                self.variable(reference.name.as_str(), choices, fed_by);
+            }
+            Some(BourneParameterExpansion::Operation {
+                operator,
+                operand_word_ast: Some(otherwise),
+                ..
+            }) if matches!(**operator, ParameterOp::UseDefault | ParameterOp::AssignDefault) => {
+                let otherwise = self.word(otherwise, source, fed_by);
+                append_one_of(choices, &otherwise);
+            }
+            _ => self.append_unknown(choices),
+        }
+    }
+
+    fn variable(&self, name: &str, choices: &mut Word, fed_by: &mut Vec<usize>) {
+        let known = self.names.get(name);
+        fed_by.extend(known.iter().flat_map(|known| &known.fed_by));
+        match known.filter(|known| !known.texts.is_empty()) {
+            Some(known) => append_one_of(choices, &known.texts),
+            None => self.append_unknown(choices),
+        }
+    }
+
+    fn append_unknown(&self, choices: &mut Word) {
+        choices.iter_mut().for_each(|choice| choice.push(UNKNOWN));
+    }
+
+    /// Appends a text; a mark in it is all that its value may be.
+    fn append(&self, choices: &mut Word, text: &str) {
+        for piece in text.split_inclusive(is_mark) {
+            let mark = piece.chars().next_back().filter(|last| is_mark(*last));
+            match mark.and_then(|mark| Some((mark, self.values.value(mark)?))) {
+                Some((mark, known)) => {
+                    let before = &piece[..piece.len() - mark.len_utf8()];
+                    choices.iter_mut().for_each(|choice| choice.push_str(before));
+                    append_one_of(choices, known);
+                }
+                None => choices.iter_mut().for_each(|choice| choice.push_str(piece)),
+            }
+        }
+    }
+}
+
+/// Gives a command behind `xargs` the words that come in: each may stand where they go.
+fn fill_in(words: &mut Vec<Word>, printed: &str) {
+    let given: Word = printed.split_whitespace().map(str::to_owned).collect();
+    match words.iter_mut().find(|word| word[0] == "{}") {
+        _ if given.is_empty() => {}
+        Some(place) => *place = given,
+        None => words.push(given),
+    }
+}
+
+fn append_one_of(choices: &mut Word, known: &[String]) {
+    if choices.len().saturating_mul(known.len()) > MOST_CHOICES {
+        choices.iter_mut().for_each(|choice| choice.push(UNKNOWN));
+        return;
+    }
+    if let [one] = known {
+        choices.iter_mut().for_each(|choice| choice.push_str(one));
+        return;
+    }
+    let both = |choice: &String| {
+        known
+            .iter()
+            .map(|word| format!("{choice}{word}"))
+            .collect::<Vec<_>>()
+    };
+    *choices = choices.iter().flat_map(both).collect();
+}
+
+/// A literal without the backslashes that a shell removes; the parser has removed them from some.
+pub(super) fn literal_text<'t>(
+    literal: &'t LiteralText,
+    source: &'t str,
+    at: Span,
+    is_quoted: bool,
+) -> Cow<'t, str> {
+    let text = literal.as_str(source, at);
+    if !matches!(literal, LiteralText::Source) || !text.contains('\\') {
+        return text.into();
+    }
+    let mut read = String::with_capacity(text.len());
+    let mut letters = text.chars();
+    while let Some(letter) = letters.next() {
+        if letter != '\\' {
+            read.push(letter);
+            continue;
+        }
+        match letters.next() {
+            Some('\n') => {}
+            Some(next) if !is_quoted || "$`\"\\".contains(next) => read.push(next),
+            Some(next) => read.extend(['\\', next]),
+            None => read.push('\\'),
+        }
+    }
+    read.into()
+}

@@ -1,0 +1,257 @@
+//! Whether a `|` or `;` hides that the command before it failed.
+
+use shuck_ast::{
+    Assignment, AssignmentValue, BinaryOp, BuiltinCommand, Command, CompoundCommand, SimpleCommand, Stmt,
+    StmtSeq, StmtTerminator, Word, WordPart,
+};
+
+use super::own_name;
+
+/// Words by which a shell's own blocks begin; a `;` in them parts no commands.
+const BLOCKS: [&str; 5] = ["if", "for", "while", "case", "until"];
+
+/// Commands that do not fail, or whose failure changes nothing for the next one.
+const HARMLESS: [&str; 14] = [
+    ":", "echo", "printf", "true", "yes", "set", "shift", "unset", "umask", "trap", "sleep", "exit",
+    "return", "wait",
+];
+
+/// The first sign that hides a status, and where it stands.
+pub(super) fn find_hidden_status(body: &StmtSeq, source: &str) -> Option<(&'static str, usize)> {
+    let has_blocks = source.split([' ', ';', '\n']).any(|word| BLOCKS.contains(&word));
+    match first_sign(source)? {
+        ';' if has_blocks => return None,
+        _ => {}
+    }
+    let mut scan = StatusScan {
+        source,
+        has_blocks,
+        stops_at_failure: false,
+        found: None,
+    };
+    scan.sequence(body);
+    scan.found
+}
+
+/// The first `|` or `;` outside of quotes that parts commands.
+fn first_sign(text: &str) -> Option<char> {
+    let mut quotes = Quotes::default();
+    let mut letters = text.char_indices().peekable();
+    while let Some((at, letter)) = letters.next() {
+        if quotes.take(letter) {
+            continue;
+        }
+        let is_doubled =
+            matches!(letter, '|' | ';') && letters.next_if(|(_, next)| *next == letter).is_some();
+        let is_last = letter == ';' && text[at + 1..].trim().is_empty();
+        if matches!(letter, '|' | ';') && !is_doubled && !is_last {
+            return Some(letter);
+        }
+    }
+    None
+}
+
+/// What quotes a shell would be in, read from the start of a command.
+#[derive(Debug, Default)]
+pub(crate) struct Quotes {
+    inside: Option<char>,
+    is_escaped: bool,
+}
+
+impl Quotes {
+    /// Reads a letter; says whether it is a quote, or text because of one.
+    pub(crate) fn take(&mut self, letter: char) -> bool {
+        if std::mem::take(&mut self.is_escaped) {
+            return true;
+        }
+        match (self.inside, letter) {
+            (Some('"') | None, '\\') => self.is_escaped = true,
+            (Some(quote), letter) if letter == quote => self.inside = None,
+            (Some(_), _) => {}
+            (None, '\'' | '"') => self.inside = Some(letter),
+            (None, _) => return false,
+        }
+        true
+    }
+
+    /// Whether what follows stands in quotes.
+    pub(crate) fn are_open(&self) -> bool {
+        self.inside.is_some()
+    }
+}
+
+struct StatusScan<'s> {
+    source: &'s str,
+    has_blocks: bool,
+    /// After `set -e`.
+    stops_at_failure: bool,
+    found: Option<(&'static str, usize)>,
+}
+
+impl StatusScan<'_> {
+    fn sequence(&mut self, body: &StmtSeq) {
+        let ends_badly = body.last().is_some_and(|last| self.ends_badly(last));
+        for (index, statement) in body.iter().enumerate() {
+            self.statement(statement);
+            if self.found.is_some() {
+                return;
+            }
+            self.stops_at_failure |= self.sets_stop(statement);
+            let Some(next) = body.as_slice().get(index + 1) else {
+                return;
+            };
+            let is_parted = statement.terminator == Some(StmtTerminator::Semicolon) && !self.has_blocks;
+            let is_seen = self.stops_at_failure || ends_badly || next.span.slice(self.source).contains("$?");
+            if is_parted && !is_seen && self.loses(statement) {
+                let at = statement
+                    .terminator_span
+                    .map_or(statement.span.end, |sign| sign.start);
+                self.found = Some((";", at.offset()));
+                return;
+            }
+        }
+    }
+
+    /// Looks into a statement.
+    fn statement(&mut self, statement: &Stmt) {
+        match &statement.command {
+            Command::Simple(simple) => {
+                self.assignments(&simple.assignments);
+                simple.args.iter().for_each(|word| self.word(word));
+            }
+            Command::Decl(declared) => self.assignments(&declared.assignments),
+            Command::Binary(binary) => {
+                self.statement(&binary.left);
+                let is_pipe = matches!(binary.op, BinaryOp::Pipe | BinaryOp::PipeAll);
+                if self.found.is_none() && is_pipe && self.loses(&binary.left) {
+                    self.found = Some(("|", binary.op_span.start.offset()));
+                }
+                if self.found.is_none() {
+                    self.statement(&binary.right);
+                }
+            }
+            Command::Compound(compound) => self.compound(compound),
+            Command::Function(function) => self.statement(&function.body),
+            Command::Builtin(_) | Command::AnonymousFunction(_) => {}
+        }
+    }
+
+    fn compound(&mut self, compound: &CompoundCommand) {
+        let mut bodies: Vec<&StmtSeq> = Vec::new();
+        match compound {
+            CompoundCommand::Subshell(body) | CompoundCommand::BraceGroup(body) => bodies.push(body),
+            CompoundCommand::If(branch) => {
+                bodies.extend([&branch.condition, &branch.then_branch]);
+                bodies.extend(
+                    branch
+                        .elif_branches
+                        .iter()
+                        .flat_map(|(condition, body)| [condition, body]),
+                );
+                bodies.extend(&branch.else_branch);
+            }
+            CompoundCommand::For(turns) => bodies.push(&turns.body),
+            CompoundCommand::While(turns) => bodies.extend([&turns.condition, &turns.body]),
+            CompoundCommand::Until(turns) => bodies.extend([&turns.condition, &turns.body]),
+            CompoundCommand::Case(case) => bodies.extend(case.cases.iter().map(|item| &item.body)),
+            CompoundCommand::Time(time) => {
+                if let Some(command) = &time.command {
+                    self.statement(command);
+                }
+            }
+            _ => {}
+        }
+        for body in bodies {
+            if self.found.is_none() {
+                self.sequence(body);
+            }
+        }
+    }
+
+    fn assignments(&mut self, assignments: &[Assignment]) {
+        for assignment in assignments {
+            if let AssignmentValue::Scalar(word) = &assignment.value {
+                self.word(word);
+            }
+        }
+    }
+
+    /// What is put in between quotes is text, as it has always been.
+    fn word(&mut self, word: &Word) {
+        for part in &word.parts {
+            if let WordPart::CommandSubstitution { body, .. } = &part.kind
+                && self.found.is_none()
+            {
+                self.sequence(body);
+            }
+        }
+    }
+
+    /// Whether a statement may fail in a way that nobody sees when another one follows.
+    fn loses(&self, statement: &Stmt) -> bool {
+        match &statement.command {
+            Command::Simple(simple) => match self.name(simple) {
+                Some(name) if name.is_empty() => simple.assignments.iter().any(has_command),
+                Some(name) => !HARMLESS.contains(&own_name(&name)),
+                None => true,
+            },
+            Command::Decl(declared) => declared.assignments.iter().any(has_command),
+            Command::Builtin(_) | Command::Function(_) => false,
+            Command::Binary(binary) => match binary.op {
+                BinaryOp::And => self.loses(&binary.left) || self.loses(&binary.right),
+                // `a || b` sees that a failed.
+                BinaryOp::Or | BinaryOp::Pipe | BinaryOp::PipeAll => self.loses(&binary.right),
+            },
+            Command::Compound(CompoundCommand::Subshell(body) | CompoundCommand::BraceGroup(body)) => {
+                body.last().is_some_and(|last| self.loses(last))
+            }
+            Command::Compound(_) | Command::AnonymousFunction(_) => true,
+        }
+    }
+
+    fn name(&self, simple: &SimpleCommand) -> Option<String> {
+        simple
+            .name
+            .try_static_text(self.source)
+            .map(|name| name.into_owned())
+    }
+
+    /// `exit 1`, after which no success can be reported.
+    fn ends_badly(&self, statement: &Stmt) -> bool {
+        let code = match &statement.command {
+            Command::Builtin(BuiltinCommand::Exit(exit)) => exit.code.as_ref(),
+            Command::Builtin(BuiltinCommand::Return(end)) => end.code.as_ref(),
+            Command::Simple(simple) => return self.name(simple).as_deref() == Some("false"),
+            _ => None,
+        };
+        code.is_some_and(|code| !matches!(code.span.slice(self.source), "0" | "$?" | "\"$?\""))
+    }
+
+    /// `set -e`.
+    fn sets_stop(&self, statement: &Stmt) -> bool {
+        let Command::Simple(simple) = &statement.command else {
+            return false;
+        };
+        let mut options = simple.args.iter().map(|word| word.span.slice(self.source));
+        self.name(simple).as_deref() == Some("set")
+            && options.any(|option| {
+                let letters = option
+                    .strip_prefix('-')
+                    .filter(|letters| !letters.starts_with('-'));
+                option == "errexit" || letters.is_some_and(|letters| letters.contains('e'))
+            })
+    }
+}
+
+fn has_command(assignment: &Assignment) -> bool {
+    match &assignment.value {
+        AssignmentValue::Scalar(word) => word.parts.iter().any(|part| match &part.kind {
+            WordPart::CommandSubstitution { .. } => true,
+            WordPart::DoubleQuoted { parts, .. } => parts
+                .iter()
+                .any(|part| matches!(part.kind, WordPart::CommandSubstitution { .. })),
+            _ => false,
+        }),
+        AssignmentValue::Compound(_) => false,
+    }
+}

@@ -1,0 +1,124 @@
+//! The table of simulated programs, and how long each takes.
+
+use std::time::Duration;
+
+use super::pstorage::{client_tools, tool};
+use super::tools::{copies, edits, filters, host, network, packages, services, trees};
+use super::world::World;
+use crate::transport::Outcome;
+
+/// A program in the middle of its work.
+#[derive(Debug, Clone)]
+pub(super) struct Task {
+    pub host: usize,
+    /// The program and its arguments.
+    pub words: Vec<String>,
+    pub input: String,
+    /// How often it was asked before.
+    pub stage: u32,
+    pub began: Duration,
+}
+
+/// How far a program has come.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Progress {
+    /// It has ended.
+    Done(Outcome),
+    /// It is to be asked again after a while.
+    Wait(Duration),
+    /// The simulation does not know what it does.
+    Unknown,
+}
+
+impl Task {
+    /// The arguments.
+    pub fn arguments(&self) -> Vec<&str> {
+        self.words.iter().skip(1).map(String::as_str).collect()
+    }
+
+    /// Whether the program has not yet taken its time.
+    pub fn is_first(&self) -> bool {
+        self.stage == 0
+    }
+}
+
+/// An outcome without a word.
+pub(super) fn quiet(status: i32) -> Progress {
+    Progress::Done(Outcome::of(status, String::new(), String::new()))
+}
+
+/// A good outcome that prints.
+pub(super) fn print(output: impl Into<String>) -> Progress {
+    Progress::Done(Outcome::of(0, output.into(), String::new()))
+}
+
+/// A bad outcome that complains.
+pub(super) fn complain(status: i32, errors: impl Into<String>) -> Progress {
+    let mut errors = errors.into();
+    errors.push('\n');
+    Progress::Done(Outcome::of(status, String::new(), errors))
+}
+
+impl World {
+    /// Asks a program how far it has come.
+    pub fn ask_program(&mut self, task: &Task) -> Progress {
+        let name = task.words.first().map_or("", String::as_str);
+        if let Some(script) = name.strip_prefix("/etc/init.d/") {
+            let words = ["service".to_owned(), script.to_owned()].into_iter();
+            let words = words.chain(task.words.iter().skip(1).cloned()).collect();
+            return self.ask_program(&Task {
+                words,
+                ..task.clone()
+            });
+        }
+        let name = name.rsplit('/').next().unwrap_or(name);
+        let is_filter = filters::NAMES.contains(&name);
+        if is_filter && !(name == "cat" && task.words.len() > 1) {
+            return filters::filter(name, task);
+        }
+        let cost = cost_of(name, &task.words);
+        if task.is_first() {
+            return Progress::Wait(cost);
+        }
+        match name {
+            "service" => services::run_service(self, task),
+            "systemctl" => services::run_systemctl(self, task),
+            "chkconfig" => services::run_chkconfig(self, task),
+            "pstorage" | "vstorage" => tool::run_storage(self, task),
+            "pstorage-mount" | "vstorage-mount" => services::run_mount_helper(self, task),
+            "shaman" => client_tools::run_shaman(self, task),
+            "pstorage-iscsi" | "vstorage-iscsi" => client_tools::run_iscsi(self, task),
+            "yum" | "dnf" | "apt" | "apt-get" | "zypper" => packages::run_manager(self, task),
+            "rpm" => packages::run_rpm(self, task),
+            "simulated-services" => print(self.write_declared()),
+            "ip" | "ifup" | "ifdown" | "ifconfig" => network::run_network(self, task, name),
+            "cp" | "mv" | "ln" | "sed" | "tee" | "truncate" | "chmod" | "chown" | "install" | "rmdir" => {
+                edits::edit(self, task, name)
+            }
+            "diff" | "sha256sum" | copies::LOOK => copies::run(self, task, name),
+            trees::TREE => trees::run(self, task),
+            _ => host::run_tool(self, task, name),
+        }
+    }
+}
+
+/// How long a program takes when nothing holds it up.
+fn cost_of(name: &str, words: &[String]) -> Duration {
+    let has = |word: &str| words.iter().any(|given| given == word);
+    let milliseconds = match name {
+        "service" | "systemctl" if has("restart") => 1_500,
+        "service" | "systemctl" if has("start") || has("stop") => 2_000,
+        "yum" | "dnf" | "apt" | "apt-get" | "zypper" => {
+            let changes = ["update", "install", "upgrade", "dist-upgrade"]
+                .iter()
+                .any(|word| has(word));
+            if changes { 60_000 } else { 3_000 }
+        }
+        "pstorage" | "vstorage" if has("stat") || has("top") => 50,
+        "pstorage" | "vstorage" => 300,
+        "smartctl" | "mount" | "umount" | "fuser" => 200,
+        "sleep" => return host::read_sleep(words),
+        _ => 50,
+    };
+    Duration::from_millis(milliseconds)
+}

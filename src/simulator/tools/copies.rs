@@ -1,0 +1,123 @@
+//! What copies of files are made with: `sha256sum`, `stat`, and the look of the module `files`.
+
+use std::fs::File;
+use std::io::Read;
+use std::path::Path;
+
+use data_encoding::HEXLOWER;
+use sha2::{Digest, Sha256};
+use similar::TextDiff;
+
+use crate::simulator::command::{Progress, Task, complain, print, quiet};
+use crate::simulator::world::World;
+use crate::transport::Outcome;
+
+/// The name by which the module `files` calls its look.
+pub(in crate::simulator) const LOOK: &str = "quorate-look";
+/// The largest file that is kept as it is, in bytes.
+const LARGEST: u64 = 1 << 20;
+/// How a file begins of which only the hash is kept: it is large, or no text.
+const HASHED: &str = "(sha256) ";
+
+/// A file of the machine that really runs the script, as a simulated node keeps it; none where it cannot be read.
+pub(in crate::simulator) fn read_real(path: &Path) -> Option<String> {
+    let mut file = File::open(path).ok()?;
+    let mut bytes = Vec::new();
+    (&mut file).take(LARGEST + 1).read_to_end(&mut bytes).ok()?;
+    if bytes.len() as u64 <= LARGEST {
+        match String::from_utf8(bytes) {
+            Ok(text) => return Some(text),
+            Err(other) => bytes = other.into_bytes(),
+        }
+    }
+    let mut hash = Sha256::new();
+    while !bytes.is_empty() {
+        hash.update(&bytes);
+        bytes.clear();
+        (&mut file).take(LARGEST).read_to_end(&mut bytes).ok()?;
+    }
+    Some(format!("{HASHED}{}", HEXLOWER.encode(&hash.finalize())))
+}
+
+pub(super) fn hash(text: &str) -> String {
+    match text.strip_prefix(HASHED) {
+        Some(known) => known.to_owned(),
+        None => HEXLOWER.encode(&Sha256::digest(text)),
+    }
+}
+
+/// Runs one of these programs.
+pub(in crate::simulator) fn run(world: &World, task: &Task, name: &str) -> Progress {
+    let arguments = task.arguments();
+    match (name, &arguments[..]) {
+        (LOOK, [target, file, sum, mode, owner, wanted, node]) => {
+            look(world, task.host, [target, file, sum, node], [mode, owner, wanted])
+        }
+        ("sha256sum", []) => print(format!("{}  -\n", hash(&task.input))),
+        ("sha256sum", ["-c"]) => {
+            let is_right = |line: &str| {
+                let (sum, path) = line.split_once("  ")?;
+                Some(hash(&world.read_file(task.host, path)?) == sum)
+            };
+            match task.input.lines().all(|line| is_right(line) == Some(true)) {
+                true => quiet(0),
+                false => complain(1, "sha256sum: WARNING: 1 computed checksum did NOT match"),
+            }
+        }
+        ("diff", ["-u", "-N", path, "-"]) => {
+            let former = world.read_file(task.host, path).unwrap_or_default();
+            let (status, text) = compare(&former, &task.input, path);
+            Progress::Done(Outcome::of(status, text, String::new()))
+        }
+        _ => Progress::Unknown,
+    }
+}
+
+/// Compares a file with the input, as `diff` does: its exit status and output.
+pub(super) fn compare(former: &str, input: &str, path: &str) -> (i32, String) {
+    if former.starts_with(HASHED) || input.starts_with(HASHED) {
+        return match former == input {
+            true => (0, String::new()),
+            false => (2, format!("Binary files {path} and - differ\n")),
+        };
+    }
+    let difference = TextDiff::from_lines(former, input);
+    let text = difference.unified_diff().header(path, "-").to_string();
+    (i32::from(!text.is_empty()), text)
+}
+
+/// What the look prints; nodes keep neither owners nor modes.
+fn look(
+    world: &World,
+    host: usize,
+    [target, file, sum, node]: [&str; 4],
+    [mode, owner, wanted]: [&str; 3],
+) -> Progress {
+    let name = file.rsplit('/').next().unwrap_or(file);
+    let target = match target.ends_with('/') {
+        true => format!("{target}{name}"),
+        false => target.to_owned(),
+    };
+    if world.is_directory(host, &target) {
+        return complain(
+            1,
+            format!("{target} is a folder: write {target}/ to copy into it"),
+        );
+    }
+    let state = match world.read_file(host, &target) {
+        None => "new",
+        Some(text) if hash(&text) == sum => "same",
+        Some(_) => "other",
+    };
+    let at = target.rfind('/').map_or(0, |at| at + 1);
+    let hidden = format!("{}.{}.{node}", &target[..at], &target[at..]);
+    let mut former = format!("{hidden}.old");
+    while world.read_file(host, &former).is_some() {
+        former.push_str(".old");
+    }
+    let owner = if owner.is_empty() { "0:0" } else { owner };
+    let mode = if wanted.is_empty() { mode } else { wanted };
+    print(format!(
+        "is {state}\nat {target}\nformer {former}\nnew {hidden}.new\nowner {owner}\nmode {mode}\n"
+    ))
+}

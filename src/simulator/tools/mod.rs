@@ -1,0 +1,11 @@
+//! The programs of a simulated node, by what they are about.
+
+pub(super) mod copies;
+pub(super) mod edits;
+mod files;
+pub(super) mod filters;
+pub(super) mod host;
+pub(super) mod network;
+pub(super) mod packages;
+pub(super) mod services;
+pub mod trees;

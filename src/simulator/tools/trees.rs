@@ -1,0 +1,182 @@
+//! What the module `files` does with folders. A simulated node keeps their files alone: no links, owners or modes.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use data_encoding::BASE64;
+use serde::{Deserialize, Serialize};
+
+use super::copies::{compare, hash, read_real};
+use crate::simulator::command::{Progress, Task, complain, print, quiet};
+use crate::simulator::world::{Host, World};
+
+/// The name by which the module `files` calls what it does with folders.
+pub(in crate::simulator) const TREE: &str = "quorate-tree";
+/// How the archive of a folder begins.
+const ARCHIVE: &str = "(archive) ";
+
+/// The files of a folder by their names in it.
+type Files = BTreeMap<String, String>;
+
+/// What a copy has replaced: the former files, none where there was no file, and the folders that it has made.
+#[derive(Serialize, Deserialize)]
+struct Former {
+    files: BTreeMap<String, Option<String>>,
+    folders: BTreeSet<String>,
+}
+
+/// The archive of a real folder, as simulated nodes take it; none where it cannot be read.
+pub fn read_archive(path: &Path) -> Option<String> {
+    let mut files = Files::new();
+    collect(path, "", &mut files)?;
+    Some(write_archive(&files))
+}
+
+fn collect(folder: &Path, above: &str, files: &mut Files) -> Option<()> {
+    for entry in folder.read_dir().ok()? {
+        let path = entry.ok()?.path();
+        let name = format!("{above}{}", path.file_name()?.to_string_lossy());
+        if path.is_symlink() {
+            continue;
+        }
+        match path.is_dir() {
+            true => collect(&path, &format!("{name}/"), files)?,
+            false => {
+                files.insert(name, read_real(&path)?);
+            }
+        }
+    }
+    Some(())
+}
+
+fn write_archive(files: &Files) -> String {
+    format!("{ARCHIVE}{}", write(files))
+}
+
+fn read_archived(text: &str) -> Files {
+    let files = text.strip_prefix(ARCHIVE);
+    files
+        .and_then(|files| serde_json::from_str(files).ok())
+        .unwrap_or_default()
+}
+
+fn write(value: &impl Serialize) -> String {
+    serde_json::to_string(value).expect("texts can be written")
+}
+
+fn hash_all(files: &Files) -> String {
+    let hashes: BTreeMap<&String, String> = files.iter().map(|(name, text)| (name, hash(text))).collect();
+    hash(&write(&hashes))
+}
+
+/// Runs it.
+pub(in crate::simulator) fn run(world: &mut World, task: &Task) -> Progress {
+    let host = task.host;
+    match task.arguments()[..] {
+        [_, "own", path, mode, ..] => tell_own(world, path, mode),
+        [_, "look", target, file, sum, _, node] => look(world, task, [target, file, sum, node]),
+        [_, "put", target, former, ..] => {
+            put(world, host, target, former, read_archived(&task.input));
+            quiet(0)
+        }
+        [_, "back", _, former] => {
+            take_back(&mut world.hosts[host], former);
+            quiet(0)
+        }
+        [_, "differ", target] => {
+            let files = read_archived(&task.input);
+            let differences = files.iter().map(|(name, text)| {
+                let path = format!("{target}/{name}");
+                compare(&world.read_file(host, &path).unwrap_or_default(), text, &path).1
+            });
+            print(differences.collect::<String>())
+        }
+        [_, "send", path] => print(write_archive(&world.hosts[host].files_in(path))),
+        _ => Progress::Unknown,
+    }
+}
+
+/// Describes a file or folder on the machine that runs the script.
+fn tell_own(world: &World, path: &str, mode: &str) -> Progress {
+    match world.read_own_file(Path::new(path)) {
+        None => complain(1, format!("there is no {path} on this machine")),
+        Some(text) if text.starts_with(ARCHIVE) && !mode.is_empty() => complain(
+            1,
+            format!("{path} is a folder, and its files keep their modes: leave out the mode"),
+        ),
+        Some(text) if text.starts_with(ARCHIVE) => {
+            let files = read_archived(&text);
+            let names: Vec<&String> = files.keys().collect();
+            let names = BASE64.encode(write(&names).as_bytes());
+            print(format!("folder {} - {names}\n", hash_all(&files)))
+        }
+        Some(text) => print(format!("file {} 644 -\n", hash(&text))),
+    }
+}
+
+fn look(world: &World, task: &Task, [target, file, sum, node]: [&str; 4]) -> Progress {
+    let name = file.rsplit('/').next().unwrap_or(file);
+    let target = match target.strip_suffix('/') {
+        _ if ["", ".", ".."].contains(&name) => target.trim_end_matches('/').to_owned(),
+        Some(above) => format!("{above}/{name}"),
+        None if target.rsplit('/').next() == Some(name) => target.to_owned(),
+        None => {
+            let why = format!(
+                "write {target}/ to copy the folder into it, or {file}/ to copy only what is in the folder"
+            );
+            return complain(1, why);
+        }
+    };
+    let names = BASE64.decode(task.input.as_bytes()).unwrap_or_default();
+    let names: Vec<String> = serde_json::from_slice(&names).unwrap_or_default();
+    let there = names.into_iter().filter_map(|name| {
+        let text = world.read_file(task.host, &format!("{target}/{name}"))?;
+        Some((name, text))
+    });
+    let state = match (world.is_directory(task.host, &target), hash_all(&there.collect())) {
+        (false, _) => "new",
+        (true, there) if there == sum => "same",
+        (true, _) => "other",
+    };
+    let at = target.rfind('/').map_or(0, |at| at + 1);
+    let mut former = format!("{}.{}.{node}.old", &target[..at], &target[at..]);
+    while !world.hosts[task.host].files_in(&former).is_empty() {
+        former.push_str(".old");
+    }
+    print(format!("is {state}\nat {target}\nformer {former}\n"))
+}
+
+fn put(world: &mut World, host: usize, target: &str, former: &str, files: Files) {
+    let mut folders = BTreeSet::from([target.to_owned()]);
+    for name in files.keys() {
+        let ends = name.match_indices('/').map(|(at, _)| &name[..at]);
+        folders.extend(ends.map(|folder| format!("{target}/{folder}")));
+    }
+    folders.retain(|folder| !world.is_directory(host, folder));
+    let node = &mut world.hosts[host];
+    node.directories.extend(folders.iter().cloned());
+    let replaced = files.into_iter().map(|(name, text)| {
+        let path = format!("{target}/{name}");
+        (path.clone(), node.files.insert(path, text))
+    });
+    let former_files = replaced.collect();
+    let kept = write(&Former {
+        files: former_files,
+        folders,
+    });
+    node.files.insert(format!("{former}/whole"), kept);
+}
+
+fn take_back(node: &mut Host, former: &str) {
+    let kept = node.files.remove(&format!("{former}/whole"));
+    let Some(kept) = kept.and_then(|kept| serde_json::from_str::<Former>(&kept).ok()) else {
+        return;
+    };
+    for (path, text) in kept.files {
+        match text {
+            Some(text) => node.files.insert(path, text),
+            None => node.files.remove(&path),
+        };
+    }
+    node.directories.retain(|folder| !kept.folders.contains(folder));
+}

@@ -1,0 +1,14 @@
+//! What is true of a simulated cluster, and how commands and time change it.
+
+mod declared;
+mod fingerprint;
+mod host;
+mod inspection;
+mod service;
+mod state;
+
+pub(super) use host::{Host, Process, lies_under};
+pub use inspection::{ChunkServerInspection, Inspection, MetadataInspection, NodeInspection};
+pub(super) use service::{is_modelled, process_of};
+pub use state::PassedOver;
+pub(super) use state::{Due, PRIOR_UPTIME, World};
