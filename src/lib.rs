@@ -31,7 +31,9 @@
 
 pub mod check;
 pub mod cli;
+mod complete;
 pub mod diagnostic;
+mod driver;
 pub mod evaluate;
 pub mod expand;
 pub mod guard;

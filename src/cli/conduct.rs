@@ -9,12 +9,13 @@ use super::arguments::{Color, Format, LockFlags, ReportFlags, SshFlags};
 use super::exit::{Exit, Stop};
 use super::streams::{Output, error_style, is_coloured, is_live, say};
 use crate::diagnostic::Style;
+use crate::driver::{
+    ConnectionOptions, Interrupted, JournaledRun, LockOptions, Setting, describe_self, output_folder,
+    write_now,
+};
 use crate::journal::{OverriddenFinding, Recorder};
 use crate::plan::Plan;
-use crate::project::{
-    ConnectionOptions, Interrupted, JournaledRun, LockOptions, Project, ProjectError, Setting, describe_self,
-    output_folder, write_now,
-};
+use crate::project::{Project, ProjectError};
 use crate::rehearsal::describe_passed_over;
 use crate::report::{Detail, JsonRecorder, LiveReport, LiveView, ReportStyle, RunName};
 use crate::run::{Ending, RunOptions};

@@ -1,8 +1,8 @@
 use super::arguments::{Color, Format, HistoryFlags};
 use super::exit::{Exit, Stop};
 use super::streams::{is_coloured, print, say};
+use crate::driver::{journal_folder, load_accounts};
 use crate::journal::Account;
-use crate::project::{journal_folder, load_accounts};
 use crate::report::{describe_history, write_history};
 
 /// Lists the runs that were kept, the newest first.

@@ -9,8 +9,9 @@ use super::exit::{Exit, Stop};
 use super::prepare::{PlanRequest, open_or_simulate, prepare_plan};
 use super::streams::{error_style, print, say};
 use crate::diagnostic::Style;
+use crate::driver::{NOT_SEEN, RehearsalOptions, catch_interrupt};
 use crate::plan::Plan;
-use crate::project::{InventoryChoice, NOT_SEEN, Project, ProjectError, RehearsalOptions, catch_interrupt};
+use crate::project::{InventoryChoice, Project, ProjectError};
 use crate::rehearsal::{
     Coverage, Effort, Finding, Rehearsal, Schedule, describe_coverage, tell_finding, write_coverage_json,
     write_finding_json,

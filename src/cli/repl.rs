@@ -5,7 +5,8 @@ use super::arguments::{Color, ReplFlags, RunFlags, RunbookFlags};
 use super::exit::{Exit, Stop};
 use super::run::{check_ssh_config, run_script};
 use super::streams::{is_coloured, is_live, say};
-use crate::project::{InventoryChoice, history_file};
+use crate::driver::history_file;
+use crate::project::InventoryChoice;
 use crate::repl::{PromptOptions, converse};
 
 /// Whether somebody sits there to talk with.

@@ -11,11 +11,11 @@ use super::run::{check_answers, check_ssh_config, read_answers};
 use super::show::find_run;
 use super::streams::{error_style, print, say};
 use crate::diagnostic::Style;
-use crate::journal::{Account, RunState};
-use crate::project::{
-    ConnectionOptions, Interrupted, Project, StepMark, ask_person, export_run, import_run, load_accounts,
-    write_export,
+use crate::driver::{
+    ConnectionOptions, Interrupted, StepMark, ask_person, export_run, import_run, load_accounts, write_export,
 };
+use crate::journal::{Account, RunState};
+use crate::project::Project;
 use crate::report::neutralise_text;
 use crate::run::RunOptions;
 use crate::transport::{Answers, Question, QuestionKind, StepPath};

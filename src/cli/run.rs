@@ -7,9 +7,10 @@ use super::exit::{Exit, Stop};
 use super::prepare::{PlanRequest, prepare_plan};
 use super::streams::error_style;
 use crate::diagnostic::{Problems, Style, nearest};
+use crate::driver::RunArguments;
 use crate::messages;
 use crate::plan::Plan;
-use crate::project::{InventoryChoice, Project, RunArguments};
+use crate::project::{InventoryChoice, Project};
 use crate::run::RunOptions;
 use crate::transport::Answers;
 

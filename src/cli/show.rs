@@ -3,8 +3,8 @@ use super::exit::{Exit, Stop};
 use super::history::sort_newest_first;
 use super::streams::{is_coloured, print, say};
 use crate::diagnostic::nearest;
+use crate::driver::{journal_folder, load_accounts, verify_journal};
 use crate::journal::{Account, SealState};
-use crate::project::{journal_folder, load_accounts, verify_journal};
 use crate::report::{Detail, ReportStyle, describe_account, write_account, write_html, write_markdown};
 
 /// Most names that are told of at once.

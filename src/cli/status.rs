@@ -4,10 +4,11 @@ use super::arguments::{Color, Format, StatusFlags};
 use super::exit::{Exit, Stop};
 use super::run::check_ssh_config;
 use super::streams::{error_style, print, say};
+use crate::driver::{LockStatus, Status};
 use crate::inventory::NodeSet;
 use crate::journal::RunFailureKind;
 use crate::plan::Plan;
-use crate::project::{InventoryChoice, LockStatus, Status};
+use crate::project::InventoryChoice;
 use crate::report::neutralise_text;
 
 /// Shows the health of each system, the hosts that can be taken down, and the lock.

@@ -34,38 +34,8 @@ fn sorted(text: &str) -> Vec<char> {
 /// Optimal string alignment distance; `-` and `_` count as the same letter, which is the
 /// commonest slip of all.
 fn distance(left: &str, right: &str) -> usize {
-    let fold = |text: &str| -> Vec<char> {
-        text.chars()
-            .map(|letter| {
-                if letter == '_' {
-                    '-'
-                } else {
-                    letter.to_ascii_lowercase()
-                }
-            })
-            .collect()
-    };
-    let (left, right) = (fold(left), fold(right));
-    let mut rows: Vec<Vec<usize>> = vec![vec![0; right.len() + 1]; left.len() + 1];
-    for (index, row) in rows.iter_mut().enumerate() {
-        row[0] = index;
-    }
-    for (index, cell) in rows[0].iter_mut().enumerate() {
-        *cell = index;
-    }
-    for i in 1..=left.len() {
-        for j in 1..=right.len() {
-            let change = usize::from(left[i - 1] != right[j - 1]);
-            let mut best = (rows[i - 1][j] + 1)
-                .min(rows[i][j - 1] + 1)
-                .min(rows[i - 1][j - 1] + change);
-            if i > 1 && j > 1 && left[i - 1] == right[j - 2] && left[i - 2] == right[j - 1] {
-                best = best.min(rows[i - 2][j - 2] + 1);
-            }
-            rows[i][j] = best;
-        }
-    }
-    rows[left.len()][right.len()]
+    let fold = |text: &str| text.to_ascii_lowercase().replace('_', "-");
+    strsim::osa_distance(&fold(left), &fold(right))
 }
 
 #[cfg(test)]

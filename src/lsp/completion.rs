@@ -2,8 +2,7 @@ use lsp_types::{CompletionItem, CompletionItemKind, CompletionTextEdit, Document
 
 use super::document::{Checked, Document};
 use super::names::write_meaning;
-use crate::project::{MeaningKind, Vocabulary};
-use crate::repl::complete_word;
+use crate::complete::{MeaningKind, Vocabulary, complete_word};
 
 /// What the word before a byte of the text may become: the same as at the prompt.
 pub(super) fn complete(document: &Document, checked: &Checked, offset: usize) -> Vec<CompletionItem> {

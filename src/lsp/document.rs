@@ -8,8 +8,9 @@ use super::clusters::Clusters;
 use super::lines::Lines;
 use super::location::path_of;
 use crate::check::Reading;
+use crate::complete::Vocabulary;
 use crate::diagnostic::{Problems, Span};
-use crate::project::{Project, ProjectError, Vocabulary};
+use crate::project::{Project, ProjectError};
 use crate::syntax::KnownStatements;
 
 /// A file that is open in the editor.

@@ -3,8 +3,9 @@ use lsp_types::{Hover, HoverContents, Location, MarkupContent, MarkupKind};
 use super::document::Checked;
 use super::location::{beginning_of, locate};
 use crate::check::{ParameterDefinition, Reference, find_uses};
+use crate::complete::{Meaning, MeaningKind};
 use crate::diagnostic::{Problems, Span};
-use crate::project::{Meaning, MeaningKind, ProjectError, write_module};
+use crate::project::{ProjectError, write_module};
 use crate::report::escape_blocks;
 use crate::syntax::parse_script;
 

@@ -1,7 +1,8 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::journal_folder::cache_folder;
+use etcetera::BaseStrategy;
+
 use super::read::describe_failure;
 use super::{Project, ProjectError};
 use crate::check::Reading;
@@ -67,4 +68,10 @@ pub fn write_module(name: &str) -> Result<PathBuf, ProjectError> {
     })?;
     Project::write_text(&path, text)?;
     Ok(path)
+}
+
+/// The user's folder for what quorate can write again; `None` where there is none.
+fn cache_folder() -> Option<PathBuf> {
+    let base = etcetera::choose_base_strategy().ok()?;
+    Some(base.cache_dir().join("quorate"))
 }

@@ -1,35 +1,22 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::rc::Rc;
 use std::sync::Arc;
-use std::time::Duration;
 
-use super::connection_options::open_runtime;
-use super::elsewhere::leave_word;
 use super::load::{Implied, Texts, load_script};
-use super::locking::RunLock;
 use super::options::{Chosen, InventoryChoice, choose_inventory};
 use super::other_names::add_other_names;
 use super::read::read_runbook;
-use super::real_run::RealRun;
-use super::signals::listen;
-use super::simulated_run::{SimulatedRun, ThinkingPerson};
-use super::{ProjectError, Setting, read};
+use super::{ProjectError, read};
 use crate::check::{Program, Reading, read_scripts};
 use crate::diagnostic::{Problem, Problems, SourceMap, Span, Style, render_json, render_problem};
 use crate::expand::{ExpandError, Expansion, expand_plan};
 use crate::inventory::Inventory;
-use crate::journal::{Entry, Event, Record, Recorder, RunFailure, WithOverridden};
-use crate::lock::HolderKind;
+use crate::journal::{Recorder, RunFailure};
 use crate::plan::{Plan, PlanError, build_plan};
 use crate::report::RunError;
-use crate::run::{Ending, JournalOptions, RunOptions, run_journaled, run_plan};
-use crate::simulator::{Shape, SimulatedCluster};
+use crate::simulator::Shape;
 use crate::syntax::{format_page, format_script, is_page, parse_page, parse_script, split_comment};
-use crate::transport::{
-    Answer, Answers, InTurn, Io, Person, Question, SshTransport, SteadyClock, SystemClock, Terminal,
-    TerminalPerson,
-};
+use crate::transport::Person;
 use crate::value::Type;
 
 /// Most problems that are drawn at once.
@@ -38,13 +25,13 @@ const MOST_DRAWN: usize = 30;
 /// A cluster, a script for it, and the texts of both.
 pub struct Project {
     sources: SourceMap,
-    pub(super) inventory: Arc<Inventory>,
+    pub(crate) inventory: Arc<Inventory>,
     file: Option<PathBuf>,
     shape: Option<Shape>,
     program: Option<Arc<Program>>,
     /// What is read in place of files.
-    pub(super) texts: Texts,
-    pub(super) reading: Reading,
+    pub(crate) texts: Texts,
+    pub(crate) reading: Reading,
     /// Where the text of the last script begins.
     main: u32,
 }
@@ -65,7 +52,7 @@ impl Project {
     }
 
     /// A project without a script on a cluster that was read before.
-    pub(super) fn on(inventory: Arc<Inventory>, file: Option<PathBuf>, shape: Option<Shape>) -> Project {
+    pub(crate) fn on(inventory: Arc<Inventory>, file: Option<PathBuf>, shape: Option<Shape>) -> Project {
         Project {
             sources: SourceMap::default(),
             inventory,
@@ -126,7 +113,7 @@ impl Project {
         self.check_named(path, &name, &text)
     }
 
-    pub(super) fn check_named(
+    pub(crate) fn check_named(
         &mut self,
         path: &Path,
         name: &str,
@@ -206,7 +193,7 @@ impl Project {
     }
 
     /// Gives the texts the names that they have in the journal of a run.
-    pub(super) fn rename_texts<'n>(&mut self, names: impl IntoIterator<Item = &'n str>) {
+    pub(crate) fn rename_texts<'n>(&mut self, names: impl IntoIterator<Item = &'n str>) {
         self.sources.rename(names);
     }
 
@@ -320,58 +307,6 @@ impl Project {
         render_problem(&problem, &self.sources, style)
     }
 
-    /// Carries a plan out: on the simulated cluster in virtual time, else for real.
-    ///
-    /// # Errors
-    ///
-    /// [`ProjectError::NoRuntime`] when nothing could be begun.
-    pub fn run(
-        &self,
-        plan: &Plan,
-        options: &RunOptions,
-        setting: &Setting,
-        recorder: &mut dyn Recorder,
-    ) -> Result<Ending, ProjectError> {
-        let person = InTurn::new(
-            setting.answers.clone(),
-            TerminalPerson {
-                terminal: setting.terminal.clone(),
-                cluster: self.inventory.name.clone(),
-                notifier: setting.notifier.clone(),
-                listener: setting.question_listener.clone(),
-                resumes: setting.journaled.is_some(),
-            },
-        );
-        match &self.shape {
-            Some(shape) => {
-                let mut recorder = WithOverridden::new(Box::new(recorder), setting.overridden.clone());
-                let cluster = SimulatedCluster::new(shape.clone());
-                let runtime = Rc::new(open_runtime()?);
-                let mut signals = listen(&runtime)?;
-                let person = ThinkingPerson {
-                    inner: person,
-                    runtime: Rc::clone(&runtime),
-                    terminal: setting.terminal.clone(),
-                };
-                let run = SimulatedRun {
-                    cluster: &cluster,
-                    runtime: &runtime,
-                    signals: &mut signals,
-                    terminal: &setting.terminal,
-                    session_state: None,
-                };
-                let ending = run.carry_out(plan, options, Box::new(person), &mut recorder);
-                // A thread that still waits for a line of standard input must not hold the end up.
-                if let Some(runtime) = Rc::into_inner(runtime) {
-                    runtime.shutdown_background();
-                }
-                setting.passed_over.replace(cluster.passed_over());
-                Ok(ending)
-            }
-            None => self.run_for_real(plan, options, &person, setting, recorder),
-        }
-    }
-
     /// Draws a problem that belongs to no script.
     pub fn render_error(error: ProjectError, style: Style) -> String {
         let problem = Problem::new(error);
@@ -419,113 +354,6 @@ impl Project {
             why: read::describe_failure(&error),
         })
     }
-
-    /// Carries a plan out on real hosts; what is done is written down, if `setting` says where.
-    fn run_for_real(
-        &self,
-        plan: &Plan,
-        options: &RunOptions,
-        person: &InTurn,
-        setting: &Setting,
-        recorder: &mut dyn Recorder,
-    ) -> Result<Ending, ProjectError> {
-        let runtime = open_runtime()?;
-        let mut signals = listen(&runtime)?;
-        let terminal = &setting.terminal;
-        let inventory = &plan.inventory;
-        let ssh = setting
-            .connection
-            .over(&inventory.ssh, terminal, setting.tee(plan));
-        let (transport, clock) = (SshTransport::new(inventory.clone(), ssh), SystemClock::new());
-        let steady = SteadyClock::new();
-        let lock = setting
-            .lock
-            .open(HolderKind::Run, plan, options, &transport, &steady)?;
-        let run = RealRun {
-            runtime: &runtime,
-            signals: &mut signals,
-            transport: &transport,
-            clock: &clock,
-            person,
-            terminal,
-            lock: lock.as_ref(),
-            has_begun: setting.has_begun(),
-        };
-        let note = |event: &Event| self.keep(setting, event);
-        let ended = run.carry_out(plan, options, recorder, note, async |io, options, recorder| {
-            self.walk(plan, io, options, setting, lock.as_ref(), recorder)
-                .await
-        });
-        if let (Ok(ending), Some(run)) = (&ended, &setting.lock.former_run)
-            && ending.exit_code == 0
-        {
-            runtime.block_on(leave_word(&transport, inventory, run));
-        }
-        runtime.block_on(transport.close());
-        // A thread that still waits for a line of standard input must not hold the end up.
-        runtime.shutdown_background();
-        ended
-    }
-
-    fn keep(&self, setting: &Setting, event: &Event) {
-        if let Some(journal) = &setting.journaled {
-            let entry = Entry::Happened(Record::of(event, &self.sources));
-            journal.borrow_mut().push(&entry);
-        }
-    }
-
-    async fn walk(
-        &self,
-        plan: &Plan,
-        io: Io<'_>,
-        options: &RunOptions,
-        setting: &Setting,
-        lock: Option<&RunLock<'_>>,
-        recorder: &mut dyn Recorder,
-    ) -> Result<Ending, ProjectError> {
-        let Some(journal) = &setting.journaled else {
-            let mut recorder = WithOverridden::new(Box::new(recorder), setting.overridden.clone());
-            return Ok(run_plan(plan, io, options, &mut recorder).await);
-        };
-        let journal_options = JournalOptions {
-            journal: &**journal,
-            sources: &self.sources,
-            may_pass_over: setting.may_pass_over,
-            overridden: &setting.overridden,
-            watch: None,
-        };
-        // In spite of what the lock was taken: it is kept before anything is begun.
-        for finding in lock.into_iter().flat_map(RunLock::findings) {
-            let at = Duration::ZERO;
-            let what = finding.happening();
-            self.keep(setting, &Event { at, what });
-        }
-        let went = run_journaled(plan, io, options, journal_options, recorder).await?;
-        let name = journal.borrow().name().to_owned();
-        Ok(went.ending(&name))
-    }
-}
-
-/// Asks a question before a run begins; whether the answer was yes.
-///
-/// # Errors
-///
-/// [`ProjectError::NoRuntime`] when nobody can be asked.
-pub fn ask_person(project: &Project, answers: &Answers, question: &Question) -> Result<bool, ProjectError> {
-    let runtime = open_runtime()?;
-    let person = InTurn::new(
-        answers.clone(),
-        TerminalPerson {
-            terminal: Terminal::new(None),
-            cluster: project.inventory.name.clone(),
-            notifier: None,
-            listener: None,
-            resumes: false,
-        },
-    );
-    let answer = runtime.block_on(person.ask(question));
-    runtime.shutdown_background();
-    Ok(answer == Answer::Yes)
 }
 
 /// Draws problems, a blank line between two; of very many only the first, which explain most of the others.

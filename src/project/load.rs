@@ -16,7 +16,7 @@ use crate::syntax::{
 
 /// Texts that are read in place of files.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Texts {
+pub(crate) struct Texts {
     /// Those that stand for files which are not there any more.
     pub journaled: Vec<(String, String)>,
     /// The texts of a run that is resumed. Its standard modules replace those of this version, because the journal
@@ -29,7 +29,7 @@ pub(super) struct Texts {
 }
 
 /// A script and the modules that it uses, each before those that use it.
-pub(super) struct Loaded {
+pub(crate) struct Loaded {
     /// The modules.
     pub modules: Vec<Module>,
     /// The script itself.
@@ -38,7 +38,7 @@ pub(super) struct Loaded {
 
 /// A module that every script uses by itself: that of the inventory's system.
 #[derive(Debug, Clone)]
-pub(super) enum Implied {
+pub(crate) enum Implied {
     /// A standard module.
     Standard(String),
     /// A file beside the inventory.
@@ -61,7 +61,7 @@ impl Implied {
 ///
 /// Paths of quoted modules are taken from `folder`; of one that is not there the kept text is taken
 /// whose name ends alike. What is wrong goes to `problems`.
-pub(super) fn load_script(
+pub(crate) fn load_script(
     name: &str,
     text: &str,
     folder: &Path,

@@ -1,67 +1,47 @@
-//! The façade: a script, its modules, its inventory and its options, loaded together.
-//!
-//! Whoever offers quorate to people (the command line, a prompt, an editor) holds a
-//! [`Project`] and sees its plain results. Files are read here and nowhere above.
+//! Finds, loads, checks and plans a runbook with its modules and inventory. `driver` runs it.
 
-mod connection_options;
 mod default_cluster;
-mod discovery;
 mod documenting;
 mod editing;
-mod elsewhere;
 mod error;
 mod facade;
 mod file_verbs;
-mod interrupted;
-mod journal_folder;
-mod journaled_run;
 mod limit;
-mod load;
-mod locking;
-mod options;
+pub(crate) mod load;
+pub(crate) mod options;
 mod other_names;
 mod overrides;
-mod own_machine;
 mod parameters;
-mod preflight;
-mod read;
-mod real_run;
-mod rehearsing;
-mod session;
-mod setting;
-mod signals;
-mod simulated_run;
-mod standard;
-mod status;
+pub(crate) mod read;
+pub(crate) mod standard;
 mod surroundings;
 mod systems;
 #[cfg(test)]
 mod tests;
-mod watching;
 
 pub use crate::syntax::{KEYWORDS, is_word};
-pub use connection_options::ConnectionOptions;
 pub use editing::write_module;
 pub use error::ProjectError;
-pub use facade::{Project, ask_person};
-pub use interrupted::{Changes, Interrupted, StepMark};
-pub use journal_folder::{
-    LivenessLock, describe_self, export_run, history_file, import_run, journal_folder, load_account,
-    load_accounts, output_folder, verify_journal, write_export, write_now,
-};
-pub use journaled_run::{JournaledRun, RunArguments};
+pub use facade::Project;
 pub use limit::read_limit;
-pub use locking::LockOptions;
 pub use options::InventoryChoice;
+pub(crate) use overrides::INSTALLATION;
 pub use overrides::{check_overrides, drop_overridden, read_overrides};
 pub use parameters::{ask_for_value, missing_parameters};
 pub use read::read_text;
-pub use rehearsing::{NOT_SEEN, RehearsalOptions};
-pub use session::{
-    Background, CheckedLine, Declared, Done, DoneKind, JournaledLine, Meaning, MeaningKind, Saved, Session,
-    SessionEvent, SessionOptions, Shells, Vocabulary, is_unfinished,
+
+// Released paths of items that have moved.
+#[doc(hidden)]
+pub use crate::complete::{Meaning, MeaningKind, Vocabulary};
+#[doc(hidden)]
+pub use crate::driver::{
+    Changes, ConnectionOptions, Interrupted, JournaledRun, Life, LivenessLock, LockOptions, NOT_SEEN,
+    RehearsalOptions, RunArguments, Setting, StepMark, WatchedRun, ask_person, catch_interrupt,
+    describe_self, export_run, history_file, import_run, journal_folder, load_account, load_accounts,
+    output_folder, verify_journal, write_export, write_now,
 };
-pub use setting::Setting;
-pub use signals::catch_interrupt;
-pub(crate) use status::{LockStatus, Status};
-pub use watching::{Life, WatchedRun};
+#[doc(hidden)]
+pub use crate::repl::session::{
+    Background, CheckedLine, Declared, Done, DoneKind, JournaledLine, Saved, Session, SessionEvent,
+    SessionOptions, Shells, is_unfinished,
+};

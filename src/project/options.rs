@@ -30,7 +30,7 @@ pub enum InventoryChoice {
 }
 
 /// A cluster, looked up.
-pub(super) struct Chosen {
+pub(crate) struct Chosen {
     /// Its inventory.
     pub inventory: Inventory,
     /// The file that it comes from.
@@ -44,7 +44,7 @@ pub(super) struct Chosen {
 /// # Errors
 ///
 /// [`ProjectError`] when there is none, or it cannot be read or understood.
-pub(super) fn choose_inventory(choice: &InventoryChoice) -> Result<Chosen, ProjectError> {
+pub(crate) fn choose_inventory(choice: &InventoryChoice) -> Result<Chosen, ProjectError> {
     let file = match choice {
         InventoryChoice::File(path) => Some(path.clone()),
         InventoryChoice::Simulated(shape) => return simulate(shape.as_deref()),
@@ -91,7 +91,7 @@ fn simulate_file(path: &Path) -> Result<Chosen, ProjectError> {
     })
 }
 
-pub(super) fn not_simulated(error: ShapeError) -> ProjectError {
+pub(crate) fn not_simulated(error: ShapeError) -> ProjectError {
     ProjectError::Given(format!("this cluster cannot be simulated: {error}"))
 }
 

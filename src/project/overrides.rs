@@ -7,12 +7,15 @@ use crate::journal::OverriddenFinding;
 use crate::messages;
 use crate::run::{OWN_MACHINE, Override};
 
+/// The name of the checks before a run for `--override`.
+pub(crate) const INSTALLATION: &str = "installation";
+
 /// Findings of a run itself, which no checker can make.
 const RUN_FINDINGS: &[&str] = &[
     "inventory-differs",
     OWN_MACHINE,
     crate::run::CRASH_LOOP,
-    super::preflight::INSTALLATION,
+    INSTALLATION,
     crate::plan::LIMIT_ORDER,
     crate::plan::LIMIT_SKIPS_STEP,
     // Of commands whose values show only in the run what they do.

@@ -52,19 +52,19 @@ pub fn read_text(path: &Path) -> Result<(String, String), ProjectError> {
 }
 
 /// Reads a runbook: the file at `path`, or else the one of that name that comes with quorate.
-pub(super) fn read_runbook(path: &Path) -> Result<(String, String), ProjectError> {
+pub(crate) fn read_runbook(path: &Path) -> Result<(String, String), ProjectError> {
     or_shipped(read_text(&find_runbook(path)), path, RUNBOOKS)
 }
 
 /// The runbook that comes with quorate and that `path` means, if there is no such file.
-pub(super) fn find_shipped(path: &Path) -> Option<&'static Shipped> {
+pub(crate) fn find_shipped(path: &Path) -> Option<&'static Shipped> {
     let found = find_runbook(path);
     let name = path.to_str().filter(|_| !found.exists() || found.is_dir())?;
     Shipped::find(RUNBOOKS, name)
 }
 
 /// The file that is meant by `path`, which may leave its ending out.
-pub(super) fn find_runbook(path: &Path) -> PathBuf {
+pub(crate) fn find_runbook(path: &Path) -> PathBuf {
     let whole = path.with_added_extension("runbook");
     match !path.exists() && path.as_os_str() != "-" && whole.is_file() {
         true => whole,
@@ -73,7 +73,7 @@ pub(super) fn find_runbook(path: &Path) -> PathBuf {
 }
 
 /// What was read; where there is no such file, or it is a folder, what comes with quorate under that name.
-pub(super) fn or_shipped(
+pub(crate) fn or_shipped(
     read: Result<(String, String), ProjectError>,
     path: &Path,
     all: &[Shipped],
@@ -131,7 +131,7 @@ fn explain_failure(path: &Path, name: &str, error: &io::Error) -> ProjectError {
 }
 
 /// What the system said, without the number that means nothing to an operator.
-pub(super) fn describe_failure(error: &io::Error) -> String {
+pub(crate) fn describe_failure(error: &io::Error) -> String {
     let text = error.to_string();
     let plain = text.split(" (os error").next().unwrap_or(&text);
     plain.to_lowercase()

@@ -5,7 +5,7 @@ use crate::library::{stdlib, stdlib_names};
 use crate::syntax::{Script, parse_script};
 
 /// A standard module, read once for all checks of a program: the prompt checks at each key.
-pub(super) struct StandardModule {
+pub(crate) struct StandardModule {
     name: &'static str,
     /// Its text, which has one place for all checks.
     pub file: SourceFile,

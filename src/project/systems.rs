@@ -18,7 +18,7 @@ impl Project {
     }
 
     /// The modules of the inventory's `system` and `[systems]`.
-    pub(super) fn implied_modules(&self) -> Result<Vec<Implied>, ProjectError> {
+    pub(crate) fn implied_modules(&self) -> Result<Vec<Implied>, ProjectError> {
         let systems = self
             .inventory
             .system

@@ -10,15 +10,14 @@ use super::editor::{Knowledge, LineEditor, Read};
 use super::keyboard::Keyboard;
 use super::person::PromptPerson;
 use super::prompt::{StateRow, write_prompt};
+use super::session::{Done, Session, SessionEvent, SessionOptions};
 use super::speech::say;
 use super::statement_screen::StatementScreen;
 use super::words::runbook_of;
 use crate::diagnostic::Style;
+use crate::driver::{ConnectionOptions, JournaledRun, LockOptions, output_folder};
 use crate::inventory::{NodeName, NodeSet};
-use crate::project::{
-    ConnectionOptions, Done, JournaledRun, LockOptions, Project, ProjectError, Session, SessionEvent,
-    SessionOptions, output_folder,
-};
+use crate::project::{Project, ProjectError};
 use crate::report::{Paint, neutralise_text};
 use crate::run::{ClusterStatus, Override, WatchedGuard};
 use crate::transport::{Screen, Terminal};

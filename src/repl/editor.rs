@@ -16,10 +16,12 @@ use rustyline::history::DefaultHistory;
 use rustyline::validate::Validator;
 use rustyline::{ColorMode, CompletionType, Config, Context, Editor, ExternalPrinter, Helper};
 
-use super::complete::{complete, file_start};
+use super::command_table::COMMANDS;
 use super::highlight::highlight;
 use super::prompt::StateRow;
-use crate::project::{Background, Vocabulary, is_unfinished};
+use super::session::{Background, is_unfinished};
+use crate::complete::Vocabulary;
+use crate::complete::word::{complete, file_start};
 
 /// A longer line is taken in as it is: no colours, no hints, no completion.
 const LONGEST: usize = 16 << 10;
@@ -274,7 +276,12 @@ impl Completer for Advice {
         }
         let found = match file_start(&line[..cursor]) {
             Some(_) => self.files.complete_path(line, cursor)?,
-            None => complete(line, cursor, &self.knowledge().vocabulary),
+            None => {
+                let commands: Vec<&str> = COMMANDS.iter().map(|(name, ..)| *name).collect();
+                let (start, found) = complete(line, cursor, &self.knowledge().vocabulary, &commands);
+                let pair = |(display, replacement)| Pair { display, replacement };
+                (start, found.into_iter().map(pair).collect())
+            }
         };
         self.note_list(&found.1);
         Ok(found)

@@ -1,4 +1,5 @@
-use crate::project::{KEYWORDS, Vocabulary, is_word};
+use crate::complete::Vocabulary;
+use crate::syntax::{KEYWORDS, is_word};
 
 /// What a part of a line is drawn as.
 const KEYWORD: &str = "1;34";
@@ -117,7 +118,7 @@ impl<'v> Names<'v> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::repl::complete::tests::vocabulary;
+    use crate::complete::word::tests::vocabulary;
 
     #[test]
     fn nothing_but_colours_is_added() {

@@ -6,7 +6,6 @@
 mod changes;
 mod command;
 mod command_table;
-mod complete;
 mod conversation;
 mod editor;
 mod highlight;
@@ -16,11 +15,13 @@ mod page;
 mod person;
 mod prompt;
 mod runbook;
+pub(crate) mod session;
 mod speech;
 mod statement;
 mod statement_screen;
 mod suggest;
 mod words;
 
-pub use complete::complete_word;
+#[doc(hidden)]
+pub use crate::complete::complete_word;
 pub use conversation::{PromptOptions, converse};

@@ -5,9 +5,11 @@ use std::path::Path;
 use std::process::Command;
 
 use super::conversation::{Conversation, Refusal};
+use super::session::{Done, DoneKind};
 use super::speech::say;
 use super::words::split_words;
-use crate::project::{Done, DoneKind, read_limit, write_now};
+use crate::driver::write_now;
+use crate::project::read_limit;
 
 impl Conversation {
     /// Runs a runbook as `quorate run` does. On real nodes it has a journal of its own, so that it can be resumed.

@@ -7,10 +7,10 @@ use tokio::process::Command;
 
 use super::editor::Read;
 use super::keyboard::Keyboard;
+use super::session::Shells;
 use super::speech::{say, write_out};
 use crate::inventory::NodeName;
 use crate::messages;
-use crate::project::Shells;
 use crate::report::neutralise_text;
 use crate::transport::{
     Answer, Decision, Failure, Person, Question, QuestionKind, Terminal, read_answer, write_question,

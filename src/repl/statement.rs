@@ -7,18 +7,18 @@ use std::time::Duration;
 use super::conversation::{Conversation, Refusal};
 use super::editor::Read;
 use super::page::print_paged;
+use super::session::{CheckedLine, Done, JournaledLine, SessionEvent};
 use super::speech::{say, write_out};
 use super::suggest::suggest_statement;
 use crate::diagnostic::{SourceMap, Span};
+use crate::driver::write_now;
 use crate::inventory::{NodeSet, name_node};
 use crate::journal::{
     Event, EventKind, OverriddenFinding, Recorder, RunFailure, RunFailureKind, StepPlace, StepResult,
     WithOverridden,
 };
 use crate::plan::{Plan, PreviewContext, Step, StepId, preview_plan, write_preview};
-use crate::project::{
-    CheckedLine, Done, JournaledLine, SessionEvent, check_overrides, drop_overridden, read_limit, write_now,
-};
+use crate::project::{check_overrides, drop_overridden, read_limit};
 use crate::rehearsal::describe_passed_over;
 use crate::report::{Detail, LiveReport, LiveView, ReportStyle, neutralise_text};
 use crate::run::{Ending, RunOptions, SessionState};

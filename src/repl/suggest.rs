@@ -1,6 +1,7 @@
+use super::session::Background;
+use crate::complete::Vocabulary;
 use crate::diagnostic::nearest;
 use crate::library::{RUNBOOKS, Shipped};
-use crate::project::{Background, Vocabulary};
 use crate::shell::is_harmless_text;
 
 /// Commands of quorate that people look for at the prompt, too.
@@ -212,8 +213,10 @@ fn send_to_node(text: &str, node: &str) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use super::session::{Session, SessionOptions};
     use super::*;
-    use crate::project::{ConnectionOptions, LockOptions, Project, Session, SessionOptions};
+    use crate::driver::{ConnectionOptions, LockOptions};
+    use crate::project::Project;
     use crate::transport::Terminal;
 
     #[test]

@@ -7,27 +7,7 @@ pub(super) fn runbook_of(text: &str) -> Option<&str> {
 
 /// The words of a line as a shell splits them: quotes keep blanks together.
 pub(super) fn split_words(text: &str) -> Result<Vec<String>, String> {
-    let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
-    let mut letters = text.chars();
-    while let Some(letter) = letters.next() {
-        match (letter, quote) {
-            (_, Some(open)) if letter == open => quote = None,
-            ('"' | '\'', None) => {
-                quote = Some(letter);
-                word.get_or_insert_default();
-            }
-            ('\\', None | Some('"')) => word.get_or_insert_default().extend(letters.next()),
-            (_, None) if letter.is_whitespace() => words.extend(word.take()),
-            _ => word.get_or_insert_default().push(letter),
-        }
-    }
-    match quote {
-        Some(open) => Err(format!("a quote is open: {open}")),
-        None => {
-            words.extend(word);
-            Ok(words)
-        }
-    }
+    shlex::split(text).ok_or_else(|| "a quote is open, or the line ends with a backslash".to_owned())
 }
 
 #[cfg(test)]

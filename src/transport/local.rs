@@ -1,32 +1,23 @@
 use std::cell::RefCell;
 use std::collections::HashMap;
-use std::io::{self, PipeReader, PipeWriter, Read};
-use std::os::unix::process::{CommandExt, ExitStatusExt};
-use std::process::ExitStatus;
 use std::rc::Rc;
-use std::sync::mpsc::{Receiver, channel};
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use async_trait::async_trait;
-use duct::{Expression, Handle, cmd};
-use nix::sys::signal::{Signal, killpg};
-use nix::unistd::{Pid, User, geteuid, gethostname};
+use nix::unistd::{User, geteuid, gethostname};
 use tokio::sync::OnceCell;
 
 use super::capture::{Capture, LEFT_OPEN};
 use super::daemon::{is_relayed, relay_output};
 use super::input::{Input, Pieces};
 use super::output::OutputFile;
+use super::process::{Failure, Group, GroupGuard, lock, run_process};
 use super::tee::TeedStream;
 use super::{Outcome, Purpose, Request, Tee, Transport, TransportError};
 use crate::inventory::NodeName;
 use crate::messages;
 use crate::value::{CommandLine, as_root_anywhere, write_duration};
-
-/// How long to wait for the rest of the output once the command has ended: what it left
-/// running in the background may hold the stream open for ever.
-const DRAIN_TIME: Duration = Duration::from_millis(500);
 
 /// Carries commands out on this machine, each in a process group of its own.
 pub struct LocalTransport {
@@ -54,19 +45,6 @@ pub fn name_user() -> String {
 
 fn name_machine() -> String {
     gethostname().map_or_else(|_| String::new(), |name| name.to_string_lossy().into_owned())
-}
-
-/// The output of a command that prints a secret.
-///
-/// It keeps the terminal, because a password manager may ask for its passphrase. The error does not quote the
-/// command, which may contain a token.
-pub(super) fn read_from_command(command: &str) -> Result<String, String> {
-    let output = duct::cmd!("sh", "-c", command).stdout_capture().unchecked().run();
-    let output = output.map_err(|error| error.to_string())?;
-    match output.status.success() {
-        true => String::from_utf8(output.stdout).map_err(|_| "it is not UTF-8".to_owned()),
-        false => Err(format!("its command failed ({})", output.status)),
-    }
 }
 
 impl LocalTransport {
@@ -130,11 +108,11 @@ impl LocalTransport {
         let here = || "this machine".to_owned();
         match ended {
             Ok(Ok((outcome, _))) => Ok(outcome),
-            Ok(Err(Ending::NotStarted(why))) => Err(TransportError::Unreachable {
+            Ok(Err(Failure::NotStarted(why))) => Err(TransportError::Unreachable {
                 node: here(),
                 why: why.to_string(),
             }),
-            Ok(Err(Ending::TookTooLong)) => {
+            Ok(Err(Failure::TookTooLong)) => {
                 let why = messages::took_longer(&write_duration(limit));
                 Err(TransportError::Unknown {
                     node: here(),
@@ -142,7 +120,7 @@ impl LocalTransport {
                     is_late: true,
                 })
             }
-            Ok(Err(Ending::Lost(why))) => Err(TransportError::Unknown {
+            Ok(Err(Failure::Lost(why))) => Err(TransportError::Unknown {
                 node: here(),
                 why: why.to_string(),
                 is_late: false,
@@ -185,168 +163,26 @@ impl Transport for LocalTransport {
     }
 }
 
-/// Why a command has no outcome.
-enum Ending {
-    NotStarted(io::Error),
-    TookTooLong,
-    Lost(io::Error),
-}
-
-/// The process group of a running command; none before it started and after it ended.
-#[derive(Default)]
-struct Group(Mutex<Option<Pid>>);
-
-impl Group {
-    fn set(&self, leader: Option<Pid>) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = leader;
-    }
-
-    fn kill(&self) {
-        let leader = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
-        if let Some(leader) = leader {
-            // The group may be gone already, which is what is wanted.
-            let _ = killpg(leader, Signal::SIGKILL);
-        }
-    }
-}
-
-/// Kills the group when the one who waits for it gives up.
-struct GroupGuard(Arc<Group>);
-
-impl Drop for GroupGuard {
-    fn drop(&mut self) {
-        self.0.kill();
-    }
-}
-
-/// Carries a text out; its outcome, and whether something still holds its output.
+/// Runs a text in `sh`: its outcome, and whether something still holds its output.
 fn run_text(
     text: &str,
     input: Option<Pieces>,
-    [output_kept, errors_kept]: [Capture; 2],
+    streams: [Capture; 2],
     limit: Duration,
     group: &Group,
-) -> Result<(Outcome, bool), Ending> {
-    let deadline = Instant::now() + limit;
-    let (output, output_end) = io::pipe().map_err(Ending::NotStarted)?;
-    let (errors, errors_end) = io::pipe().map_err(Ending::NotStarted)?;
-    let input = input.map(pass_in).transpose().map_err(Ending::NotStarted)?;
-    let command = build_command(text, input, output_end, errors_end);
-    let handle = command.start().map_err(Ending::NotStarted)?;
-    // The expression holds the writing ends of the pipes, which would never close.
-    drop(command);
-    let leader = handle.pids().first().and_then(|id| i32::try_from(*id).ok());
-    group.set(leader.map(Pid::from_raw));
-    let (output, errors) = (
-        Stream::read(output, output_kept),
-        Stream::read(errors, errors_kept),
-    );
-    let status = wait_until(&handle, deadline);
-    if matches!(status, Ok(None)) {
-        group.kill();
-        // It was killed, so that it is reaped at once.
-        let _ = handle.wait();
-        return Err(Ending::TookTooLong);
-    }
-    group.set(None);
-    drop(handle);
-    let status = status.map_err(Ending::Lost)?.unwrap_or_default();
-    let kept = Arc::clone(&output.kept);
-    let (output, errors) = (output.finish(), errors.finish());
-    let mut outcome = Outcome::of(number_status(status), output.text, errors.text);
+) -> Result<(Outcome, bool), Failure> {
+    let streams = streams.map(|it| Arc::new(Mutex::new(it)));
+    let sinks = streams
+        .clone()
+        .map(|it| move |bytes: &[u8]| lock(&it).push(bytes));
+    let ended = run_process(&["sh", "-c", text], input, sinks, limit.into(), group)?;
+    let [mut output, mut errors] = streams.each_ref().map(|it| lock(it));
+    let mut outcome = Outcome::of(ended.status, output.text(), errors.text());
     if outcome.status == 0 {
-        outcome.keep_file(kept.lock().unwrap_or_else(PoisonError::into_inner).keep_file());
+        outcome.keep_file(output.keep_file());
     }
-    outcome.is_cut = output.is_cut;
-    Ok((outcome, output.is_open || errors.is_open))
-}
-
-/// Puts the command together; each intermediate expression holds the pipes and must not outlive this.
-fn build_command(
-    text: &str,
-    input: Option<PipeReader>,
-    output: PipeWriter,
-    errors: PipeWriter,
-) -> Expression {
-    let command = cmd!("sh", "-c", text)
-        .stdout_file(output)
-        .stderr_file(errors)
-        .unchecked();
-    let command = match input {
-        Some(reader) => command.stdin_file(reader),
-        None => command.stdin_null(),
-    };
-    command.before_spawn(|command| {
-        command.process_group(0);
-        Ok(())
-    })
-}
-
-/// A pipe that gives bytes to whoever reads it, written by a thread that nobody waits for: a
-/// process that a command left running may never read them.
-fn pass_in(input: Pieces) -> io::Result<PipeReader> {
-    let (reader, mut writer) = io::pipe()?;
-    std::thread::spawn(move || {
-        // A command that does not read all of it has closed the pipe.
-        let _ = input.write_to(&mut writer);
-    });
-    Ok(reader)
-}
-
-fn wait_until(handle: &Handle, deadline: Instant) -> io::Result<Option<ExitStatus>> {
-    Ok(handle.wait_deadline(deadline)?.map(|output| output.status))
-}
-
-/// The status as a shell tells it: 128 and the signal for a command that a signal ended.
-fn number_status(status: ExitStatus) -> i32 {
-    status
-        .code()
-        .unwrap_or_else(|| 128 + status.signal().unwrap_or(0))
-}
-
-/// A stream that is read to its end in a thread of its own, and kept up to a limit.
-struct Stream {
-    kept: Arc<Mutex<Capture>>,
-    is_done: Receiver<()>,
-}
-
-impl Stream {
-    fn read(mut pipe: PipeReader, kept: Capture) -> Stream {
-        let kept = Arc::new(Mutex::new(kept));
-        let (done, is_done) = channel();
-        let shared = Arc::clone(&kept);
-        std::thread::spawn(move || {
-            let mut buffer = [0; 8192];
-            while let Ok(count @ 1..) = pipe.read(&mut buffer) {
-                let mut kept = shared.lock().unwrap_or_else(PoisonError::into_inner);
-                kept.push(&buffer[..count]);
-            }
-            // Nobody listens any more when the command took too long.
-            let _ = done.send(());
-        });
-        Stream { kept, is_done }
-    }
-
-    /// What was read, with a note when it was more than is kept.
-    fn finish(self) -> ReadStream {
-        // A time-out here is a background process that holds the stream open.
-        let is_open = self.is_done.recv_timeout(DRAIN_TIME).is_err();
-        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
-        ReadStream {
-            is_cut: kept.is_cut(),
-            text: kept.text(),
-            is_open,
-        }
-    }
-}
-
-/// What a stream held when its command had ended.
-struct ReadStream {
-    text: String,
-    /// Whether `text` is only its beginning.
-    is_cut: bool,
-    /// Whether a process can still write to it.
-    is_open: bool,
+    outcome.is_cut = output.is_cut();
+    Ok((outcome, ended.is_open.contains(&true)))
 }
 
 #[cfg(test)]

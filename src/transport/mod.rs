@@ -15,6 +15,7 @@ mod notify;
 mod output;
 mod path;
 mod person;
+pub(crate) mod process;
 mod secret_settings;
 mod secrets;
 mod ssh;

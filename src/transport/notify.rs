@@ -1,13 +1,14 @@
-use std::io::Write;
-use std::process::{Command, Stdio};
 use std::sync::mpsc::{Sender, channel};
 use std::thread::JoinHandle;
+use std::time::Duration;
 
+use super::process::{Failure, capture_process};
 use crate::messages;
+use crate::value::write_duration;
 use serde_json::{Map, Value, json};
 
-/// The seconds that the program may take for one message.
-const LIMIT: &str = "10";
+/// How long the program may take for one message.
+const LIMIT: Duration = Duration::from_secs(10);
 
 /// Sends word of a run to a program of the operator's, such as one that writes to a chat.
 ///
@@ -54,29 +55,14 @@ impl Notifier {
 }
 
 fn run_program(command: &str, message: &str) -> Result<(), String> {
-    // `timeout` also keeps the program out of the reach of Ctrl-C.
-    let child = Command::new("timeout")
-        .args(["-k", "1", LIMIT, "sh", "-c", command])
-        .stdin(Stdio::piped())
-        .stdout(Stdio::null())
-        .stderr(Stdio::piped())
-        .spawn();
-    let mut child = child.map_err(|error| error.to_string())?;
-    if let Some(mut input) = child.stdin.take() {
-        // A program need not read its message.
-        let _ = input.write_all(message.as_bytes());
-    }
-    let output = child.wait_with_output().map_err(|error| error.to_string())?;
-    if output.status.success() {
-        return Ok(());
-    }
-    let errors = String::from_utf8_lossy(&output.stderr);
-    let said = errors.lines().rev().find(|line| !line.trim().is_empty());
-    let status = match output.status.code() {
-        Some(124) => format!("{}s", messages::took_longer(&LIMIT)),
-        Some(code) => format!("status {code}"),
-        None => "a signal ended it".to_owned(),
+    let (status, errors) = match capture_process(&["sh", "-c", command], message, LIMIT.into(), 1 << 20) {
+        Ok((ended, _)) if ended.status == 0 => return Ok(()),
+        Ok((ended, [_, errors])) => (format!("status {}", ended.status), errors),
+        Err(Failure::TookTooLong) => return Err(messages::took_longer(&write_duration(LIMIT))),
+        Err(Failure::NotStarted(error) | Failure::Lost(error)) => return Err(error.to_string()),
     };
+    let errors = String::from_utf8_lossy(&errors);
+    let said = errors.lines().rev().find(|line| !line.trim().is_empty());
     Err(said.map_or(status.clone(), |said| format!("{status}: {}", said.trim())))
 }
 

@@ -57,7 +57,7 @@ impl SecretSettings {
                 let path = in_home.unwrap_or_else(|| PathBuf::from(file));
                 std::fs::read_to_string(path).map_err(|error| format!("{file}: {error}"))
             }
-            SecretSource::Command(command) => super::local::read_from_command(command),
+            SecretSource::Command(command) => super::process::read_from_command(command),
         };
         let value = text.and_then(|text| match text.trim_start_matches('\u{feff}').lines().next() {
             None | Some("") => Err("it is empty".to_owned()),

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 
-use crate::project::{ConnectionOptions, InventoryChoice, LockOptions, Project, ProjectError};
+use crate::driver::{ConnectionOptions, LockOptions};
+use crate::project::{InventoryChoice, Project, ProjectError};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(in crate::cli) enum Format {

@@ -4,9 +4,9 @@ use std::sync::Arc;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use tokio::runtime::Runtime;
 
-use super::ProjectError;
-use super::read::describe_failure;
 use crate::inventory::{Inventory, SshSettings};
+use crate::project::ProjectError;
+use crate::project::read::describe_failure;
 use crate::report::neutralise_text;
 use crate::transport::{SshOptions, SshTransport, Tee, Terminal, TerminalSecrets};
 
@@ -26,7 +26,7 @@ pub struct ConnectionOptions {
 
 impl ConnectionOptions {
     /// Connects to real hosts for work that is not a run, and closes the connections afterwards.
-    pub(super) fn visit<T>(
+    pub(crate) fn visit<T>(
         &self,
         inventory: &Arc<Inventory>,
         terminal: &Terminal,
@@ -44,7 +44,7 @@ impl ConnectionOptions {
     }
 
     /// Puts these over the settings of an inventory; passwords are asked for, and reasons told, at the terminal.
-    pub(super) fn over(&self, settings: &SshSettings, terminal: &Terminal, tee: Arc<Tee>) -> SshOptions {
+    pub(crate) fn over(&self, settings: &SshSettings, terminal: &Terminal, tee: Arc<Tee>) -> SshOptions {
         let mut settings = settings.clone();
         settings.is_openssh_forced |= self.is_openssh_forced;
         settings.config = self.config.clone().or(settings.config);
@@ -69,7 +69,7 @@ impl ConnectionOptions {
 /// # Errors
 ///
 /// [`ProjectError::NoRuntime`] when the system gives none.
-pub(super) fn open_runtime() -> Result<Runtime, ProjectError> {
+pub(crate) fn open_runtime() -> Result<Runtime, ProjectError> {
     // Each host takes some open files, and the usual limit is 1,024. Without more it goes as far as it goes.
     if let Ok((soft, hard)) = getrlimit(Resource::RLIMIT_NOFILE) {
         let _ = setrlimit(Resource::RLIMIT_NOFILE, hard.min(MOST_FILES).max(soft), hard);

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use futures_util::future::{Either, select};
 
+use super::Interrupted;
 use super::journal_folder::write_now;
 use super::signals::{Signals, run_with_signals};
-use super::{Interrupted, ProjectError};
 use crate::diagnostic::Span;
 use crate::inventory::{Inventory, NodeName};
 use crate::journal::{Event, EventKind, OverriddenFinding, Recorder, RunFailure, RunFailureKind};
@@ -16,6 +16,7 @@ use crate::lock::{
     Seats, is_of_lock, seat_limit,
 };
 use crate::plan::Plan;
+use crate::project::ProjectError;
 use crate::report::neutralise_text;
 use crate::run::{Ending, RunOptions};
 use crate::transport::{Listener, SshTransport, SteadyClock, StopRequest, Terminal, Transport, name_user};
@@ -48,7 +49,7 @@ impl LockOptions {
     /// # Errors
     ///
     /// [`ProjectError::Given`] when a certificate for etcd cannot be read.
-    pub(super) fn open<'a>(
+    pub(crate) fn open<'a>(
         &self,
         kind: HolderKind,
         plan: &Plan,
@@ -103,7 +104,7 @@ impl LockOptions {
 }
 
 /// The lock of one run.
-pub(super) struct RunLock<'a> {
+pub(crate) struct RunLock<'a> {
     lock: MaintenanceLock<'a>,
     wishes: LockOptions,
     kind: HolderKind,
@@ -203,7 +204,7 @@ impl<'a> RunLock<'a> {
 }
 
 /// Passes events on. After the start it also records which objections to taking the lock were overridden.
-pub(super) struct WithLock<'a, 'l> {
+pub(crate) struct WithLock<'a, 'l> {
     inner: &'a mut dyn Recorder,
     lock: Option<&'a RunLock<'l>>,
 }
@@ -249,7 +250,7 @@ impl Recorder for WithLock<'_, '_> {
 /// # Errors
 ///
 /// Why it was not begun at all.
-pub(super) async fn run_under_lock<F: Future>(
+pub(crate) async fn run_under_lock<F: Future>(
     lock: Option<&RunLock<'_>>,
     run: F,
     signals: &mut Signals,
@@ -303,7 +304,7 @@ async fn give_back(lock: &MaintenanceLock<'_>, terminal: &Terminal) {
 }
 
 /// The end of a run that was not begun, and what is to be told of it.
-pub(super) fn refuse(plan: &Plan, failure: RunFailure) -> (Ending, [Event; 2]) {
+pub(crate) fn refuse(plan: &Plan, failure: RunFailure) -> (Ending, [Event; 2]) {
     let exit_code = failure.kind.exit_code();
     let begun = EventKind::RunStarted {
         cluster: plan.inventory.name.clone(),
@@ -325,7 +326,7 @@ pub(super) fn refuse(plan: &Plan, failure: RunFailure) -> (Ending, [Event; 2]) {
 }
 
 /// The places where the lock of a cluster is kept.
-pub(super) fn open_seats<'a>(
+pub(crate) fn open_seats<'a>(
     inventory: &Inventory,
     transport: &'a SshTransport,
 ) -> Result<Box<dyn Seats + 'a>, ProjectError> {
@@ -350,7 +351,7 @@ pub(super) fn open_seats<'a>(
 }
 
 /// A listener that hears nothing of the lock, which is no part of what a runbook does.
-pub(super) fn without_lock_output(listener: Option<Listener>) -> Option<Listener> {
+pub(crate) fn without_lock_output(listener: Option<Listener>) -> Option<Listener> {
     let listener = listener?;
     Some(Arc::new(move |node: Option<&NodeName>, line: &str| {
         if !is_of_lock(line) {
@@ -360,7 +361,7 @@ pub(super) fn without_lock_output(listener: Option<Listener>) -> Option<Listener
 }
 
 /// What a person at the prompt is told when the lock cannot even be asked for.
-pub(super) fn not_opened(error: &ProjectError) -> RunFailure {
+pub(crate) fn not_opened(error: &ProjectError) -> RunFailure {
     RunFailure {
         kind: RunFailureKind::Locked,
         message: error.to_string(),

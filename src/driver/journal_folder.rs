@@ -7,12 +7,12 @@ use std::time::Duration;
 use etcetera::BaseStrategy;
 use jiff::Timestamp;
 
-use super::ProjectError;
-use super::read::describe_failure;
 use crate::journal::{
     Account, Entry, HandedOver, Journal, RunJournal, Verification, is_shared, output_folder_of, share_file,
     verify_folder,
 };
+use crate::project::ProjectError;
+use crate::project::read::describe_failure;
 
 /// The file of what tells this journal from all others.
 const SIDE: &str = "journal.side";
@@ -41,12 +41,6 @@ fn state_folder() -> Option<PathBuf> {
     let base = etcetera::choose_base_strategy().ok()?;
     let state = base.state_dir().unwrap_or_else(|| base.data_dir());
     Some(state.join("quorate"))
-}
-
-/// The user's folder for what quorate can write again; `None` where there is none.
-pub(super) fn cache_folder() -> Option<PathBuf> {
-    let base = etcetera::choose_base_strategy().ok()?;
-    Some(base.cache_dir().join("quorate"))
 }
 
 /// The file of the prompt's history, under the user's folder for state; `None` where there is no such folder.

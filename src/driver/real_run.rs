@@ -11,7 +11,7 @@ use crate::run::{Ending, RunOptions};
 use crate::transport::{Clock, DryTransport, Io, Person, SshTransport, Terminal, Transport};
 
 /// What a run on real hosts has beside its plan.
-pub(super) struct RealRun<'r> {
+pub(crate) struct RealRun<'r> {
     pub runtime: &'r Runtime,
     pub signals: &'r mut Signals,
     pub transport: &'r SshTransport,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::DoneKind;
 use super::declared::{Declared, mentions};
 use crate::check::{Module, Program, check_line};
+use crate::complete::holds_secret;
 use crate::diagnostic::{Problems, SourceMap, Span, Spanned, Style, render_problem};
 use crate::inventory::Inventory;
 use crate::plan::describe_test;
@@ -14,9 +15,6 @@ use crate::syntax::{
     Block, Declaration, Expression, GuardCall, Script, Statement, Test, Variable, VerbCall, parse_script,
 };
 use crate::value::Type;
-
-/// What secrets are called when a command takes them.
-const SECRET_NAMES: &[&str] = &["password", "passwd", "passphrase", "secret", "token"];
 
 /// What a line of a session is called in messages.
 const NAME: &str = "prompt";
@@ -387,44 +385,6 @@ fn describe_declaration(
     Some(Declared {
         title: format!("{word} {}", name.node),
         text: written,
-    })
-}
-
-/// Whether a text gives a secret in plain letters: by a parameter that takes one, or by its name.
-pub(super) fn holds_secret(text: &str, program: &Program) -> bool {
-    let verbs = program.all_verbs().into_iter().flat_map(|verb| &verb.parameters);
-    let secrets = verbs.filter(|parameter| parameter.kind == Type::Secret);
-    let names = secrets
-        .map(|parameter| parameter.name.as_str())
-        .chain(SECRET_NAMES.iter().copied());
-    // `name = value` gives it as `name=value` does.
-    let lower = text.to_lowercase().replace(" =", "=").replace("= ", "=");
-    let is_given = |name: &str| {
-        let given = format!("{}=", name.to_lowercase());
-        let after = lower
-            .match_indices(&given)
-            .map(|(at, _)| &lower[at + given.len()..]);
-        after
-            .into_iter()
-            .any(|rest| !rest.is_empty() && !rest.starts_with(['$', ' ']))
-    };
-    names.into_iter().any(is_given) || gives_by_place(text, program)
-}
-
-/// Whether a verb that takes a secret is given anything by its place.
-fn gives_by_place(text: &str, program: &Program) -> bool {
-    let takes_secret = |name: &str| {
-        let verb = program.verb(&program.module, name);
-        verb.is_some_and(|verb| {
-            verb.parameters
-                .iter()
-                .any(|parameter| parameter.kind == Type::Secret)
-        })
-    };
-    text.split(['<', '>', ';', '\n']).any(|part| {
-        let mut words = part.split_whitespace();
-        words.next().is_some_and(takes_secret)
-            && words.any(|word| !word.starts_with('$') && !word.contains('='))
     })
 }
 

@@ -1,9 +1,10 @@
 use std::sync::Arc;
 
-use super::options::not_simulated;
-use super::{ConnectionOptions, Project, ProjectError};
+use super::ConnectionOptions;
 use crate::inventory::NodeSet;
 use crate::plan::Plan;
+use crate::project::options::not_simulated;
+use crate::project::{Project, ProjectError};
 use crate::rehearsal::{
     Coverage, Effort, Finding, Progressing, Rehearsal, Scene, Schedule, rehearse_plan, replay_schedule,
 };

@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use super::line::holds_secret;
+use super::secrets::holds_secret;
 use crate::check::{ParameterDefinition, Program};
 use crate::diagnostic::nearest;
 use crate::inventory::Inventory;

@@ -2,11 +2,12 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 
+use super::ConnectionOptions;
 use super::connection_options::open_runtime;
 use super::journal_folder::write_now;
-use super::{ConnectionOptions, Project};
 use crate::inventory::Inventory;
 use crate::lock::{Action, Holder, NodeSeats, Reply, Seats};
+use crate::project::Project;
 use crate::transport::{SshTransport, Tee, Terminal, name_user};
 
 /// How long a node may take to say something.

@@ -9,18 +9,18 @@ use futures_util::future::{Either, select};
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-use super::ProjectError;
 use super::connection_options::open_runtime;
-use super::read::describe_failure;
 use crate::diagnostic::Span;
 use crate::inventory::NodeSet;
 use crate::journal::{DebtKind, Event, EventKind, Recorder, RunFailure, RunFailureKind, StepPlace};
 use crate::messages;
+use crate::project::ProjectError;
+use crate::project::read::describe_failure;
 use crate::run::Ending;
 use crate::transport::{StopRequest, Terminal};
 
 /// The signals that ask a run to end.
-pub(super) struct Signals {
+pub(crate) struct Signals {
     interrupt: Signal,
     terminate: Signal,
     /// The terminal is gone; the current nodes are finished. `None` if the run was started with `nohup`.
@@ -57,7 +57,7 @@ pub fn catch_interrupt() -> Result<Arc<AtomicBool>, ProjectError> {
 /// # Errors
 ///
 /// [`ProjectError::NoRuntime`] when the system does not allow that.
-pub(super) fn listen(runtime: &Runtime) -> Result<Signals, ProjectError> {
+pub(crate) fn listen(runtime: &Runtime) -> Result<Signals, ProjectError> {
     let _inside = runtime.enter();
     Signals::listen().map_err(|error| ProjectError::NoRuntime {
         why: describe_failure(&error),
@@ -118,7 +118,7 @@ fn is_ignored(kind: SignalKind) -> bool {
 /// Carries a run out until it ends; `None` when it was broken off by a second signal.
 ///
 /// The first signal asks it to end after the nodes in hand. Ctrl-C also ends what only waits, however often it comes.
-pub(super) async fn run_with_signals<F: Future>(
+pub(crate) async fn run_with_signals<F: Future>(
     run: F,
     signals: &mut Signals,
     stop_requested: &StopRequest,
@@ -146,7 +146,7 @@ pub(super) async fn run_with_signals<F: Future>(
 }
 
 /// Passes events on and knows what is in flight, so that a run that is broken off can be closed.
-pub(super) struct InFlight<'a> {
+pub(crate) struct InFlight<'a> {
     inner: &'a mut dyn Recorder,
     /// When something was heard of it last.
     last: Duration,

@@ -8,7 +8,6 @@ mod io;
 mod line;
 mod reading;
 mod save;
-mod vocabulary;
 
 use std::future::Future;
 use std::path::Path;
@@ -23,16 +22,16 @@ pub use io::{JournaledLine, Shells};
 pub use line::{Background, CheckedLine};
 pub use reading::is_unfinished;
 pub use save::{Done, DoneKind, Saved};
-pub use vocabulary::{Meaning, MeaningKind, Vocabulary};
 
-use super::read::find_shipped;
-use super::{Project, ProjectError, read_text};
+use crate::complete::Vocabulary;
 use crate::diagnostic::Problems;
 use crate::expand::{ExpandError, Expansion, expand_plan};
 use crate::inventory::Inventory;
 use crate::journal::Recorder;
 use crate::library::Shipped;
 use crate::plan::{Plan, PlanError, lay_out_plan};
+use crate::project::read::find_shipped;
+use crate::project::{Project, ProjectError, read_text};
 use crate::run::{ClusterStatus, Ending, RunOptions, SessionState, WatchedGuard};
 use crate::simulator::PassedOver;
 use crate::transport::{Answers, Person};

@@ -9,18 +9,19 @@ use std::time::Duration;
 use tokio::runtime::Runtime;
 
 use crate::diagnostic::SourceMap;
+use crate::driver::connection_options::open_runtime;
+use crate::driver::locking::{not_opened, refuse, without_lock_output};
+use crate::driver::real_run::RealRun;
+use crate::driver::signals::{Signals, listen};
+use crate::driver::simulated_run::SimulatedRun;
+use crate::driver::{ConnectionOptions, LockOptions};
 use crate::inventory::{Inventory, NodeName};
 use crate::journal::{
     Entry, Event, JournalingRecorder, Record, Recorder, ReplayOutcome, ReplayingIo, RunHistory, RunJournal,
 };
 use crate::lock::HolderKind;
 use crate::plan::Plan;
-use crate::project::connection_options::open_runtime;
-use crate::project::locking::{not_opened, refuse, without_lock_output};
-use crate::project::real_run::RealRun;
-use crate::project::signals::{Signals, listen};
-use crate::project::simulated_run::SimulatedRun;
-use crate::project::{ConnectionOptions, LockOptions, ProjectError};
+use crate::project::ProjectError;
 use crate::run::{ClusterStatus, Ending, RunOptions, SessionState, WatchedGuard, run_statement, status};
 use crate::simulator::{PassedOver, Shape, SimulatedCluster, VirtualClock};
 use crate::transport::{

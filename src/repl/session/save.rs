@@ -3,8 +3,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::declared::mentions;
 use super::{Declared, Session};
 use crate::diagnostic::{Problem, Problems, Span, Style};
+use crate::driver::write_now;
 use crate::inventory::{Inventory, NodeSet};
-use crate::project::{Project, write_now};
+use crate::project::Project;
 use crate::run::SessionState;
 
 /// How often a text is mended at most.

@@ -21,7 +21,7 @@ use crate::transport::{
 const HEARD_EVERY: Duration = Duration::from_millis(20);
 
 /// What a run on a simulated cluster has beside its plan.
-pub(super) struct SimulatedRun<'r> {
+pub(crate) struct SimulatedRun<'r> {
     pub cluster: &'r SimulatedCluster,
     pub runtime: &'r Runtime,
     pub signals: &'r mut Signals,
@@ -79,7 +79,7 @@ async fn hear_signals<F: Future>(runtime: &Runtime, run: F) -> F::Output {
 }
 
 /// A person at the terminal beside a simulated cluster, in which no time passes while they think.
-pub(super) struct ThinkingPerson<P> {
+pub(crate) struct ThinkingPerson<P> {
     pub inner: P,
     pub runtime: Rc<Runtime>,
     pub terminal: Terminal,

@@ -3,8 +3,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use super::journal_folder::{describe_self, journal_folder, load_account, name_side, write_now};
-use super::standard::StandardModule;
-use super::{InventoryChoice, JournaledRun, LivenessLock, Project, ProjectError};
+use super::{JournaledRun, LivenessLock};
 use crate::diagnostic::Problems;
 use crate::inventory::NodeName;
 use crate::journal::{
@@ -12,6 +11,8 @@ use crate::journal::{
     RunHistory, StepPlace, TakenBack, WrittenSpan,
 };
 use crate::library::{RUNBOOKS, Shipped};
+use crate::project::standard::StandardModule;
+use crate::project::{InventoryChoice, Project, ProjectError};
 use crate::report::describe_change;
 use crate::transport::StepPath;
 

@@ -5,10 +5,11 @@ use tokio::runtime::Runtime;
 
 use super::connection_options::open_runtime;
 use super::journal_folder::{age_of, journal_folder};
-use super::read::describe_failure;
 use super::signals::Signals;
-use super::{LivenessLock, ProjectError, describe_self};
+use super::{LivenessLock, describe_self};
 use crate::journal::{Entry, Journal};
+use crate::project::ProjectError;
+use crate::project::read::describe_failure;
 use crate::transport::{Clock, SystemClock};
 
 /// How often the journal is read.

@@ -13,13 +13,12 @@ use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{RunFailure, RunFailureKind};
 use crate::library::{SERVER_UNIT_PROGRAM, UnitState};
 use crate::plan::{DEFAULT_FAN_OUT, Forecast, Plan, PlannedChange, ServiceTarget, forecast};
+use crate::project::INSTALLATION;
 use crate::run::{Inspector, RunOptions};
 use crate::syntax::ServiceAction;
 use crate::transport::{SshTransport, SystemClock};
 use crate::value::{CommandLine, Truth, quote};
 
-/// The name of these checks for `--override`.
-pub(super) const INSTALLATION: &str = "installation";
 /// The guard in which a module checks its client and credentials on a node.
 const SETTINGS_GUARD: &str = "settings-work";
 pub(super) const SUDO_LIMIT: Duration = Duration::from_secs(30);

@@ -3,13 +3,14 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::rc::Rc;
 
+use super::LivenessLock;
 use super::journal_folder::{describe_self, journal_folder, name_run, name_side, write_now};
-use super::read::find_runbook;
-use super::{LivenessLock, Project, ProjectError};
 use crate::inventory::{describe_inventory, write_kept_inventory};
 use crate::journal::{Journal, JournalError, Opening, RunJournal};
 use crate::library::{RUNBOOKS, Shipped};
 use crate::plan::Plan;
+use crate::project::read::find_runbook;
+use crate::project::{Project, ProjectError};
 use crate::run::RunOptions;
 use crate::transport::QuestionListener;
 use crate::value::Value;

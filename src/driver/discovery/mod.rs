@@ -8,13 +8,14 @@ use std::sync::Arc;
 
 use futures_util::stream::{self, StreamExt};
 
+use super::ConnectionOptions;
 use super::preflight::SUDO_LIMIT;
-use super::{ConnectionOptions, Project, ProjectError};
 use crate::check::UnitDefinition;
 use crate::evaluate::Reply;
 use crate::inventory::{Inventory, NodeName, NodeSet};
 use crate::library::{SURVEY_PROGRAM, stdlib_names};
 use crate::plan::{DEFAULT_FAN_OUT, Plan};
+use crate::project::{Project, ProjectError};
 use crate::run::Inspector;
 use crate::transport::{SshTransport, SystemClock, Terminal};
 use crate::value::{CommandLine, Privilege, Value};

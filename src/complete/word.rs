@@ -1,11 +1,9 @@
 use std::collections::BTreeMap;
 
-use rustyline::completion::Pair;
-
-use super::command_table::COMMANDS;
+use crate::complete::Vocabulary;
 use crate::inventory::Inventory;
 use crate::library::stdlib_names;
-use crate::project::{KEYWORDS, Vocabulary};
+use crate::syntax::KEYWORDS;
 use crate::value::Type;
 
 /// Most candidates that are listed one by one.
@@ -37,19 +35,19 @@ const BEFORE_COLUMNS: &[&str] = &[
 /// What a word in a line of a file may become: where it begins, and the candidates, each as it is shown and
 /// as it is written.
 pub fn complete_word(line: &str, cursor: usize, vocabulary: &Vocabulary) -> (usize, Vec<(String, String)>) {
-    let (start, found) = complete(line, cursor, vocabulary);
-    // The prompt's own commands mean nothing in a file.
-    let found = found
-        .into_iter()
-        .filter(|pair| !pair.replacement.starts_with(':'));
-    (
-        start,
-        found.map(|pair| (pair.display, pair.replacement)).collect(),
-    )
+    complete(line, cursor, vocabulary, &[])
 }
 
-/// What a word that is being typed may become: where it begins, and the candidates.
-pub(super) fn complete(line: &str, cursor: usize, vocabulary: &Vocabulary) -> (usize, Vec<Pair>) {
+/// A candidate as it is shown, and as it is written.
+type Pair = (String, String);
+
+/// The same at a prompt that has these `:commands`.
+pub(crate) fn complete(
+    line: &str,
+    cursor: usize,
+    vocabulary: &Vocabulary,
+    commands: &[&str],
+) -> (usize, Vec<Pair>) {
     let before = &line[..cursor];
     let start = word_start(before);
     let word = &before[start..];
@@ -64,7 +62,7 @@ pub(super) fn complete(line: &str, cursor: usize, vocabulary: &Vocabulary) -> (u
     let mut nodes = false;
     match &place {
         CompletionContext::Command if word.starts_with(':') => {
-            names.extend(COMMANDS.iter().map(|(name, ..)| format!(":{name}")));
+            names.extend(commands.iter().map(|name| format!(":{name}")));
         }
         CompletionContext::File => return (start, Vec::new()),
         CompletionContext::Statement | CompletionContext::Command => {
@@ -118,7 +116,7 @@ pub(super) fn complete(line: &str, cursor: usize, vocabulary: &Vocabulary) -> (u
 }
 
 /// Whether a file's name is being typed, and where it begins.
-pub(super) fn file_start(before: &str) -> Option<usize> {
+pub(crate) fn file_start(before: &str) -> Option<usize> {
     let command = [":load ", ":save ", ":run ", "use \"", "run "]
         .into_iter()
         .find(|word| before.starts_with(word))?;
@@ -270,10 +268,7 @@ fn pairs(names: Vec<String>, word: &str) -> Vec<Pair> {
     let mut names: Vec<String> = names.into_iter().filter(|name| name.starts_with(word)).collect();
     names.sort();
     names.dedup();
-    let pair = |name: String| Pair {
-        display: name.clone(),
-        replacement: name,
-    };
+    let pair = |name: String| (name.clone(), name);
     names.into_iter().map(pair).collect()
 }
 
@@ -313,12 +308,14 @@ fn complete_nodes(word: &str, inventory: &Inventory) -> Vec<Pair> {
         let start = common.clone() + &letter.map(String::from).unwrap_or_default();
         *next.entry(start).or_default() += 1;
     }
-    found.extend(next.into_iter().map(|(replacement, count)| Pair {
-        display: match count {
-            1 => replacement.clone(),
-            _ => format!("{replacement}… ({count} nodes)"),
-        },
-        replacement,
+    found.extend(next.into_iter().map(|(replacement, count)| {
+        (
+            match count {
+                1 => replacement.clone(),
+                _ => format!("{replacement}… ({count} nodes)"),
+            },
+            replacement,
+        )
     }));
     found
 }
@@ -366,17 +363,16 @@ fn complete_set(word: &str, inventory: &Inventory) -> Option<Vec<Pair>> {
         // The last one is what is meant most often.
         numbers = numbers.split_off(numbers.len() - 1);
     }
-    let pair = |number: &str| Pair {
-        display: number.to_owned(),
-        replacement: format!("{prefix}[{journaled}{number}"),
-    };
+    let pair = |number: &str| (number.to_owned(), format!("{prefix}[{journaled}{number}"));
     Some(numbers.into_iter().map(pair).collect())
 }
 
 #[cfg(test)]
-pub(super) mod tests {
+pub(crate) mod tests {
     use super::*;
-    use crate::project::{ConnectionOptions, LockOptions, Project, Session, SessionOptions};
+    use crate::driver::{ConnectionOptions, LockOptions};
+    use crate::project::Project;
+    use crate::repl::session::{Session, SessionOptions};
     use crate::transport::Terminal;
 
     /// The names of the built-in simulated cluster.
@@ -423,8 +419,8 @@ pub(super) mod tests {
             ("show $no", "$node", "node"),
         ];
         for (typed, offered, other) in cases {
-            let (_, found) = complete(typed, typed.len(), &vocabulary);
-            let found: Vec<&str> = found.iter().map(|pair| pair.replacement.as_str()).collect();
+            let (_, found) = complete(typed, typed.len(), &vocabulary, &["plan", "quit", "why", "watch"]);
+            let found: Vec<&str> = found.iter().map(|pair| pair.1.as_str()).collect();
             assert!(found.contains(&offered), "{typed}: {found:?}");
             assert!(!found.contains(&other), "{typed}: {found:?}");
         }

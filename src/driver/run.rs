@@ -1,0 +1,183 @@
+//! Starts a run, on real hosts or on the simulated cluster.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use super::Setting;
+use super::connection_options::open_runtime;
+use super::elsewhere::leave_word;
+use super::locking::RunLock;
+use super::real_run::RealRun;
+use super::signals::listen;
+use super::simulated_run::{SimulatedRun, ThinkingPerson};
+use crate::journal::{Entry, Event, Record, Recorder, WithOverridden};
+use crate::lock::HolderKind;
+use crate::plan::Plan;
+use crate::project::{Project, ProjectError};
+use crate::run::{Ending, JournalOptions, RunOptions, run_journaled, run_plan};
+use crate::simulator::SimulatedCluster;
+use crate::transport::{
+    Answer, Answers, InTurn, Io, Person, Question, SshTransport, SteadyClock, SystemClock, Terminal,
+    TerminalPerson,
+};
+
+impl Project {
+    /// Carries a plan out: on the simulated cluster in virtual time, else for real.
+    ///
+    /// # Errors
+    ///
+    /// [`ProjectError::NoRuntime`] when nothing could be begun.
+    pub fn run(
+        &self,
+        plan: &Plan,
+        options: &RunOptions,
+        setting: &Setting,
+        recorder: &mut dyn Recorder,
+    ) -> Result<Ending, ProjectError> {
+        let person = InTurn::new(
+            setting.answers.clone(),
+            TerminalPerson {
+                terminal: setting.terminal.clone(),
+                cluster: self.inventory.name.clone(),
+                notifier: setting.notifier.clone(),
+                listener: setting.question_listener.clone(),
+                resumes: setting.journaled.is_some(),
+            },
+        );
+        match self.shape() {
+            Some(shape) => {
+                let mut recorder = WithOverridden::new(Box::new(recorder), setting.overridden.clone());
+                let cluster = SimulatedCluster::new(shape.clone());
+                let runtime = Rc::new(open_runtime()?);
+                let mut signals = listen(&runtime)?;
+                let person = ThinkingPerson {
+                    inner: person,
+                    runtime: Rc::clone(&runtime),
+                    terminal: setting.terminal.clone(),
+                };
+                let run = SimulatedRun {
+                    cluster: &cluster,
+                    runtime: &runtime,
+                    signals: &mut signals,
+                    terminal: &setting.terminal,
+                    session_state: None,
+                };
+                let ending = run.carry_out(plan, options, Box::new(person), &mut recorder);
+                // A thread that still waits for a line of standard input must not hold the end up.
+                if let Some(runtime) = Rc::into_inner(runtime) {
+                    runtime.shutdown_background();
+                }
+                setting.passed_over.replace(cluster.passed_over());
+                Ok(ending)
+            }
+            None => self.run_for_real(plan, options, &person, setting, recorder),
+        }
+    }
+
+    /// Carries a plan out on real hosts; what is done is written down, if `setting` says where.
+    fn run_for_real(
+        &self,
+        plan: &Plan,
+        options: &RunOptions,
+        person: &InTurn,
+        setting: &Setting,
+        recorder: &mut dyn Recorder,
+    ) -> Result<Ending, ProjectError> {
+        let runtime = open_runtime()?;
+        let mut signals = listen(&runtime)?;
+        let terminal = &setting.terminal;
+        let inventory = &plan.inventory;
+        let ssh = setting
+            .connection
+            .over(&inventory.ssh, terminal, setting.tee(plan));
+        let (transport, clock) = (SshTransport::new(inventory.clone(), ssh), SystemClock::new());
+        let steady = SteadyClock::new();
+        let lock = setting
+            .lock
+            .open(HolderKind::Run, plan, options, &transport, &steady)?;
+        let run = RealRun {
+            runtime: &runtime,
+            signals: &mut signals,
+            transport: &transport,
+            clock: &clock,
+            person,
+            terminal,
+            lock: lock.as_ref(),
+            has_begun: setting.has_begun(),
+        };
+        let note = |event: &Event| self.keep(setting, event);
+        let ended = run.carry_out(plan, options, recorder, note, async |io, options, recorder| {
+            self.walk(plan, io, options, setting, lock.as_ref(), recorder)
+                .await
+        });
+        if let (Ok(ending), Some(run)) = (&ended, &setting.lock.former_run)
+            && ending.exit_code == 0
+        {
+            runtime.block_on(leave_word(&transport, inventory, run));
+        }
+        runtime.block_on(transport.close());
+        // A thread that still waits for a line of standard input must not hold the end up.
+        runtime.shutdown_background();
+        ended
+    }
+
+    fn keep(&self, setting: &Setting, event: &Event) {
+        if let Some(journal) = &setting.journaled {
+            let entry = Entry::Happened(Record::of(event, self.sources()));
+            journal.borrow_mut().push(&entry);
+        }
+    }
+
+    async fn walk(
+        &self,
+        plan: &Plan,
+        io: Io<'_>,
+        options: &RunOptions,
+        setting: &Setting,
+        lock: Option<&RunLock<'_>>,
+        recorder: &mut dyn Recorder,
+    ) -> Result<Ending, ProjectError> {
+        let Some(journal) = &setting.journaled else {
+            let mut recorder = WithOverridden::new(Box::new(recorder), setting.overridden.clone());
+            return Ok(run_plan(plan, io, options, &mut recorder).await);
+        };
+        let journal_options = JournalOptions {
+            journal: &**journal,
+            sources: self.sources(),
+            may_pass_over: setting.may_pass_over,
+            overridden: &setting.overridden,
+            watch: None,
+        };
+        // In spite of what the lock was taken: it is kept before anything is begun.
+        for finding in lock.into_iter().flat_map(RunLock::findings) {
+            let at = Duration::ZERO;
+            let what = finding.happening();
+            self.keep(setting, &Event { at, what });
+        }
+        let went = run_journaled(plan, io, options, journal_options, recorder).await?;
+        let name = journal.borrow().name().to_owned();
+        Ok(went.ending(&name))
+    }
+}
+
+/// Asks a question before a run begins; whether the answer was yes.
+///
+/// # Errors
+///
+/// [`ProjectError::NoRuntime`] when nobody can be asked.
+pub fn ask_person(project: &Project, answers: &Answers, question: &Question) -> Result<bool, ProjectError> {
+    let runtime = open_runtime()?;
+    let person = InTurn::new(
+        answers.clone(),
+        TerminalPerson {
+            terminal: Terminal::new(None),
+            cluster: project.inventory.name.clone(),
+            notifier: None,
+            listener: None,
+            resumes: false,
+        },
+    );
+    let answer = runtime.block_on(person.ask(question));
+    runtime.shutdown_background();
+    Ok(answer == Answer::Yes)
+}

@@ -1,0 +1,168 @@
+//! Runs a program on this machine, in a process group of its own and with a time limit.
+
+use std::io::{self, PipeReader, Read};
+use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use nix::sys::signal::{Signal, killpg};
+use nix::unistd::Pid;
+
+use super::input::{Input, Pieces};
+use crate::value::Secret;
+
+pub(crate) struct Limit {
+    pub run: Duration,
+    /// How long to wait for the rest of the output: a background process may hold the stream open for ever.
+    pub drain: Duration,
+}
+
+impl From<Duration> for Limit {
+    fn from(run: Duration) -> Limit {
+        let drain = Duration::from_millis(500);
+        Limit { run, drain }
+    }
+}
+
+/// Why a program has no status.
+pub(crate) enum Failure {
+    NotStarted(io::Error),
+    TookTooLong,
+    Lost(io::Error),
+}
+
+pub(crate) struct Ended {
+    /// As a shell reports it: 128 plus the signal if one ended the program.
+    pub status: i32,
+    /// Whether a process can still write to its output, and to its errors.
+    pub is_open: [bool; 2],
+}
+
+/// The process group of a running command; none before it started and after it ended.
+#[derive(Default)]
+pub(crate) struct Group(Mutex<Option<Pid>>);
+
+impl Group {
+    fn set(&self, leader: Option<Pid>) {
+        *lock(&self.0) = leader;
+    }
+
+    fn kill(&self) {
+        let leader = lock(&self.0).take();
+        if let Some(leader) = leader {
+            // The group may be gone already, which is what is wanted.
+            let _ = killpg(leader, Signal::SIGKILL);
+        }
+    }
+}
+
+/// Kills the group when the one who waits for it gives up.
+pub(super) struct GroupGuard(pub Arc<Group>);
+
+impl Drop for GroupGuard {
+    fn drop(&mut self) {
+        self.0.kill();
+    }
+}
+
+pub(super) fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
+    shared.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Runs a program, and passes its output and its errors to `sinks` as they come.
+pub(super) fn run_process(
+    words: &[&str],
+    input: Option<Pieces>,
+    sinks: [impl FnMut(&[u8]) + Send + 'static; 2],
+    limit: Limit,
+    group: &Group,
+) -> Result<Ended, Failure> {
+    // The expression holds the writing ends of the pipes, so it must not outlive the start.
+    let start = || {
+        let ((output, output_end), (errors, errors_end)) = (io::pipe()?, io::pipe()?);
+        let command = duct::cmd(words[0], &words[1..]).before_spawn(|command| {
+            command.process_group(0);
+            Ok(())
+        });
+        let command = match input {
+            Some(input) => command.stdin_file(pass_in(input)?),
+            None => command.stdin_null(),
+        };
+        let command = command.stdout_file(output_end).stderr_file(errors_end);
+        Ok((command.unchecked().start()?, output, errors))
+    };
+    let (handle, output, errors) = start().map_err(Failure::NotStarted)?;
+    group.set(handle.pids().first().map(|id| Pid::from_raw(id.cast_signed())));
+    let [to_output, to_errors] = sinks;
+    let readers = [read_stream(output, to_output), read_stream(errors, to_errors)];
+    let Some(ended) = handle.wait_timeout(limit.run).map_err(Failure::Lost)? else {
+        group.kill();
+        let _ = handle.wait();
+        return Err(Failure::TookTooLong);
+    };
+    group.set(None);
+    let status = ended.status;
+    drop(handle);
+    Ok(Ended {
+        status: status.code().unwrap_or(128 + status.signal().unwrap_or(0)),
+        is_open: readers.map(|it| it.recv_timeout(limit.drain) == Err(RecvTimeoutError::Timeout)),
+    })
+}
+
+/// Runs a program for its output and errors. A stream is cut once it is longer than `most` bytes.
+pub(crate) fn capture_process(
+    words: &[&str],
+    input: &str,
+    limit: Limit,
+    most: usize,
+) -> Result<(Ended, [Vec<u8>; 2]), Failure> {
+    let streams: [Arc<Mutex<Vec<u8>>>; 2] = Default::default();
+    let sinks = streams.clone().map(|kept| {
+        move |bytes: &[u8]| {
+            if lock(&kept).len() <= most {
+                lock(&kept).extend(bytes);
+            }
+        }
+    });
+    let input = Input::from(Secret::new(input)).open().ok();
+    let ended = run_process(words, input, sinks, limit, &Group::default())?;
+    Ok((ended, streams.map(|kept| std::mem::take(&mut *lock(&kept)))))
+}
+
+/// Reads a stream in a thread of its own; the channel closes at its end.
+fn read_stream(mut pipe: PipeReader, mut sink: impl FnMut(&[u8]) + Send + 'static) -> Receiver<()> {
+    let (reading, end) = channel();
+    std::thread::spawn(move || {
+        let mut buffer = [0; 8192];
+        while let Ok(count @ 1..) = pipe.read(&mut buffer) {
+            sink(&buffer[..count]);
+        }
+        drop(reading);
+    });
+    end
+}
+
+/// A pipe that gives bytes to whoever reads it, written by a thread that nobody waits for: a
+/// process that a command left running may never read them.
+fn pass_in(input: Pieces) -> io::Result<PipeReader> {
+    let (reader, mut writer) = io::pipe()?;
+    std::thread::spawn(move || {
+        // A command that does not read all of it has closed the pipe.
+        let _ = input.write_to(&mut writer);
+    });
+    Ok(reader)
+}
+
+/// The output of a command that prints a secret.
+///
+/// It keeps the terminal, because a password manager may ask for its passphrase. The error does not quote the
+/// command, which may contain a token.
+pub(super) fn read_from_command(command: &str) -> Result<String, String> {
+    let output = duct::cmd!("sh", "-c", command).stdout_capture().unchecked().run();
+    let output = output.map_err(|error| error.to_string())?;
+    match output.status.success() {
+        true => String::from_utf8(output.stdout).map_err(|_| "it is not UTF-8".to_owned()),
+        false => Err(format!("its command failed ({})", output.status)),
+    }
+}
