@@ -5,7 +5,7 @@ use std::rc::Rc;
 use super::journal_folder::{describe_self, journal_folder, load_account, name_side, write_now};
 use super::{JournaledRun, LivenessLock};
 use crate::diagnostic::Problems;
-use crate::inventory::NodeName;
+use crate::inventory::{NodeName, matches_stored};
 use crate::journal::{
     Account, BegunAnew, Entry, EventKind, HandedOver, Journal, Marked, OpenAct, Opening, Record, Resumption,
     RunHistory, StepPlace, TakenBack, WrittenSpan,
@@ -249,7 +249,7 @@ impl Interrupted {
                 .push_str(&describe_change(name, &text(old), &text(new)));
         }
         let inventory = project.describe_inventory();
-        if inventory != self.inventory {
+        if !matches_stored(project.inventory(), &inventory, &self.inventory) {
             changes.has_inventory = true;
             changes
                 .told

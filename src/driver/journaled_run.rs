@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use super::LivenessLock;
 use super::journal_folder::{describe_self, journal_folder, name_run, name_side, write_now};
-use crate::inventory::{describe_inventory, write_kept_inventory};
+use crate::inventory::{describe_without_secrets, write_kept_inventory};
 use crate::journal::{Journal, JournalError, Opening, RunJournal};
 use crate::library::{RUNBOOKS, Shipped};
 use crate::plan::Plan;
@@ -188,7 +188,7 @@ impl Project {
     /// The inventory as it was read, so that two of them can be compared line by line.
     pub fn describe_inventory(&self) -> String {
         let inventory = self.inventory();
-        let mut text = hide_secrets(&describe_inventory(inventory));
+        let mut text = describe_without_secrets(inventory);
         text.push_str(&write_kept_inventory(inventory));
         if inventory.installation.has_become_flag {
             text.push_str(BECOME_FLAG);
@@ -211,32 +211,6 @@ fn open_run(mut opening: Opening) -> Result<JournaledRun, ProjectError> {
         is_sole: true,
         liveness_lock: Rc::new(liveness_lock),
     })
-}
-
-/// The words in the name of a variable that is a secret.
-const SECRET_WORDS: [&str; 6] = ["pass", "secret", "token", "key", "credential", "private"];
-
-/// The description of an inventory with the values of variables that are secrets by their names left out.
-fn hide_secrets(text: &str) -> String {
-    let is_secret = |name: &str| {
-        let name = name.to_lowercase();
-        SECRET_WORDS.iter().any(|word| name.contains(word))
-    };
-    let mut hides = false;
-    let mut hidden = String::new();
-    for line in text.lines() {
-        let inner = line.strip_prefix("  ");
-        // A variable of nodes is a line of its own, and its values are indented.
-        if inner.is_none() {
-            hides = line.strip_suffix(" of a node").is_some_and(is_secret);
-        }
-        match inner.and_then(|inner| inner.split_once(" = ")) {
-            _ if hides && inner.is_some() => hidden.push_str("  ***\n"),
-            Some((name, _)) if is_secret(name) => hidden.push_str(&format!("  {name} = ***\n")),
-            _ => hidden.push_str(&format!("{line}\n")),
-        }
-    }
-    hidden
 }
 
 /// The path of a configuration of `ssh` from the root; to `ssh`, `none` is no file.

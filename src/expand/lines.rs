@@ -1,5 +1,7 @@
 //! Lines of a shell script as they are put together.
 
+use crate::plan::{Step, StepKind};
+
 /// So many letters fit between the two words of a block.
 const SHORT: usize = 70;
 
@@ -99,16 +101,16 @@ pub(super) fn short_block(open: &str, lines: Vec<String>, close: &str) -> Vec<St
 }
 
 /// A body that owns its undos and finallys. Its status shows whether it succeeded.
-pub(super) fn scope(mut lines: Vec<String>) -> Vec<String> {
-    if !has_cleanup(&lines) {
+pub(super) fn scope(steps: &[Step], mut lines: Vec<String>) -> Vec<String> {
+    if !has_cleanup(steps) {
         lines.push("is_well".to_owned());
     }
-    scope_without_status(lines)
+    scope_without_status(steps, lines)
 }
 
 /// The same where nothing reads its status.
-pub(super) fn scope_without_status(lines: Vec<String>) -> Vec<String> {
-    if !has_cleanup(&lines) {
+pub(super) fn scope_without_status(steps: &[Step], lines: Vec<String>) -> Vec<String> {
+    if !has_cleanup(steps) {
         return lines;
     }
     let mut all = vec!["begin_scope".to_owned()];
@@ -117,9 +119,13 @@ pub(super) fn scope_without_status(lines: Vec<String>) -> Vec<String> {
     all
 }
 
-/// Whether the lines may call `owe`. A false alarm costs two lines.
-fn has_cleanup(lines: &[String]) -> bool {
-    lines.iter().any(|line| line.contains("owe "))
+/// Whether the steps may leave a cleanup to their block. A false alarm costs two lines.
+fn has_cleanup(steps: &[Step]) -> bool {
+    steps.iter().any(|step| match &step.kind {
+        StepKind::Undo(..) | StepKind::Finally(_) => true,
+        StepKind::On(_) => false,
+        kind => kind.bodies().into_iter().any(has_cleanup),
+    })
 }
 
 /// A text as one word of a shell, between quotes also where it needs none.

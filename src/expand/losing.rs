@@ -59,7 +59,7 @@ impl Expander<'_> {
     ) -> Result<Vec<String>, ExpandError> {
         let uses = self.uses(context, ServiceAction::Stop, services)?;
         let (uses, mut all) = self.present(context, "losing", uses)?;
-        let body = scope(self.steps(context, body, gives)?);
+        let body = scope(body, self.steps(context, body, gives)?);
         if uses.is_empty() {
             return Ok(block("{", body, "}"));
         }

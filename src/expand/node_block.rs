@@ -234,7 +234,7 @@ impl Expander<'_> {
             }
         }
         let lines = self.steps(&inner, &on.body, gives)?;
-        before.extend(scope_without_status(lines));
+        before.extend(scope_without_status(&on.body, lines));
         Ok(before)
     }
 

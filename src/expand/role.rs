@@ -76,7 +76,7 @@ impl Expander<'_> {
             ("hook_after_start", &hooks.after_start),
         ] {
             if !steps.is_empty() {
-                let body = scope(self.steps(&context, steps, false)?);
+                let body = scope(steps, self.steps(&context, steps, false)?);
                 lines.extend(self.hook_function(hook, name, body));
             }
         }
@@ -111,7 +111,7 @@ impl Expander<'_> {
         let mut guarded = Vec::new();
         guarded.extend(self.budget_lines(context, one)?);
         if !before_stop.is_empty() {
-            let body = scope(self.steps(context, before_stop, false)?);
+            let body = scope(before_stop, self.steps(context, before_stop, false)?);
             guarded.push(block("{", body, "}"));
         }
         let mut all = Vec::new();

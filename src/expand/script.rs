@@ -118,7 +118,7 @@ pub fn expand_plan(plan: &Plan, sources: &SourceMap, options: &Expansion) -> Res
     let parameters = expander.parameters_of(&mut context)?;
     let compared = expander.compare_inventory()?;
     let steps = expander.steps(&context, &plan.steps, false)?;
-    let steps = scope_without_status(steps);
+    let steps = scope_without_status(&plan.steps, steps);
     let mut body = expander.check_limit();
     if ShellFeatures::of(plan, options, false).has_secrets {
         body.push(vec!["read_secret_settings".to_owned()]);

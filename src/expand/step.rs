@@ -106,9 +106,9 @@ impl Expander<'_> {
                 Ok(all_of(before))
             }
             StepKind::Try(body, otherwise) => {
-                let body = self.steps(context, body, gives)?;
+                let body = scope_without_status(body, self.steps(context, body, gives)?);
                 let otherwise = self.steps(context, otherwise, gives)?;
-                let mut all = scope_without_status(body);
+                let mut all = body;
                 all.push("if catches_failure try; then".to_owned());
                 all.extend(super::lines::indent(otherwise));
                 all.push("fi".to_owned());
@@ -332,7 +332,7 @@ impl Expander<'_> {
             ]));
         };
         let body = self.steps(context, source, true)?;
-        let mut lines = vec![block("{", scope(body), "}")];
+        let mut lines = vec![block("{", scope(source, body), "}")];
         let variable = self.names.take(name);
         match &value.node {
             Expression::Pipeline { filters, .. } => {
@@ -399,10 +399,10 @@ impl Expander<'_> {
             Some(every) => self.number_word(context, every, &Type::Duration)?,
             None => Word::plain("0".to_owned()),
         };
-        let body = self.steps(context, body, gives)?;
+        let body = scope_without_status(body, self.steps(context, body, gives)?);
         let mut before = times.before;
         before.extend(pause.before);
-        let mut turn = scope_without_status(body);
+        let mut turn = body;
         turn.push("tries_again || break".to_owned());
         let mut all = vec![format!("begin_retry {} {}", times.text, pause.text)];
         all.extend(block("while :; do", turn, "done"));
@@ -472,7 +472,7 @@ impl Expander<'_> {
                 let lines = self.steps(&inner, body, gives)?;
                 turns.push(ShellStatement {
                     comment: vec![words],
-                    code: block("{", scope(lines), "}"),
+                    code: block("{", scope(body, lines), "}"),
                 });
             }
             return match turns.is_empty() {
@@ -487,12 +487,12 @@ impl Expander<'_> {
         let turns = format!("turns_{}", self.next());
         let mut inner = context.clone();
         inner.bind(name, plain_variable(&variable));
-        let body = self.steps(&inner, body, gives)?;
+        let body = scope_without_status(body, self.steps(&inner, body, gives)?);
         let mut turn = vec![
             format!("bind {variable} \"${{{turns}%%\"$newline\"*}}\" || break"),
             format!("{turns}=${{{turns}#*\"$newline\"}}"),
         ];
-        turn.extend(scope_without_status(body));
+        turn.extend(body);
         turn.push("is_well || break".to_owned());
         let mut loop_lines = block(&format!("while [ -n \"${turns}\" ]; do"), turn, "done");
         loop_lines.push("is_well".to_owned());

@@ -42,7 +42,7 @@ impl Expander<'_> {
         let lines = self.steps(&inner, body, gives)?;
         let mut lines = match verb.undoes_with_caller {
             true => lines,
-            false => scope(lines),
+            false => scope(body, lines),
         };
         if !hosts.is_empty() {
             let mut after = Vec::new();

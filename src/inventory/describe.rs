@@ -4,8 +4,37 @@ use std::collections::BTreeMap;
 
 use super::{ALL_NODES, Inventory, NodeName, NodeSet};
 
+/// The words in the name of a variable that is a secret.
+const SECRET_WORDS: [&str; 6] = ["pass", "secret", "token", "key", "credential", "private"];
+
+fn is_secret(name: &str) -> bool {
+    let name = name.to_lowercase();
+    SECRET_WORDS.iter().any(|word| name.contains(word))
+}
+
 /// Draws an inventory as text: its groups with their counts, and the variables by value.
 pub fn describe_inventory(inventory: &Inventory) -> String {
+    describe(inventory, |_| false)
+}
+
+/// The same for a journal, without the values of variables whose names suggest a secret.
+pub(crate) fn describe_without_secrets(inventory: &Inventory) -> String {
+    describe(inventory, is_secret)
+}
+
+/// Whether a journal's description is still true. Earlier versions also stored the further lines of a long secret.
+pub(crate) fn matches_stored(inventory: &Inventory, described: &str, stored: &str) -> bool {
+    let of_nodes = inventory.nodes().flat_map(|node| &node.variables);
+    let mut variables = of_nodes.chain(&inventory.variables);
+    let (mut lines, mut old_lines) = (described.lines(), stored.lines());
+    described == stored
+        || (variables.any(|(name, value)| value.contains('\n') && is_secret(name))
+            && lines.all(|line| line == HIDDEN || old_lines.any(|old| old == line)))
+}
+
+const HIDDEN: &str = "  ***";
+
+fn describe(inventory: &Inventory, hides: fn(&str) -> bool) -> String {
     let mut lines = vec![format!("cluster {}", inventory.name)];
     if let Some(system) = &inventory.system {
         lines.push(format!("system {system}"));
@@ -13,7 +42,9 @@ pub fn describe_inventory(inventory: &Inventory) -> String {
     if !inventory.variables.is_empty() {
         lines.push("constants".to_owned());
         let constants = inventory.variables.iter();
-        lines.extend(constants.map(|(name, value)| format!("  {name} = {value}")));
+        lines.extend(
+            constants.map(|(name, value)| format!("  {name} = {}", if hides(name) { "***" } else { value })),
+        );
     }
     lines.push("groups".to_owned());
     let width = inventory.group_names().map(str::len).max().unwrap_or(0);
@@ -32,7 +63,11 @@ pub fn describe_inventory(inventory: &Inventory) -> String {
         let width = values.keys().map(|value| value.len()).max().unwrap_or(0);
         for (value, nodes) in values {
             let nodes: NodeSet = nodes.into_iter().collect();
-            lines.push(format!("  {value:width$}  {:>3}  {nodes}", nodes.len()));
+            lines.push(match value.split_once(" = ") {
+                _ if hides(name) => HIDDEN.to_owned(),
+                Some((key, _)) if hides(key) => format!("  {key} = ***"),
+                _ => format!("  {value:width$}  {:>3}  {nodes}", nodes.len()),
+            });
         }
     }
     lines.join("\n") + "\n" + &inventory.installation.describe()

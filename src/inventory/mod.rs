@@ -15,6 +15,7 @@ mod written;
 pub(crate) use cluster::OUTSIDE_LIMIT;
 pub use cluster::{ALL_NODES, Inventory, SshSettings};
 pub use describe::{describe_inventory, write_inventory, write_kept_inventory};
+pub(crate) use describe::{describe_without_secrets, matches_stored};
 pub use error::InventoryError;
 pub(crate) use installation::{
     GivenSetting, Installation, MEMBER_NAME, NodeSecret, SecretSource, SettingValue, secret_variable,

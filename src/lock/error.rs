@@ -2,7 +2,7 @@ use miette::Diagnostic;
 use thiserror::Error;
 
 use super::holder::HolderKind;
-use super::seat::Age;
+use super::seat::{Age, IN_ETCD};
 use super::survey::Sighting;
 use crate::messages;
 use crate::value::write_duration;
@@ -128,21 +128,21 @@ fn describe_held(cluster: &str, by: &Sighting, seat_count: usize, seats: &str) -
 
 fn describe_seats(count: usize, seat_count: usize, seats: &str) -> String {
     match seats {
-        "etcd" => "in:  etcd".to_owned(),
+        IN_ETCD => "in:  etcd".to_owned(),
         _ => format!("on:  {count} of {seat_count} {seats}"),
     }
 }
 
 fn describe_silence(answered: usize, seat_count: usize, needed: usize, seats: &str) -> String {
     match seats {
-        "etcd" => "etcd does not answer".to_owned(),
+        IN_ETCD => "etcd does not answer".to_owned(),
         _ => messages::too_few_answered(&answered, &seat_count, &seats, &needed),
     }
 }
 
 fn advise_silence(seats: &str) -> String {
     match seats {
-        "etcd" => {
+        IN_ETCD => {
             "if etcd will not come back, `--degraded-lock \"why\"` continues without a lock; others can do the same, so find out first who else is at work"
                 .to_owned()
         }

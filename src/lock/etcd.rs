@@ -9,7 +9,7 @@ use ureq::Agent;
 use ureq::tls::{Certificate, ClientCert, PemItem, PrivateKey, RootCerts, TlsConfig, parse_pem};
 
 use super::holder::Holder;
-use super::seat::{Action, Age, Reply, Seats};
+use super::seat::{Action, Age, IN_ETCD, Reply, Seats};
 use crate::inventory::LockSettings;
 use crate::value::Secret;
 
@@ -64,7 +64,7 @@ impl Seats for EtcdSeat {
     }
 
     fn kind(&self) -> &'static str {
-        "etcd"
+        IN_ETCD
     }
 
     async fn ask(&self, _seat: usize, ours: &str, action: &Action) -> Reply {

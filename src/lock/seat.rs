@@ -81,3 +81,6 @@ pub trait Seats {
     /// Has a seat do something for the holder whose text is `ours`.
     async fn ask(&self, seat: usize, ours: &str, action: &Action) -> Reply;
 }
+
+/// The kind of a lock in etcd. Errors carry it as a key; it is not a message.
+pub(super) const IN_ETCD: &str = "etcd";

@@ -89,7 +89,7 @@ impl Present {
                 step, node, result, ..
             } => self.end_node(*step, node, result),
             EventKind::StepStarted { place, what, command } => {
-                let (words, _) = join_command(what, command.clone());
+                let (words, _) = join_command(place, what, command.clone());
                 self.begin(event.at, place, &words, None);
             }
             EventKind::StepEnded { place, .. } | EventKind::Waited { place, .. } => self.end(place),

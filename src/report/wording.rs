@@ -3,7 +3,7 @@ use std::collections::HashSet;
 use super::gather::{Mark, ReportLine};
 use super::screen::{Paint, neutralise_text};
 use crate::inventory::{NodeName, name_node};
-use crate::journal::{DebtKind, EventKind, RunFailure, RunFailureKind, StepPlace, StepResult};
+use crate::journal::{CaughtBy, DebtKind, EventKind, RunFailure, RunFailureKind, StepPlace, StepResult};
 
 /// Most lines of one command's output that are shown, unless all are asked for.
 pub(super) const MOST_LINES: usize = 20;
@@ -11,67 +11,33 @@ pub(super) const MOST_LINES: usize = 20;
 /// Most letters of one shown line of output.
 const MOST_LETTERS: usize = 400;
 
-/// What a guard or condition answered.
-pub(super) fn describe_asked(what: &EventKind) -> Option<(&StepPlace, ReportLine)> {
-    let EventKind::Asked {
-        place,
-        what,
-        holds,
-        reason,
-        shown_only,
-    } = what
-    else {
-        return None;
-    };
-    let (mark, verb) = match holds {
-        Some(true) => (Mark::Good, "holds"),
-        Some(false) => (Mark::Bad, "does not hold"),
-        None => (Mark::Unknown, "cannot be measured"),
-    };
-    let because = if reason.is_empty() {
-        String::new()
-    } else {
-        format!(": {reason}")
-    };
-    if *shown_only {
-        // What comes before it was held back, so today's answer is no news, be it good or bad.
-        let line = ReportLine {
-            is_loud: false,
-            ..ReportLine::of(place.step, Mark::Said, format!("{what}: will be checked then"))
-        };
-        return Some((place, line.saying(format!("; now it {verb}{because}"))));
-    }
-    let line = ReportLine {
-        // The step or node that asked reports what follows from it.
-        is_loud: false,
-        ..ReportLine::of(place.step, mark, format!("{what} {verb}"))
-    };
-    Some((place, line.saying(because)))
+/// An event in words, for the live report and for the tables of `show`.
+pub(super) struct Description<'e> {
+    pub place: &'e StepPlace,
+    /// Words of the script; only in these is `$node` the current node.
+    pub subject: String,
+    /// What joins both on one line.
+    joint: &'static str,
+    pub result: String,
 }
 
-/// What is said rather than done: its place, the line, and what stands under it.
-///
-/// Which option gave an answer is told only `at_run`, since no journal has it.
-pub(super) fn describe_remark(what: &EventKind, at_run: bool) -> Option<(&StepPlace, ReportLine)> {
-    let mut output = String::new();
-    // Words of the script, and what was said: only in the first is `$node` the node in hand.
-    let (place, words, said) = match what {
-        EventKind::PassedOver { place, what, why } => (place, what.clone(), format!(", because {why}")),
+/// Describes what is said rather than done. The option that gave an answer is known only `at_run`.
+pub(super) fn describe_event(what: &EventKind, at_run: bool) -> Option<Description<'_>> {
+    let (place, subject, joint, result) = match what {
+        EventKind::PassedOver { place, what, why } | EventKind::CleaningUp { place, what, why } => {
+            (place, what.clone(), ", ", format!("because {why}"))
+        }
         EventKind::Overridden {
             place,
             what,
             reason,
             why,
         } => {
-            let first = match reason.is_empty() {
-                true => String::new(),
-                false => format!(" (it reported: {reason})"),
+            let result = match reason.is_empty() {
+                true => format!("because {why}"),
+                false => format!("because {why} (it reported: {reason})"),
             };
-            (
-                place,
-                format!("OVERRIDDEN: {what}"),
-                format!(", because {why}{first}"),
-            )
+            (place, format!("OVERRIDDEN: {what}"), ", ", result)
         }
         EventKind::Answered {
             place,
@@ -81,47 +47,94 @@ pub(super) fn describe_remark(what: &EventKind, at_run: bool) -> Option<(&StepPl
             given,
         } => {
             let answer = given.as_ref().filter(|_| at_run).unwrap_or(answer);
-            (place, String::new(), format!("{text} ({name}): {answer}"))
+            (place, format!("{text} ({name})"), ": ", answer.clone())
         }
         EventKind::Outage { place, why, opens } => {
             let word = if *opens { "OUTAGE begins" } else { "outage ends" };
-            (place, word.to_owned(), format!(": {why}"))
+            (place, word.to_owned(), ": ", why.clone())
         }
         EventKind::LeftStopped { place, service, why } => {
-            (place, format!("{service} is left stopped"), format!(": {why}"))
+            (place, format!("{service} is left stopped"), ": ", why.clone())
         }
-        EventKind::Note { place, text } => (place, "note: ".to_owned(), text.clone()),
+        EventKind::Note { place, text } => (place, "note".to_owned(), ": ", text.clone()),
+        EventKind::Caught { place, by, failure } => match by {
+            CaughtBy::Tolerated => (place, by.to_string(), ": ", failure.message.clone()),
+            _ => (place, format!("caught by {by}"), ": ", failure.message.clone()),
+        },
+        _ => return None,
+    };
+    Some(Description {
+        place,
+        subject,
+        joint,
+        result,
+    })
+}
+
+/// What a guard answered.
+pub(super) fn describe_verdict(holds: Option<bool>) -> (Mark, &'static str) {
+    match holds {
+        Some(true) => (Mark::Good, "holds"),
+        Some(false) => (Mark::Bad, "does not hold"),
+        None => (Mark::Unknown, "cannot be measured"),
+    }
+}
+
+pub(super) fn with_reason(words: &str, reason: &str) -> String {
+    match reason.is_empty() {
+        true => words.to_owned(),
+        false => format!("{words}: {reason}"),
+    }
+}
+
+/// The line of the live report for an event that is no command.
+pub(super) fn describe_remark(event: &EventKind, at_run: bool) -> Option<(&StepPlace, ReportLine)> {
+    let (mut mark, mut output) = (Mark::Said, String::new());
+    let (place, words, said) = match event {
+        EventKind::Asked {
+            place,
+            what,
+            holds,
+            reason,
+            shown_only,
+        } => {
+            let (verdict, verb) = describe_verdict(*holds);
+            // What comes before it was held back, so today's answer is no news, be it good or bad.
+            if *shown_only {
+                let now = with_reason(&format!("; now it {verb}"), reason);
+                (place, format!("{what}: will be checked then"), now)
+            } else {
+                mark = verdict;
+                (place, format!("{what} {verb}"), with_reason("", reason))
+            }
+        }
         EventKind::Shown { place, what, value } => {
             output.clone_from(value);
             (place, what.clone(), String::new())
         }
-        // What only the runbook itself needs: programs and `quorate show` get it all the same.
+        // Only the runbook itself needs these; programs and `quorate show` still get them.
         EventKind::Named { name, .. } if name.starts_with('_') => return None,
         EventKind::Named { place, name, value } if value.trim_end().contains('\n') => {
             output.clone_from(value);
             (place, format!("{name} ="), String::new())
         }
         EventKind::Named { place, name, value } => (place, format!("{name} = "), shorten_line(value)),
-        EventKind::CleaningUp { place, what, why } => (place, what.clone(), format!(", because {why}")),
-        EventKind::Caught { place, by, failure } => {
-            (place, format!("caught by {by}: "), failure.message.clone())
-        }
         EventKind::Branch { place, what } => (place, String::new(), what.clone()),
-        _ => return None,
+        _ => match (describe_event(event, at_run)?, event) {
+            // A question has its values filled in already.
+            (it, EventKind::Answered { .. }) => (it.place, String::new(), it.subject + it.joint + &it.result),
+            (it, _) => (it.place, it.subject, it.joint.to_owned() + &it.result),
+        },
     };
-    let mark = match what {
-        EventKind::PassedOver { .. } => Mark::Passed,
-        _ => Mark::Said,
+    let is_loud = match event {
+        EventKind::PassedOver { .. } => {
+            mark = Mark::Passed;
+            false
+        }
+        EventKind::CleaningUp { what, .. } => what == DebtKind::Undo.word(),
+        EventKind::Note { .. } | EventKind::Shown { .. } => true,
+        _ => is_decision(event),
     };
-    let is_loud = matches!(
-        what,
-        EventKind::Overridden { .. }
-            | EventKind::Answered { .. }
-            | EventKind::Outage { .. }
-            | EventKind::LeftStopped { .. }
-            | EventKind::Note { .. }
-            | EventKind::Shown { .. }
-    ) || matches!(what, EventKind::CleaningUp { what, .. } if what == DebtKind::Undo.word());
     let line = ReportLine {
         output,
         is_loud,
@@ -130,16 +143,31 @@ pub(super) fn describe_remark(what: &EventKind, at_run: bool) -> Option<(&StepPl
     Some((place, line.saying(said)))
 }
 
-/// A `run` and a `probe` are their commands; of a service the command is told under its words.
-pub(super) fn join_command(what: &str, command: Option<String>) -> (String, Option<String>) {
-    let is_raw = what.starts_with("run ") || what.starts_with("probe ");
-    match command {
-        Some(command) if is_raw => {
-            let verb = what.split(' ').next().unwrap_or("run");
-            (format!("{verb} {command}"), None)
-        }
-        command => (what.to_owned(), command),
+/// Whether a person decided this.
+pub(super) fn is_decision(event: &EventKind) -> bool {
+    use EventKind::{Answered, LeftStopped, Outage, Overridden};
+    matches!(
+        event,
+        Answered { .. } | Overridden { .. } | Outage { .. } | LeftStopped { .. }
+    )
+}
+
+/// A `run` and a `probe` are shown with their command; that of a service stands under its words.
+pub(super) fn join_command(
+    place: &StepPlace,
+    what: &str,
+    command: Option<String>,
+) -> (String, Option<String>) {
+    match (command, what.split_once(' ')) {
+        (Some(command), Some((verb, _))) if place.path.is_command() => (format!("{verb} {command}"), None),
+        (command, _) => (what.to_owned(), command),
     }
+}
+
+/// The same on one line.
+pub(super) fn write_step(place: &StepPlace, what: &str, command: Option<String>) -> String {
+    let (words, command) = join_command(place, what, command);
+    with_reason(&words, &command.unwrap_or_default())
 }
 
 pub(super) fn failure_mark(failure: &RunFailure) -> Mark {

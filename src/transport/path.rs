@@ -59,6 +59,12 @@ impl StepPath {
         self.parts().any(|part| part == SETTLING)
     }
 
+    /// Whether its statement is a `run` or a `probe`. Paths are a stored format, so their keywords never change.
+    pub(crate) fn is_command(&self) -> bool {
+        let last = self.parts().next_back().unwrap_or_default();
+        matches!(last.split(' ').next(), Some("run" | "probe"))
+    }
+
     /// Whether it is, or belongs to, an `undo` or `finally`.
     pub fn is_cleanup(&self) -> bool {
         // Of several in one body all but the first have a number.

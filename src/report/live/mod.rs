@@ -13,7 +13,7 @@ use super::gather::{Gather, Gathered, Mark, ReportLine};
 use super::ledger::Ledger;
 use super::screen::{Paint, neutralise_text, write_length};
 use super::summary::draw_ledger;
-use super::wording::{describe_asked, describe_end, describe_remark, failure_mark, join_command};
+use super::wording::{describe_end, describe_remark, failure_mark, join_command};
 use crate::diagnostic::SourceMap;
 use crate::inventory::{NodeName, NodeSet, forget_node, name_node};
 use crate::journal::{Event, EventKind, FanOut, NO_STEP, Recorder, StepResult};
@@ -370,7 +370,7 @@ impl<'a, W: Write> LiveReport<'a, W> {
         if is_own && *result == StepResult::Done && self.style.detail != Detail::Verbose {
             return;
         }
-        let (words, command) = join_command(what, command);
+        let (words, command) = join_command(place, what, command);
         let mut said = String::new();
         let mark = match result {
             StepResult::Done => Mark::Good,
@@ -536,7 +536,7 @@ impl<W: Write> Recorder for LiveReport<'_, W> {
             }
             EventKind::StepEnded { .. } => self.end_step(at, &event.what),
             EventKind::HeldBack { place, what, command } => {
-                let (words, command) = join_command(what, command.clone());
+                let (words, command) = join_command(place, what, command.clone());
                 let words = format!("{words} (held back)");
                 let line = ReportLine {
                     command,
@@ -573,8 +573,7 @@ impl<W: Write> Recorder for LiveReport<'_, W> {
             }
             EventKind::RunEnded { .. } => self.show_ledger(),
             what => {
-                let remark = || describe_remark(what, self.is_at_run);
-                if let Some((place, line)) = describe_asked(what).or_else(remark) {
+                if let Some((place, line)) = describe_remark(what, self.is_at_run) {
                     self.show(at, place.node.as_ref(), line, None);
                 }
             }

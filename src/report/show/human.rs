@@ -17,7 +17,7 @@ use crate::plan::StepId;
 use crate::report::owing::Owing;
 use crate::report::screen::write_length;
 use crate::report::summary::{describe_owed, describe_stopped, draw_ledger};
-use crate::report::wording::join_command;
+use crate::report::wording::write_step;
 use crate::report::{Ledger, LiveReport, Paint, ReportStyle, neutralise_text};
 use crate::transport::StepPath;
 
@@ -207,8 +207,7 @@ fn draw_begun(replay: &Replay, begun: &[usize], paint: Paint) -> String {
         if let ReplayEvent::Event(event) = &replay.moments[*index].what
             && let EventKind::StepStarted { place, what, command } = &event.what
         {
-            let (words, command) = join_command(what, command.clone());
-            let words = command.map_or(words.clone(), |command| format!("{words}: {command}"));
+            let words = write_step(place, what, command.clone());
             let words = match &place.node {
                 Some(node) => forget_node(&words, node),
                 None => words,

@@ -7,10 +7,10 @@ use super::heading_link::link_heading;
 use super::human::{describe_begun_anew, describe_marked, describe_settled};
 use super::moment::{Moment, Replay, ReplayEvent};
 use crate::inventory::{NodeName, NodeSet, forget_node, name_node};
-use crate::journal::{CaughtBy, DebtKind, EventKind, RunFailure, RunFailureKind, StepPlace, StepResult};
+use crate::journal::{DebtKind, EventKind, RunFailure, RunFailureKind, StepPlace, StepResult};
 use crate::plan::StepId;
 use crate::report::screen::write_length;
-use crate::report::wording::join_command;
+use crate::report::wording::{describe_event, describe_verdict, is_decision, with_reason, write_step};
 
 /// Something told in a line of a table.
 pub(super) struct TimelineEntry {
@@ -153,7 +153,7 @@ pub(super) fn tell_timeline(replay: &Replay) -> Table {
             && let EventKind::StepEnded { place, what, .. } = &event.what
         {
             let command = commands.remove(&(place.node.clone(), place.step)).flatten();
-            said.what = write_step(what, command);
+            said.what = write_step(place, what, command);
         }
         if let ReplayEvent::Event(event) = &moment.what
             && let EventKind::Note { place, .. } = &event.what
@@ -167,14 +167,6 @@ pub(super) fn tell_timeline(replay: &Replay) -> Table {
         caption: "What happened, in order",
         head: &["Time (UTC)", "Into the run", "Nodes", "What", "Result", "Took"],
         rows: lines.rows(true),
-    }
-}
-
-/// A step in words, and its command where the words do not say it.
-fn write_step(what: &str, command: Option<String>) -> String {
-    match join_command(what, command) {
-        (words, Some(command)) => format!("{words}: {command}"),
-        (words, None) => words,
     }
 }
 
@@ -222,13 +214,7 @@ pub(super) fn tell_decisions(replay: &Replay) -> Table {
         let said = match &moment.what {
             ReplayEvent::Event(event) => {
                 abreast.hear(&event.what);
-                match &event.what {
-                    EventKind::Answered { .. }
-                    | EventKind::Overridden { .. }
-                    | EventKind::Outage { .. }
-                    | EventKind::LeftStopped { .. } => describe_moment(moment, false),
-                    _ => None,
-                }
+                describe_remark(&event.what).filter(|_| is_decision(&event.what))
             }
             ReplayEvent::BrokenOff => None,
             ReplayEvent::Resumed(_)
@@ -258,26 +244,15 @@ pub(super) fn describe_guard(what: &EventKind) -> Option<TimelineEntry> {
             reason,
             shown_only,
         } => {
-            let (word, tone) = match holds {
-                Some(true) => ("holds", Tone::Good),
-                Some(false) => ("does not hold", Tone::Bad),
-                None => ("cannot be measured", Tone::Notable),
-            };
+            let (_, word) = describe_verdict(*holds);
+            let tone = holds.map_or(Tone::Notable, |it| if it { Tone::Good } else { Tone::Bad });
             let (word, tone) = match shown_only {
                 true => (format!("only shown; now it {word}"), Tone::Passed),
                 false => (word.to_owned(), tone),
             };
-            TimelineEntry::of(Some(place), what, join(&word, reason), tone)
+            TimelineEntry::of(Some(place), what, with_reason(&word, reason), tone)
         }
-        EventKind::Overridden {
-            place,
-            what,
-            reason,
-            why,
-        } => {
-            let said = join(&format!("OVERRIDDEN, because {why}"), reason);
-            TimelineEntry::of(Some(place), what, said, Tone::Notable)
-        }
+        EventKind::Overridden { .. } => return describe_remark(what),
         EventKind::Waiting {
             place,
             what,
@@ -287,7 +262,7 @@ pub(super) fn describe_guard(what: &EventKind) -> Option<TimelineEntry> {
             ..
         } => {
             let word = format!("waits ({} of {})", write_length(*waited), write_length(*limit));
-            TimelineEntry::of(Some(place), what, join(&word, reason), Tone::Plain)
+            TimelineEntry::of(Some(place), what, with_reason(&word, reason), Tone::Plain)
         }
         EventKind::Waited {
             place,
@@ -301,25 +276,17 @@ pub(super) fn describe_guard(what: &EventKind) -> Option<TimelineEntry> {
                 false => ("waited in vain", Tone::Bad),
             };
             let word = format!("{word} {}", write_length(*waited));
-            TimelineEntry::of(Some(place), what, join(&word, reason), tone).taking(*waited)
+            TimelineEntry::of(Some(place), what, with_reason(&word, reason), tone).taking(*waited)
         }
         _ => return None,
     })
-}
-
-fn join(word: &str, reason: &str) -> String {
-    if reason.is_empty() {
-        word.to_owned()
-    } else {
-        format!("{word}: {reason}")
-    }
 }
 
 fn describe_moment(moment: &Moment, is_unfinished: bool) -> Option<TimelineEntry> {
     Some(match &moment.what {
         ReplayEvent::Event(event) => match &event.what {
             EventKind::StepStarted { place, what, command } if is_unfinished => {
-                let what = write_step(what, command.clone());
+                let what = write_step(place, what, command.clone());
                 TimelineEntry::of(
                     Some(place),
                     what,
@@ -330,7 +297,6 @@ fn describe_moment(moment: &Moment, is_unfinished: bool) -> Option<TimelineEntry
             what => {
                 return describe_run(what)
                     .or_else(|| describe_done(what))
-                    .or_else(|| describe_decision(what))
                     .or_else(|| describe_remark(what));
             }
         },
@@ -426,26 +392,9 @@ fn describe_done(what: &EventKind) -> Option<TimelineEntry> {
             TimelineEntry::of(Some(place), what, word, tone).taking(*took)
         }
         EventKind::HeldBack { place, what, command } => {
-            let what = write_step(what, command.clone());
+            let what = write_step(place, what, command.clone());
             TimelineEntry::of(Some(place), what, "held back", Tone::Passed)
         }
-        EventKind::PassedOver { place, what, why } => {
-            TimelineEntry::of(Some(place), what, format!("skipped, because {why}"), Tone::Passed)
-        }
-        // What holds stands among the guards.
-        EventKind::Asked {
-            holds: Some(false) | None,
-            shown_only: false,
-            ..
-        }
-        | EventKind::Waited { .. } => return describe_guard(what),
-        _ => return None,
-    })
-}
-
-/// What the script said of itself, and what came of it.
-fn describe_remark(what: &EventKind) -> Option<TimelineEntry> {
-    Some(match what {
         EventKind::GroupChanged {
             group,
             node,
@@ -460,80 +409,38 @@ fn describe_remark(what: &EventKind) -> Option<TimelineEntry> {
                 Tone::Plain,
             )
         },
-        EventKind::Note { place, text } => TimelineEntry::of(Some(place), "note", text, Tone::Plain),
-        EventKind::CleaningUp { place, what, why } => {
-            let because = match what == DebtKind::Undo.word() {
-                // The step that failed has the reason.
-                true => "after the failure".to_owned(),
-                false => format!("because {why}"),
-            };
-            TimelineEntry::of(Some(place), what, because, Tone::Notable)
+        // What holds stands among the guards.
+        EventKind::Asked {
+            holds: Some(false) | None,
+            shown_only: false,
+            ..
         }
-        EventKind::Caught { place, by, failure } => TimelineEntry {
-            node: place.node.clone().or_else(|| failure.node.clone()),
-            ..TimelineEntry::of(
-                Some(place),
-                match by {
-                    CaughtBy::Tolerated => by.to_string(),
-                    by => format!("caught by {by}"),
-                },
-                // The step that failed has the reason.
-                failure.kind.word(),
-                Tone::Notable,
-            )
-        },
+        | EventKind::Waited { .. } => return describe_guard(what),
         _ => return None,
     })
 }
 
-/// What was decided.
-fn describe_decision(what: &EventKind) -> Option<TimelineEntry> {
-    Some(match what {
-        EventKind::Overridden {
-            place,
-            what,
-            reason,
-            why,
-        } => {
-            let first = match reason.is_empty() {
-                true => String::new(),
-                false => format!("; it had reported: {reason}"),
-            };
-            TimelineEntry::of(
-                Some(place),
-                format!("OVERRIDDEN: {what}"),
-                format!("because {why}{first}"),
-                Tone::Notable,
-            )
+/// What the script said of itself, and what came of it.
+fn describe_remark(what: &EventKind) -> Option<TimelineEntry> {
+    let it = describe_event(what, false)?;
+    let mut entry = TimelineEntry::of(Some(it.place), it.subject, it.result, Tone::Notable);
+    match what {
+        EventKind::Note { .. } => entry.tone = Tone::Plain,
+        EventKind::Answered { answer, .. } if answer == "yes" => entry.tone = Tone::Plain,
+        EventKind::PassedOver { .. } => {
+            (entry.result, entry.tone) = (format!("skipped, {}", entry.result), Tone::Passed)
         }
-        EventKind::Answered {
-            place,
-            name,
-            text,
-            answer,
-            ..
-        } => {
-            let tone = if answer == "yes" {
-                Tone::Plain
-            } else {
-                Tone::Notable
-            };
-            TimelineEntry::of(Some(place), format!("{text} ({name})"), answer, tone)
+        // In these two, the row of the failed step has the reason.
+        EventKind::CleaningUp { what, .. } if what == DebtKind::Undo.word() => {
+            entry.result = "after the failure".to_owned()
         }
-        EventKind::Outage { place, why, opens } => {
-            let word = if *opens {
-                "an outage begins"
-            } else {
-                "the outage ends"
-            };
-            TimelineEntry::of(Some(place), word, why, Tone::Notable)
+        EventKind::Caught { failure, .. } => {
+            entry.node = entry.node.or_else(|| failure.node.clone());
+            entry.result = failure.kind.word().to_owned();
         }
-        EventKind::LeftStopped { place, service, why } => {
-            let what = format!("{service} is left stopped");
-            TimelineEntry::of(Some(place), what, why, Tone::Notable)
-        }
-        _ => return None,
-    })
+        _ => {}
+    }
+    Some(entry)
 }
 
 /// How a step or a node ended, in words.
