@@ -166,12 +166,15 @@ class OpenRedis:
     """Asks the sentinel of a host for the master, as clients have to."""
 
     def __init__(self, host):
-        self.connection = Connection(host, 26379)
+        self.connect(host, 26379)
         try:
             master, port = self.ask("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "shop")
         finally:
             self.connection.close()
-        self.connection = Connection(master.decode(), int(port))
+        self.connect(master.decode(), int(port))
+
+    def connect(self, host: str, port: int) -> None:
+        self.connection = Connection(host, port)
 
     def ask(self, *words):
         parts = ["*%d\r\n" % len(words)] + ["$%d\r\n%s\r\n" % (len(word), word) for word in words]
@@ -207,6 +210,12 @@ class Redis(OpenRedis):
     def __init__(self, host: str) -> None:
         super().__init__(host)
         self.ask("AUTH", PASSWORD)
+
+
+class TlsRedis(Redis):
+    def connect(self, host: str, port: int) -> None:
+        super().connect(host, port)
+        self.connection.start_tls()
 
 
 class ZooKeeper:
@@ -494,6 +503,7 @@ SYSTEMS = {
     "patroni": Patroni,
     "rabbitmq": RabbitMQ,
     "redis": Redis,
+    "tls-redis": TlsRedis,
     "zookeeper": ZooKeeper,
 }
 

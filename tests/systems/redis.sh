@@ -1,41 +1,28 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # `bed` and `run` share these
-# Redis with a sentinel on each host. The first host has the master. The servers have a password, the sentinels none.
+# Debian's Redis with TLS only. Clients, replicas and sentinels need a certificate, which only root and redis can read.
+# shellcheck source=/dev/null
+. "$here/redis-common"
 image=common
-client=redis
-module=redis
-groups=(redis_nodes sentinel_nodes)
-passwords=(password)
-service=redis-server
-runbook=redis-rolling-restart
+client=tls-redis
 
-configure() {
-    printf '%s\n' 'bind 0.0.0.0' 'protected-mode no' 'appendonly yes' 'repl-diskless-sync-delay 0' >>/etc/redis/redis.conf
-    [ "$name" = n1 ] || echo "replicaof $(address n1) 6379" >>/etc/redis/redis.conf
-    cat >>/etc/redis/sentinel.conf <<-END
-	bind 0.0.0.0
-	protected-mode no
-	sentinel monitor shop $(address n1) 6379 2
-	sentinel down-after-milliseconds shop 5000
+set_up() {
+    on_all require_tls
+    on_all configure
+}
+
+require_tls() {
+    install_certificates /etc/redis/tls redis
+    sed -i 's/^port /tls-port /' /etc/redis/{redis,sentinel}.conf
+    tee -a /etc/redis/{redis,sentinel}.conf <<-END
+	port 0
+	tls-ca-cert-file /etc/redis/tls/ca.pem
+	tls-cert-file /etc/redis/tls/member.pem
+	tls-key-file /etc/redis/tls/member.key
+	tls-auth-clients yes
+	tls-replication yes
 	END
-    sed -i -e '/^bind 127/d' -e /mymaster/d /etc/redis/{redis,sentinel}.conf
-    protect
-    launch "$service"
-    # A sentinel looks for replicas when it starts, and then every 10s.
-    await has_replicas
-    launch redis-sentinel
 }
 
-protect() {
-    printf '%s\n' "requirepass $password" "masterauth $password" >>/etc/redis/redis.conf
-    echo "sentinel auth-pass shop $password" >>/etc/redis/sentinel.conf
-}
-
-launch() { systemctl enable --now "$1"; }
-ask_server() { REDISCLI_AUTH=$password redis-cli "$@"; }
-ask_sentinel() { redis-cli -p 26379 "$@"; }
-has_replicas() { ask_server -h "$(address n1)" INFO replication | grep connected_slaves:2; }
-
-healthy() {
-    ask_server INFO replication | grep -E 'connected_slaves:2|master_link_status:up' &&
-        ask_sentinel INFO sentinel | grep 'status=ok.*slaves=2,sentinels=3'
-}
+ask() { redis-cli --tls --cacert /etc/redis/tls/ca.pem --cert /etc/redis/tls/member.pem --key /etc/redis/tls/member.key "$@"; }
+ask_server() { REDISCLI_AUTH=$password ask "$@"; }
+ask_sentinel() { ask -p 26379 "$@"; }
