@@ -4,6 +4,8 @@
 #[expect(dead_code, reason = "the comparison with other tools uses the rest of it")]
 #[path = "ssh/server.rs"]
 mod server;
+#[path = "../tests/support/mod.rs"]
+mod support;
 
 use std::cell::{Cell, RefCell};
 use std::fmt::Write as _;

@@ -69,7 +69,7 @@ impl Drop for Terminal {
 }
 
 fn quorate(folder: &Path, words: &[&str]) -> Command {
-    Command::new(env!("CARGO_BIN_EXE_quorate"))
+    Command::new(support::tests::PROGRAM)
         .arg("repl")
         .args(words)
         .current_dir(folder)

@@ -55,7 +55,7 @@ const CASES: [Case; 6] = [
     Case {
         script: "update-nodes",
         given: &[],
-        shape: Some("tests/clusters/updates_wait.toml"),
+        shape: Some("stdlib/clusters/updates_wait.toml"),
         faults: 1,
     },
     Case {

@@ -1,56 +1,79 @@
 //! quorate: a shell-like language and interpreter for runbooks on clusters.
 //!
-//! Text is read into a [`syntax::Script`], checked into a [`check::Program`], laid out as
-//! a [`plan::Plan`], and carried out by [`run`] through three interfaces: a transport, a
-//! clock and a person. The rooms below stand in the order of that flow; a room may import only
-//! rooms that stand above it, which `tests/house.rs` keeps so.
+//! A [`Project`] loads an inventory, checks a runbook, plans it, and runs the [`Plan`]:
 //!
-//! | room | what lives there |
-//! |---|---|
-//! | [`diagnostic`] | where text is, and how a problem is told |
-//! | [`messages`] | what a run and its expanded script both print |
-//! | [`inventory`] | nodes, groups, and how sets of them are named |
-//! | [`value`] | what expressions yield: values, types, units, tables, quoting |
-//! | [`syntax`] | text ⇄ tree: grammar, tree, comments, formatter |
-//! | [`library`] | what the language brings along: filters and the standard modules |
-//! | [`guard`] | what a guard decides, and what a role can lose |
-//! | [`check`] | tree → program: names, types, effects, safety |
-//! | [`evaluate`] | expressions, conditions and guards over measured facts |
-//! | [`plan`] | program + inventory + arguments → what will be done |
-//! | [`expand`] | plan → a plain POSIX shell script that does the same |
-//! | [`transport`] | commands, time and questions: all that reaches the world, and the simulated cluster |
-//! | [`lock`] | who holds the cluster: the maintenance lock |
-//! | [`journal`] | what happened, and how it is kept |
-//! | [`report`] | what people and programs read of a run |
-//! | [`run`] | plan → events |
-//! | [`rehearsal`] | the same run, many times, with something going wrong in each |
-//! | [`project`] | scripts, inventory and options loaded together |
-//! | [`repl`] | the prompt for incidents |
-//! | [`lsp`] | the language server for editors |
-//! | [`cli`] | the command line |
+//! ```
+//! use quorate::{Event, InventoryChoice, Project, RunOptions, Setting};
+//!
+//! let mut project = Project::new(&InventoryChoice::Simulated(None))?;
+//! let problems = project.check_text("restart.runbook", "on mds_nodes serially < restart pstorage-mdsd >");
+//! assert!(!problems.has_errors(), "{}", project.render_plain(&problems));
+//!
+//! let plan = project.plan(&Default::default())?;
+//! let mut events: Vec<Event> = Vec::new();
+//! let ending = project.run(&plan, &RunOptions::default(), &Setting::default(), &mut events)?;
+//! assert_eq!(ending.exit_code, 0);
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
+//! [`InventoryChoice::File`] chooses real hosts. Such a run takes the maintenance lock; for a journal, see
+//! [`Project::begin_journaled`]. Paths that this page omits keep compiling once they are released.
 
+#[doc(hidden)]
 pub mod check;
+#[doc(hidden)]
 pub mod cli;
 mod complete;
+#[doc(hidden)]
 pub mod diagnostic;
 mod driver;
+#[doc(hidden)]
 pub mod evaluate;
+#[doc(hidden)]
 pub mod expand;
+#[doc(hidden)]
 pub mod guard;
+#[doc(hidden)]
 pub mod inventory;
+#[doc(hidden)]
 pub mod journal;
+#[doc(hidden)]
 pub mod library;
+#[doc(hidden)]
 pub mod lock;
+#[doc(hidden)]
 pub mod lsp;
+#[doc(hidden)]
 pub mod messages;
+#[doc(hidden)]
 pub mod plan;
+#[doc(hidden)]
 pub mod project;
+#[doc(hidden)]
 pub mod rehearsal;
+mod renamed;
+#[doc(hidden)]
 pub mod repl;
+#[doc(hidden)]
 pub mod report;
+#[doc(hidden)]
 pub mod run;
 mod shell;
+#[doc(hidden)]
 pub mod simulator;
+#[doc(hidden)]
 pub mod syntax;
+#[doc(hidden)]
 pub mod transport;
+#[doc(hidden)]
 pub mod value;
+
+#[doc(inline)]
+pub use {
+    diagnostic::Problems,
+    driver::Setting,
+    journal::{Event, EventKind, Recorder},
+    plan::{Plan, PlanError},
+    project::{InventoryChoice, Project, ProjectError},
+    run::{Ending, RunOptions},
+};

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use super::measure::Start;
 use super::server::{Server, USER};
 use super::{Work, floor};
+use crate::support::PROGRAM;
 
 /// A tool, or one way to use it.
 pub struct Contestant {
@@ -194,7 +195,7 @@ fn write_quorate(errand: &Errand) -> Start {
             errand.folder.join("state").display().to_string(),
         )],
         ..start(&[
-            env!("CARGO_BIN_EXE_quorate"),
+            PROGRAM,
             "run",
             "--inventory",
             &inventory,

@@ -7,6 +7,8 @@ mod contestants;
 mod floor;
 mod measure;
 mod server;
+#[path = "../../tests/support/mod.rs"]
+mod support;
 mod table;
 
 use std::fs;

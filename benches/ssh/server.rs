@@ -1,14 +1,14 @@
 //! An ssh server that is every host, with an account of its own.
 
 use std::fs;
-use std::io::{BufRead, BufReader};
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
+
+use crate::support::sshd::{Sshd, free_port, make_key, run};
 
 /// Who logs in: an account with `/bin/sh` and without start-up files.
 pub const USER: &str = "bench";
@@ -22,7 +22,7 @@ pub struct Server {
     folder: TempDir,
     pub port: u16,
     hosts: Vec<String>,
-    child: Child,
+    _sshd: Sshd,
 }
 
 impl Server {
@@ -33,25 +33,20 @@ impl Server {
         // The account looks for its keys in it.
         run(Command::new("chmod").arg("755").arg(at));
         for name in ["host", "user"] {
-            run(Command::new("ssh-keygen")
-                .args(["-q", "-t", "ed25519", "-N", "", "-C", "", "-f"])
-                .arg(at.join(name)));
+            make_key(&at.join(name), "ed25519", "");
         }
         fs::copy(at.join("user.pub"), at.join("authorized_keys")).expect("it can be copied");
-        let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a port is free");
-        let port = listener.local_addr().expect("it is bound").port();
-        drop(listener);
+        let port = free_port();
         let hosts: Vec<String> = (0..host_count)
             .map(|number| format!("127.0.{}.{}", number / 250 + 1, number % 250 + 1))
             .collect();
         write_configurations(at, options, port, &hosts);
-        write_account(at);
-        let child = start(at);
+        let _sshd = Sshd::start(at);
         Server {
             folder,
             port,
             hosts,
-            child,
+            _sshd,
         }
     }
 
@@ -104,25 +99,17 @@ impl Server {
     }
 }
 
-impl Drop for Server {
-    fn drop(&mut self) {
-        // It may be root's, and ends its own children when it is asked to.
-        let _ = as_root()
-            .args(["kill", &self.child.id().to_string()])
-            .stderr(Stdio::null())
-            .status();
-        let _ = self.child.wait();
-    }
-}
-
 fn write_configurations(at: &Path, options: &str, port: u16, hosts: &[String]) {
     let folder = at.display();
     let server = format!(
-        "{options}\nPort {port}\nListenAddress 0.0.0.0\nHostKey {folder}/host\n\
-         AuthorizedKeysFile {folder}/authorized_keys\nPidFile {folder}/number\nUsePAM no\nStrictModes no\n\
-         PasswordAuthentication no\nKbdInteractiveAuthentication no\nMaxStartups 10000\nMaxSessions 1000\n\
-         LoginGraceTime 600\nUseDNS no\nPrintMotd no\n"
+        "{options}\nPort {port}\nListenAddress 0.0.0.0\nAuthorizedKeysFile {folder}/authorized_keys\nPidFile {folder}/number"
     );
+    let account = format!("{USER}:x:{NUMBER}:{NUMBER}::{folder}/home:/bin/sh\n");
+    let (shadow, script) = (
+        format!("{USER}:*:19000:0:99999:7:::\n"),
+        format!("install -d -o {NUMBER} home"),
+    );
+    Sshd::prepare(at, &server, &account, &shadow, &script);
     let client = format!(
         "Host *\n  Port {port}\n  User {USER}\n  IdentityFile {folder}/user\n  IdentitiesOnly yes\n  \
          IdentityAgent none\n  UserKnownHostsFile {folder}/known_hosts\n  GlobalKnownHostsFile none\n  \
@@ -132,85 +119,7 @@ fn write_configurations(at: &Path, options: &str, port: u16, hosts: &[String]) {
     let lines = hosts
         .iter()
         .map(|host| format!("[{host}]:{port} {}\n", key.trim()));
-    for (name, text) in [
-        ("sshd_config", server),
-        ("config", client),
-        ("known_hosts", lines.collect()),
-    ] {
+    for (name, text) in [("config", client), ("known_hosts", lines.collect())] {
         fs::write(at.join(name), text).expect("it can be written");
     }
-}
-
-/// Writes the accounts that the server sees, and the script that starts it among them.
-fn write_account(at: &Path) {
-    let folder = at.display();
-    let home = at.join("home");
-    fs::create_dir(&home).expect("it can be made");
-    let accounts = fs::read_to_string("/etc/passwd").expect("every machine has accounts");
-    let accounts = format!(
-        "{accounts}{USER}:x:{NUMBER}:{NUMBER}::{}:/bin/sh\n",
-        home.display()
-    );
-    let script = format!(
-        "set -e\nchown {NUMBER}:{NUMBER} {folder}/home\nchown 0:0 {folder}/host {folder}/passwd {folder}/shadow\n\
-         chmod 644 {folder}/passwd\nchmod 600 {folder}/shadow\nmkdir -p /run/sshd\n\
-         for file in passwd shadow; do mount --bind {folder}/$file /etc/$file; done\n\
-         exec /usr/sbin/sshd -D -e -f {folder}/sshd_config\n"
-    );
-    for (name, text) in [
-        ("passwd", accounts),
-        (
-            "shadow",
-            format!("{USER}:*:19000:0:99999:7:::\nroot:*:19000:0:99999:7:::\n"),
-        ),
-        ("start", script),
-    ] {
-        fs::write(at.join(name), text).expect("it can be written");
-    }
-}
-
-/// Starts the server, and waits until it listens.
-fn start(at: &Path) -> Child {
-    let mut child = as_root()
-        .args(["unshare", "-m", "sh"])
-        .arg(at.join("start"))
-        .stdin(Stdio::null())
-        .stdout(Stdio::null())
-        .stderr(Stdio::piped())
-        .spawn()
-        .expect("unshare is part of every Linux");
-    let mut lines = BufReader::new(child.stderr.take().expect("it is piped")).lines();
-    let mut said = Vec::new();
-    for line in lines.by_ref() {
-        let line = line.expect("it is text");
-        if line.contains("Server listening on") {
-            // It is read to the end, or the server would wait for room.
-            thread::spawn(move || lines.count());
-            return child;
-        }
-        said.push(line);
-    }
-    let _ = child.wait();
-    panic!("sshd does not start: {}", said.join("; "));
-}
-
-/// Runs a command that must not fail.
-fn run(command: &mut Command) -> String {
-    let output = command.output().expect("it starts");
-    assert!(
-        output.status.success(),
-        "{command:?}: {}",
-        String::from_utf8_lossy(&output.stderr)
-    );
-    String::from_utf8_lossy(&output.stdout).into_owned()
-}
-
-/// A command line that runs as root, who alone can have a server for another account.
-fn as_root() -> Command {
-    if run(Command::new("id").arg("-u")).trim() == "0" {
-        return Command::new("env");
-    }
-    let mut command = Command::new("sudo");
-    command.arg("-n");
-    command
 }

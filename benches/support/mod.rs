@@ -2,6 +2,9 @@
 
 #![allow(dead_code, reason = "each bench is a crate of its own and uses a part")]
 
+#[path = "../../tests/support/mod.rs"]
+pub mod tests;
+
 use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -134,12 +137,8 @@ impl Folder {
 
 /// The command, with nothing of the surroundings that changes what it does.
 pub fn quorate(words: &[&str], files: &[&Path]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
-    command
-        .args(words)
-        .args(files)
-        .env("NO_COLOR", "1")
-        .env_remove("QUORATE_INVENTORY");
+    let mut command = tests::program();
+    command.args(words).args(files);
     command
 }
 

@@ -12,7 +12,9 @@ use super::pattern::CommandShape;
 use super::program::ServiceDefinition;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
-use crate::shell::{CommandText, Reading, Simple, is_mark, killed, managed, read_command, takes_down};
+use crate::shell::{
+    ClientRule, CommandText, Reading, Simple, is_mark, killed, managed, read_command, takes_down,
+};
 use crate::syntax::{Template, TemplatePart};
 
 /// The plain commands that services and verbs stand for.
@@ -28,6 +30,7 @@ pub(super) struct Bypasses {
     /// What the processes of a service are called.
     daemons: Vec<(String, usize)>,
     shapes: Vec<(CommandShape, usize)>,
+    pub(super) programs: Vec<ClientRule>,
 }
 
 /// A service or verb.
@@ -86,6 +89,7 @@ impl Bypasses {
     pub(super) fn collect(declared: &Declared, main: &str, findings: &mut Findings) -> Self {
         let mut all = Bypasses {
             main: main.to_owned(),
+            programs: declared.settings.programs.clone(),
             ..Bypasses::default()
         };
         for (index, entry) in declared.services.entries.iter().enumerate() {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use miette::Diagnostic;
 
-use super::bypass::{Bypass, BypassTarget, Standpoint};
+use super::bypass::{BypassTarget, Bypasses, Standpoint};
 use super::checker::{Body, Checker, NodeInHand};
 use super::collect::Found;
 use super::error::{CheckError, CommandError, EffectError};
@@ -128,12 +128,16 @@ impl Checker<'_, '_> {
         {
             let text = self.shell_text(template);
             let from = self.standpoint();
-            let findings = judge_change(&read_command(&text), place, default.span, &|reading| {
-                declared.bypasses.find(reading, from)
-            });
+            let findings = judge_change(
+                &read_command(&text),
+                place,
+                default.span,
+                &declared.bypasses,
+                from,
+            );
             findings
                 .into_iter()
-                .for_each(|finding| self.findings.push(finding));
+                .for_each(|finding| self.findings.push_overridable(finding));
         }
     }
 
@@ -173,12 +177,10 @@ impl Checker<'_, '_> {
         }
         let text = self.shell_text(template);
         let from = self.standpoint();
-        let findings = judge(&text, purpose, at, &|reading| {
-            self.declared.bypasses.find(reading, from)
-        });
+        let findings = judge(&text, purpose, at, &self.declared.bypasses, from);
         for finding in findings {
             match finding {
-                Judged::Finding(finding) => self.findings.push(finding),
+                Judged::Finding(finding) => self.findings.push_overridable(finding),
                 Judged::Files(service, finding) => self.learned.takes_files.push((at, service, finding)),
             }
         }
@@ -300,9 +302,7 @@ impl Program {
             is_local: false,
             inventory,
         };
-        let findings = judge(&given, Purpose::Act, at, &|reading| {
-            self.bypasses.find(reading, from)
-        });
+        let findings = judge(&given, Purpose::Act, at, &self.bypasses, from);
         let mut findings: Vec<CheckError> = findings
             .into_iter()
             .map(|finding| match finding {
@@ -311,7 +311,8 @@ impl Program {
             .collect();
         if let Some(place) = self.looking.get(parameter) {
             // What it bypasses stands among the findings already.
-            findings.extend(judge_change(&read_command(&given), place, at, &|_| Vec::new()));
+            let change = judge_change(&read_command(&given), place, at, &self.bypasses, from);
+            findings.extend(change.filter(|it| matches!(it, CheckError::Effect(_))));
         }
         findings
     }
@@ -320,7 +321,7 @@ impl Program {
 /// What is wrong with a command that only its values show.
 #[derive(Debug, Clone)]
 pub struct LateFinding {
-    /// The finding's code without its room, by which it can be overridden.
+    /// The finding's code without its prefix, by which it can be overridden.
     pub code: String,
     /// What is wrong.
     pub message: String,
@@ -345,11 +346,10 @@ impl Program {
             is_local: false,
             inventory,
         };
-        let find_bypasses = |reading: &Reading| self.bypasses.find(reading, from);
         let finding: Option<CheckError> = match acts {
-            false => judge_change(&reading, "`probe`", at, &find_bypasses),
+            false => judge_change(&reading, "`probe`", at, &self.bypasses, from),
             true => {
-                let mut bypasses = find_bypasses(&reading).into_iter();
+                let mut bypasses = self.bypasses.find(&reading, from).into_iter();
                 // Whether the service is stopped whose files are taken away, only the script shows.
                 let bypass = bypasses.find(|bypass| !matches!(bypass.round, BypassTarget::Files(..)));
                 bypass.map(|bypass| bypass.finding(at).into())
@@ -382,7 +382,8 @@ fn judge(
     text: &CommandText,
     purpose: Purpose,
     whole: Span,
-    find_bypasses: &dyn Fn(&Reading) -> Vec<Bypass>,
+    bypasses: &Bypasses,
+    from: Standpoint<'_>,
 ) -> Vec<Judged> {
     let length = text.text().len();
     if length > LONGEST {
@@ -422,10 +423,10 @@ fn judge(
     match purpose {
         Purpose::Guarded => {}
         Purpose::Look(word) => {
-            let change = judge_change(&reading, word, whole, find_bypasses);
+            let change = judge_change(&reading, word, whole, bypasses, from);
             judged.extend(change.map(Judged::Finding));
         }
-        Purpose::Act => judged.extend(find_bypasses(&reading).into_iter().map(|bypass| {
+        Purpose::Act => judged.extend(bypasses.find(&reading, from).into_iter().map(|bypass| {
             let finding = bypass.finding(place(&bypass.at)).into();
             match bypass.round {
                 BypassTarget::Files(_, service) => Judged::Files(service, finding),
@@ -441,10 +442,11 @@ fn judge_change(
     reading: &Reading,
     place: &'static str,
     at: Span,
-    find_bypasses: &dyn Fn(&Reading) -> Vec<Bypass>,
+    bypasses: &Bypasses,
+    from: Standpoint<'_>,
 ) -> Option<CheckError> {
-    let Some((change, _)) = find_change(reading) else {
-        let bypass = find_bypasses(reading).into_iter().next()?;
+    let Some((change, _)) = find_change(reading, &bypasses.programs) else {
+        let bypass = bypasses.find(reading, from).into_iter().next()?;
         return Some(bypass.finding(at).into());
     };
     Some(

@@ -28,6 +28,11 @@ impl<'a> Findings<'a> {
         self.problems.push_meant(finding, self.meant.take());
     }
 
+    /// Reports what a command text does. The operator may know a program better, and override that.
+    pub(super) fn push_overridable(&mut self, finding: CheckError) {
+        self.problems.push(finding);
+    }
+
     /// Reports a wrong setting. No override can make up for it.
     pub(super) fn push_setting(&mut self, finding: super::settings::SettingError) {
         self.is_broken = true;

@@ -1,7 +1,7 @@
 //! Where text is, and how a problem with it is told.
 //!
 //! All texts of a project lie end to end on one number line, so a [`Span`] is two numbers
-//! and finds its file by itself. Rooms hand their findings to [`Problems`] and go on.
+//! and finds its file by itself. Each stage adds its findings to [`Problems`] and continues.
 
 mod problems;
 mod render;
@@ -9,6 +9,8 @@ mod source_map;
 mod span;
 mod suggest;
 
+#[doc(hidden)]
+pub use crate::renamed::diagnostic::*;
 pub use problems::{Meant, Problem, Problems};
 pub use render::{Style, keep_on_one_row, render_json, render_problem, render_problems};
 pub use source_map::{SourceFile, SourceLocation, SourceMap};

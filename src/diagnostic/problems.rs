@@ -32,7 +32,7 @@ impl Problem {
         }
     }
 
-    /// The stable code, `room::what`.
+    /// The stable code, `module::what`.
     pub fn code(&self) -> String {
         self.finding
             .code()
@@ -56,7 +56,7 @@ impl Problem {
     }
 }
 
-/// The findings about a project so far; rooms add to them and go on.
+/// The findings about a project so far; each stage adds to them and continues.
 #[derive(Default)]
 pub struct Problems {
     found: Vec<Problem>,

@@ -9,7 +9,7 @@ use serde::Serialize;
 use crate::check::UnitDefinition;
 use crate::diagnostic::Span;
 use crate::evaluate::{Reply, error_summary};
-use crate::inventory::{NodeName, NodeSet};
+use crate::inventory::{NodeName, NodeSet, SecretSource};
 use crate::journal::{RunFailure, RunFailureKind};
 use crate::library::{SERVER_UNIT_PROGRAM, UnitState};
 use crate::plan::{DEFAULT_FAN_OUT, Forecast, Plan, PlannedChange, ServiceTarget, forecast};
@@ -312,6 +312,24 @@ impl NodeCheck<'_, '_> {
             .guard(module, SETTINGS_GUARD, self.node, as_root)
             .await
             .filter(|it| !it.holds())?;
+        let secrets = self.plan.inventory.installation.secrets(self.node);
+        for secret in
+            secrets.filter(|it| it.system == module && matches!(it.source, SecretSource::NodeFile(_)))
+        {
+            // Naming the variable makes the node read the file.
+            let command = CommandLine::from_quoted(format!("S=\"${}\" true", secret.variable()));
+            let reply = self.inspector.probe(self.node, command, as_root).await;
+            if let Reply::Ran {
+                status: 125, errors, ..
+            } = reply
+            {
+                return Some(format!(
+                    "{}; fix `{}` in [systems.{module}]",
+                    errors.trim(),
+                    secret.setting
+                ));
+            }
+        }
         // Without settings, it has always been enough that the client works on some of the hosts.
         if !self.plan.inventory.installation.systems.contains_key(module)
             && self.inspector.system(module).await.healthy.is_some()

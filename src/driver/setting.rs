@@ -11,6 +11,7 @@ use crate::simulator::PassedOver;
 use crate::transport::{Answers, Listener, Notifier, QuestionListener, Tee, Terminal};
 
 /// How a run meets the world: who answers, how hosts are reached, where output goes.
+#[derive(Default)]
 pub struct Setting {
     /// Answers given before the run; what they do not answer is asked at the terminal.
     pub answers: Answers,

@@ -97,6 +97,10 @@ impl Context<'_> {
         if let (Value::Table(table), Type::Table(columns)) = (&value, &fact.kind)
             && table.is_foreign_to(columns)
         {
+            // If no node answers, `on` has no columns to give, only the reasons.
+            if let Some(why @ Value::Unknown(_)) = table.rows.first().and_then(|row| row.get("value")) {
+                return Ok(why.clone());
+            }
             let wanted: Vec<String> = columns
                 .iter()
                 .map(|column| format!("`{}`", column.name))

@@ -21,6 +21,8 @@ mod pipeline;
 mod probe;
 mod text;
 
+#[doc(hidden)]
+pub use crate::renamed::evaluate::*;
 pub use context::{Context, ExecutionTarget, Frame, Groups, Mask, Scope};
 pub use describe::{describe, describe_nodes, describe_quantifier};
 pub use error::EvaluateError;

@@ -1,11 +1,11 @@
-use super::expression::Scope;
+use super::guards::expression::Scope;
 use crate::evaluate::{ExecutionTarget, Frame};
 use crate::inventory::NodeName;
 use crate::value::Value;
 
 /// Where commands of a step go.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Target {
+pub(crate) enum Target {
     /// Nowhere: outside of any node.
     Nowhere,
     /// This machine.
@@ -18,7 +18,7 @@ pub(super) enum Target {
 
 /// A variable of the script, as the shell has it.
 #[derive(Debug, Clone)]
-pub(super) struct ShellVariable {
+pub(crate) struct ShellVariable {
     /// The shell's name for it.
     pub name: String,
     /// Whether it holds words already, quoted where they must be.
@@ -31,7 +31,7 @@ pub(super) struct ShellVariable {
 
 /// What a statement is written as shell in: the meaning of names, and where commands go.
 #[derive(Debug, Clone)]
-pub(super) struct CodegenContext {
+pub(crate) struct CodegenContext {
     /// What names mean in the awk program.
     pub scope: Scope,
     /// What they are in the shell.

@@ -2,7 +2,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use super::awk::LIBRARY;
-use super::function::Function;
+use super::guards::function::Function;
 use super::names::Names;
 use super::{Expansion, ShellFeatures, shell_library};
 use crate::check::ServiceDefinition;
@@ -12,7 +12,7 @@ use crate::inventory::{Inventory, NodeSet};
 use crate::plan::{NodeLimit, Plan, StepKind};
 
 /// What an expansion knows and has written so far.
-pub(super) struct Expander<'a> {
+pub(crate) struct Expander<'a> {
     pub plan: &'a Plan,
     pub sources: &'a SourceMap,
     pub options: &'a Expansion,
@@ -128,7 +128,7 @@ impl<'a> Expander<'a> {
 
 /// The functions of the awk program that this runbook needs.
 #[derive(Debug, Default)]
-pub(super) struct Functions {
+pub(crate) struct Functions {
     names: Names,
     written: HashMap<String, String>,
     texts: Vec<String>,
@@ -193,7 +193,7 @@ impl Functions {
 
 /// What the script asks the awk program, by numbers.
 #[derive(Debug, Default)]
-pub(super) struct Questions {
+pub(crate) struct Questions {
     lines: Vec<String>,
     numbers: HashMap<String, usize>,
 }

@@ -1,14 +1,14 @@
-//! The inventory's settings, secrets and `become` in a script. `shell/installation.sh` uses these tables.
+//! The inventory's settings, secrets and `become` in a script. `runtime/shell/installation.sh` uses these tables.
 
 use std::collections::BTreeMap;
 
-use super::encode::{awk_string, encode_value};
 use super::expander::Expander;
-use super::expression::Scope;
-use super::function::Function;
-use super::lines::single;
-use super::own::function;
-use super::word::Word;
+use super::guards::encode::{awk_string, encode_value};
+use super::guards::expression::Scope;
+use super::guards::function::Function;
+use super::steps::lines::single;
+use super::steps::own::function;
+use super::steps::word::Word;
 use crate::check::Setting;
 use crate::diagnostic::Spanned;
 use crate::inventory::{NodeName, NodeSet, SecretSource};

@@ -3,7 +3,7 @@
 //! What is done to which node stands in the script as plain `ssh NODE 'command'` lines, in the
 //! order of execution. What computes a value (facts, guards, conditions, filters) is an awk
 //! program that the script carries along: functions written for this runbook, and the library
-//! in `awk/` and beside each filter. What keeps the order of things is in `shell/`. A script
+//! in `runtime/awk/` and beside each filter. What keeps the order of things is in `runtime/shell/`. A script
 //! takes along only what it uses. Messages that a run prints as well stand in `messages`, and these libraries name them.
 //!
 //! What is known before the run is computed here by the evaluator itself; the rest is put as a
@@ -11,41 +11,23 @@
 
 mod awk;
 mod codegen_context;
-mod condition;
-mod definition;
-mod encode;
 mod error;
 mod expander;
-mod expression;
 mod fill_in;
-mod function;
-mod guarded;
+mod guards;
 mod installation;
-mod inventory;
-mod lines;
-mod lock;
-mod losing;
 mod names;
-mod node_block;
-mod own;
-mod pipeline;
-mod probe;
-mod role;
 mod script;
-mod service;
-mod service_lines;
-mod step;
-mod verb;
-mod word;
+mod steps;
 
 use crate::plan::Plan;
 
 use fill_in::fill_in_shell;
 
 pub use awk::{library_for, whole_library};
-pub use encode::{awk_string, encode_columns, encode_type, encode_value, export_value};
 pub use error::ExpandError;
-pub use inventory::inventory_tables;
+pub use guards::encode::{awk_string, encode_columns, encode_type, encode_value, export_value};
+pub use guards::inventory::inventory_tables;
 pub use script::{Expansion, expand_plan};
 
 /// What the library is to do.
@@ -74,7 +56,7 @@ impl ShellFeatures {
                     .nodes()
                     .any(|node| installation.secrets(&node.name).next().is_some()),
             has_units: is_real && !plan.program.all_services().is_empty(),
-            with_lock: lock::takes_lock(plan, options),
+            with_lock: steps::lock::takes_lock(plan, options),
             on_simulated_hosts: plan.inventory.is_simulated,
             leaves_daemons: leaves_daemons && !plan.inventory.is_simulated,
             has_environment: !plan.inventory.is_simulated
@@ -88,20 +70,20 @@ impl ShellFeatures {
 /// A line that not every script needs ends with a comment that says when it is taken along.
 fn shell_library(features: ShellFeatures) -> Vec<String> {
     let mut parts = vec![
-        include_str!("shell/commands.sh"),
-        include_str!("shell/endings.sh"),
-        include_str!("shell/flow.sh"),
-        include_str!("shell/installation.sh"),
-        include_str!("shell/nodes.sh"),
-        include_str!("shell/person.sh"),
-        include_str!("shell/questions.sh"),
-        include_str!("shell/remote.sh"),
-        include_str!("shell/service_steps.sh"),
-        include_str!("shell/services.sh"),
-        include_str!("shell/start.sh"),
+        include_str!("runtime/shell/commands.sh"),
+        include_str!("runtime/shell/endings.sh"),
+        include_str!("runtime/shell/flow.sh"),
+        include_str!("runtime/shell/installation.sh"),
+        include_str!("runtime/shell/nodes.sh"),
+        include_str!("runtime/shell/person.sh"),
+        include_str!("runtime/shell/questions.sh"),
+        include_str!("runtime/shell/remote.sh"),
+        include_str!("runtime/shell/service_steps.sh"),
+        include_str!("runtime/shell/services.sh"),
+        include_str!("runtime/shell/start.sh"),
     ];
     if features.with_lock {
-        parts.push(include_str!("shell/lock.sh"));
+        parts.push(include_str!("runtime/shell/lock.sh"));
     }
     let conditions = [
         (" # with the lock", features.with_lock),

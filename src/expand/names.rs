@@ -6,7 +6,7 @@ use foldhash::quality::FixedState;
 
 /// Names that are taken, so that each new thing gets one of its own.
 #[derive(Debug, Default)]
-pub(super) struct Names {
+pub(crate) struct Names {
     taken: BTreeSet<String>,
     /// Those that were given out.
     given: Vec<String>,
@@ -120,7 +120,7 @@ pub(super) fn plain_name(wanted: &str) -> String {
 
 /// One function, with the comment before it.
 #[derive(Clone)]
-pub(super) struct Function {
+pub(crate) struct Function {
     pub name: String,
     pub text: String,
     /// Whether its lines may end in a condition. Those of a runbook never do: there it is text of the user.
@@ -139,7 +139,7 @@ impl Function {
 }
 
 /// Functions of a library, each by its name, in the order of the text.
-pub(super) struct Library {
+pub(crate) struct Library {
     functions: Vec<Function>,
     /// Whether a bracket follows a name that is called, as in awk.
     has_brackets: bool,

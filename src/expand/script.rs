@@ -2,13 +2,13 @@ use std::collections::{BTreeMap, HashSet};
 use std::time::Duration;
 
 use super::codegen_context::{CodegenContext, ShellVariable, Target};
-use super::encode::{awk_string, encode_type};
 use super::expander::Expander;
-use super::lines::{all_of, block, comment, scope_without_status, single};
-use super::lock::check_lock;
+use super::guards::encode::{awk_string, encode_type};
 use super::names::Library;
-use super::own::{function, secrets_function};
-use super::step::is_single;
+use super::steps::lines::{all_of, block, comment, scope_without_status, single};
+use super::steps::lock::check_lock;
+use super::steps::own::{function, secrets_function};
+use super::steps::step::is_single;
 use super::{ExpandError, ShellFeatures, inventory_tables, library_for, shell_library};
 use crate::diagnostic::SourceMap;
 use crate::inventory::{NodeName, NodeSet, SshSettings};

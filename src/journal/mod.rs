@@ -28,6 +28,8 @@ mod store;
 mod verify;
 mod written;
 
+#[doc(hidden)]
+pub use crate::renamed::journal::*;
 pub use account::{Account, RunState};
 pub use debt::{Debt, DebtKind, OwedCommand, WrittenDebt};
 pub use entry::{

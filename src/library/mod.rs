@@ -23,6 +23,8 @@ mod unit;
 
 use crate::value::{Type, Value};
 
+#[doc(hidden)]
+pub use crate::renamed::library::*;
 pub use contents::{ModuleEntry, list_module};
 pub use daemon::{RELAY_PROGRAM, may_leave_daemon};
 pub use error::FilterError;

@@ -9,17 +9,17 @@ use super::*;
 use crate::inventory::NodeName;
 use crate::value::{Column, Row, Table};
 
-const STAT: &str = include_str!("../../tests/samples/stat.txt");
-const HEADER: &str = include_str!("../../tests/samples/stat_header.txt");
-const SPACE_UNTAGGED: &str = include_str!("../../tests/samples/space_untagged.txt");
-const CHUNKS_PERCENT: &str = include_str!("../../tests/samples/chunks_percent.txt");
-const MDS_ALONE: &str = include_str!("../../tests/samples/mds_mark_alone.txt");
-const MDS_GLUED: &str = include_str!("../../tests/samples/mds_mark_glued.txt");
-const CS: &str = include_str!("../../tests/samples/cs.txt");
-const CS_UNIQUE: &str = include_str!("../../tests/samples/cs_unique.txt");
-const GET_ATTR: &str = include_str!("../../tests/samples/get_attr.txt");
-const ISCSI_LIST: &str = include_str!("../../tests/samples/iscsi_list.txt");
-const ISCSI_TARGET: &str = include_str!("../../tests/samples/iscsi_target.txt");
+const STAT: &str = include_str!("../../tests/data/samples/stat.txt");
+const HEADER: &str = include_str!("../../tests/data/samples/stat_header.txt");
+const SPACE_UNTAGGED: &str = include_str!("../../tests/data/samples/space_untagged.txt");
+const CHUNKS_PERCENT: &str = include_str!("../../tests/data/samples/chunks_percent.txt");
+const MDS_ALONE: &str = include_str!("../../tests/data/samples/mds_mark_alone.txt");
+const MDS_GLUED: &str = include_str!("../../tests/data/samples/mds_mark_glued.txt");
+const CS: &str = include_str!("../../tests/data/samples/cs.txt");
+const CS_UNIQUE: &str = include_str!("../../tests/data/samples/cs_unique.txt");
+const GET_ATTR: &str = include_str!("../../tests/data/samples/get_attr.txt");
+const ISCSI_LIST: &str = include_str!("../../tests/data/samples/iscsi_list.txt");
+const ISCSI_TARGET: &str = include_str!("../../tests/data/samples/iscsi_target.txt");
 
 fn table_of(value: Value) -> Arc<Table> {
     match value {

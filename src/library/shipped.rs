@@ -34,7 +34,7 @@ pub const MODULES: &[Shipped] = shipped!("stdlib", ".runbook", "base" "ceph" "el
     "kafka" "kubernetes" "patroni" "pstorage" "rabbitmq" "redis" "systemd" "zookeeper");
 
 /// Simulated clusters in a state that is worth trying a runbook on.
-pub const CLUSTERS: &[Shipped] = shipped!("tests/clusters", ".toml",
+pub const CLUSTERS: &[Shipped] = shipped!("stdlib/clusters", ".toml",
     "one_mds_down" "two_mds_down" "node_off" "updates_wait" "dead_disk" "disk_dies" "failed_disk" "failed_ssd"
     "with_ssd" "with_cache" "held_mount" "lag" "etcd" "etcd_member_down" "ceph" "elasticsearch" "galera" "galera_down" "kubernetes" "patroni"
     "redis" "systemd" "rabbitmq" "zookeeper" "kafka");

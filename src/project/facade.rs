@@ -11,12 +11,11 @@ use crate::check::{Program, Reading, read_scripts};
 use crate::diagnostic::{Problem, Problems, SourceMap, Span, Style, render_json, render_problem};
 use crate::expand::{ExpandError, Expansion, expand_plan};
 use crate::inventory::Inventory;
-use crate::journal::{Recorder, RunFailure};
+use crate::journal::RunFailure;
 use crate::plan::{Plan, PlanError, build_plan};
 use crate::report::RunError;
 use crate::simulator::Shape;
 use crate::syntax::{format_page, format_script, is_page, parse_page, parse_script, split_comment};
-use crate::transport::Person;
 use crate::value::Type;
 
 /// Most problems that are drawn at once.

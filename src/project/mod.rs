@@ -19,6 +19,8 @@ mod systems;
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
+pub use crate::renamed::project::*;
 pub use crate::syntax::{KEYWORDS, is_word};
 pub use editing::write_module;
 pub use error::ProjectError;

@@ -26,6 +26,8 @@ mod seen;
 mod shrink;
 mod story;
 
+#[doc(hidden)]
+pub use crate::renamed::rehearsal::*;
 pub use attempt::Scene;
 pub use comparison::compare_with_baseline;
 pub use coverage::Coverage;

@@ -24,4 +24,6 @@ mod words;
 
 #[doc(hidden)]
 pub use crate::complete::complete_word;
+#[doc(hidden)]
+pub use crate::renamed::repl::*;
 pub use conversation::{PromptOptions, converse};

@@ -213,10 +213,10 @@ fn send_to_node(text: &str, node: &str) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::session::{Session, SessionOptions};
     use super::*;
     use crate::driver::{ConnectionOptions, LockOptions};
     use crate::project::Project;
+    use crate::repl::session::{Session, SessionOptions};
     use crate::transport::Terminal;
 
     #[test]

@@ -144,7 +144,11 @@ impl Executor<'_> {
             .any(|part| matches!(part.node, TemplatePart::Variable(_)));
         // A module's own definitions are how its services are acted on.
         let is_own = *context.frame.module == *program.module;
-        if !has_values || (call.acts && !is_own) {
+        // The checker judged a module's use of its client. The inventory may add options that no rule knows.
+        let uses_client = template.parts.iter().any(|part| {
+            matches!(&part.node, TemplatePart::Variable(it) if program.settings.own(&context.frame.module, &it.name.node).is_some_and(|it| it.about.is_none()))
+        });
+        if !has_values || uses_client || (call.acts && !is_own) {
             return Ok(());
         }
         match program.judge_values(text, call.acts, &self.plan.inventory) {

@@ -36,6 +36,8 @@ mod token;
 mod verb;
 mod wait;
 
+#[doc(hidden)]
+pub use crate::renamed::run::*;
 pub use cluster_status::{ClusterStatus, RoleStatus, WatchedGuard, status, survey};
 pub use evaluation_cache::EvaluationCache;
 pub use executor::{run_plan, run_statement};

@@ -7,19 +7,19 @@ mod rules;
 
 use std::ops::Range;
 
-use super::{Reading, is_mark, own_name};
+use super::clients::{ClientRule, client_only_reads};
+use super::{CommandText, Reading, Simple, is_mark, own_name, read_command};
 use rules::{Acts, SERVICE_ACTS, rule_of};
 
 /// Options with which any of them only says what it would do.
-const PRETENDING: &str =
-    "--assumeno --dry-run --simulate --just-print --no-act --no-perform --check-only --help --version";
+const PRETENDING: &str = "--assumeno --dry-run --dry-run=client --dry-run=server --simulate --just-print --no-act --no-perform --check-only --help --version";
 
 /// The first command of a text that changes something, in its first words, and where it stands.
-pub(crate) fn find_change(reading: &Reading) -> Option<(String, Range<usize>)> {
+pub(crate) fn find_change(reading: &Reading, clients: &[ClientRule]) -> Option<(String, Range<usize>)> {
     reading.commands.iter().find_map(|command| {
-        let mut found = None;
+        let (mut found, input) = (None, printed_input(command, reading));
         command.each_way(|words| {
-            if found.is_none() && changes_something(words) {
+            if found.is_none() && changes_something(words, &input, clients) {
                 found = Some(show(words));
             }
         });
@@ -37,6 +37,38 @@ pub(crate) fn find_change(reading: &Reading) -> Option<(String, Range<usize>)> {
     })
 }
 
+/// What `echo` or `printf` feeds to a command.
+fn printed_input(command: &Simple, reading: &Reading) -> String {
+    let [source] = command.fed_by[..] else {
+        return String::new();
+    };
+    let words: Vec<_> = reading.commands[source]
+        .words
+        .iter()
+        .map(|it| it.join("\n"))
+        .collect();
+    match words.split_first() {
+        Some((name, rest)) if name == "echo" || name == "printf" => rest.join(" ").replace("\\n", "\n"),
+        _ => String::new(),
+    }
+}
+
+/// The command that runs in a container: `docker exec NAME …`, or any program's `exec … -- …` and `shell -- …`.
+fn contained<'w>(words: &'w [&'w str]) -> Option<&'w [&'w str]> {
+    let mut rest = &words[words
+        .iter()
+        .skip(1)
+        .position(|it| ["exec", "shell"].contains(it))?
+        + 2..];
+    if !lists("docker podman nerdctl docker-compose", own_name(words[0])) {
+        return Some(&rest[rest.iter().position(|it| *it == "--")? + 1..]);
+    }
+    while let Some(option) = rest.first().filter(|it| it.starts_with('-')) {
+        rest = rest.get(1 + usize::from(lists("-e -u -w --env --env-file --user --workdir", option))..)?;
+    }
+    rest.get(1..)
+}
+
 /// A short command as it is, of a long one the first words.
 fn show(words: &[&str]) -> String {
     let all = words.join(" ");
@@ -47,8 +79,8 @@ fn show(words: &[&str]) -> String {
 }
 
 /// What programs with many orders are asked to do that only looks.
-const LOOKS: &str = "api-resources api-versions branch check cluster-info config-test configtest describe diff df \
-     dominfo domstate endpoint events explain get health history images info inspect list log logs ls nodeinfo port \
+const LOOKS: &str = "branch check config-test configtest describe diff df \
+     dominfo domstate events get health history images info inspect list log logs ls nodeinfo port \
      ps query remote search show snapshot-list stat state stats status summary table tag-list test top validate \
      verify version";
 
@@ -58,8 +90,8 @@ pub(super) fn surely_looks(words: &[&str]) -> bool {
         return false;
     };
     let command = own_name(first);
-    let Some((_, valued, acts)) = rule_of(command).filter(|_| !changes_something(words)) else {
-        return false;
+    let Some((_, valued, acts)) = rule_of(command).filter(|_| !changes_something(words, "", &[])) else {
+        return client_only_reads(words, "", &[]) == Some(true);
     };
     match acts {
         Acts::Told(_) | Acts::ToldWithin(..) => {
@@ -86,12 +118,20 @@ pub(super) fn surely_looks(words: &[&str]) -> bool {
 }
 
 /// Whether the words of a command are known to change something.
-pub(super) fn changes_something(words: &[&str]) -> bool {
+fn changes_something(words: &[&str], input: &str, clients: &[ClientRule]) -> bool {
     let Some((first, rest)) = words.split_first() else {
         return false;
     };
     if rest.iter().any(|word| lists(PRETENDING, word)) {
         return false;
+    }
+    if let Some(inner) = contained(words).filter(|inner| contained(inner).is_none()) {
+        let reading = read_command(&CommandText::given(
+            &shlex::try_join(inner.iter().copied()).unwrap_or_default(),
+            0,
+        ));
+        return client_only_reads(inner, input, clients)
+            .map_or_else(|| find_change(&reading, clients).is_some(), |it| !it);
     }
     if first.starts_with("/etc/init.d/") || first.starts_with("/etc/rc.d/") {
         return rest.first().is_some_and(|word| lists(SERVICE_ACTS, word));
@@ -101,7 +141,7 @@ pub(super) fn changes_something(words: &[&str]) -> bool {
         return !["-n", "-N", "-V"].iter().any(|look| rest.contains(look));
     }
     let Some((_, valued, acts)) = rule_of(command) else {
-        return false;
+        return client_only_reads(words, input, clients) == Some(false);
     };
     let any = |options: &str| {
         options
@@ -244,86 +284,25 @@ pub(super) fn signal_of<'w>(words: &[&'w str]) -> Option<&'w str> {
 
 #[cfg(test)]
 mod tests {
-    use super::{changes_something, find_change};
+    use super::find_change;
     use crate::shell::{CommandText, read_command};
 
     fn change(text: &str) -> Option<String> {
         let reading = read_command(&CommandText::given(text, 0));
         assert_eq!(reading.unreadable, None, "{text}");
-        find_change(&reading).map(|(change, _)| change)
+        find_change(&reading, &[]).map(|(change, _)| change)
     }
 
     #[test]
     fn only_what_acts_is_reported() {
-        let acts = "
-            yum -y update|yum history undo 5|dnf install x|apt-get update|systemctl --no-block restart sshd
-            systemctl daemon-reload|systemctl disable --now x|service vz stop|/etc/init.d/vz restart|rpm -Uvh vz.rpm
-            mount /dev/sdb /mnt|umount /mnt|pkill -f x|/sbin/reboot|rm -rf /x|mkfs.ext4 /dev/sdb|touch /x|cp a b
-            mkdir -p /x|chmod 600 /x|chown a:b /x|ln -s a b|tee /etc/x|tee -a /x|truncate -s 0 /x|dd if=/a of=/b
-            sed -i s/a/b/ /x|sed -ni.bak p /x|sed --in-place=.b s/a/b/ /x|perl -pi -e s/a/b/ /x|find /x -delete
-            mktemp|mktemp -d|sort -o /x /x|curl -O http://x/y|curl -o /tmp/x http://x/y|curl -X DELETE http://x/y
-            wget http://x/y|tar xzf x.tgz|tar -C /x -xf x.tar|gzip /x|git -C /x pull|crontab -|crontab -r
-            sysctl -w a=1|sysctl a=1|ip addr add 10.0.0.1/24 dev eth0|ip link set eth0 down|iptables -F
-            docker rm -f x|docker volume rm x|kubectl -n a delete pod x|kubectl rollout restart x|hostname new
-            useradd x|chkconfig x on|modprobe x|swapoff -a|date -s 12:00|mdadm /dev/md0 --remove /dev/sdb
-            etcdctl member remove 1|losetup -f x.img|kill 17|kill -9 17|kill -HUP 17|rsync -a /a /b|nginx -s reload";
-        let looks = "
-            yum -q check-update|yum list updates|yum -d 0 -e 0 info installed|yum repolist|yum history
-            yum update --assumeno|apt list --installed|apt-get -s dist-upgrade|systemctl status start
-            systemctl -q is-active sshd|systemctl is-enabled sshd|systemctl show -p ActiveState sshd|systemctl list-units
-            service vz status|service --status-all|/etc/init.d/vz status|rpm -qi vz|rpm -q --changelog vz|rpm -Va
-            mount|mount -t fuse.pstorage|mount -l|kill -0 17|kill -s 0 17|kill -l|pkill -0 x|mkfs.ext4 -n /dev/sdb
-            mvn --version|sed -n 1,5p /x|sed -ne s/i/j/p /x|sed -e s/a/b/ /x|find /x -name i -mtime +1 -ls|tee /dev/null
-            tee /dev/stderr|dd if=/dev/sda of=/dev/null bs=1M count=1|dd if=/x bs=1|cp /x /dev/null|mktemp -u
-            sort -k2 /x|curl -fsS http://x/y|curl -so /dev/null -w %{http_code} http://x/y|curl -X POST http://x/_search
-            wget -qO- http://x/y|wget --spider http://x|tar tzf x.tgz|tar czf - /x|tar cf /dev/null /x|gzip -dc x|gzip -t x
-            git -C /x log rm|git status|crontab -l|sysctl -n a|sysctl -a|ip addr show eth0|ip -s link|iptables -t nat -nvL
-            nft list set inet filter x|docker ps|docker volume ls|kubectl get pods -o json|kubectl rollout status x
-            hostname -f|passwd -S root|chkconfig --list x|modprobe -n x|swapon -s|date -d yesterday +%s|date +%s
-            mdadm --detail /dev/md0|etcdctl member list|losetup -a|losetup -f|fdisk -l|parted -s /dev/sda print
-            command -v reboot|which rm|type rm|man reboot|ps aux|pgrep -x csd|test -e /x|rsync host::|nginx -t|smartctl -H /x";
-        for (list, wanted) in [(acts, true), (looks, false)] {
-            for text in list
-                .split(['|', '\n'])
-                .map(str::trim)
-                .filter(|text| !text.is_empty())
-            {
-                let words: Vec<&str> = text.split(' ').collect();
-                assert_eq!(changes_something(&words), wanted, "{text}");
-            }
-        }
-    }
-
-    #[test]
-    fn every_part_of_a_text_is_judged() {
-        let cases = [
-            ("sudo -n rm -rf /tmp/x", Some("rm -rf /tmp/x")),
-            ("cd /tmp && rm -rf x", Some("rm -rf x")),
-            ("if test -e /x; then rm /x; fi", Some("rm /x")),
-            ("for f in a b; do touch $f; done", Some("touch a")),
-            ("ls | xargs -r rm", Some("rm")),
-            ("timeout 5 sh -c 'cat /x; rm /x'", Some("rm /x")),
-            ("echo $(touch /x)", Some("touch /x")),
-            ("find /x -exec chmod 600 {} \\;", Some("chmod 600 {}")),
-            ("tar -xf - --to-command='rm /x'", Some("rm /x")),
-            ("tar -xf - --to-command='diff /x -'", None),
-            ("case x in x) mv a b;; esac", Some("mv a b")),
-            (
-                "echo 3 > /proc/sys/vm/drop_caches",
-                Some("echo 3 > /proc/sys/vm/drop_caches"),
-            ),
-            ("{ date; uptime; } >> /x", Some("> /x")),
-            ("cat /x 2>/dev/null", None),
-            ("cat /x > /dev/null 2>&1", None),
-            ("echo x >&2", None),
-            ("echo x > /dev/stderr", None),
-            ("grep 'rm; reboot > x' /x", None),
-            ("awk '{ if ($1 > 5) print }' /x", None),
-            ("test -e /x || exit 1", None),
-            ("[ \"$(cat /x)\" -gt 5 ]", None),
-        ];
-        for (text, found) in cases {
-            assert_eq!(change(text).as_deref(), found, "{text}");
+        for line in include_str!("../../tests/data/command_effects.txt").lines() {
+            let (effect, text) = line.split_once(' ').expect("an effect and a command");
+            let (text, shown) = text.split_once(" => ").unwrap_or((text, ""));
+            assert!(
+                shown.is_empty() || change(text).as_deref() == Some(shown),
+                "{text}"
+            );
+            assert_eq!(change(text).is_some(), effect == "changes", "{text}");
         }
     }
 }

@@ -107,6 +107,14 @@ fn read_pipelines(text: &str) -> Result<Vec<Pipeline>, Unread> {
         }]);
     }
     let body = parse_strictly(text).map_err(|(why, _)| Unread::Malformed(why))?;
+    // The parser accepts `{ a; } b`, which no shell does.
+    let mut pairs = body.iter().zip(body.iter().skip(1));
+    if pairs.any(|(first, next)| {
+        first.terminator.is_none()
+            && !text[first.span.start.offset()..next.span.start.offset()].contains('\n')
+    }) {
+        return Err(Unread::Malformed("word unexpected".to_owned()));
+    }
     Converter(text).list(&body).ok_or(Unread::Unknown)
 }
 

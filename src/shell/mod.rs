@@ -6,6 +6,7 @@
 
 mod acting;
 mod behind;
+mod clients;
 mod harmless;
 mod letters;
 pub(crate) mod literal;
@@ -21,6 +22,7 @@ mod text;
 
 pub(crate) use acting::{find_change, operands};
 pub(crate) use behind::{WrappedCommand, behind, own_name};
+pub(crate) use clients::ClientRule;
 pub use harmless::{CarriedOut, find_carried_out, is_harmless, is_harmless_text};
 pub(crate) use letters::LookAlike;
 pub use power::find_power_command;

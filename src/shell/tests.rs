@@ -1,3 +1,5 @@
+use std::{collections::HashMap, iter::repeat};
+
 use super::{CommandText, read_command};
 
 fn is_readable(text: &str) -> bool {
@@ -7,69 +9,10 @@ fn is_readable(text: &str) -> bool {
 /// `dash -n` says the same of each of them.
 #[test]
 fn what_sh_reads_is_read() {
-    let good = [
-        "",
-        " ",
-        "# it's a comment",
-        "a;",
-        "a & b",
-        "a &&\n b ||\n c",
-        "a \\\n b",
-        "echo a\\",
-        "a\r\nb",
-        ">x 2>&1 <y",
-        "exec 3>&- 4<&0",
-        "x='a b' y= a",
-        "for x do echo $x; done",
-        "for x in; do echo; done",
-        "for x in a b\ndo\necho $x\ndone",
-        "case x in esac",
-        "case $x in (a|b) ;; *) c;; esac",
-        "echo $(case x in x) echo y;; esac)",
-        "if ! a; then b; elif c; then d; else e; fi",
-        "while :; do break; done; until a; do b; done",
-        "f() { a; }; g() ( b ); f",
-        "{ a; } 2>&1 | (b; c)",
-        "((a); b)",
-        "echo {} { } [[ ]] !x a#b =a ~/x if fi",
-        "find . -exec x {} \\;",
-        "awk '{print $1}' x",
-        "echo \"${x#\"a\"}\" ${x%%[!a]*} ${x:?no} ${#x} $# $@ $$ $! $-",
-        "echo $((1 + (2 << 3))) `echo \\`date\\``",
-        "cat <<EOF\n$x $(date) it's\nEOF",
-        "cat <<'EOF'\nit's $( not\nEOF\n",
-        "cat <<-A <<B\n\ta\n\tA\nb\nB",
-        "cat <<EOF\nwithout an end",
-        "[ a \\< b ] && [ a = b -a ! -e c ]",
-        "sed 's/;/|/;s/\"/'\"'\"'/' x",
-    ];
-    for text in good {
-        assert!(is_readable(text), "{text}");
-    }
-    let bad = [
-        "echo 'a",
-        "echo \"a",
-        "echo `a",
-        "echo $(a",
-        "a |",
-        "a &&",
-        "&& a",
-        "a;;",
-        "; a",
-        "a )",
-        "( a",
-        "{ a",
-        "fi",
-        "}",
-        "a >",
-        "if a; fi",
-        "if a; then b",
-        "while a; do b",
-        "case x",
-        "for x in a; b",
-    ];
-    for text in bad {
-        assert!(!is_readable(text), "{text}");
+    let texts = include_str!("../../tests/data/shell_syntax.json");
+    let texts: HashMap<String, Vec<String>> = serde_json::from_str(texts).expect("it is JSON");
+    for (kind, text) in texts.iter().flat_map(|(kind, texts)| repeat(kind).zip(texts)) {
+        assert_eq!(is_readable(text), kind == "good", "{text}");
     }
 }
 

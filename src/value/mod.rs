@@ -8,7 +8,7 @@ mod table;
 mod truth;
 mod types;
 mod unit;
-#[allow(clippy::module_inception)] // the room is named after its main type
+#[allow(clippy::module_inception)] // the module is named after its main type
 mod value;
 
 pub use order::compare_values;

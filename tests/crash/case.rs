@@ -10,7 +10,8 @@ use quorate::run::RunOptions;
 use quorate::transport::Answers;
 use quorate::transport::simulated::{Shape, SimulatedCluster};
 
-use crate::corpus::{self, CommandLine, FOLDERS, root};
+use crate::support::corpus::{self, CommandLine, FOLDERS};
+use crate::support::root;
 
 /// A runbook laid out for a simulated cluster, as a command line says.
 pub struct Case {

@@ -8,9 +8,9 @@
 //! and a number only that one.
 
 mod case;
-#[path = "../support/corpus.rs"]
-mod corpus;
 mod doors;
+#[path = "../support/mod.rs"]
+mod support;
 mod sweep;
 
 use std::path::PathBuf;

@@ -1,6 +1,6 @@
 //! Runbooks and what they expand to: both do the same.
 //!
-//! The runs of `tests/golden/run`, `guards` and `rules` are the corpus: each command line there that
+//! The runs of `tests/data/golden/run`, `guards` and `rules` are the corpus: each command line there that
 //! carries a runbook out on the simulated cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,9 +13,10 @@ use quorate::run::Override;
 use quorate::transport::Answer;
 
 use crate::case::{Case, compare_prepared};
-use crate::corpus::{self, CommandLine, FOLDERS, root};
 use crate::interpreter::Prepared;
 use crate::person::Said;
+use crate::support::corpus::{self, CommandLine, FOLDERS};
+use crate::support::root;
 
 /// A run as its command line tells it.
 #[derive(Default, Clone)]

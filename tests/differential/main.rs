@@ -5,21 +5,19 @@
 //! cluster says.
 
 mod case;
-#[path = "../support/corpus.rs"]
-mod corpus;
 mod difference;
 mod door;
 mod expanded;
 mod interpreter;
 mod own;
 mod person;
-#[path = "../support/planned.rs"]
-mod planned;
 mod properties;
 mod random;
 mod script;
 mod server;
 mod stillness;
+#[path = "../support/mod.rs"]
+mod support;
 mod wire;
 
 use libtest_mimic::Arguments;

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
 use std::process::Command;
 
 use libtest_mimic::{Failed, Trial};
@@ -16,6 +15,7 @@ use crate::door::Door;
 use crate::expanded::{Run, expand, is_same_folded, runs_of_shipped_runbooks};
 use crate::interpreter::{Listener, Prepared};
 use crate::person::Witness;
+use crate::support::root;
 
 /// How the majority is counted in the expansion of the guard `quorum`, and a wrong way.
 const RIGHT_SUM: &str = "majority = plus(divided(configured, \"i2\"), \"i1\")";
@@ -100,7 +100,7 @@ fn find_wrong_sum() -> Result<(), Failed> {
 
 /// The commands that the dry run holds back, and those that stand in the script, in their order.
 fn compare_dry_run() -> Result<(), Failed> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/samples/network-maintenance.runbook");
+    let path = root().join("tests/data/samples/network-maintenance.runbook");
     let text = std::fs::read_to_string(path)?;
     let prepared = Prepared::new("", "a.runbook", &text, &[])?;
     let script = expand(&prepared, "a.runbook", BTreeMap::new(), &[], false)?;

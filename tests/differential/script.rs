@@ -13,6 +13,7 @@ use quorate::transport::{Answer, Question};
 use crate::door::{Carried, Door, PlannedFault};
 use crate::person::{Said, Witness};
 use crate::server::Serving;
+use crate::support::root;
 use crate::wire::SOCKET;
 
 /// The programs that stand for the real ones in a script's `PATH`.
@@ -157,10 +158,7 @@ fn lay_out(text: &str, surroundings: &Surroundings<'_>, folder: &Path) -> std::i
     fs::create_dir(&programs)?;
     fs::create_dir(&scratch)?;
     // Runbooks copy files of the repository.
-    symlink(
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests"),
-        scratch.join("tests"),
-    )?;
+    symlink(root().join("tests"), scratch.join("tests"))?;
     let program = target_folder().join("debug/examples").join(EXECUTABLE);
     for name in PROGRAMS {
         symlink(&program, programs.join(name))?;

@@ -5,8 +5,9 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use crate::host::{Host, as_root, kill, run, write_program};
+use crate::host::{Host, write_program};
 use crate::site::Site;
+use crate::support::sshd::{as_root, kill, run};
 
 /// How long the cluster may take for what it is sure to do.
 const PATIENCE: Duration = Duration::from_secs(60);

@@ -1,10 +1,12 @@
 //! A host: a real sshd at an address of its own.
 
 use std::fs;
-use std::io::{BufRead, BufReader};
+use std::io::BufRead;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
+
+use crate::support::sshd::{Sshd, kill};
 
 /// The port of every host.
 pub const PORT: u16 = 2222;
@@ -17,7 +19,7 @@ pub struct Host {
     pub address: String,
     /// Its folder.
     pub folder: PathBuf,
-    server: Option<Child>,
+    server: Option<Sshd>,
 }
 
 impl Host {
@@ -56,33 +58,15 @@ impl Host {
             environment.push_str(&format!(" {name}={value}"));
         }
         let options = format!(
-            "Port {PORT}\nListenAddress {}\nHostKey {at}/host\nAuthorizedKeysFile {site}/user.pub\n\
+            "Port {PORT}\nListenAddress {}\nAuthorizedKeysFile {site}/user.pub\n\
              # The default exchange takes 0.1s for each command of a script; tests/ssh covers it.\n\
              KexAlgorithms curve25519-sha256\n\
-             SetEnv {environment}\nUsePAM no\nStrictModes no\nPidFile none\nPasswordAuthentication no\n\
-             KbdInteractiveAuthentication no\nPermitRootLogin yes\nMaxStartups 1000\nMaxSessions 100\n\
-             LoginGraceTime 600\nUseDNS no\nPrintMotd no\n",
+             SetEnv {environment}",
             self.address
         );
-        let known = fs::read_to_string("/etc/passwd").expect("every machine has accounts");
-        let others = known.lines().filter(|line| !line.starts_with("root:"));
-        let mut accounts = format!("root:x:0:0::{at}/home:/bin/sh\n");
-        others.for_each(|line| accounts.push_str(&format!("{line}\n")));
-        // Nobody else on the machine sees these accounts and services; the key of the host is root's.
-        let start = format!(
-            "set -e\nmkdir -p /run/sshd /etc/init.d\ncp {site}/host {at}/host\nchown 0:0 {at}/host {at}/passwd {at}/shadow\n\
-             chmod 600 {at}/host {at}/shadow\nmount --bind {at}/passwd /etc/passwd\nmount --bind {at}/shadow /etc/shadow\n\
-             mount --bind {at}/services /etc/init.d\nmount --bind {at}/tmp /var/tmp\nexec /usr/sbin/sshd -D -e -f {at}/sshd_config\n"
-        );
-        let files = [
-            ("sshd_config", options.as_str()),
-            ("passwd", &accounts),
-            ("shadow", "root:*:19000:0:99999:7:::\n"),
-            ("start", &start),
-        ];
-        for (name, text) in files {
-            fs::write(self.folder.join(name), text).expect("it can be written");
-        }
+        let script = format!("cp {site}/host host; mkdir -p /etc/init.d; mount --bind services /etc/init.d");
+        let root = format!("root:x:0:0::{at}/home:/bin/sh\n");
+        Sshd::prepare(&self.folder, &options, &root, "", &script);
     }
 
     /// Whether its sshd runs.
@@ -92,40 +76,18 @@ impl Host {
 
     /// Starts its sshd among its own accounts, and waits until it listens.
     pub fn switch_on(&mut self) {
-        let mut server = as_root()
-            .args(["unshare", "-m", "sh"])
-            .arg(self.folder.join("start"))
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(Stdio::piped())
-            .spawn()
-            .expect("unshare is part of every Linux");
-        let mut lines = BufReader::new(server.stderr.take().expect("it is piped")).lines();
-        let mut said = Vec::new();
-        for line in lines.by_ref() {
-            let line = line.expect("it is text");
-            if line.contains("Server listening on") {
-                // It is read to the end, or the server would wait for room.
-                std::thread::spawn(move || lines.count());
-                self.server = Some(server);
-                return;
-            }
-            said.push(line);
-        }
-        let _ = server.wait();
-        panic!("sshd of {} does not start: {}", self.name, said.join("; "));
+        self.server = Some(Sshd::start(&self.folder));
     }
 
     /// Ends its sshd and all connections, as when its power goes.
     pub fn switch_off(&mut self) {
-        let Some(mut server) = self.server.take() else {
+        let Some(server) = self.server.take() else {
             return;
         };
         // Each connection has a process of its own below it.
-        let mut processes = descendants(server.id());
-        processes.push(server.id());
+        let mut processes = descendants(server.0.id());
+        processes.push(server.0.id());
         kill("KILL", &processes);
-        let _ = server.wait();
     }
 }
 
@@ -133,28 +95,6 @@ impl Drop for Host {
     fn drop(&mut self) {
         self.switch_off();
     }
-}
-
-/// A command line that runs as root, who alone may give a process accounts of its own.
-pub fn as_root() -> Command {
-    let is_root = run(Command::new("id").arg("-u")).trim() == "0";
-    if is_root {
-        return Command::new("env");
-    }
-    let mut command = Command::new("sudo");
-    command.arg("-n");
-    command
-}
-
-/// Sends a signal to processes that may be root's; those that have gone need none.
-pub fn kill(signal: &str, processes: &[u32]) {
-    let numbers = processes.iter().map(u32::to_string);
-    let _ = as_root()
-        .arg("kill")
-        .arg(format!("-{signal}"))
-        .args(numbers)
-        .stderr(Stdio::null())
-        .status();
 }
 
 /// The processes below one, the oldest first.
@@ -188,15 +128,4 @@ pub fn write_program(file: &Path, text: &str) {
     fs::write(&new, text).expect("it can be written");
     fs::set_permissions(&new, fs::Permissions::from_mode(0o755)).expect("it is ours");
     fs::rename(&new, file).expect("it can take its place");
-}
-
-/// Runs a command that must not fail; what it prints.
-pub fn run(command: &mut Command) -> String {
-    let output = command.output().expect("it starts");
-    assert!(
-        output.status.success(),
-        "{command:?}: {}",
-        String::from_utf8_lossy(&output.stderr)
-    );
-    String::from_utf8_lossy(&output.stdout).into_owned()
 }

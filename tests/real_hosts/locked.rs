@@ -10,8 +10,8 @@ use std::time::{Duration, Instant};
 use libtest_mimic::{Failed, Trial};
 
 use crate::etcd::Etcd;
-use crate::host::kill;
 use crate::site::{Ran, Site, read_end};
+use crate::support::sshd::kill;
 
 /// How long anything may take to happen on a machine that does much else.
 const PATIENCE: Duration = Duration::from_secs(60);

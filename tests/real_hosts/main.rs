@@ -7,8 +7,6 @@
 
 #[path = "../differential/asking.rs"]
 mod asking;
-#[path = "../support/corpus.rs"]
-mod corpus;
 mod etcd;
 mod host;
 mod locked;
@@ -18,6 +16,8 @@ mod shipped;
 mod site;
 mod standing;
 mod storage;
+#[path = "../support/mod.rs"]
+mod support;
 #[path = "../differential/wire.rs"]
 mod wire;
 mod writer;

@@ -1,11 +1,11 @@
 //! A real cluster of etcd under a runbook: what a client notices, and what is refused.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
 use libtest_mimic::{Failed, Trial};
 
 use crate::etcd::Etcd;
+use crate::support::root;
 use crate::writer::{PREFIX, Writer, key_of};
 
 /// The tests on real members.
@@ -27,7 +27,7 @@ fn restart_under_load() -> Result<(), Failed> {
     let before = processes();
     let addresses = etcd.site.hosts.iter().map(|host| host.address.clone());
     let writer = Writer::start(addresses.collect());
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("scripts/etcd-rolling-restart.runbook");
+    let script = root().join("scripts/etcd-rolling-restart.runbook");
     let ran = etcd.site.run(&script, &["--set", "settle=1s"]);
     let written = writer.end()?;
     println!("{written:?}");
@@ -66,7 +66,7 @@ fn stopping(nodes: &str) -> String {
 fn rehearse_as_seen() -> Result<(), Failed> {
     let etcd = Etcd::start(5);
     etcd.service(etcd.site.host("n2"), "stop");
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("scripts/etcd-rolling-restart.runbook");
+    let script = root().join("scripts/etcd-rolling-restart.runbook");
     let seen = etcd.site.at().join("seen.toml");
     let ran = etcd
         .site

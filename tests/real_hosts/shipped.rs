@@ -8,10 +8,11 @@ use quorate::project::{InventoryChoice, Project};
 use quorate::report::Ledger;
 use quorate::transport::simulated::{Inspection, Shape};
 
-use crate::corpus::{CommandLine, root};
 use crate::storage::{Done, run_on_hosts, run_simulated};
+use crate::support::corpus::CommandLine;
+use crate::support::root;
 
-/// A command line of `tests/golden/run` for each runbook, and what is given beside: each look at a
+/// A command line of `tests/data/golden/run` for each runbook, and what is given beside: each look at a
 /// host is a real command, and a service that is watched for 5m is looked at often.
 const CASES: [(&str, &str); 6] = [
     ("update_nodes", "settle=1m"),
@@ -31,7 +32,7 @@ pub fn trials() -> Vec<Trial> {
 }
 
 fn compare(case: &str, more: &str) -> Result<(), Failed> {
-    let mut run = CommandLine::read(&root().join(format!("tests/golden/run/{case}.case")));
+    let mut run = CommandLine::read(&root().join(format!("tests/data/golden/run/{case}.case")));
     let more = more.split_once('=');
     run.given
         .extend(more.map(|(name, value)| (name.to_owned(), value.to_owned())));

@@ -7,7 +7,9 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use tempfile::TempDir;
 
-use crate::host::{Host, PORT, as_root, run, write_program};
+use crate::host::{Host, PORT, write_program};
+use crate::support::program;
+use crate::support::sshd::{as_root, make_key, run};
 
 /// How many hosts this process has had: each has an address of its own.
 static HOSTS: AtomicU32 = AtomicU32::new(0);
@@ -32,10 +34,7 @@ impl Site {
         let at = folder.path();
         run(Command::new("chmod").arg("755").arg(at));
         for key in ["host", "user"] {
-            let file = at.join(key);
-            run(Command::new("ssh-keygen")
-                .args(["-q", "-t", "ed25519", "-N", "", "-C", "", "-f"])
-                .arg(file));
+            make_key(&at.join(key), "ed25519", "");
         }
         let count = u32::try_from(names.len()).expect("there are few");
         let first = HOSTS.fetch_add(count, Ordering::Relaxed) + 1;
@@ -106,7 +105,7 @@ impl Site {
     }
 
     fn quorate(&self, verb: &str, runbook: &Path, flags: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
+        let mut command = program();
         command
             .arg(verb)
             .arg(runbook)
@@ -115,9 +114,7 @@ impl Site {
             .arg("--ssh-config")
             .arg(self.write_configuration())
             .args(flags)
-            .env("NO_COLOR", "1")
-            .env("QUORATE_JOURNAL", self.at().join("journal"))
-            .stdin(Stdio::null());
+            .env("QUORATE_JOURNAL", self.at().join("journal"));
         command
     }
 
@@ -139,7 +136,7 @@ impl Site {
     /// Expands a runbook; the file of the plain shell script.
     pub fn expand(&self, runbook: &Path) -> PathBuf {
         let script = runbook.with_extension("sh");
-        let expanded = run(Command::new(env!("CARGO_BIN_EXE_quorate"))
+        let expanded = run(program()
             .arg("expand")
             .arg(runbook)
             .arg("-i")

@@ -8,6 +8,7 @@ use std::process::{Command, Stdio};
 
 use crate::program::{expand, run_script};
 use crate::server::Server;
+use crate::support::{PROGRAM, program};
 
 /// The options on its command lines that `ssh` of OpenSSH 7.4 has, too. Look a new one up in its manual.
 const OLD_OPTIONS: &str = "-oBatchMode -oClearAllForwardings -oConnectTimeout -oControlMaster -oControlPath \
@@ -30,7 +31,7 @@ fn run_with(server: &Server, nodes: &str, script: &str, change: impl FnOnce(&mut
     let text = format!("name = \"clients\"\n[groups]\nall = \"{nodes}\"\nquorate_lock = \"127.0.0.1\"\n");
     fs::write(&inventory, text).expect("it can be written");
     fs::write(&file, script).expect("it can be written");
-    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
+    let mut command = program();
     command
         .args(["run", "-v", "-i"])
         .arg(&inventory)
@@ -122,7 +123,7 @@ fn a_forwarded_port_that_is_taken_costs_nothing() {
 fn many_hosts_need_no_higher_limit_of_open_files() {
     let server = Server::start("");
     let config = server.configure("");
-    let quorate = env!("CARGO_BIN_EXE_quorate");
+    let quorate = PROGRAM;
     let (inventory, file) = (server.at().join("many.toml"), server.at().join("many.runbook"));
     let text = "name = \"many\"\n[groups]\nall = \"127.0.0.[1-60]\"\nquorate_lock = \"127.0.0.1\"\n";
     fs::write(&inventory, text).expect("it can be written");
@@ -161,7 +162,7 @@ fn the_inventory_sets_the_environment() {
     let quorate = |words: &[&str]| {
         fs::write(&left, "").expect("it can be written");
         fs::set_permissions(&left, fs::Permissions::from_mode(0o666)).expect("it is ours");
-        let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
+        let mut command = program();
         command.args(words).arg(&file).arg("-i").arg(&inventory);
         command.arg("--ssh-config").arg(&config);
         command.env("XDG_STATE_HOME", server.at().join("state"));

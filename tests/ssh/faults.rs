@@ -4,7 +4,8 @@ use std::io::Write;
 use std::net::TcpListener;
 use std::time::Duration;
 
-use crate::server::{Reach, Server, assert_begins, free_port, settings};
+use crate::server::{Reach, Server, assert_begins, settings};
+use crate::support::sshd::free_port;
 use quorate::inventory::{Node, NodeName, SshSettings};
 
 /// A server that does with each connection what `treat` does, in a thread; its port.

@@ -3,7 +3,8 @@
 use std::fs;
 use std::process::Command;
 
-use crate::server::{Server, assert_begins, make_key, run};
+use crate::server::{Server, assert_begins};
+use crate::support::sshd::{make_key, run};
 
 fn write_known(server: &Server, text: &str) {
     fs::write(server.at().join("known_hosts"), text).expect("it can be written");

@@ -5,7 +5,8 @@ use std::io::{BufRead, BufReader};
 use std::os::unix::fs::PermissionsExt;
 use std::process::{Child, ChildStdout, Command, Stdio};
 
-use crate::server::{Reach, Server, assert_begins, describe, make_key, request, run, settings};
+use crate::server::{Reach, Server, assert_begins, describe, request, settings};
+use crate::support::sshd::{make_key, run};
 use quorate::inventory::{Node, NodeName};
 
 const DONE: &str = r#"0 "" """#;
@@ -81,7 +82,7 @@ fn a_key_on_a_device_does_not_end_the_login() {
     let server = Server::start("");
     for ending in ["", ".pub"] {
         let sample = format!(
-            "{}/tests/samples/keys/on_device{ending}",
+            "{}/tests/data/samples/keys/on_device{ending}",
             env!("CARGO_MANIFEST_DIR")
         );
         fs::copy(sample, server.at().join(format!("device{ending}"))).expect("it can be copied");

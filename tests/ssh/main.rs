@@ -12,4 +12,6 @@ mod many;
 mod outcomes;
 mod program;
 mod server;
+#[path = "../support/mod.rs"]
+mod support;
 mod ways;

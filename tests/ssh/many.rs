@@ -2,7 +2,8 @@
 
 use std::cell::Cell;
 
-use crate::server::{Reach, Server, describe, free_port, request, settings};
+use crate::server::{Reach, Server, describe, request, settings};
+use crate::support::sshd::free_port;
 use futures_util::stream::{self, StreamExt};
 use quorate::inventory::{Node, NodeName};
 use quorate::transport::Transport;

@@ -8,7 +8,9 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use crate::outcomes::DIE;
-use crate::server::{Server, free_port};
+use crate::server::Server;
+use crate::support::sshd::free_port;
+use crate::support::{Finish, program};
 
 /// Runs a script on `127.0.0.[1-3]` of a server; the exit code, and both streams.
 pub fn run_script(server: &Server, config: &str, script: &str, flags: &[&str]) -> (i32, String) {
@@ -17,7 +19,7 @@ pub fn run_script(server: &Server, config: &str, script: &str, flags: &[&str]) -
     let nodes = "name = \"test\"\n[groups]\nall = \"127.0.0.[1-3]\"\n";
     fs::write(&inventory, nodes).expect("it can be written");
     fs::write(&file, format!("runbook test\n{script}\n")).expect("it can be written");
-    let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
+    let mut command = program();
     command
         .arg("run")
         .arg(&file)
@@ -115,7 +117,7 @@ fn no_connection_outlives_a_run_that_was_broken_off() {
     let script = "runbook test\non all in parallel < run \"sleep 600\" >\n";
     fs::write(&file, script).expect("it can be written");
     for flags in [&[][..], &["--ssh", "openssh"]] {
-        let mut child = Command::new(env!("CARGO_BIN_EXE_quorate"))
+        let mut child = program()
             .args(["run", "--format", "json"])
             .arg(&file)
             .arg("-i")
@@ -124,7 +126,6 @@ fn no_connection_outlives_a_run_that_was_broken_off() {
             .arg(&config)
             .args(flags)
             .env("XDG_STATE_HOME", server.at().join("state"))
-            .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::piped())
             .spawn()
@@ -201,7 +202,7 @@ fn lines_of_a_plan_do_what_a_run_does() {
     };
     open_folder();
     let quorate = |words: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
+        let mut command = program();
         command.args(words).arg(&file).arg("-i").arg(&inventory);
         command.arg("--ssh-config").arg(&config);
         command.arg("--set").arg(format!("folder={}", left.display()));
@@ -284,7 +285,7 @@ fn a_daemon_outlives_the_connection() {
 
 /// The last runbook of [`run_script`], as a plain script.
 pub fn expand(server: &Server, flags: &[&str]) -> PathBuf {
-    let expanded = Command::new(env!("CARGO_BIN_EXE_quorate"))
+    let expanded = program()
         .args(["expand", "--without-lock", "test"])
         .arg(server.at().join("test.runbook"))
         .arg("-i")
@@ -292,8 +293,7 @@ pub fn expand(server: &Server, flags: &[&str]) -> PathBuf {
         .arg("--ssh-config")
         .arg(server.at().join("config"))
         .args(flags)
-        .output()
-        .expect("it starts");
+        .finish();
     let text = server.at().join("test.sh");
     fs::write(&text, &expanded.stdout).expect("it can be written");
     text
@@ -324,7 +324,7 @@ fn scripts_reach_what_runs_reach() {
         fs::write(&file, format!("{script}{daemon}>\n")).expect("it can be written");
         let config = server.configure(&format!("User {user}"));
         let quorate = |words: &[&str]| {
-            let mut command = Command::new(env!("CARGO_BIN_EXE_quorate"));
+            let mut command = program();
             command.args(words).arg(&file).arg("-i").arg(&inventory);
             command.arg("--ssh-config").arg(&config);
             command

@@ -3,10 +3,9 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::{BufRead, BufReader};
-use std::net::TcpListener;
+use std::io::BufRead;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,6 +17,8 @@ use quorate::transport::{
 };
 use quorate::value::{CommandLine, Secret};
 use tempfile::TempDir;
+
+use crate::support::sshd::{Sshd, as_root, free_port, make_key, run};
 
 /// The accounts that each server has: name, number, login shell, start-up file and its text.
 const ACCOUNTS: [(&str, u32, &str, &str, &str); 8] = [
@@ -60,9 +61,9 @@ pub const PASSWORD: &str = "correct horse";
 
 /// A running server; it ends with this.
 pub struct Server {
+    _sshd: Sshd,
     pub folder: TempDir,
     pub port: u16,
-    child: Child,
 }
 
 impl Server {
@@ -114,18 +115,14 @@ impl Server {
         prepare(at);
         make_key(&at.join("user"), "ed25519", "");
         fs::copy(at.join("user.pub"), at.join("authorized_keys")).expect("it can be copied");
-        write_accounts(at);
         let port = free_port();
         let own = format!(
-            "{options}\nPort {port}\nListenAddress 0.0.0.0\nHostKey {0}/host\nAuthorizedKeysFile {0}/authorized_keys\n\
-             UsePAM no\nStrictModes no\nPidFile none\nPasswordAuthentication no\nKbdInteractiveAuthentication no\n\
-             PermitRootLogin yes\nMaxStartups 1000\nMaxSessions 100\nAcceptEnv LC_*\nLoginGraceTime 600\n\
-             UseDNS no\nPrintMotd no\n",
+            "{options}\nPort {port}\nListenAddress 0.0.0.0\nAuthorizedKeysFile {}/authorized_keys\nAcceptEnv LC_*",
             at.display()
         );
-        fs::write(at.join("sshd_config"), own).expect("it can be written");
-        let child = start(at);
-        let server = Server { folder, port, child };
+        prepare_accounts(at, &own);
+        let _sshd = Sshd::start(at);
+        let server = Server { _sshd, folder, port };
         server.know(&format!("[127.0.0.*]:{port}"), "host");
         server
     }
@@ -164,17 +161,6 @@ impl Server {
         let config = self.configure(first);
         let nodes = (1..10).map(|number| Node::new(NodeName::from(format!("127.0.0.{number}"))));
         Reach::new(nodes.collect(), settings(&config))
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        // It may be root's, and ends its own children when it is asked to.
-        let _ = as_root()
-            .args(["kill", &self.child.id().to_string()])
-            .stderr(Stdio::null())
-            .status();
-        let _ = self.child.wait();
     }
 }
 
@@ -308,43 +294,8 @@ pub fn assert_begins(what: &str, text: &str, expected: &str) {
     );
 }
 
-/// Makes a key with a passphrase.
-pub fn make_key(file: &Path, kind: &str, passphrase: &str) {
-    run(Command::new("ssh-keygen")
-        .args(["-q", "-t", kind, "-N", passphrase, "-C", "", "-f"])
-        .arg(file));
-}
-
-/// Runs a command that must not fail.
-pub fn run(command: &mut Command) -> String {
-    let output = command.output().expect("it starts");
-    assert!(
-        output.status.success(),
-        "{command:?}: {}",
-        String::from_utf8_lossy(&output.stderr)
-    );
-    String::from_utf8_lossy(&output.stdout).into_owned()
-}
-
-/// A port that nobody listens at.
-pub fn free_port() -> u16 {
-    let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a port is free");
-    listener.local_addr().expect("it is bound").port()
-}
-
-/// A command line that runs as root, who alone can have a server for several accounts.
-fn as_root() -> Command {
-    let is_root = run(Command::new("id").arg("-u")).trim() == "0";
-    if is_root {
-        return Command::new("env");
-    }
-    let mut command = Command::new("sudo");
-    command.arg("-n");
-    command
-}
-
-fn write_accounts(at: &Path) {
-    let mut accounts = fs::read_to_string("/etc/passwd").expect("every machine has accounts");
+fn prepare_accounts(at: &Path, options: &str) {
+    let mut accounts = String::new();
     let mut script = String::new();
     for (name, number, shell, file, text) in ACCOUNTS {
         let home = at.join(name);
@@ -361,59 +312,21 @@ fn write_accounts(at: &Path) {
         script.push_str(&format!("chown -R {number}:{number} {}\n", home.display()));
     }
     let hash = run(Command::new("openssl").args(["passwd", "-6", PASSWORD]));
-    fs::write(at.join("passwd"), accounts).expect("it can be written");
-    fs::write(
-        at.join("shadow"),
-        format!(
-            "ops:{}:19000:0:99999:7:::\nfree:*:19000:0:99999:7:::\nfish:*:19000:0:99999:7:::\nroot:*:19000:0:99999:7:::\n",
-            hash.trim()
-        ),
-    )
-    .expect("it can be written");
+    let shadow = [("ops", hash.trim()), ("free", "*"), ("fish", "*")]
+        .map(|(name, hash)| format!("{name}:{hash}:19000:0:99999:7:::\n"));
     let rights = "Defaults !syslog\nroot ALL=(ALL) ALL\nops ALL=(ALL) ALL\nfree ALL=(ALL) NOPASSWD: ALL\n\
                   noisy ALL=(ALL) NOPASSWD: ALL\nDefaults:noisy requiretty\n\
                   fish ALL=(ALL) NOPASSWD: /usr/bin/id -u\nops ALL=(ALL) NOPASSWD: /usr/bin/id -g\n";
     fs::write(at.join("sudoers"), rights).expect("it can be written");
-    script.push_str(&format!(
-        "set -e\nchown 0:0 {0}/passwd {0}/shadow {0}/sudoers\nchmod 644 {0}/passwd\nchmod 600 {0}/shadow\n\
-         chmod 440 {0}/sudoers\nchown 0:0 {0}/host\nmkdir -p /run/sshd\n\
-         if [ -e {0}/doas.conf ]; then\ncp -a /etc {0}/etc\ncp {0}/doas.conf {0}/etc\nchown 0:0 {0}/etc/doas.conf\n\
-         mount --bind {0}/etc /etc\nmount --bind /dev/null /usr/bin/sudo\nfi\n\
-         for file in passwd shadow sudoers; do mount --bind {0}/$file /etc/$file; done\n\
-         mkdir -p {0}/tmp\nchmod 1777 {0}/tmp\nmount --bind {0}/tmp /var/tmp\n\
-         mkdir -p {0}/small\nmount -t tmpfs -o size=64k,mode=1777 tmpfs {0}/small\n\
-         if [ -e {0}/full ]; then\nmount --bind {0}/small /var/tmp\n\
-         cat /dev/zero >/var/tmp/full 2>/dev/null || chown 61001:61001 /var/tmp/full\nfi\n\
-         if [ -e {0}/sudo ]; then\ncp -p /usr/bin/sudo {0}/sudo.real\nchmod 755 {0}/sudo\n\
-         mount --bind {0}/sudo /usr/bin/sudo\nfi\n\
-         exec /usr/sbin/sshd -D -e -f {0}/sshd_config\n",
-        at.display()
-    ));
-    fs::write(at.join("start"), script).expect("it can be written");
-}
-
-/// Starts the server among its accounts and with a `/var/tmp` of its own, where maintenance locks are, and
-/// waits until it listens.
-fn start(at: &Path) -> Child {
-    let mut child = as_root()
-        .args(["unshare", "-m", "sh"])
-        .arg(at.join("start"))
-        .stdin(Stdio::null())
-        .stdout(Stdio::null())
-        .stderr(Stdio::piped())
-        .spawn()
-        .expect("unshare is part of every Linux");
-    let mut lines = BufReader::new(child.stderr.take().expect("it is piped")).lines();
-    let mut said = Vec::new();
-    for line in lines.by_ref() {
-        let line = line.expect("it is text");
-        if line.contains("Server listening on") {
-            // It is read to the end, or the server would wait for room.
-            std::thread::spawn(move || lines.count());
-            return child;
-        }
-        said.push(line);
-    }
-    let _ = child.wait();
-    panic!("sshd does not start: {}", said.join("; "));
+    script += "
+        if [ -e doas.conf ]; then
+            cp -a /etc etc; cp doas.conf etc; mount --bind etc /etc; mount --bind /dev/null /usr/bin/sudo
+        fi
+        chown 0:0 sudoers; chmod 440 sudoers; mount --bind sudoers /etc/sudoers
+        mkdir -p small; mount -t tmpfs -o size=64k,mode=1777 tmpfs small
+        if [ -e full ]; then
+            mount --bind small /var/tmp; cat /dev/zero >/var/tmp/full 2>/dev/null || chown 61001:61001 /var/tmp/full
+        fi
+        if [ -e sudo ]; then cp -p /usr/bin/sudo sudo.real; chmod 755 sudo; mount --bind sudo /usr/bin/sudo; fi";
+    Sshd::prepare(at, options, &accounts, &shadow.concat(), &script);
 }

@@ -3,7 +3,8 @@
 use std::fs;
 use std::process::Command;
 
-use crate::server::{Reach, Server, free_port, run, settings};
+use crate::server::{Reach, Server, settings};
+use crate::support::sshd::{free_port, run};
 use quorate::inventory::{Node, NodeName};
 
 #[test]

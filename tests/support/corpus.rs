@@ -1,11 +1,11 @@
-//! The command lines of `tests/golden/run`, `guards` and `rules`: one reader for all tests that use them.
+//! The command lines of `tests/data/golden/run`, `guards` and `rules`: one reader for all tests that use them.
 //!
 //! A word without a meaning here is an error, so that no test skips a case in silence.
 
-#![allow(dead_code, reason = "each test uses the part that it needs")]
-
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+
+use super::root;
 
 /// The folders that hold whole runs.
 pub const FOLDERS: [&str; 3] = ["run", "guards", "rules"];
@@ -37,14 +37,9 @@ pub struct CommandLine {
     pub flags: Vec<String>,
 }
 
-/// The repository.
-pub fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-}
-
-/// The files of a folder of `tests/golden` that hold a command line, in order of their names.
+/// The files of a folder of `tests/data/golden` that hold a command line, in order of their names.
 pub fn files(folder: &str) -> Vec<PathBuf> {
-    let folder = root().join("tests/golden").join(folder);
+    let folder = root().join("tests/data/golden").join(folder);
     let mut files: Vec<PathBuf> = std::fs::read_dir(&folder)
         .expect("the folder is in the repository")
         .filter_map(|entry| Some(entry.ok()?.path()))

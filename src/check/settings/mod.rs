@@ -18,6 +18,7 @@ use super::program::Module;
 use crate::diagnostic::{Span, Spanned, nearest};
 use crate::inventory::{GivenSetting, Inventory, MEMBER_NAME, NodeName, SettingValue, secret_variable};
 use crate::messages;
+use crate::shell::ClientRule;
 use crate::syntax::{Declaration, Expression, Script, Statement, TemplatePart};
 use crate::value::{CommandText, Piece, Type, Value};
 
@@ -70,11 +71,12 @@ enum Site<'n> {
 pub(crate) struct Settings {
     pub all: Vec<Setting>,
     pub units: Vec<UnitDefinition>,
+    pub programs: Vec<ClientRule>,
 }
 
 /// Whether a statement at the top of a module declares settings.
 ///
-/// `unit` and `client` are read like calls, so that scripts keep their own verbs of these names.
+/// `unit`, `client` and `program` are read like calls, so that scripts keep their own verbs of these names.
 pub(crate) fn is_setting_statement(script: &Script, statement: &Statement) -> bool {
     let declares = |is_wanted: &dyn Fn(&Declaration) -> bool| {
         let mut statements = script.statements.iter();
@@ -83,7 +85,7 @@ pub(crate) fn is_setting_statement(script: &Script, statement: &Statement) -> bo
     let has_form = match statement {
         Statement::Declaration(declaration) => matches!(**declaration, Declaration::Param { .. }),
         Statement::Verb(call) => {
-            matches!(call.name.node.as_str(), "unit" | "client")
+            matches!(call.name.node.as_str(), "unit" | "client" | "program")
                 && !declares(&|it| matches!(it, Declaration::Verb(verb) if verb.name.node == call.name.node))
         }
         _ => false,
@@ -164,6 +166,12 @@ impl Reader<'_> {
     fn statement(&mut self, statement: &Statement, findings: &mut Findings) -> Result<(), SettingError> {
         match statement {
             Statement::Verb(call) if call.name.node == "unit" => self.unit(call),
+            Statement::Verb(call) if call.name.node == "program" => {
+                let form = "write `program NAME… reads=[…]`, with `valued=`, `statements=` or `except=`, all as plain text";
+                let rule = ClientRule::read(call).map_err(|at| SettingError::declaration(form, at))?;
+                self.settings.programs.push(rule);
+                Ok(())
+            }
             Statement::Verb(call) => self.client(call),
             Statement::Declaration(declaration) => {
                 let Declaration::Param { parameter, says } = &**declaration else {

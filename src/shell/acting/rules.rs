@@ -146,7 +146,7 @@ const RULES: &[Rule] = &[
     ("service rc-service invoke-rc.d", "", Acts::By(manages_service)),
     ("systemctl", "HMtpsno", Acts::By(manages_units)),
     (
-        "initctl supervisorctl sv monit apachectl pg_ctl postfix rndc",
+        "initctl supervisorctl sv monit apachectl postfix rndc",
         "cgDlmotUPs",
         Acts::Told(SERVICE_ACTS),
     ),
@@ -166,29 +166,11 @@ const RULES: &[Rule] = &[
         ),
     ),
     (
-        "kubectl oc",
-        "nsflocL",
-        Acts::ToldWithin(
-            "rollout",
-            "annotate apply autoscale cordon cp create delete drain edit expose label patch pause replace \
-         restart resume run scale set taint uncordon undo",
-        ),
-    ),
-    (
         "virsh vzctl prlctl pct qm",
         "c",
         Acts::Told(
             "create define delete destroy managedsave migrate mount reboot reset restart resume set \
          shutdown start stop suspend umount undefine",
-        ),
-    ),
-    (
-        "etcdctl",
-        "",
-        Acts::ToldWithin(
-            "alarm member snapshot",
-            "put del txn compaction defrag move-leader disarm add remove update promote save restore mk \
-         mkdir rm rmdir set",
         ),
     ),
     // ---- packages

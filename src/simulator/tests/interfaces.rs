@@ -25,7 +25,7 @@ fn a_healthy_cluster_prints_the_documented_format() {
 
 #[test]
 fn events_of_the_shape_happen_and_the_view_lags_as_it_says() {
-    let cluster = shaped(include_str!("../../../../tests/clusters/lag.toml"));
+    let cluster = shaped(include_str!("../../../stdlib/clusters/lag.toml"));
     wait(&cluster, 100);
     assert_eq!(cluster.inspect().answering, 4);
     assert!(stat(&cluster, "node1").contains("MDS nodes: 5 of 5"));

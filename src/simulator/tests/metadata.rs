@@ -155,7 +155,7 @@ fn a_node_of_the_high_availability_cluster_that_is_cut_off_reboots() {
 
 #[test]
 fn a_newer_master_over_older_followers_breaks_the_journal() {
-    let text = include_str!("../../../../tests/clusters/old_master_607.toml");
+    let text = include_str!("../../../tests/data/clusters/old_master_607.toml");
     let cluster = shaped(text);
     assert_eq!(cluster.inspect().master.as_deref(), Some("node2"));
     assert_eq!(run(&cluster, "node1", "yum check-update").status, 100);

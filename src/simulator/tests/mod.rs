@@ -1,5 +1,6 @@
 mod interfaces;
 mod metadata;
+mod shell;
 mod storage;
 
 use std::time::Duration;

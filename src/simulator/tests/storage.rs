@@ -118,7 +118,7 @@ fn a_released_chunk_server_is_dropped_once_it_is_empty() {
 
 #[test]
 fn a_failed_disk_is_replaced() {
-    let cluster = shaped(include_str!("../../../../tests/clusters/failed_disk.toml"));
+    let cluster = shaped(include_str!("../../../stdlib/clusters/failed_disk.toml"));
     let text = stat(&cluster, "node1");
     assert!(line(&text, " 1032").contains(" failed "), "{text}");
     assert_eq!(run(&cluster, "node4", "smartctl -H /dev/sdc").status, 8);
@@ -181,7 +181,7 @@ fn a_failed_disk_is_replaced() {
 
 #[test]
 fn a_failed_ssd_takes_its_journals_with_it() {
-    let cluster = shaped(include_str!("../../../../tests/clusters/failed_ssd.toml"));
+    let cluster = shaped(include_str!("../../../stdlib/clusters/failed_ssd.toml"));
     let failed = cluster
         .inspect()
         .chunk_servers

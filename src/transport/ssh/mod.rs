@@ -491,7 +491,7 @@ fn aim(name: &NodeName, node: Option<&Node>) -> Target {
     }
 }
 
-/// The outcome that is none, as the rooms above know it.
+/// The outcome that is none, as the modules above know it.
 fn tell(lost: Lost, node: &NodeName, limit: Duration) -> TransportError {
     let node = node.to_string();
     match lost {

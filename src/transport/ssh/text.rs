@@ -92,11 +92,12 @@ mod tests {
     use super::{As, is_plain_command, new_mark, write_guarded, write_sent, write_shell_words};
     use std::process::Command;
 
-    /// What a shell prints and ends with; nothing when it is not installed.
-    fn run(shell: &str, text: &str) -> Option<(i32, String)> {
-        let output = Command::new(shell).args(["-c", text]).output().ok()?;
+    /// What a shell prints and ends with.
+    fn run(shell: &str, text: &str) -> (i32, String) {
+        let output = Command::new(shell).args(["-c", text]).output();
+        let output = output.unwrap_or_else(|error| panic!("{shell}: {error}; tests/prepare installs it"));
         let printed = String::from_utf8_lossy(&output.stdout).into_owned();
-        Some((output.status.code().unwrap_or(-1), printed))
+        (output.status.code().unwrap_or(-1), printed)
     }
 
     #[test]
@@ -123,13 +124,8 @@ mod tests {
                 let sent = write_shell_words(text);
                 let texts = [(write_guarded(&sent, "E"), "E\n"), (sent, "")];
                 for (text, end) in texts {
-                    if let Some(ran) = run(shell, &text) {
-                        assert_eq!(
-                            ran,
-                            (status, format!("{printed}{end}")),
-                            "{what} in {shell}: {text}"
-                        );
-                    }
+                    let expected = (status, format!("{printed}{end}"));
+                    assert_eq!(run(shell, &text), expected, "{what} in {shell}: {text}");
                 }
             }
         }
@@ -138,9 +134,9 @@ mod tests {
     #[test]
     fn the_mark_comes_first_and_the_status_last() {
         let sent = write_sent("", "echo out; exit 7", "M-1", As::Login);
-        assert_eq!(run("sh", &sent), Some((7, "M-1\nout\n".to_owned())));
+        assert_eq!(run("sh", &sent), (7, "M-1\nout\n".to_owned()));
         let wrong = write_sent("", "echo out; )", "M-1", As::Login);
-        assert_eq!(run("sh", &wrong), Some((2, String::new())));
+        assert_eq!(run("sh", &wrong), (2, String::new()));
         assert_eq!(
             write_sent("", "id", "M-1", As::Root),
             r#"exec sh -c 's=sudo; command -v sudo >/dev/null || { command -v doas >/dev/null && s=doas; }; $s -n sh -c '"'"'echo M-1 && echo M-1 >&2 || exit 1; id'"'"''"#

@@ -32,7 +32,7 @@ use crate::door::PlannedFault;
 use crate::expanded::expand;
 use crate::interpreter::{InterpreterRun, Prepared, run_interpreter};
 use crate::person::Said;
-use crate::planned::{Sent, Went, compare};
+use crate::support::planned::{Sent, Went, compare};
 use dice::Dice;
 use faults::random_faults;
 use kinds::Kind;

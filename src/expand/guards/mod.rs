@@ -1,0 +1,11 @@
+//! Writes facts, guards and other values as awk.
+
+pub(super) mod condition;
+pub(super) mod definition;
+pub(super) mod encode;
+pub(super) mod expression;
+pub(super) mod function;
+pub(super) mod inventory;
+pub(super) mod pipeline;
+pub(super) mod probe;
+pub(super) mod role;

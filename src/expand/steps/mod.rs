@@ -1,0 +1,13 @@
+//! Writes the steps of a plan as `sh`.
+
+pub(super) mod guarded;
+pub(super) mod lines;
+pub(super) mod lock;
+pub(super) mod losing;
+pub(super) mod node_block;
+pub(super) mod own;
+pub(super) mod service;
+pub(super) mod service_lines;
+pub(super) mod step;
+pub(super) mod verb;
+pub(super) mod word;

@@ -1,0 +1,138 @@
+//! `quorate expand`.
+
+use super::*;
+
+#[test]
+fn a_runbook_becomes_a_shell_script() {
+    let place = Place::new();
+    place.write("cluster.toml", INVENTORY);
+    place.write(
+        "a.runbook",
+        "runbook drill\nparam greeting: string \"the text\"\nlocally < run \"echo it-is-$greeting # if locked\" >\n",
+    );
+    place
+        .run(&["expand", "a.runbook"])
+        .ends(2)
+        .complains("greeting")
+        .complains("the text");
+    // Its nodes are nowhere, so none of them holds a lock.
+    let alone = ["--without-lock", "nobody else is here"];
+    let expand = |words: &[&str]| place.run(&[["expand"].as_slice(), words, &alone].concat());
+    let told = expand(&["a.runbook", "--set", "greeting=said"]);
+    told.ends(0)
+        .prints("# IT TAKES NO MAINTENANCE LOCK: nobody else is here\n")
+        .prints("#!/bin/sh\n# drill, for the cluster pcs1\n")
+        .prints("# How to run it:  sh FILE [greeting=VALUE]")
+        .prints("# a.runbook:3  ")
+        .prints("greeting='said'\n");
+    assert_eq!(told.err, "");
+    let script = place.write("a.sh", &told.out);
+    let run = |words: &[&str]| {
+        let output = Command::new("sh").arg(&script).args(words).output();
+        Told::of(words, output.expect("there is a shell"))
+    };
+    run(&[]).ends(0).prints("it-is-said");
+    run(&["greeting=two words"]).ends(0).prints("it-is-two words");
+    run(&["wort=x"]).ends(2).complains("wort=x: no such parameter");
+    // A parameter may not be what the runbook's type does not allow.
+    place.write(
+        "b.runbook",
+        "runbook b\nparam count: int = 1\nlocally < run \"echo $count\" >\n",
+    );
+    let told = expand(&["b.runbook"]);
+    let script = place.write("b.sh", &told.ends(0).out);
+    let output = Command::new("sh").arg(&script).arg("count=many").output();
+    Told::of(&["count=many"], output.expect("there is a shell"))
+        .ends(2)
+        .complains("parameter count:");
+}
+
+#[test]
+fn a_script_that_could_not_take_the_lock_is_not_written() {
+    let place = Place::new();
+    let lock = "\n[lock]\netcd = \"http://127.0.0.1:2379\"\n";
+    place.write("cluster.toml", format!("{INVENTORY}{lock}"));
+    place.write("a.runbook", "on node1 < run \"true\" >\n");
+    let told = place.run(&["expand", "a.runbook"]);
+    told.ends(3)
+        .complains("lives in etcd, where a plain shell script cannot take it")
+        .complains("--without-lock");
+    assert_eq!(told.out, "");
+    place
+        .run(&["expand", "a.runbook", "--without-lock", " "])
+        .ends(2)
+        .complains("give a reason");
+    place
+        .run(&["expand", "a.runbook", "--without-lock", "etcd is gone"])
+        .ends(0)
+        .prints("# IT TAKES NO MAINTENANCE LOCK: etcd is gone\n");
+    place.write("b.runbook", "on node1 < show probe \"true\" >\n");
+    place.run(&["expand", "b.runbook"]).ends(0);
+    // Whoever has no lock must not begin; nothing answers there.
+    place.write(
+        "cluster.toml",
+        format!("{INVENTORY}{}", lock.replace("2379", "1")),
+    );
+    place
+        .run(&["run", "a.runbook"])
+        .ends(7)
+        .complains("cannot be taken: etcd does not answer")
+        .complains("etcd: http://127.0.0.1:1");
+}
+
+#[test]
+fn what_does_not_check_is_not_expanded() {
+    let place = Place::new();
+    place.write("cluster.toml", INVENTORY);
+    place.write("a.runbook", "on mds_nodes < stop pstorage-mdsd >\n");
+    let told = place.run(&["expand", "a.runbook"]);
+    told.ends(3).complains("a majority of 2 must stay");
+    assert_eq!(told.out, "");
+    place.run(&["expand", "nowhere.runbook"]).ends(2);
+    place
+        .run(&["expand", "a.runbook", "--limit", "node9"])
+        .ends(2)
+        .complains("node9");
+}
+
+#[test]
+fn an_expanded_script_says_what_it_lacks() {
+    let place = Place::new();
+    place.write("cluster.toml", INVENTORY);
+    place.write(
+        "a.runbook",
+        "locally < let health = probe \"echo '{}'\" | json; show $health >\n",
+    );
+    let told = place.run(&["expand", "a.runbook"]);
+    let script = place.write("a.sh", &told.ends(0).out);
+    let programs = place.folder.path().join("programs");
+    std::fs::create_dir(&programs).expect("a folder in it");
+    for name in ["awk", "timeout", "ssh"] {
+        place.write(&format!("programs/{name}"), "#!/bin/sh\n");
+        let path = programs.join(name);
+        let may_run = std::os::unix::fs::PermissionsExt::from_mode(0o755);
+        std::fs::set_permissions(path, may_run).expect("it is ours");
+    }
+    let output = Command::new("/bin/sh")
+        .arg(&script)
+        .env("PATH", &programs)
+        .output();
+    Told::of(&["a.sh"], output.expect("there is a shell"))
+        .ends(2)
+        .complains("this script needs jq, which is not installed here");
+}
+
+#[test]
+fn a_script_starts_a_service_in_one_line_and_relays_its_daemon() {
+    let place = Place::new();
+    place.write("cluster.toml", "name = \"web\"\n[groups]\nweb = \"w[1-5]\"\n");
+    place.write(
+        "a.runbook",
+        "service app < on web; command \"service app $action\" >\non web < start app >\n",
+    );
+    place
+        .run(&["expand", "a"])
+        .ends(0)
+        .prints("\n    start_service app ssh \"$node\" 'service app start'\n")
+        .prints("\nrelay_program() {\n");
+}

@@ -1,0 +1,89 @@
+//! Which module may import which, and where outside libraries are used.
+
+use regex::Regex;
+
+use crate::sources::{product_code, sources};
+use crate::support::root;
+
+/// The modules from the ground up; each imports only those before it.
+const LAYERS: &str = "diagnostic messages inventory value syntax library shell guard check evaluate plan expand complete \
+    transport simulator lock journal report run rehearsal project driver lsp repl cli renamed";
+
+/// Fails for each line of the product that has `pattern` in a file for which it `is_forbidden`.
+#[track_caller]
+fn forbid(pattern: &str, is_forbidden: impl Fn(&str) -> bool) {
+    static CODE: std::sync::LazyLock<std::collections::BTreeMap<String, String>> =
+        std::sync::LazyLock::new(product_code);
+    let pattern = Regex::new(&format!(r"(^|[^A-Za-z0-9_:$])({pattern})")).expect("it is a pattern");
+    let files = CODE.iter().filter(|(file, _)| is_forbidden(file));
+    let found = files.filter_map(|(file, text)| Some(format!("src/{file}: {}", &pattern.captures(text)?[2])));
+    assert_eq!(found.collect::<Vec<_>>(), [""; 0]);
+}
+
+fn layer_of(file: &str) -> usize {
+    let module = file.split(['/', '.']).next().unwrap_or_default();
+    let mut layers = LAYERS.split(' ').chain(["lib", "main"]);
+    layers
+        .position(|layer| layer == module)
+        .expect("each module is in LAYERS")
+}
+
+#[test]
+fn imports_go_downwards() {
+    for (index, layer) in LAYERS.split(' ').enumerate() {
+        forbid(&format!(r"crate::(\{{[\w\s,:]*)?{layer}\b"), |file| {
+            layer_of(file) < index
+        });
+    }
+    forbid("crate::(check|evaluate)", |file| file.starts_with("transport/"));
+}
+
+#[test]
+fn outside_libraries_stay_home() {
+    for line in include_str!("../data/library_homes.txt").lines() {
+        let (used, places) = line.split_once(" => ").expect("a pattern and its files");
+        forbid(used, |file| !places.split(' ').any(|place| file.contains(place)));
+    }
+}
+
+#[test]
+fn pure_modules_touch_nothing_outside() {
+    let outside = r"(std::(process|net|thread|env)|SystemTime|async)\b";
+    forbid(outside, |file| layer_of(file) < layer_of("transport"));
+}
+
+/// `println!` panics once the terminal is gone; `say!` does not.
+#[test]
+fn the_prompt_survives_its_terminal() {
+    forbid("print(ln)?!", |file| file.starts_with("repl/"));
+}
+
+#[test]
+fn the_binary_embeds_no_test_data() {
+    forbid("tests/", |file| file != "library/samples.rs");
+}
+
+#[test]
+fn files_are_short_and_modules_are_described() {
+    for (file, text) in sources(&["rs"]) {
+        assert!(text.lines().count() <= 600, "src/{file} is too long");
+        let is_top = matches!(file.split_once('/'), Some((_, "mod.rs")));
+        assert!(!is_top || text.starts_with("//!"), "src/{file} lacks a `//!`");
+    }
+}
+
+#[test]
+fn each_file_of_tests_is_run() {
+    for entry in root()
+        .join("tests/integration")
+        .read_dir()
+        .expect("the tests")
+        .flatten()
+    {
+        let name = entry.file_name().to_string_lossy().replace(".rs", "");
+        assert!(
+            name == "main" || include_str!("main.rs").contains(&format!("\nmod {name};")),
+            "{name}"
+        );
+    }
+}

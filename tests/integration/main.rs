@@ -1,0 +1,36 @@
+//! The tests that need nothing but the program and the library, in one executable: it is linked once,
+//! and what one test waits for, another one uses.
+//!
+//! `cargo test --test integration cli::` runs those of one file.
+
+mod agreement;
+mod cli;
+mod docs;
+mod expanded_for_real;
+mod facts;
+mod failing_programs;
+mod file_cycles;
+mod golden;
+mod golden_check;
+mod golden_run;
+mod installation;
+mod inventories;
+mod journal;
+mod layers;
+mod limit;
+mod lsp;
+mod messages;
+mod mistakes;
+mod node_sets;
+mod own_machine;
+mod plan;
+mod prompt;
+mod pty;
+mod reader;
+mod released_paths;
+mod shell_values;
+mod show;
+mod sources;
+#[path = "../support/mod.rs"]
+mod support;
+mod terminal;

@@ -1,0 +1,81 @@
+//! What tests and benches share: the program, golden files, test data and ssh servers.
+
+#![allow(dead_code, reason = "each test is a crate of its own, and uses a part")]
+
+pub mod corpus;
+pub mod planned;
+pub mod sshd;
+
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output, Stdio};
+
+pub const PROGRAM: &str = env!("CARGO_BIN_EXE_quorate");
+
+/// The repository.
+pub fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+}
+
+pub fn data(path: impl AsRef<Path>) -> PathBuf {
+    root().join("tests/data").join(path)
+}
+
+/// All files in a folder and its subfolders, sorted.
+pub fn files_below(path: &Path) -> Vec<PathBuf> {
+    if path.is_file() {
+        return vec![path.to_owned()];
+    }
+    let entries = path.read_dir().expect("it is in the repository").flatten();
+    let mut files: Vec<_> = entries.flat_map(|it| files_below(&it.path())).collect();
+    files.sort();
+    files
+}
+
+/// quorate in the repository, without input, colours or the caller's settings.
+pub fn program() -> Command {
+    let mut command = Command::new(PROGRAM);
+    for name in ["QUORATE_INVENTORY", "QUORATE_JOURNAL", "CLICOLOR_FORCE"] {
+        command.env_remove(name);
+    }
+    command
+        .current_dir(root())
+        .env("NO_COLOR", "1")
+        .stdin(Stdio::null());
+    command
+}
+
+pub trait Finish {
+    /// Runs a command to its end, whatever its status.
+    fn finish(&mut self) -> Output;
+}
+
+impl Finish for Command {
+    fn finish(&mut self) -> Output {
+        self.output().expect("it starts")
+    }
+}
+
+pub fn updates_golden() -> bool {
+    std::env::var_os("UPDATE_GOLDEN").is_some()
+}
+
+/// How a text differs from its golden file, which `UPDATE_GOLDEN=1` rewrites.
+pub fn compare_golden(file: &Path, found: &str) -> Option<String> {
+    if updates_golden() {
+        std::fs::write(file, found).expect("it can be written");
+    }
+    let expected = std::fs::read_to_string(file).unwrap_or_default();
+    let difference = || {
+        similar::TextDiff::from_lines(&*expected, found)
+            .unified_diff()
+            .to_string()
+    };
+    (expected != found).then(|| format!("{}\n{}", file.display(), difference()))
+}
+
+#[track_caller]
+pub fn assert_golden(file: &Path, found: &str) {
+    if let Some(difference) = compare_golden(file, found) {
+        panic!("{difference}");
+    }
+}
