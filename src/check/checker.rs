@@ -131,6 +131,8 @@ pub(super) struct Learned {
     pub(super) questions: HashMap<(String, String), Span>,
     /// Parameters of the script that are carried out where one only looks, and where that is.
     pub(super) looking: BTreeMap<String, &'static str>,
+    /// The services that a command text may take down, by number and declaration.
+    pub(super) disruptions: BTreeMap<Span, BTreeMap<usize, Span>>,
     /// Commands that take the files of a service away: right where it is stopped.
     pub(super) takes_files: Vec<(Span, usize, CheckError)>,
     /// The types of the constants, in their order.

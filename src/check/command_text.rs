@@ -13,7 +13,9 @@ use super::program::Program;
 use super::scope::Role;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
-use crate::shell::{CommandText, Dialect, LONGEST, Quotes, Reading, Simple, find_change, read_command};
+use crate::shell::{
+    CommandText, Dialect, LONGEST, Quotes, Reading, Simple, find_change, names_client, read_command,
+};
 use crate::syntax::{CommandCall, Expression, Quoting, Template, TemplatePart, Variable};
 use crate::value::Type;
 
@@ -45,6 +47,9 @@ impl Checker<'_, '_> {
             (false, _) => Purpose::Look(word),
         };
         self.command_value(&call.command, purpose);
+        if let (Purpose::Act, Expression::Text(template)) = (purpose, &call.command.node) {
+            self.note_disruptions(&self.shell_text(template), call.command.span);
+        }
         let known = [
             ("limit", Type::Duration),
             ("ok", Type::List(Box::new(Type::Int))),
@@ -449,12 +454,18 @@ fn judge_change(
         let bypass = bypasses.find(reading, from).into_iter().next()?;
         return Some(bypass.finding(at).into());
     };
+    let unlisted = match names_client(reading, &bypasses.programs) {
+        true => {
+            "; a client counts as changing unless a module's `program` line lists the subcommand. If this one only reads, give --override acts_while_looking=WHY"
+        }
+        false => "",
+    };
     Some(
         EffectError::ActsWhileLooking {
             what: format!("`{change}`"),
             place,
             at,
-            help: "write `run` for a command that changes something".to_owned(),
+            help: format!("write `run` for a command that changes something{unlisted}"),
         }
         .into(),
     )

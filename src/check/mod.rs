@@ -11,6 +11,7 @@ mod collect;
 mod command_text;
 mod compare;
 mod definitions;
+mod disruption;
 mod error;
 mod findings;
 mod fit;
@@ -211,6 +212,7 @@ fn make_program(mut declared: Declared, learned: Learned, main: &Module, body: B
         settings: declared.settings,
         bypasses: declared.bypasses,
         looking: learned.looking,
+        disruptions: learned.disruptions,
         judged: Arc::default(),
     }
 }

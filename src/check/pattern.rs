@@ -118,6 +118,19 @@ impl CommandShape {
             *word == "--recursive"
                 || (!word.starts_with("--") && word.starts_with('-') && word.contains(['r', 'R']))
         };
+        // `find` applies its tests in order, and `-o` or `!` would widen them.
+        let tests = &rest[..rest.iter().position(|word| *word == "-delete").unwrap_or(0)];
+        let is_narrow = !rest
+            .iter()
+            .any(|word| ["-o", "-or", "!", "-not", ","].contains(word));
+        if removes
+            && is_narrow
+            && tests
+                .windows(2)
+                .any(|it| ["-name", "-iname"].contains(&it[0]) && is_temporary(it[1]))
+        {
+            return false;
+        }
         let takes_all = matches!(name, "find" | "mv") || rest.iter().any(is_recursive);
         let mut rest = rest.iter();
         self.words.iter().all(|wanted| {
@@ -154,10 +167,16 @@ fn paths_meet(pattern: &str, word: &str, folder: Option<&str>, takes_all: bool) 
     };
     let (wanted, given) = (steps(pattern), steps(&full));
     (given.len() >= wanted.len() || takes_all)
+        && !given.iter().skip(wanted.len()).any(|step| is_temporary(step))
         && wanted
             .iter()
             .zip(&given)
             .all(|(wanted, given)| meet(wanted, given))
+}
+
+/// Whether the name of a file or folder marks it as temporary. Logs are not: Kafka keeps its data in `*.log`.
+fn is_temporary(name: &str) -> bool {
+    matches!(name.rsplit(['.', '_']).next(), Some("tmp" | "temp" | "hprof"))
 }
 
 /// Whether two patterns have a word in common; `*` is anything, `?` a letter. What is not known of a word

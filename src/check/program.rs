@@ -61,6 +61,8 @@ pub struct Program {
     pub(super) bypasses: Bypasses,
     /// Parameters that are carried out where one only looks, and where that is.
     pub(super) looking: BTreeMap<String, &'static str>,
+    /// The services that a command text may take down, by number and declaration.
+    pub(super) disruptions: BTreeMap<Span, BTreeMap<usize, Span>>,
     /// Commands with their values in which nothing was found: the same ones come again and again.
     pub(super) judged: Arc<RwLock<HashSet<String>>>,
 }

@@ -74,7 +74,9 @@ pub(super) fn rehearse_script(flags: &RehearseFlags, color: Color) -> Result<Exi
     if matches!(extent, Extent::Interrupted { .. }) {
         return Ok(Exit::Run(INTERRUPTED));
     }
-    let is_unjudged = flags.strict && !coverage.passed_over.not_judged.is_empty();
+    // One replayed schedule cannot reach every branch.
+    let misses_changes = coverage.misses_changes && flags.replay.is_none();
+    let is_unjudged = flags.strict && (misses_changes || !coverage.passed_over.not_judged.is_empty());
     Ok(match (findings.is_empty(), is_unjudged) {
         (false, _) => Exit::Run(BROKEN),
         (true, true) => Exit::Run(NOT_JUDGED),

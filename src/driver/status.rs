@@ -12,14 +12,13 @@ use super::preflight::{Fault, find_faults};
 use crate::diagnostic::Problems;
 use crate::evaluate::Reply;
 use crate::inventory::NodeName;
-use crate::library::stdlib_names;
 use crate::lock::find_holder;
 use crate::plan::{DEFAULT_FAN_OUT, Forecast, Plan, PlannedChange, ServiceTarget};
-use crate::project::standard::StandardModule;
+use crate::project::unguarded::suggested_systems;
 use crate::project::{Project, ProjectError};
 use crate::run::{Inspector, SystemStatus};
 use crate::simulator::SimulatedCluster;
-use crate::syntax::{Declaration, ServiceAction, Statement};
+use crate::syntax::ServiceAction;
 use crate::transport::{Clock, SystemClock, Terminal, Transport};
 use crate::value::CommandLine;
 
@@ -61,16 +60,8 @@ pub(crate) enum LockStatus {
 impl Project {
     /// Loads the modules of the inventory's systems, and the standard modules whose groups it has.
     pub(crate) fn load_systems(&mut self) -> Result<Problems, ProjectError> {
-        let has_group = |module: &&str| {
-            StandardModule::find(module).is_some_and(|module| module.script().statements.iter().any(|statement| {
-                matches!(&statement.node, Statement::Declaration(declaration)
-                    if matches!(&**declaration, Declaration::Group { name, also, .. }
-                        if also.iter().chain([&name.node]).any(|group| self.inventory.group(group).is_some_and(|nodes| !nodes.is_empty()))))
-            }))
-        };
-        let uses: String = stdlib_names()
-            .filter(has_group)
-            .flat_map(|module| ["use ", module, "\n"])
+        let uses: String = suggested_systems(&self.inventory)
+            .flat_map(|(module, ..)| ["use ", module, "\n"])
             .collect();
         let beside = self.inventory_file().map(ToOwned::to_owned).unwrap_or_default();
         self.check_named(&beside, "status", &format!("language 1\n{uses}"))

@@ -82,6 +82,13 @@ impl RunHistory {
             .any(|row| row.path == *path && row.key().words == command)
     }
 
+    /// Whether a step sent its change without the checks at `checks`, as earlier versions did. A replay must skip them, too.
+    pub(crate) fn acted_without(&self, step: &StepPath, checks: &StepPath) -> bool {
+        let acts =
+            |row: &Arc<Row>| row.path == *step && matches!(&row.what, What::Command(command) if command.acts);
+        self.rows.iter().any(acts) && !self.rows.iter().any(|row| row.path.is_in(checks))
+    }
+
     /// Reads what is known from the entries of a run.
     pub fn read<'e>(entries: impl IntoIterator<Item = &'e Entry>) -> RunHistory {
         let mut past = RunHistory::default();

@@ -276,7 +276,7 @@ impl<'p> Resolver<'p> {
         };
         match &step.kind {
             StepKind::On(on) => self.on(scope, step, on),
-            StepKind::Command(call) => vec![Part::Command(self.command(scope, call))],
+            StepKind::Command(call) => self.guarded_command(scope, call),
             StepKind::Service(call) => self.services(scope, call.action.node, &call.arguments),
             StepKind::Leave(services, _) => self.services(scope, ServiceAction::Stop, services),
             StepKind::Reboot(_) => self.reboot(scope),

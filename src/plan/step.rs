@@ -395,3 +395,25 @@ fn look_for_acts<'p>(steps: &'p [Step], in_outage: bool, found: &mut Option<Acti
         }
     }
 }
+
+impl Hooks {
+    /// The part of `before stop` that is checked again inside `losing`. A guard with `losing=` leaves the node out of
+    /// its count; any other may fail only because the block has already drained that node.
+    pub(crate) fn rechecks(&self) -> Vec<&Step> {
+        let looks_ahead = |step: &Step| match &step.kind {
+            StepKind::Require(test, _) | StepKind::Wait { test, .. } => {
+                matches!(&test.node, Test::Guard(call) if call.arguments.named.iter().any(|(name, _)| name.node == "losing"))
+            }
+            _ => false,
+        };
+        let needed = self
+            .before_stop
+            .iter()
+            .rposition(looks_ahead)
+            .map_or(0, |last| last + 1);
+        let steps = self.before_stop[..needed].iter();
+        steps
+            .filter(|it| looks_ahead(it) || matches!(it.kind, StepKind::Let { .. }))
+            .collect()
+    }
+}

@@ -165,3 +165,19 @@ pub enum ProjectError {
         why: String,
     },
 }
+
+/// A system that a reboot could take down without a check.
+#[derive(Debug, Error, Diagnostic)]
+#[error("{system} is not guarded, although the group `{group}` suggests that it runs on {nodes}")]
+#[diagnostic(
+    code(check::unguarded_system),
+    severity(Warning),
+    help("add the line `use {system}` to the runbook, or `[systems.{system}]` to cluster.toml")
+)]
+pub(super) struct UnguardedSystem {
+    pub system: &'static str,
+    pub group: String,
+    pub nodes: String,
+    #[label("this does not check {system}")]
+    pub at: crate::diagnostic::Span,
+}

@@ -6,6 +6,7 @@ use super::load::{Implied, Texts, load_script};
 use super::options::{Chosen, InventoryChoice, choose_inventory};
 use super::other_names::add_other_names;
 use super::read::read_runbook;
+use super::unguarded::warn_of_unguarded_systems;
 use super::{ProjectError, read};
 use crate::check::{Program, Reading, read_scripts};
 use crate::diagnostic::{Problem, Problems, SourceMap, Span, Style, render_json, render_problem};
@@ -15,6 +16,7 @@ use crate::journal::RunFailure;
 use crate::plan::{Plan, PlanError, build_plan};
 use crate::report::RunError;
 use crate::simulator::Shape;
+use crate::syntax::report_unread_blocks;
 use crate::syntax::{format_page, format_script, is_page, parse_page, parse_script, split_comment};
 use crate::value::Type;
 
@@ -146,6 +148,11 @@ impl Project {
         );
         add_other_names(&mut self.inventory, &loaded.modules);
         let is_readable = !problems.has_errors();
+        // These leave the script runnable for somebody who gives a reason.
+        if is_page(name) {
+            report_unread_blocks(text, loaded.script.base, &mut problems);
+        }
+        warn_of_unguarded_systems(&loaded, &self.inventory, &mut problems);
         // What was left out because it cannot be read would be left out of a run, too.
         self.reading = read_scripts(&loaded.modules, &loaded.script, &self.inventory, &mut problems);
         let is_sound = is_readable && self.reading.is_sound();

@@ -313,6 +313,9 @@ impl Loader<'_> {
                     .into_owned();
                 let folder = path.parent().unwrap_or(Path::new("")).to_path_buf();
                 let (script, base) = read_script(&file, &text, None, self.sources, self.problems);
+                if is_page(&file) {
+                    crate::syntax::report_unread_blocks(&text, base, self.problems);
+                }
                 let text = (Arc::new(script), text.into(), base);
                 self.use_text((key, written), &stem, text, &folder, with, false);
             }

@@ -18,6 +18,7 @@ mod surroundings;
 mod systems;
 #[cfg(test)]
 mod tests;
+pub(crate) mod unguarded;
 
 #[doc(hidden)]
 pub use crate::renamed::project::*;

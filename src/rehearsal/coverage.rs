@@ -37,6 +37,8 @@ pub struct Coverage {
     pub never_held: Vec<String>,
     /// Whether no budget and no promise covers what the runbook takes away.
     pub is_unpromised: bool,
+    /// Whether one of the unreached steps changes something.
+    pub(crate) misses_changes: bool,
     reached: BTreeSet<Span>,
     /// The `on`s in which a node was skipped.
     skipped_in: BTreeSet<StepId>,
@@ -112,7 +114,9 @@ impl Coverage {
         self.plan_steps = steps.len();
         let parts: HashSet<&str> = self.paths.iter().flat_map(StepPath::parts).collect();
         let missing = steps.into_iter().filter(|step| !self.is_reached(step, &parts));
-        let missing: BTreeSet<Span> = missing.map(|step| step.span).collect();
+        let missing: Vec<&Step> = missing.collect();
+        self.misses_changes = missing.iter().any(|step| step.acts());
+        let missing: BTreeSet<Span> = missing.iter().map(|step| step.span).collect();
         self.unreached = missing.into_iter().collect();
     }
 

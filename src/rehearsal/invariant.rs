@@ -185,7 +185,10 @@ impl Judge {
                 self.broken = Some(Broken {
                     promise: Promise::Stated(promise.guard.clone()),
                     progress,
-                    why: format!("`promise {}`: {why}", promise.guard),
+                    why: match promise.budget_of {
+                        Some(_) => format!("{}, but {why}", promise.guard),
+                        None => format!("`promise {}`: {why}", promise.guard),
+                    },
                     cluster: cluster.inspect(),
                 });
             }

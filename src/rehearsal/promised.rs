@@ -1,10 +1,13 @@
-//! The promises that a runbook states itself.
+//! The promises that a runbook states itself, and those that the budgets of its services imply.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::seen::Listener;
+use crate::check::ServiceDefinition;
 use crate::diagnostic::Spanned;
-use crate::plan::{Plan, Step, StepId, StepKind, describe_step};
+use crate::guard::Budget;
+use crate::plan::{Plan, Step, StepId, StepKind, describe_step, domain_of};
 use crate::run::{RunOptions, run_plan};
 use crate::simulator::SimulatedCluster;
 use crate::syntax::{Arguments, GuardCall, Test};
@@ -18,6 +21,8 @@ const USUAL: [&str; 2] = ["healthy", "as-usual"];
 #[derive(Debug)]
 pub(super) struct Promised {
     plan: Plan,
+    /// The service whose budget it is. That is counted on the true state, without a guard.
+    pub budget_of: Option<Arc<ServiceDefinition>>,
     /// The guard, as it is written.
     pub guard: String,
     /// Whether it holds before the run.
@@ -35,11 +40,52 @@ impl Promised {
                     ..plan.clone()
                 },
                 holds_at_first: false,
+                budget_of: None,
             };
             promised.holds_at_first = promised.ask(cluster, Duration::ZERO).is_none();
             promised
         });
-        promises.collect()
+        promises.chain(Promised::budgets_of(plan, cluster)).collect()
+    }
+
+    /// A plain count is wrong where members join or leave, where `until` replaces them, and for instances.
+    fn budgets_of(plan: &Plan, cluster: &SimulatedCluster) -> Vec<Promised> {
+        let has_moves = |group: &str| {
+            plan.all_steps().any(|step| matches!(&step.kind, StepKind::Verb { verb, .. } if verb.memberships.iter().any(|it| it.group == group)))
+        };
+        let services = plan.program.all_services().into_iter();
+        let countable = services.filter(|it| {
+            it.until.is_none()
+                && it.instance.is_none()
+                && cluster.is_declared(&it.name)
+                && !has_moves(&it.group)
+        });
+        let budgets = countable.filter_map(|service| {
+            Some(Promised {
+                guard: format!("{} may lose {}", service.name, service.budget.as_ref()?.node),
+                plan: plan.clone(),
+                budget_of: Some(service.clone()),
+                holds_at_first: true,
+            })
+        });
+        budgets
+            .filter(|it| it.ask(cluster, Duration::ZERO).is_none())
+            .collect()
+    }
+
+    fn count_budget(&self, service: &ServiceDefinition, cluster: &SimulatedCluster) -> Option<String> {
+        let (budget, inventory) = (&service.budget.as_ref()?.node, &self.plan.inventory);
+        let missing = cluster.missing_members(&service.name);
+        let loss = budget.count(
+            inventory.group(&service.group)?,
+            &missing,
+            0,
+            &|node| match budget {
+                Budget::Domains(_, variable) => domain_of(inventory, node, variable),
+                _ => node.to_string(),
+            },
+        );
+        (!loss.is_allowed()).then(|| format!("it is down on {missing}"))
     }
 
     /// The guards of the modules that tell whether all is as usual: what held before a run is to hold after it.
@@ -69,6 +115,7 @@ impl Promised {
                     ..plan.clone()
                 },
                 holds_at_first: false,
+                budget_of: None,
             }
         });
         usual
@@ -78,6 +125,9 @@ impl Promised {
 
     /// Why it does not hold on a cluster that is left alone for so long; none where it holds.
     pub fn ask(&self, cluster: &SimulatedCluster, after: Duration) -> Option<String> {
+        if let Some(service) = &self.budget_of {
+            return self.count_budget(service, cluster);
+        }
         let other = cluster.fork();
         let (transport, clock, person) = (other.transport(), other.clock(), Answers::default());
         let io = Io {

@@ -400,7 +400,7 @@ impl Executor<'_> {
     }
 
     /// `reboot`, and everything else that needs the budgets of all roles of a node.
-    pub(super) fn roles_of(&self, node: &NodeName, context: &ExecutionContext) -> Vec<ServiceTarget> {
+    pub(super) fn roles_of(&self, node: &NodeName) -> Vec<ServiceTarget> {
         self.plan
             .program
             .all_services()
@@ -410,7 +410,6 @@ impl Executor<'_> {
                 service: service.clone(),
                 instances: Value::list(Vec::new()),
             })
-            .filter(|target| !context.is_losing(target, node))
             .collect()
     }
 

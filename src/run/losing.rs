@@ -9,8 +9,8 @@ use crate::evaluate::{Ask, Reply};
 use crate::inventory::NodeName;
 use crate::journal::RunFailureKind;
 use crate::messages;
-use crate::plan::{ServiceTarget, Step};
-use crate::syntax::{Arguments, ServiceAction};
+use crate::plan::{Hooks, ServiceTarget, Step};
+use crate::syntax::{Arguments, CommandCall, ServiceAction};
 use crate::value::{CommandLine, Type, Value};
 
 /// How long a reboot may take unless told.
@@ -45,6 +45,74 @@ impl Executor<'_> {
         outcome
     }
 
+    /// Checks a service of an enclosing `losing` right before it goes down: another member may have failed since.
+    pub(super) async fn check_again(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+    ) -> Result<(), Interrupt> {
+        let is_down = self.state.borrow().stopped.has_any_of(target, node);
+        let Some(again) = self.added_checks(context, "checked again").filter(|_| !is_down) else {
+            return Ok(());
+        };
+        self.ask_budget(&again, node, target).await?;
+        let guards = self.hooks(target).into_iter().flat_map(Hooks::rechecks);
+        self.hook(&again, target, "stop", &guards.cloned().collect::<Vec<_>>())
+            .await
+    }
+
+    /// The place for checks that journals of earlier versions lack; `None` where they do not apply.
+    fn added_checks(&self, context: &ExecutionContext, name: &str) -> Option<ExecutionContext> {
+        let checks = context.further(name);
+        let is_history = self
+            .past
+            .as_ref()
+            .is_some_and(|past| past.acted_without(&context.path, &checks.path));
+        (context.outage.is_none() && !is_history).then_some(checks)
+    }
+
+    /// Runs a command as if inside `losing` the running services that it may take down.
+    pub(super) async fn guarded_command(
+        &self,
+        context: &ExecutionContext,
+        step: &Step,
+        call: &CommandCall,
+    ) -> StepOutcome {
+        let services = self.plan.program.disrupted_by(call);
+        let checks = services
+            .first()
+            .and_then(|_| self.added_checks(context, "its guards"));
+        let (Some(checks), Some(node)) = (checks, context.node()) else {
+            return self.command(context, step, call).await;
+        };
+        Box::pin(async {
+            // The status is measured anew, so that the journal shows a resume that this command was guarded.
+            self.state.borrow_mut().epoch += 1;
+            let mut running = Vec::new();
+            for one in services.into_iter().map(|it| ServiceTarget::of(it, &[])) {
+                let is_away = self.tokens_of(&one).contains(node) && !context.is_losing(&one, node);
+                if self.group_of(&one.service).contains(node)
+                    && !is_away
+                    && self.status(&checks, node, &one).await? != Some(false)
+                {
+                    running.push(one);
+                }
+            }
+            self.enter_losing(&checks, node, &running).await?;
+            let value = self.command(context, step, call).await?;
+            if !call.may_disconnect || self.options.dry_run {
+                return self.leave_losing(&checks, node, running).await.map(|()| value);
+            }
+            // The node may not answer yet, and `after start` waits for it.
+            for one in running.iter().filter(|one| !context.is_losing(one, node)) {
+                self.after_start(&checks, one).await?;
+            }
+            Ok(value)
+        })
+        .await
+    }
+
     /// Asks the guards of all services once, then takes their tokens: one critical section.
     async fn enter_losing(
         &self,
@@ -67,11 +135,12 @@ impl Executor<'_> {
         &self,
         context: &ExecutionContext,
         node: &NodeName,
-        target: Vec<ServiceTarget>,
+        mut target: Vec<ServiceTarget>,
     ) -> Result<(), Interrupt> {
         if self.options.dry_run {
             return Ok(());
         }
+        target.retain(|one| !context.is_losing(one, node));
         // Started again in their own order: what is needed comes up, and is asked, first.
         let services = target.iter().map(|one| one.service.clone()).collect();
         for service in crate::plan::order_services(&self.plan.program, ServiceAction::Start, services) {
@@ -122,7 +191,7 @@ impl Executor<'_> {
         } else {
             REBOOT_LIMIT
         };
-        let roles = self.roles_of(&node, context);
+        let roles = self.roles_of(&node);
         let inner = self.enter_losing(context, &node, &roles).await?;
         // Without it nobody could tell a reboot from a node that never went down.
         let before = self.boot_id(context, &node).await.map_err(|why| {

@@ -389,6 +389,9 @@ impl Executor<'_> {
             .iter()
             .filter(|one| !context.is_losing(one, node))
             .collect();
+        for one in target.iter().filter(|one| context.is_losing(one, node)) {
+            Box::pin(self.check_again(context, node, one)).await?;
+        }
         for one in &leaving {
             if context.outage.is_none() {
                 if let Err(refused) = self.ask_budget(context, node, one).await {

@@ -73,6 +73,13 @@ impl Stopped {
         self.all.values().any(|one| one.node == *node && is_it(one))
     }
 
+    /// Whether this run has stopped any instance of a service on a node.
+    pub fn has_any_of(&self, target: &ServiceTarget, node: &NodeName) -> bool {
+        self.all
+            .values()
+            .any(|one| one.node == *node && !one.is_meant && one.target.is_same_service(target))
+    }
+
     /// Adds a stopped service, unless the run had found it stopped. Returns whether it was added.
     fn add(
         &mut self,

@@ -12,7 +12,7 @@ use super::{CommandText, Reading, Simple, is_mark, own_name, read_command};
 use rules::{Acts, SERVICE_ACTS, rule_of};
 
 /// Options with which any of them only says what it would do.
-const PRETENDING: &str = "--assumeno --dry-run --dry-run=client --dry-run=server --simulate --just-print --no-act --no-perform --check-only --help --version";
+const PRETENDING: &str = "--assumeno --dry-run --dry-run=client --dry-run=server --simulate --just-print --no-act --no-perform --check-only --help";
 
 /// The first command of a text that changes something, in its first words, and where it stands.
 pub(crate) fn find_change(reading: &Reading, clients: &[ClientRule]) -> Option<(String, Range<usize>)> {
@@ -37,20 +37,23 @@ pub(crate) fn find_change(reading: &Reading, clients: &[ClientRule]) -> Option<(
     })
 }
 
-/// What `echo` or `printf` feeds to a command.
+/// What a command reads, if the text shows all of it.
 fn printed_input(command: &Simple, reading: &Reading) -> String {
-    let [source] = command.fed_by[..] else {
-        return String::new();
-    };
-    let words: Vec<_> = reading.commands[source]
-        .words
-        .iter()
-        .map(|it| it.join("\n"))
-        .collect();
-    match words.split_first() {
-        Some((name, rest)) if name == "echo" || name == "printf" => rest.join(" ").replace("\\n", "\n"),
-        _ => String::new(),
+    if !command.input.is_empty() {
+        return command.input.join("\n");
     }
+    let printed = command.fed_by.iter().map(|source| {
+        let source = &reading.commands[*source];
+        let words: Vec<_> = source.words.iter().map(|it| it.join("\n")).collect();
+        let text = match &words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
+            ["printf", "%s\\n" | "%s\n", lines @ ..] => lines.join("\n"),
+            ["echo", "-e" | "-n", rest @ ..] | ["echo" | "printf", rest @ ..] => rest.join(" "),
+            ["cat"] if !source.input.is_empty() => source.input.join("\n"),
+            _ => return None,
+        };
+        Some(text.replace("\\n", "\n").replace("\\r", "") + "\n")
+    });
+    printed.collect::<Option<String>>().unwrap_or_default()
 }
 
 /// The command that runs in a container: `docker exec NAME …`, or any program's `exec … -- …` and `shell -- …`.
@@ -118,11 +121,12 @@ pub(super) fn surely_looks(words: &[&str]) -> bool {
 }
 
 /// Whether the words of a command are known to change something.
-fn changes_something(words: &[&str], input: &str, clients: &[ClientRule]) -> bool {
+pub(super) fn changes_something(words: &[&str], input: &str, clients: &[ClientRule]) -> bool {
     let Some((first, rest)) = words.split_first() else {
         return false;
     };
-    if rest.iter().any(|word| lists(PRETENDING, word)) {
+    // `--version 2` is an option of a change.
+    if rest.last() == Some(&"--version") || rest.iter().any(|word| lists(PRETENDING, word)) {
         return false;
     }
     if let Some(inner) = contained(words).filter(|inner| contained(inner).is_none()) {

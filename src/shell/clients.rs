@@ -2,7 +2,9 @@
 
 use std::sync::LazyLock;
 
-use super::{is_mark, own_name};
+use regex::{Captures, Regex};
+
+use super::{Reading, is_mark, own_name};
 use crate::diagnostic::{Problems, Span, Spanned};
 use crate::library::MODULES;
 use crate::syntax::{Expression, Statement, TemplatePart, VerbCall, parse_script};
@@ -37,10 +39,31 @@ static SHIPPED: LazyLock<Vec<ClientRule>> = LazyLock::new(|| {
 /// Whether a client only reads, given `input`; `None` if no module describes the program.
 pub(super) fn client_only_reads(words: &[&str], input: &str, own: &[ClientRule]) -> Option<bool> {
     let (program, arguments) = words.split_first()?;
-    let name = own_name(program).trim_end_matches(".sh");
+    Some(rule_of(program, own)?.only_reads(arguments, input))
+}
+
+/// Whether a text calls a client that a module describes.
+pub(crate) fn names_client(reading: &Reading, own: &[ClientRule]) -> bool {
+    let mut programs = reading
+        .commands
+        .iter()
+        .filter_map(|it| it.words.first())
+        .flatten();
+    programs.any(|program| rule_of(program, own).is_some())
+}
+
+/// All lines about a program, as one.
+fn rule_of(program: &str, own: &[ClientRule]) -> Option<ClientRule> {
+    let short = |name| own_name(name).trim_end_matches(".sh");
     let rules = own.iter().chain(SHIPPED.iter());
-    let rules = rules.filter(|rule| rule.names.iter().any(|it| it.trim_end_matches(".sh") == name));
-    rules.map(|rule| rule.only_reads(arguments, input)).max()
+    let rules = rules.filter(|rule| rule.names.iter().any(|it| short(it) == short(program)));
+    rules.cloned().reduce(|mut all, more| {
+        all.reads.extend(more.reads);
+        all.except.extend(more.except);
+        all.valued.extend(more.valued);
+        all.statements.extend(more.statements);
+        all
+    })
 }
 
 impl ClientRule {
@@ -54,7 +77,7 @@ impl ClientRule {
             let texts = texts(written)?;
             let words = texts.join(" ").split_whitespace().map(str::to_owned).collect();
             match key.node.as_str() {
-                "reads" => rule.reads = texts,
+                "reads" if texts.iter().all(|it| !it.trim().is_empty()) => rule.reads.extend(texts),
                 "except" => rule.except = words,
                 "valued" => rule.valued = words,
                 "statements" => rule.statements = words,
@@ -72,60 +95,101 @@ impl ClientRule {
                 operands.push(word);
                 continue;
             }
-            let (option, mut value) = self.split_option(word);
-            if self.takes_value(&option) {
+            let (found, mut value) = self.split_options(word);
+            if let Some(option) = found.last().filter(|it| self.takes_value(it)) {
                 value = value.or_else(|| rest.next());
+                statements.extend(value.filter(|_| self.statements.contains(option)));
             }
-            statements.extend(value.filter(|_| self.statements.contains(&option)));
-            options.push(option);
+            options.extend(found);
         }
-        let texts = arguments.iter().chain([&input]);
-        let mut tokens =
-            texts.flat_map(|text| text.split(|it: char| !it.is_alphanumeric() && !"_-".contains(it)));
-        if tokens.any(|token| self.except.iter().any(|pattern| matches(pattern, token))) {
+        let has_option = |patterns: &[String]| {
+            patterns
+                .iter()
+                .flat_map(|it| it.split('|'))
+                .any(|it| options.iter().any(|option| option == it))
+        };
+        if has_option(&self.except) {
             return false;
         }
-        if statements.is_empty() {
-            let mut selecting = self.reads.iter().filter(|it| it.starts_with('-'));
-            if selecting.any(|it| it.split('|').any(|it| options.iter().any(|option| option == it))) {
-                return true;
-            }
-            if self.statements.is_empty() && !operands.is_empty() {
-                return self.lists(&operands);
-            }
-            statements.extend(input.lines());
+        if !statements.is_empty() {
+            return self.lists_statements(&statements.join("\n;"));
         }
-        let statements = statements.iter().flat_map(|text| text.split(';'));
-        let words = statements.map(|text| text.split_whitespace().collect::<Vec<_>>());
-        words.filter(|it| !it.is_empty()).map(|it| self.lists(&it)).min() == Some(true)
+        if has_option(&self.reads) {
+            return true;
+        }
+        match (self.statements.is_empty(), operands.is_empty()) {
+            (true, false) => self.lists(&operands),
+            _ if input.trim().is_empty() => false,
+            (true, true) => self.lists_statements(&input.replace('\n', "\n;")),
+            (false, _) => self.lists_statements(input),
+        }
+    }
+
+    fn lists_statements(&self, text: &str) -> bool {
+        /// A literal, a comment, or a client's own command, which ends the statement before it.
+        static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r#"(?s)'[^']*'|"[^"]*"|/\*[^!].*?\*/|-- [^\n]*|(\\[gG]\b)|(\\[^\n\\]*)"#)
+                .expect("it is a pattern")
+        });
+        let text = TOKEN.replace_all(text, |found: &Captures<'_>| match (found.get(1), found.get(2)) {
+            (None, None) => " ".to_owned(),
+            (_, command) => format!(";{};", command.map_or("", |it| it.as_str())),
+        });
+        text.split(';').all(|statement| {
+            let words = statement.split(|it: char| it.is_whitespace() || "(),".contains(it));
+            let words: Vec<&str> = words.filter(|it| !it.is_empty()).collect();
+            words.is_empty() || self.lists(&words)
+        })
     }
 
     fn takes_value(&self, option: &String) -> bool {
         self.valued.contains(option) || self.statements.contains(option)
     }
 
-    /// `--port=1`, `-p1` and `-qp1` each hold an option and its value.
-    fn split_option<'w>(&self, word: &'w str) -> (String, Option<&'w str>) {
+    /// The options in `--port=1`, `-p1` or `-qp1`, and the value of the last one.
+    fn split_options<'w>(&self, word: &'w str) -> (Vec<String>, Option<&'w str>) {
         if word.starts_with("--") || self.takes_value(&word.to_owned()) {
             let (option, value) = word.split_once('=').unzip();
-            return (option.unwrap_or(word).to_owned(), value);
+            return (vec![option.unwrap_or(word).to_owned()], value);
         }
-        let letters = word.char_indices().skip(1);
-        let mut splits = letters.map(|(at, it)| (format!("-{it}"), &word[at + it.len_utf8()..]));
-        match splits
-            .find(|(option, _)| self.takes_value(option) || self.valued.contains(&format!("{option}*")))
-        {
-            Some((option, value)) => (option, Some(value).filter(|it| !it.is_empty())),
-            None => (word.to_owned(), None),
+        let mut options = Vec::new();
+        for (at, letter) in word.char_indices().skip(1) {
+            let option = format!("-{letter}");
+            let has_value = self.takes_value(&option) || self.valued.contains(&format!("{option}*"));
+            options.push(option);
+            if has_value {
+                return (
+                    options,
+                    Some(&word[at + letter.len_utf8()..]).filter(|it| !it.is_empty()),
+                );
+            }
         }
+        (options, None)
     }
 
-    /// A value that is not known yet may complete any subcommand. The run judges the command again with it.
-    fn lists(&self, words: &[&str]) -> bool {
+    /// A value that is not known yet may complete any subcommand; the run judges the command again with it. Before other
+    /// words it is taken for options.
+    fn lists(&self, mut words: &[&str]) -> bool {
+        while let [first, _, ..] = words
+            && first.chars().all(is_mark)
+        {
+            words = &words[1..];
+        }
+        let mut names = words.iter().flat_map(|word| word.split('.'));
+        if names.any(|name| self.except.iter().any(|pattern| matches(pattern, name))) {
+            return false;
+        }
         let known = words.iter().position(|word| word.contains(is_mark));
         self.reads.iter().any(|phrase| {
-            let mut patterns = phrase.split(' ').take(known.unwrap_or(usize::MAX)).enumerate();
-            patterns.all(|(at, pattern)| words.get(at).is_some_and(|word| matches(pattern, word)))
+            let mut patterns = phrase
+                .split_whitespace()
+                .take(known.unwrap_or(usize::MAX))
+                .enumerate();
+            patterns.all(|(at, pattern)| {
+                words
+                    .get(at)
+                    .map_or(pattern == "$", |word| matches(pattern, word))
+            })
         })
     }
 }

@@ -7,6 +7,7 @@
 mod acting;
 mod behind;
 mod clients;
+mod disruption;
 mod harmless;
 mod letters;
 pub(crate) mod literal;
@@ -22,7 +23,8 @@ mod text;
 
 pub(crate) use acting::{find_change, operands};
 pub(crate) use behind::{WrappedCommand, behind, own_name};
-pub(crate) use clients::ClientRule;
+pub(crate) use clients::{ClientRule, names_client};
+pub(crate) use disruption::{Disruption, find_disruptions};
 pub use harmless::{CarriedOut, find_carried_out, is_harmless, is_harmless_text};
 pub(crate) use letters::LookAlike;
 pub use power::find_power_command;
@@ -62,6 +64,8 @@ pub(crate) struct Simple {
     pub(crate) writes: Vec<Word>,
     /// The commands whose output it is given, as input or as words, by their place among all.
     pub(crate) fed_by: Vec<usize>,
+    /// Its here-documents and here-strings.
+    pub(crate) input: Vec<String>,
     /// Where the shell is by then, if that is written out.
     pub(crate) folder: Option<Rc<str>>,
     /// Who reads it.

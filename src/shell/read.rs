@@ -330,6 +330,7 @@ impl Reader<'_> {
             words,
             writes,
             fed_by: fed_by.clone(),
+            input: input.to_vec(),
             folder: self.folder.clone(),
             dialect: self.dialect,
             is_tried: self.is_tried,

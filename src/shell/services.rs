@@ -25,9 +25,23 @@ pub(crate) fn managed<'w>(words: &[&'w str]) -> Option<(&'static str, Vec<&'w st
         _ if is_script => (*told.first()?, vec![command]),
         "service" | "rc-service" | "invoke-rc.d" => (*told.get(1)?, vec![*told.first()?]),
         "systemctl" | "initctl" | "supervisorctl" | "sv" | "monit" => (*told.first()?, told[1..].to_vec()),
-        "docker" | "podman" => {
-            let told = told.strip_prefix(&["container"]).unwrap_or(&told);
-            (*told.first()?, told[1..].to_vec())
+        "docker" | "podman" | "nerdctl" | "docker-compose" | "podman-compose" => {
+            let is_order = |word: &&str| {
+                "stop start restart kill pause rm down exec run"
+                    .split(' ')
+                    .any(|it| it == *word)
+            };
+            let (order, names) = told[told.iter().position(is_order)?..].split_first()?;
+            let is_forced = rest.contains(&"-f") || rest.contains(&"--force");
+            let removes = *order == "rm" && is_forced && !["image", "volume", "network"].contains(&told[0]);
+            (
+                if removes || ["pause", "down"].contains(order) {
+                    "stop"
+                } else {
+                    *order
+                },
+                names.to_vec(),
+            )
         }
         // Of upstart.
         "stop" | "start" | "restart" => (command, told),

@@ -174,6 +174,20 @@ impl SimulatedCluster {
         self.world.borrow().vitals()
     }
 
+    /// Where a service of a module does not serve now.
+    pub(crate) fn missing_members(&self, service: &str) -> crate::inventory::NodeSet {
+        self.world.borrow().missing_members(service)
+    }
+
+    /// Whether a service is simulated only as running or stopped.
+    pub(crate) fn is_declared(&self, service: &str) -> bool {
+        let world = self.world.borrow();
+        world
+            .hosts
+            .iter()
+            .any(|host| host.services.get(service).is_some_and(|it| it.is_declared))
+    }
+
     /// How much of it may fail.
     pub fn spare(&self) -> Spare {
         let world = self.world.borrow();

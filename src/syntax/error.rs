@@ -256,3 +256,22 @@ pub enum SyntaxError {
         at: Span,
     },
 }
+
+/// A block of a Markdown page that looks like part of the runbook.
+#[derive(Debug, Error, Diagnostic)]
+pub(super) enum PageError {
+    #[error("this looks like a `quorate` block, but it is not read as one")]
+    #[diagnostic(code(check::unread_block), help("{help}"))]
+    Unread {
+        help: &'static str,
+        #[label("its guards and steps would be skipped")]
+        at: Span,
+    },
+
+    #[error("this `quorate` block is inside a comment or another code block, so it does not run")]
+    #[diagnostic(code(check::quoted_block), severity(Warning))]
+    Quoted {
+        #[label("skipped")]
+        at: Span,
+    },
+}

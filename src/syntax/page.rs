@@ -1,11 +1,15 @@
 //! Runbooks inside of Markdown pages: the `quorate` blocks of a page are one script.
 
+mod fences;
+
+use std::any::Any;
 use std::ops::Range;
 
 use pulldown_cmark::{CodeBlockKind, Event, HeadingLevel, Parser, Tag, TagEnd};
 
 use super::format::format_script;
 use super::parse::parse_script;
+use super::visit::Tree;
 use super::{Expression, Quoting, Script, SimpleWord, Statement, Template, TemplatePart};
 use crate::diagnostic::{Problems, Span, Spanned};
 
@@ -24,6 +28,48 @@ struct Page {
     /// The blocks that stand as they are, without the indentation of a list.
     blocks: Vec<Range<usize>>,
     headings: Vec<(Range<usize>, String)>,
+    /// Every fenced block, and whether it is part of the script.
+    fenced: Vec<(Range<usize>, bool)>,
+    /// What a list or a quotation puts before the lines of a block.
+    margins: Vec<Range<usize>>,
+}
+
+/// Reports what looks like a `quorate` block and is not read.
+pub(crate) fn report_unread_blocks(text: &str, base: u32, problems: &mut Problems) {
+    fences::report_unread_fences(text, base, &read_page(text).fenced, problems);
+}
+
+/// Takes the margins out of texts that span lines, so that they hold what the rendered page shows.
+fn remove_margins(node: &mut dyn Tree, page: &Page, base: u32) {
+    let Some(template) = (node as &mut dyn Any).downcast_mut::<Spanned<TemplatePart>>() else {
+        return node.for_each_child_mut(&mut |child| remove_margins(child, page, base));
+    };
+    let TemplatePart::Text(text) = &mut template.node else {
+        return;
+    };
+    let (start, end) = (
+        (template.span.start - base) as usize,
+        (template.span.end - base) as usize,
+    );
+    // Where each newline of the text is written. An escaped one has no margin.
+    let written = &page.script[start..end];
+    let has_escapes = written.matches('\n').count() != text.matches('\n').count();
+    let mut is_escaped = false;
+    let mut line_starts = written.bytes().zip(start + 1..).filter_map(|(byte, next)| {
+        let ends_line = byte == b'\n' || (is_escaped && byte == b'n');
+        is_escaped = has_escapes && !is_escaped && byte == b'\\';
+        ends_line.then_some(next)
+    });
+    let mut at = start;
+    let lines = text.split_inclusive('\n').map(|line| {
+        let margin = page
+            .margins
+            .binary_search_by_key(&at, |it| it.start)
+            .map_or(0, |it| page.margins[it].len());
+        at = line_starts.next().unwrap_or(end);
+        line.strip_prefix(&" ".repeat(margin)).unwrap_or(line)
+    });
+    *text = lines.collect();
 }
 
 /// The `quorate` blocks of a page, one after another.
@@ -37,6 +83,7 @@ pub fn page_code(text: &str) -> String {
 pub fn parse_page(text: &str, base: u32, problems: &mut Problems) -> Script {
     let page = read_page(text);
     let mut script = parse_script(&page.script, base, problems);
+    remove_margins(&mut script.statements, &page, base);
     let place = |at: usize| base + at as u32;
     let mut end = u32::MAX;
     for (range, title) in page.headings.into_iter().rev() {
@@ -103,15 +150,19 @@ fn read_page(text: &str) -> Page {
     // The pieces of the current block, and the title of the current heading.
     let mut pieces: Option<Vec<Range<usize>>> = None;
     let mut title: Option<String> = None;
-    let mut levels = Vec::new();
+    let (mut levels, mut fenced, mut margins) = (Vec::new(), Vec::new(), Vec::new());
     for (event, range) in Parser::new(text).into_offset_iter() {
         match event {
             Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(info))) => {
                 let language = info.split([' ', ',']).next();
                 pieces = (language == Some(LANGUAGE)).then(Vec::new);
+                fenced.push((range, pieces.is_some()));
             }
             Event::End(TagEnd::CodeBlock) => {
                 let pieces = pieces.take().unwrap_or_default();
+                let gaps = pieces.windows(2).map(|pair| pair[0].end..pair[1].start);
+                margins
+                    .extend(gaps.filter(|gap| !gap.is_empty() && !text[gap.clone()].contains(['\r', '\n'])));
                 let is_whole = pieces.windows(2).all(|pair| pair[0].end == pair[1].start);
                 if let (true, Some(first), Some(last)) = (is_whole, pieces.first(), pieces.last()) {
                     blocks.push(first.start..last.end);
@@ -150,6 +201,8 @@ fn read_page(text: &str) -> Page {
         script: String::from_utf8(script).unwrap_or_default(),
         blocks,
         headings,
+        fenced,
+        margins,
     }
 }
 

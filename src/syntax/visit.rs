@@ -8,7 +8,11 @@ use crate::diagnostic::{Span, Spanned};
 /// A node of the syntax tree.
 pub(crate) trait Tree: Any {
     /// Moves all spans to where the same text stands now; an earlier place is reached by wrapping around.
-    fn shift(&mut self, _by: u32) {}
+    fn shift(&mut self, by: u32) {
+        self.for_each_child_mut(&mut |child| child.shift(by));
+    }
+
+    fn for_each_child_mut(&mut self, _visit: &mut dyn FnMut(&mut dyn Tree)) {}
 
     fn for_each_child<'t>(&'t self, _visit: &mut dyn FnMut(&'t dyn Tree)) {}
 }
@@ -57,8 +61,8 @@ impl Tree for Span {
 macro_rules! tree {
     (<$($generic:ident),*> $kind:ty, |$node:ident, $each:ident| $walk:expr) => {
         impl<$($generic: Tree),*> Tree for $kind {
-            fn shift(&mut self, by: u32) {
-                let ($node, $each) = (self, |child: &mut dyn Tree| child.shift(by));
+            fn for_each_child_mut(&mut self, $each: &mut dyn FnMut(&mut dyn Tree)) {
+                let $node = self;
                 $walk
             }
 
@@ -88,8 +92,8 @@ macro_rules! parts {
 }
 
 impl<T: Tree> Tree for Box<T> {
-    fn shift(&mut self, by: u32) {
-        (**self).shift(by);
+    fn for_each_child_mut(&mut self, visit: &mut dyn FnMut(&mut dyn Tree)) {
+        visit(&mut **self);
     }
 
     fn for_each_child<'t>(&'t self, visit: &mut dyn FnMut(&'t dyn Tree)) {

@@ -6,6 +6,7 @@
 mod agreement;
 mod cli;
 mod docs;
+mod effects;
 mod expanded_for_real;
 mod facts;
 mod failing_programs;

@@ -408,6 +408,9 @@ impl SafetyAnalysis<'_, '_> {
                 ),
             };
             let help = match (loss.does, &role.until) {
+                _ if budget.node.of(members) == 0 => {
+                    "it cannot spare a member; write `outage \"why\"`".to_owned()
+                }
                 ("stops", Some(until)) => format!(
                     "start it again in the same block, `wait … until {until}` in between, or write `outage \"why\"`"
                 ),

@@ -20,7 +20,7 @@ use super::error::SafetyError;
 use super::findings::Findings;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
-use crate::syntax::{Block, Expression, On, SimpleWord, Statement, Test};
+use crate::syntax::{Block, CommandCall, Expression, On, SimpleWord, Statement, Test};
 use away::{Bits, Places, Role, ServiceAvailability, State, collect_roles};
 use batches::{Batch, Change, count_at_once};
 use caught::Caught;
@@ -202,7 +202,7 @@ impl SafetyAnalysis<'_, '_> {
                 };
                 self.block(body, state, &inner);
             }
-            Statement::Command(_) => self.taken_files(at, state, flow),
+            Statement::Command(call) => self.command(call, at, state, flow),
             Statement::Service(call) => self.service_call(call, at, state, flow),
             Statement::Leave { services, .. } => {
                 let services = self.services(services, flow);
@@ -321,11 +321,19 @@ impl SafetyAnalysis<'_, '_> {
     fn acting_value(&mut self, value: &Spanned<Expression>, state: &mut State, flow: &FlowContext) {
         match &value.node {
             Expression::On(on) => self.on(on, value.span, state, flow),
-            Expression::Command(_) => self.taken_files(value.span, state, flow),
+            Expression::Command(call) => self.command(call, value.span, state, flow),
             Expression::Pipeline { source, .. } | Expression::Group(source) => {
                 self.acting_value(source, state, flow);
             }
             _ => {}
+        }
+    }
+
+    fn command(&mut self, call: &CommandCall, at: Span, state: &State, flow: &FlowContext) {
+        self.taken_files(at, state, flow);
+        let disrupted = self.learned.disruptions.get(&call.command.span);
+        for service in disrupted.into_iter().flat_map(BTreeMap::keys) {
+            self.judge(*service, "may take down", at, state, flow);
         }
     }
 

@@ -12,7 +12,7 @@ use crate::value::{Type, Value};
 
 /// The setting that names the program for containers.
 pub(super) const ENGINE: &str = "engine";
-const FORM: &str = "write `unit SERVICE`, and optionally `names=`, `process=`, `prefix=`, `start-limit=` and `waits-for-peers=`";
+const FORM: &str = "write `unit SERVICE`, and optionally `names=`, `packages=`, `process=`, `prefix=`, `start-limit=` and `waits-for-peers=`";
 /// Seconds until a container that does not stop is killed. The engines' own 10 are too few for a database.
 const STOP_SECONDS: u32 = 240;
 /// Turns a container's state into the exit status of a service's `status`; see `UnitState`.
@@ -27,6 +27,8 @@ pub(crate) struct UnitDefinition {
     pub prefix: String,
     /// The names that its unit has in known installations; the default comes first.
     pub names: Vec<String>,
+    /// The packages that restart it, besides those that are named like its unit.
+    pub packages: Vec<String>,
     /// A pattern of `pgrep -f` for its server.
     pub process: Option<String>,
     /// The units, aliases and containers that the inventory names.
@@ -85,6 +87,17 @@ impl Settings {
             .collect()
     }
 
+    /// Whether a service runs in a container on any node.
+    pub fn has_container(&self, unit: &UnitDefinition) -> bool {
+        self.own(&unit.module, &unit.setting("container"))
+            .is_some_and(|it| {
+                it.by_node
+                    .values()
+                    .chain([&it.common])
+                    .any(|name| !super::is_empty(name))
+            })
+    }
+
     /// The units of a service on a node.
     pub fn units_on(&self, unit: &UnitDefinition, node: &NodeName) -> Option<&Value> {
         Some(
@@ -128,6 +141,7 @@ impl Reader<'_> {
         for (key, written) in &call.arguments.named {
             match key.node.as_str() {
                 "names" => unit.names = self.words(written)?,
+                "packages" => unit.packages = self.words(written)?,
                 "process" => unit.process = Some(self.word(written)?),
                 "prefix" => unit.prefix = format!("{}-", self.word(written)?),
                 "start-limit" => limit = Some(self.literal(written, &Type::Duration)?),

@@ -28,7 +28,7 @@ pub(in crate::cli) struct RehearseFlags {
     /// Replay one schedule, as a finding prints it: 17:lost,23:host-fails, or none.
     #[arg(long, value_name = "SCHEDULE", value_parser = read_schedule)]
     pub replay: Option<Schedule>,
-    /// Exit with 6 if a command was not judged, because the simulated cluster does not know it.
+    /// Exit with 6 if a command was not judged, or if no run reached a step that changes something.
     #[arg(long)]
     pub strict: bool,
     #[command(flatten)]

@@ -13,7 +13,7 @@ use crate::expand::steps::service::{Instances, Use};
 use crate::expand::steps::step::{joined, plain_variable};
 use crate::expand::steps::word::Word;
 use crate::guard::Budget;
-use crate::plan::{Step, describe_test};
+use crate::plan::{Step, StepKind, describe_test};
 use crate::syntax::Test;
 use crate::value::Type;
 
@@ -70,6 +70,20 @@ impl Expander<'_> {
         let may_go = self.may_go(&context, &one, &hooks.before_stop)?;
         if !may_go.is_empty() {
             lines.extend(self.hook_function("may_go", name, all_of(may_go)));
+        }
+        if self
+            .plan
+            .all_steps()
+            .any(|it| matches!(it.kind, StepKind::Losing(..)))
+        {
+            let guards: Vec<Step> = hooks.rechecks().into_iter().cloned().collect();
+            let mut checks = Vec::from_iter(self.budget_lines(&context, &one)?);
+            if !guards.is_empty() {
+                checks.push(block("{", self.steps(&context, &guards, false)?, "}"));
+            }
+            if !checks.is_empty() {
+                lines.extend(self.hook_function("may_still_go", name, all_of(checks)));
+            }
         }
         for (hook, steps) in [
             ("hook_after_stop", &hooks.after_stop),

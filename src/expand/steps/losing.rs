@@ -7,7 +7,7 @@ use crate::expand::codegen_context::{CodegenContext, Target};
 use crate::expand::expander::Expander;
 use crate::messages;
 use crate::plan::{Step, order_services};
-use crate::syntax::{Arguments, ServiceAction, Written};
+use crate::syntax::{Arguments, CommandCall, ServiceAction, Written};
 use crate::value::Type;
 
 impl Expander<'_> {
@@ -63,7 +63,33 @@ impl Expander<'_> {
         if uses.is_empty() {
             return Ok(block("{", body, "}"));
         }
-        all.extend(self.out_of(context, &uses, body)?);
+        all.push(vec![format!("only_new {}", names_of(&uses))]);
+        all.extend(self.out_of(context, &uses, body, "runs_again")?);
+        Ok(block("{", all_of(all), "}"))
+    }
+
+    /// Puts the lines of a command inside the guards of the services that it may take down.
+    pub fn guard_command(
+        &mut self,
+        context: &CodegenContext,
+        call: &CommandCall,
+        command: Vec<String>,
+    ) -> Result<Vec<String>, ExpandError> {
+        let disrupted = self.plan.program.disrupted_by(call);
+        let roles = self.roles(|service| disrupted.iter().any(|it| it.span == service.span));
+        let (roles, mut all) = self.roles_here(context, roles);
+        if roles.is_empty() || context.target == Target::Local {
+            return Ok(command);
+        }
+        for one in &roles {
+            all.push(self.about_state(context, one, "only_at_risk")?);
+        }
+        let ending = if call.may_disconnect {
+            "returns_later"
+        } else {
+            "runs_again"
+        };
+        all.extend(self.out_of(context, &roles, block("{", command, "}"), ending)?);
         Ok(block("{", all_of(all), "}"))
     }
 
@@ -73,6 +99,7 @@ impl Expander<'_> {
         context: &CodegenContext,
         uses: &[Use],
         body: Vec<String>,
+        ending: &str,
     ) -> Result<Vec<Vec<String>>, ExpandError> {
         let section = all_of(vec![
             self.enter(uses),
@@ -101,7 +128,7 @@ impl Expander<'_> {
             // Statements inside the block have named other instances since.
             self.names_instances = true;
             again.extend(self.bind_instances(context, one)?);
-            again.push(self.about_state(context, one, "runs_again")?);
+            again.push(self.about_state(context, one, ending)?);
         }
         let mut close = all_of(again);
         close.push("go_on_skipping".to_owned());
@@ -137,7 +164,7 @@ impl Expander<'_> {
             return Ok(all_of(all));
         }
         all.extend(present);
-        all.extend(self.out_of(context, &roles, block("{", body, "}"))?);
+        all.extend(self.out_of(context, &roles, block("{", body, "}"), "runs_again")?);
         Ok(block("{", all_of(all), "}"))
     }
 

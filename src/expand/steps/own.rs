@@ -47,7 +47,13 @@ impl Expander<'_> {
                 "about_service",
                 lines,
             ));
-            for hook in ["may_go", "needs_of", "hook_after_stop", "hook_after_start"] {
+            for hook in [
+                "may_go",
+                "may_still_go",
+                "needs_of",
+                "hook_after_stop",
+                "hook_after_start",
+            ] {
                 let calls = self
                     .hooks
                     .iter()

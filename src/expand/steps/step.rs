@@ -231,7 +231,7 @@ impl Expander<'_> {
             }
         };
         before.push(run);
-        Ok(all_of(before))
+        self.guard_command(context, call, all_of(before))
     }
 
     /// What is set for one command: its limit, good statuses, what it must print, what it reads.

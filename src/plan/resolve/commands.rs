@@ -124,6 +124,20 @@ impl<'p> Resolver<'p> {
         parts
     }
 
+    /// A command, inside the guards of the services that it may take down.
+    pub(super) fn guarded_command(&self, scope: &Scope, call: &CommandCall) -> Vec<Part<'p>> {
+        let services = self.plan.program.disrupted_by(call).into_iter();
+        let roles = services.map(|it| ServiceTarget::of(it, &[]));
+        let is_guarded = !scope.in_outage && scope.hooks.is_empty();
+        let roles: Vec<_> = roles.filter(|it| is_guarded && self.is_here(scope, it)).collect();
+        let mut parts = self.before_stop(scope, &roles);
+        parts.push(Part::Command(self.command(scope, call)));
+        if !roles.is_empty() {
+            parts.extend(self.after_start(scope, &roles));
+        }
+        parts
+    }
+
     pub(super) fn reboot(&self, scope: &Scope) -> Vec<Part<'p>> {
         let services = self.plan.program.all_services().into_iter();
         let roles = services

@@ -149,6 +149,19 @@ impl World {
         }
     }
 
+    /// The nodes on which a declared service is stopped, off or cut off.
+    pub(in crate::simulator) fn missing_members(&self, name: &str) -> NodeSet {
+        let is_missing = |host: &&Host| {
+            let service = host.services.get(name).filter(|it| it.is_declared);
+            service.is_some_and(|it| !(host.is_on && host.has_storage_network && it.pid.is_some()))
+        };
+        self.hosts
+            .iter()
+            .filter(is_missing)
+            .map(|host| host.name.clone().into())
+            .collect()
+    }
+
     /// Whether a declared service stands on a node, and all of them run.
     pub fn has_declared_running(&self, host: usize) -> bool {
         let services = self.hosts[host].services.values();

@@ -196,12 +196,53 @@ take_away() {
         if has_token "$service"; then held="$held $service "; fi
     done
     for service in "$@"; do
+        if needs_new_check "$service"; then may_still_go "$service" || return 1; fi
+    done
+    for service in "$@"; do
         if is_leaving "$service"; then may_go "$service" || return 1; fi
     done
     for service in "$@"; do
         if is_leaving "$service"; then take_token "$service"; fi
     done
     return 0
+}
+
+# Whether this statement takes down a service of an enclosing `losing` that this run has not stopped yet.
+needs_new_check() {
+    case $due in
+    *" $1 "*) ;;
+    *) return 1 ;;
+    esac
+    [ -z "$outage" ] && ! is_leaving "$1" || return 1
+    for file in "$work/stopped/$node"@*; do
+        if [ -s "$file" ] && IFS= read -r line <"$file" && [ "$line" = "$1" ]; then return 1; fi
+    done
+    return 0
+}
+
+# Drops a service from this statement without a message.
+drop_service() {
+    case $due in
+    *" $1 "*) due="${due%%" $1 "*} ${due#*" $1 "}" ;;
+    esac
+}
+
+# A `losing` inside another one takes nothing down by itself.
+only_new() {
+    for service in "$@"; do
+        is_leaving "$service" || drop_service "$service"
+    done
+}
+
+# A command such as a package upgrade is guarded only for services that it can still take down.
+only_at_risk() {
+    is_due "$1" || return 0
+    if [ -n "$outage" ] || { has_token "$1" && is_leaving "$1"; }; then
+        drop_service "$1"
+        return 0
+    fi
+    state_of "$@" || return 1
+    [ "$state" != stopped ] || drop_service "$1"
 }
 
 # Turns a refused restart into a start if the service is already stopped, since that takes nothing down.
@@ -555,6 +596,13 @@ runs_again() {
         return 1
     fi
     after_start "$1"
+}
+
+# The same after a command that may cut its connection. The node may not answer yet, and `after start` waits for it.
+returns_later() {
+    case $lost in
+    *" $1 "*) after_start "$1" ;;
+    esac
 }
 
 # `needs X here`: checks before a start that X is running on the same node.

@@ -1,0 +1,141 @@
+//! Commands that may restart services which they do not name.
+
+use super::acting::changes_something;
+use super::{Reading, Simple, managed, operands, own_name};
+
+/// What a command may restart, or cut off for a moment.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Disruption {
+    /// Any service of the host.
+    Host,
+    /// Every service in a container.
+    Containers,
+    /// The service of a package, by its name, pattern or file.
+    Package(String),
+}
+
+const NETWORK_UNITS: &str = "network networking NetworkManager systemd-networkd wicked openvswitch openvswitch-switch \
+    firewalld nftables iptables ip6tables netfilter-persistent ufw";
+const ENGINE_UNITS: &str = "docker containerd crio cri-o podman-restart snap.docker.dockerd";
+
+/// What the commands of a text may disrupt, as far as they run on its own host.
+pub(crate) fn find_disruptions(reading: &Reading) -> Vec<Disruption> {
+    let (mut found, mut is_link_down) = (Vec::new(), false);
+    let is_here = |command: &&Simple| command.host.is_none();
+    for command in reading.commands.iter().filter(is_here) {
+        command.each_way(|words| {
+            found.extend(disruptions(words));
+            // A link that stays down cannot be waited for; only `losing` can span two commands.
+            is_link_down |= sets_link(words, "down");
+            found.extend((is_link_down && sets_link(words, "up")).then_some(Disruption::Host));
+        });
+    }
+    found
+}
+
+fn sets_link(words: &[&str], state: &str) -> bool {
+    match words.first().map(|first| own_name(first)) {
+        Some("ip" | "ifconfig" | "nmcli" | "networkctl") => {
+            words.contains(&state) && !words.contains(&"show")
+        }
+        name => name.and_then(|it| it.strip_prefix("if")) == Some(state),
+    }
+}
+
+fn disruptions(words: &[&str]) -> Vec<Disruption> {
+    let Some((first, rest)) = words.split_first() else {
+        return Vec::new();
+    };
+    let has = |list: &str, words: &[&str]| list.split_whitespace().any(|it| words.contains(&it));
+    if let Some(("restart", units)) = managed(words) {
+        let kinds = [
+            (NETWORK_UNITS, Disruption::Host),
+            (ENGINE_UNITS, Disruption::Containers),
+        ];
+        return kinds
+            .into_iter()
+            .filter_map(|(list, kind)| has(list, &units).then_some(kind))
+            .collect();
+    }
+    let name = own_name(first);
+    let takes_host = match name {
+        _ if has("--dry-run --help --download-only --downloadonly", rest) => false,
+        "apt" | "apt-get" | "aptitude" | "zypper" if has("-d --print-uris", rest) => false,
+        "apt" | "apt-get" | "aptitude" | "yum" | "dnf" | "microdnf" | "tdnf" | "zypper" | "apk" | "snap"
+        | "rpm" | "dpkg"
+            if changes_something(words, "", &[]) =>
+        {
+            return packages(name, rest);
+        }
+        "unattended-upgrade" | "unattended-upgrades" | "ifreload" => true,
+        "do-release-upgrade" => !has("-c --check-dist-upgrade-only", rest),
+        "needrestart" => !has("-b -p", rest) && has("a -ra", rest),
+        "netplan" => has("apply try", rest),
+        "firewall-cmd" => has("--complete-reload", rest),
+        _ => false,
+    };
+    takes_host.then_some(Disruption::Host).into_iter().collect()
+}
+
+fn packages(manager: &str, arguments: &[&str]) -> Vec<Disruption> {
+    // Their values are no packages to install.
+    let valued = [
+        "--exclude",
+        "--enablerepo",
+        "--disablerepo",
+        "--repo",
+        "--setopt",
+        "--advisory",
+        "--cve",
+    ];
+    let kept = (0..arguments.len()).filter(|at| *at == 0 || !valued.contains(&arguments[at - 1]));
+    let arguments: Vec<&str> = kept.map(|at| arguments[at]).collect();
+    let names: Vec<&str> = match manager {
+        "rpm" | "dpkg"
+            if ["-e", "--erase", "-r", "--remove", "-P", "--purge"]
+                .iter()
+                .any(|it| arguments.contains(it)) =>
+        {
+            Vec::new()
+        }
+        "rpm" | "dpkg" => operands(&arguments, "").collect(),
+        _ => {
+            let mut words = operands(&arguments, "otcxder");
+            let (order, names) = (words.next().unwrap_or_default(), words.collect::<Vec<_>>());
+            let is_apt = manager.starts_with("apt");
+            let upgrades = match order {
+                "update" => !is_apt && manager != "apk",
+                "refresh" => manager == "snap",
+                _ => order.ends_with("upgrade") || ["up", "dup", "distro-sync", "patch"].contains(&order),
+            };
+            // `apt upgrade NAME` upgrades everything else, too.
+            if upgrades && (is_apt || names.is_empty()) {
+                return vec![Disruption::Host];
+            }
+            let installs =
+                ["install", "in", "reinstall", "localinstall", "downgrade", "add"].contains(&order);
+            names.into_iter().filter(|_| upgrades || installs).collect()
+        }
+    };
+    let of = |name: &str| match package_name(name) {
+        "docker" | "docker-ce" | "docker.io" | "containerd" | "containerd.io" | "cri-o" => {
+            Disruption::Containers
+        }
+        name => Disruption::Package(name.to_owned()),
+    };
+    names.into_iter().map(of).collect()
+}
+
+/// `kv` of `kv=1.2`, `kv/backports`, `/tmp/kv_1.2_amd64.deb` and `kv-1.2.rpm`.
+fn package_name(word: &str) -> &str {
+    let file = word.strip_suffix(".deb").or(word.strip_suffix(".rpm"));
+    let name = file
+        .map_or(word, own_name)
+        .split(['=', '/', '_', ':'])
+        .next()
+        .unwrap_or_default();
+    let mut dashes = name.match_indices('-').map(|(at, _)| at);
+    &name[..dashes
+        .find(|at| name[at + 1..].starts_with(|it: char| it.is_ascii_digit()))
+        .unwrap_or(name.len())]
+}
