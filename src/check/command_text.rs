@@ -47,8 +47,8 @@ impl Checker<'_, '_> {
             (false, _) => Purpose::Look(word),
         };
         self.command_value(&call.command, purpose);
-        if let (Purpose::Act, Expression::Text(template)) = (purpose, &call.command.node) {
-            self.note_disruptions(&self.shell_text(template), call.command.span);
+        if purpose == Purpose::Act {
+            self.note_disruptions(call);
         }
         let known = [
             ("limit", Type::Duration),
@@ -201,7 +201,7 @@ impl Checker<'_, '_> {
     }
 
     /// The text as a shell gets it, with what is known of its values.
-    fn shell_text(&self, template: &Template) -> CommandText {
+    pub(super) fn shell_text(&self, template: &Template) -> CommandText {
         let mut text = CommandText::default();
         for part in &template.parts {
             match &part.node {

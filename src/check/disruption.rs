@@ -2,23 +2,31 @@
 
 use std::sync::Arc;
 
-use super::checker::{Checker, Definition, NodeInHand};
+use super::checker::{Body, Checker, Definition, NodeInHand};
 use super::pattern::meet;
 use super::program::{Program, ServiceDefinition};
 use super::settings::Settings;
-use crate::diagnostic::Span;
 use crate::shell::{CommandText, Disruption, find_disruptions, is_mark, read_command};
-use crate::syntax::CommandCall;
+use crate::syntax::{CommandCall, Expression};
+use crate::value::Value;
 
 impl Checker<'_, '_> {
-    pub(super) fn note_disruptions(&mut self, text: &CommandText, at: Span) {
+    pub(super) fn note_disruptions(&mut self, call: &CommandCall) {
         let declared = self.declared;
         let is_guarded = declared.standard_modules.contains(&*self.module)
             || matches!(self.place.definition, Some(Definition::Service(_)));
         if is_guarded || self.place.node == NodeInHand::Local {
             return;
         }
-        let found = find_disruptions(&read_command(text));
+        let at = call.command.span;
+        let Expression::Text(template) = &call.command.node else {
+            // A parameter is judged once its value is known.
+            if self.place.body == Body::Script {
+                self.learned.disruptions.entry(at).or_default();
+            }
+            return;
+        };
+        let found = find_disruptions(&read_command(&self.shell_text(template)));
         let services = declared.services.entries.iter().map(|it| &it.item).enumerate();
         let hit = services.filter(|(_, it)| {
             it.budget.is_some() && found.iter().any(|by| disrupts(by, it, &declared.settings))
@@ -48,14 +56,27 @@ fn disrupts(by: &Disruption, service: &ServiceDefinition, settings: &Settings) -
 }
 
 impl Program {
-    /// The guarded services that a command may take down.
-    pub(crate) fn disrupted_by(&self, call: &CommandCall) -> Vec<Arc<ServiceDefinition>> {
+    /// The guarded services that a command may take down, with these values for the script's parameters.
+    pub(crate) fn disrupted_by(
+        &self,
+        call: &CommandCall,
+        arguments: &[(String, Value)],
+    ) -> Vec<Arc<ServiceDefinition>> {
         let Some(hit) = self.disruptions.get(&call.command.span) else {
             return Vec::new();
         };
-        let services = self.all_services().into_iter();
+        let given = arguments.iter().filter(
+            |(name, _)| matches!(&call.command.node, Expression::Variable(it) if it.name.node == *name),
+        );
+        let given: Vec<_> = given
+            .flat_map(|(_, text)| find_disruptions(&read_command(&CommandText::given(&text.to_string(), 0))))
+            .collect();
+        let services = self.all_services().into_iter().filter(|it| it.budget.is_some());
         services
-            .filter(|it| hit.values().any(|span| *span == it.span))
+            .filter(|it| {
+                hit.values().any(|span| *span == it.span)
+                    || given.iter().any(|by| disrupts(by, it, &self.settings))
+            })
             .cloned()
             .collect()
     }

@@ -6,7 +6,7 @@ use super::standard::StandardModule;
 use crate::diagnostic::{Problems, Spanned};
 use crate::inventory::{Inventory, NodeSet};
 use crate::library::stdlib_names;
-use crate::syntax::{Declaration, Statement, find_all};
+use crate::syntax::{Declaration, ServiceClause, Statement, find_all};
 
 /// The standard modules for which the inventory has a group, each with that group and its nodes.
 pub(crate) fn suggested_systems(
@@ -43,7 +43,7 @@ pub(super) fn warn_of_unguarded_systems(loaded: &Loaded, inventory: &Inventory, 
     else {
         return;
     };
-    for (system, group, nodes) in suggested_systems(inventory) {
+    for (system, group, nodes) in suggested_systems(inventory).filter(|(system, ..)| has_budget(system)) {
         if loaded
             .modules
             .iter()
@@ -58,4 +58,12 @@ pub(super) fn warn_of_unguarded_systems(loaded: &Loaded, inventory: &Inventory, 
             });
         }
     }
+}
+
+fn has_budget(module: &str) -> bool {
+    StandardModule::find(module).is_some_and(|module| {
+        find_all::<ServiceClause>(&module.script().statements)
+            .iter()
+            .any(|it| matches!(it, ServiceClause::MayLose { .. }))
+    })
 }

@@ -79,7 +79,7 @@ impl Executor<'_> {
         step: &Step,
         call: &CommandCall,
     ) -> StepOutcome {
-        let services = self.plan.program.disrupted_by(call);
+        let services = self.plan.program.disrupted_by(call, &self.plan.arguments);
         let checks = services
             .first()
             .and_then(|_| self.added_checks(context, "its guards"));

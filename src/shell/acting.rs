@@ -202,7 +202,7 @@ fn letters<'w>(word: &'w str, valued: &str) -> Option<(&'w str, Option<&'w str>)
 
 /// Whether an option is among the words: `-x` also as one of several letters, `--x*` by its beginning, `=-x`
 /// only as it stands.
-fn has(words: &[&str], valued: &str, option: &str) -> bool {
+pub(super) fn has(words: &[&str], valued: &str, option: &str) -> bool {
     if let Some(exact) = option.strip_prefix('=') {
         return words.contains(&exact);
     }

@@ -60,7 +60,11 @@ fn disruptions(words: &[&str]) -> Vec<Disruption> {
     let name = own_name(first);
     let takes_host = match name {
         _ if has("--dry-run --help --download-only --downloadonly", rest) => false,
-        "apt" | "apt-get" | "aptitude" | "zypper" if has("-d --print-uris", rest) => false,
+        "apt" | "apt-get" | "aptitude" | "zypper"
+            if super::acting::has(rest, "otc", "-d") || has("--print-uris --no-upgrade", rest) =>
+        {
+            false
+        }
         "apt" | "apt-get" | "aptitude" | "yum" | "dnf" | "microdnf" | "tdnf" | "zypper" | "apk" | "snap"
         | "rpm" | "dpkg"
             if changes_something(words, "", &[]) =>

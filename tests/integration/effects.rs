@@ -79,3 +79,14 @@ fn strict_rehearsal_fails_for_an_unreached_change() {
     assert_eq!(exit_code(&["--strict"]), Some(6));
     assert_eq!(exit_code(&["--strict", "--set", "deep=yes"]), Some(0));
 }
+
+#[test]
+fn upgrade_from_the_command_line_is_guarded() {
+    for (cluster, exit_code) in [("--sim=etcd", 0), ("--sim=etcd_member_down", 4)] {
+        let ran = program()
+            .args(["on", cluster, "--act", "--yes", "n1", "apt-get -y upgrade"])
+            .output()
+            .expect("it runs");
+        assert_eq!(ran.status.code(), Some(exit_code), "{ran:?}");
+    }
+}

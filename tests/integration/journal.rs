@@ -786,3 +786,9 @@ fn resume_repeats_no_kind_of_step_of_the_second_release() {
     let added = resume_second_release("every_step", 0).1;
     assert_eq!(added, "start web\nno-undo\nfinally\nend\n");
 }
+
+#[test]
+fn resume_replays_steps_that_had_fewer_checks() {
+    let added = resume_second_release("fewer_checks", 0).1;
+    assert_eq!(added, "restart web\nrestart networking\n");
+}

@@ -75,7 +75,7 @@ impl Expander<'_> {
         call: &CommandCall,
         command: Vec<String>,
     ) -> Result<Vec<String>, ExpandError> {
-        let disrupted = self.plan.program.disrupted_by(call);
+        let disrupted = self.plan.program.disrupted_by(call, &self.plan.arguments);
         let roles = self.roles(|service| disrupted.iter().any(|it| it.span == service.span));
         let (roles, mut all) = self.roles_here(context, roles);
         if roles.is_empty() || context.target == Target::Local {

@@ -126,7 +126,11 @@ impl<'p> Resolver<'p> {
 
     /// A command, inside the guards of the services that it may take down.
     pub(super) fn guarded_command(&self, scope: &Scope, call: &CommandCall) -> Vec<Part<'p>> {
-        let services = self.plan.program.disrupted_by(call).into_iter();
+        let services = self
+            .plan
+            .program
+            .disrupted_by(call, &self.plan.arguments)
+            .into_iter();
         let roles = services.map(|it| ServiceTarget::of(it, &[]));
         let is_guarded = !scope.in_outage && scope.hooks.is_empty();
         let roles: Vec<_> = roles.filter(|it| is_guarded && self.is_here(scope, it)).collect();
