@@ -87,7 +87,7 @@ impl Executor<'_> {
             return self.command(context, step, call).await;
         };
         Box::pin(async {
-            // The status is measured anew, so that the journal shows a resume that this command was guarded.
+            // Always probe the status: a resume sees from that probe that this command was guarded.
             self.state.borrow_mut().epoch += 1;
             let mut running = Vec::new();
             for one in services.into_iter().map(|it| ServiceTarget::of(it, &[])) {

@@ -5,7 +5,7 @@ use regex::Regex;
 use super::acting::signal_of;
 use super::{Reading, Simple, operands, own_name};
 
-/// Signals by which a daemon reads its files anew, or goes on.
+/// Signals by which a daemon reloads its files or continues.
 const MILD_SIGNALS: [&str; 12] = [
     "0", "1", "HUP", "10", "USR1", "12", "USR2", "18", "CONT", "28", "WINCH", "URG",
 ];

@@ -1,7 +1,6 @@
 //! A host: a real sshd at an address of its own.
 
 use std::fs;
-use std::io::BufRead;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
