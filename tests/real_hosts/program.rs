@@ -34,7 +34,13 @@ const UNLIMITED_MS: u64 = 7 * 24 * 3_600_000;
 
 /// Gives a host these programs.
 pub fn install(programs: &Path) {
-    let own = std::env::current_exe().expect("a process has a program");
+    let mut own = std::env::current_exe().expect("a process has a program");
+    // A host has its own /var/tmp, so a link to a checkout there would lead nowhere.
+    if own.starts_with("/var/tmp") {
+        let copy = programs.join("stand-in");
+        crate::support::sshd::run(std::process::Command::new("cp").arg(&own).arg(&copy));
+        own = copy;
+    }
     for name in NAMES {
         symlink(&own, programs.join(name)).expect("the folder is empty");
     }
