@@ -68,7 +68,7 @@ fn a_script_that_could_not_take_the_lock_is_not_written() {
         .prints("# IT TAKES NO MAINTENANCE LOCK: etcd is gone\n");
     place.write("b.runbook", "on node1 < show probe \"true\" >\n");
     place.run(&["expand", "b.runbook"]).ends(0);
-    // Whoever has no lock must not begin; nothing answers there.
+    // Nothing answers there, and a run must not start without the lock.
     place.write(
         "cluster.toml",
         format!("{INVENTORY}{}", lock.replace("2379", "1")),
