@@ -289,6 +289,15 @@ fn read_members(written: &Written) -> Option<Members> {
     if last.node.name.node != "get" {
         return None;
     }
+    // On the same line, `up when` would pass for more columns, and every member would count as up.
+    let is_word = |written: &Spanned<Expression>, word: &str| matches!(&written.node, Expression::Word(it) | Expression::Name(it) if it == word);
+    if arguments
+        .positional
+        .windows(2)
+        .any(|pair| is_word(&pair[0], "up") && is_word(&pair[1], "when"))
+    {
+        return None;
+    }
     let column = match &arguments.positional.first()?.node {
         Expression::Word(name) | Expression::Name(name) => name.clone(),
         _ => return None,

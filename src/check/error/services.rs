@@ -74,7 +74,9 @@ pub enum ServiceError {
     #[error("`members are` does not name the column with the nodes")]
     #[diagnostic(
         code(check::bad_members),
-        help("write a fact, its rows if need be, and the column: `members are (mds | get host)`")
+        help(
+            "write a fact, its rows if need be, and the column: `members are (mds | get host)`; `up when` has a line of its own"
+        )
     )]
     BadMembers {
         /// Where.
