@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use serde_json::json;
 
-use super::arguments::{Color, Format, LockFlags, ReportFlags, SshFlags};
+use super::arguments::{Color, Format, LockFlags, ReportFlags, SshFlags, WindowFlags};
 use super::exit::{Exit, Stop};
-use super::streams::{Output, error_style, is_coloured, is_live, say};
+use super::streams::{Output, Timestamped, error_style, is_coloured, is_live, say};
 use crate::diagnostic::Style;
 use crate::driver::{
     ConnectionOptions, Interrupted, JournaledRun, LockOptions, Setting, describe_self, output_folder,
-    write_now,
+    pause_file, write_now,
 };
 use crate::journal::{OverriddenFinding, Recorder};
 use crate::plan::Plan;
@@ -20,7 +20,7 @@ use crate::rehearsal::describe_passed_over;
 use crate::report::{Detail, JsonRecorder, LiveReport, LiveView, ReportStyle, RunName};
 use crate::run::{Ending, RunOptions};
 use crate::simulator::PassedOver;
-use crate::transport::{Answers, Listener, Notifier, Screen, Terminal};
+use crate::transport::{Answers, Listener, Notifier, Parking, Screen, Terminal};
 
 /// A runbook that is ready to be carried out.
 pub(super) struct Ready {
@@ -57,6 +57,7 @@ pub(super) struct ReportOptions {
     pub connection: ConnectionOptions,
     /// What is said of the maintenance lock.
     pub lock: LockOptions,
+    pub window: WindowFlags,
 }
 
 impl ReportOptions {
@@ -69,6 +70,7 @@ impl ReportOptions {
             diff: report.diff,
             connection: ssh.connection(report.verbose),
             lock: lock.wishes(),
+            window: WindowFlags::default(),
         }
     }
 
@@ -103,16 +105,26 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
     if is_human && !report_options.quiet && plan.acting().is_some() {
         say(&format!("{}\n", plan.describe_guarded()));
     }
-    let style = error_style(color);
-    let view = (is_human && !project.is_simulated() && is_live())
-        .then(|| Rc::new(LiveView::new(style == Style::Coloured)));
-    let output_folder = journaled
+    let window = &report_options.window;
+    if let (Some((_, until)), true) = (&window.until, is_human) {
+        say(&format!("the run parks by {until}\n"));
+    }
+    let pause_file = journaled
         .as_ref()
+        .map(|it| pause_file(it.journal.borrow().whole().folder(), &it.name()));
+    options.stop_requested.parking.replace(Parking {
+        pause_file,
+        ..window.parking()
+    });
+    // A dry run of a resume reads a journal, and leaves no trace.
+    let recorded = journaled.as_ref().filter(|_| !options.dry_run);
+    let style = error_style(color);
+    let view = (is_human && !window.timestamps && !project.is_simulated() && is_live())
+        .then(|| Rc::new(LiveView::new(style == Style::Coloured)));
+    let output_folder = recorded
         .map(|journaled| output_folder(&journaled.journal.borrow()))
         .transpose()?;
-    let notifier = journaled
-        .as_ref()
-        .and_then(|journaled| open_notifier(&project, &plan, journaled, report_options));
+    let notifier = recorded.and_then(|journaled| open_notifier(&project, &plan, journaled, report_options));
     if let Some(notifier) = &notifier {
         notifier.send(if is_resumed { "resumed" } else { "started" }, json!({}));
     }
@@ -149,9 +161,9 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
     drop(report);
     drop(setting);
     if let Some(notifier) = notifier.and_then(Rc::into_inner) {
-        tell_end(notifier, &ended);
+        tell_end(notifier, &ended, options.stop_requested.has_parked.get());
     }
-    let told = journaled.map(|journaled| {
+    let told = journaled.filter(|_| !options.dry_run).map(|journaled| {
         close_journaled(
             journaled,
             &again,
@@ -201,13 +213,18 @@ fn open_notifier(
 }
 
 /// Sends word of the end, and says which messages were not delivered.
-fn tell_end(notifier: Notifier, ended: &Result<Ending, ProjectError>) {
+fn tell_end(notifier: Notifier, ended: &Result<Ending, ProjectError>, has_parked: bool) {
     match ended {
         Ok(ending) if ending.exit_code == 0 => notifier.send("ended", json!({"exit_code": 0})),
         Ok(ending) => {
             let failure = ending.failure.as_ref();
             notifier.send(
-                "failed",
+                // Released versions send `failed` for a park at a manual step.
+                if has_parked && ending.exit_code == 9 {
+                    "parked"
+                } else {
+                    "failed"
+                },
                 json!({
                     "exit_code": ending.exit_code,
                     "message": failure.map(|failure| &failure.message),
@@ -267,6 +284,15 @@ fn open_report<'p>(
 ) -> Box<dyn Recorder + 'p> {
     let sources = project.sources();
     match report_options.format {
+        Format::Human if report_options.window.timestamps => Box::new(
+            LiveReport::new(
+                Timestamped::new(output),
+                sources,
+                report_options.style(color),
+                view,
+            )
+            .at_run(),
+        ),
         Format::Human => {
             let style = report_options.style(color);
             Box::new(LiveReport::new(output, sources, style, view).at_run())

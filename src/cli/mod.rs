@@ -4,6 +4,7 @@
 //! reader that goes away ends the output quietly.
 
 mod annotations;
+mod archive;
 mod arguments;
 mod check;
 mod conduct;
@@ -22,11 +23,13 @@ mod modules;
 mod nodes;
 mod on;
 mod parameters;
+mod pause;
 mod plan;
 mod prepare;
 mod rehearse;
 mod repl;
 mod resume;
+mod resume_questions;
 mod run;
 mod show;
 mod status;
@@ -122,6 +125,8 @@ fn carry_out_command(command: &Command, color: Color) -> Result<Exit, Stop> {
         Command::Fetch(flags) => copy::fetch_files(flags, color),
         Command::Check(flags) => check::check_files(flags, color),
         Command::Resume(flags) => resume::resume_run(flags, color),
+        Command::Pause(flags) => pause::pause_run(flags),
+        Command::Archive(flags) => archive::archive_runs(flags),
         Command::Export(flags) => resume::export(flags.run.as_deref(), flags.output.as_deref()),
         Command::History(flags) => history::list_runs(flags, color),
         Command::Show(flags) => show::show_run(flags, color),

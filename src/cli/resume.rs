@@ -1,3 +1,4 @@
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
@@ -6,19 +7,18 @@ use super::conduct::{Ready, ReportOptions, carry_out};
 use super::exit::{Exit, Stop};
 use super::parameters::read_settings;
 use super::prepare::{PlanRequest, PreparedPlan, prepare_plan};
-use super::run::{check_answers, check_ssh_config, read_answers};
+use super::resume_questions::{Confirmations, ask_for_exported, list_edited_steps};
+use super::run::{asks_on_failure, check_answers, check_ssh_config, read_answers};
 use super::show::find_run;
 use super::streams::{error_style, print, say};
 use crate::diagnostic::Style;
-use crate::driver::{
-    ConnectionOptions, Interrupted, RunList, StepMark, ask_person, export_run, import_run, write_export,
-};
+use crate::driver::{Continuation, Interrupted, RunList, StepMark, export_run, import_run, write_export};
+use crate::inventory::NodeSet;
 use crate::journal::{Account, RunState};
-use crate::plan::{Plan, StepNames, describe_step};
-use crate::project::Project;
+use crate::project::read_limit;
 use crate::report::neutralise_text;
 use crate::run::RunOptions;
-use crate::transport::{Answers, Question, QuestionKind, StepPath};
+use crate::transport::{Answers, StepPath};
 use crate::value::{CommandLine, quote, write_duration};
 
 /// How many of the newest runs a resume without a name looks at.
@@ -39,10 +39,11 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     let (project, plan) = (prepared.project, prepared.plan);
     let changes = interrupted.changes(&project);
     let step_names = interrupted.step_names(&project, &plan, &prepared.given);
+    let mut may_repeat = false;
     if !changes.told.is_empty() {
         say(&changes.told);
-        list_added_steps(&plan, &step_names);
-        if !flags.accept_changes {
+        may_repeat = list_edited_steps(&interrupted, &plan, &step_names);
+        if !flags.accept_changes && !flags.dry_run {
             return Err(Stop::Usage(format!(
                 "run {run}: the above has changed since the run began, so it is not resumed; --accept-changes continues anyway"
             )));
@@ -55,10 +56,22 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
         named,
         simulated: false,
     };
-    if !ask_for_exported(&interrupted, &project, &report_options.connection, &answers)? {
+    let mut left_out = NodeSet::default();
+    for hosts in &flags.skip {
+        left_out.insert_all(&read_limit(hosts, project.inventory())?);
+    }
+    let confirmations = Confirmations {
+        project: &project,
+        answers: &answers,
+        is_dry_run: flags.dry_run,
+    };
+    let repeats = "the new steps may repeat what the unmatched steps did; run them anyway?";
+    if (!flags.dry_run && !ask_for_exported(&interrupted, &project, &report_options.connection, &answers)?)
+        || (may_repeat && !confirmations.ask("anew-edit", repeats)?)
+    {
         return Ok(Exit::Run(8));
     }
-    let Some(restarted) = ask_for_anew(&interrupted, &project, &answers)? else {
+    let Some(anew) = confirmations.ask_for_anew(&interrupted, (&plan, &step_names), &left_out)? else {
         return Ok(Exit::Run(8));
     };
     let opening = interrupted.opening();
@@ -68,13 +81,23 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
         overrides: prepared.overrides,
         step: opening.step,
         timeout: opening.timeout_ms.map(Duration::from_millis),
+        dry_run: flags.dry_run,
+        asks_on_failure: asks_on_failure(flags.yes, &flags.report),
         ..RunOptions::default()
     };
     if interrupted.is_elsewhere() {
         say("the run was handed over: make sure that nobody else continues it\n");
     }
-    tell_where(&interrupted);
-    let mut journaled = interrupted.reopen(&project, &changes, &restarted)?;
+    tell_where(&interrupted, &left_out);
+    if flags.dry_run {
+        list_done_steps(&interrupted, &anew);
+    }
+    let continuation = Continuation {
+        anew,
+        left_out,
+        is_dry_run: flags.dry_run,
+    };
+    let mut journaled = interrupted.reopen_with(&project, &changes, &continuation)?;
     journaled.journal.borrow_mut().step_names = step_names;
     // A correction in quorate itself can add a step, such as one that `--limit` used to skip.
     journaled.may_pass_over |= flags.accept_changes;
@@ -89,19 +112,6 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
         again,
     };
     carry_out(&report_options, color, ready)
-}
-
-/// Shows the changes that have no match in the run's former text.
-fn list_added_steps(plan: &Plan, names: &StepNames) {
-    let added = plan.all_steps().filter(|it| names.is_added(it) && it.acts());
-    let lines: String = added
-        .map(|it| format!("  {}\n", neutralise_text(&describe_step(&it.kind))))
-        .collect();
-    if !lines.is_empty() {
-        say(&format!(
-            "these steps are new, and count as not done; a host that has finished their block skips them:\n{lines}"
-        ));
-    }
 }
 
 /// What a resume is told that the run does not know, to be said once more with the next one.
@@ -127,6 +137,7 @@ fn read_report_options(flags: &ResumeFlags, interrupted: &Interrupted) -> Result
     let opening = interrupted.opening();
     let mut options = ReportOptions::of(&flags.report, &flags.ssh, &flags.lock);
     options.lock.goes_on = true;
+    options.window = flags.window.clone();
     options.connection.is_openssh_forced |= opening.is_openssh_forced;
     if options.connection.config.is_none() && opening.ssh_config.is_some() {
         options.connection.config.clone_from(&opening.ssh_config);
@@ -279,81 +290,16 @@ fn prepare(flags: &ResumeFlags, interrupted: &Interrupted, style: Style) -> Resu
     prepare_plan(interrupted.open(flags.inventory.as_deref())?, request, style)
 }
 
-/// Asks before a run goes on here that was exported, since it may have been finished elsewhere; whether it may.
-fn ask_for_exported(
-    interrupted: &Interrupted,
-    project: &Project,
-    connection: &ConnectionOptions,
-    answers: &Answers,
-) -> Result<bool, Stop> {
-    let Some(handed) = interrupted.given_away() else {
-        return Ok(true);
-    };
-    let run = &interrupted.opening().run;
-    let ended = match project.find_end(run, connection) {
-        Some((who, when)) => format!("{who} finished it elsewhere at {when}, according to its nodes"),
-        None => "somebody with that file may have finished it".to_owned(),
-    };
-    let question = Question {
-        // `--yes` is said of the questions of the runbook, and does not answer it.
-        kind: QuestionKind::Irreversible,
-        name: "anew-exported".to_owned(),
-        text: format!(
-            "{run} was exported here at {} by {}: {ended}, and what was done there would be repeated. Continue here?",
-            handed.when, handed.who
-        ),
-        node: None,
-        rehearsed_as: None,
-        path: StepPath::default(),
-    };
-    let is_wanted = ask_person(project, answers, &question)?;
-    if !is_wanted {
-        say(&format!(
-            "nothing was started: {}\nto bring back what was done elsewhere: quorate export {run} -o FILE there, and quorate \
-             resume --from FILE here; if nobody has continued it: --answer {}=yes\n",
-            question.text, question.name
-        ));
-    }
-    Ok(is_wanted)
-}
-
-/// Asks for each block whose doings were taken back whether it is begun anew; none when somebody does not want it.
-fn ask_for_anew(
-    interrupted: &Interrupted,
-    project: &Project,
-    answers: &Answers,
-) -> Result<Option<Vec<StepPath>>, Stop> {
-    let anew = interrupted.taken_back().bodies;
-    for (number, block) in (1..).zip(&anew) {
-        let question = Question {
-            kind: QuestionKind::Confirm,
-            name: format!("anew-{number}"),
-            text: format!(
-                "what was done in `{block}` failed and was undone as far as its undo goes; start it again from its first step?"
-            ),
-            node: None,
-            rehearsed_as: None,
-            path: block.clone(),
-        };
-        if !ask_person(project, answers, &question)? {
-            say(&format!(
-                "nothing was started: {}\nanswer at a terminal, or pass --answer {}=yes or --yes\n",
-                question.text, question.name
-            ));
-            return Ok(None);
-        }
-    }
-    Ok(Some(anew))
-}
-
 /// Says where a run stands that goes on.
-fn tell_where(interrupted: &Interrupted) {
+fn tell_where(interrupted: &Interrupted, left_out: &NodeSet) {
     let past = interrupted.past();
-    let (run, done, open) = (
-        &interrupted.opening().run,
-        past.done_count(),
-        past.open_acts().len(),
-    );
+    let mut open_acts = past.open_acts();
+    open_acts.retain(|act| {
+        !act.node
+            .as_deref()
+            .is_some_and(|node| left_out.contains(&node.into()))
+    });
+    let (run, done, open) = (&interrupted.opening().run, past.done_count(), open_acts.len());
     let steps = if done == 1 { "step was" } else { "steps were" };
     let unknown = match open {
         0 => String::new(),
@@ -361,7 +307,7 @@ fn tell_where(interrupted: &Interrupted) {
         open => format!("; the outcome of {open} steps is unknown and is checked first"),
     };
     say(&format!("resuming {run}: {done} {steps} done{unknown}\n"));
-    for act in past.open_acts().iter().filter(|act| !act.may_run.is_zero()) {
+    for act in open_acts.iter().filter(|act| !act.may_run.is_zero()) {
         let (node, left) = (
             act.node.as_deref().unwrap_or("this machine"),
             write_duration(act.may_run),
@@ -369,6 +315,42 @@ fn tell_where(interrupted: &Interrupted) {
         say(&format!(
             "  `{}` on {node} may still be running for up to {left}; a no counts only after that\n",
             neutralise_text(&CommandLine::from_quoted(act.command.as_str()).to_string())
+        ));
+    }
+}
+
+/// Shows, host by host, the changes that a resume does not repeat.
+fn list_done_steps(interrupted: &Interrupted, anew: &[StepPath]) {
+    let (past, mut steps) = (interrupted.past(), BTreeMap::<Option<&String>, Vec<&str>>::new());
+    let open = past.open_acts();
+    let is_done =
+        |path: &StepPath| !anew.iter().any(|it| path.is_in(it)) && !open.iter().any(|it| it.path == *path);
+    for (path, node) in past.changes().filter(|(path, _)| is_done(path)) {
+        steps.entry(node).or_default().extend(path.parts().next_back());
+    }
+    let mut hosts: BTreeMap<String, NodeSet> = BTreeMap::new();
+    for (node, steps) in steps {
+        hosts
+            .entry(steps.join("; "))
+            .or_default()
+            .insert(node.map_or("-", String::as_str).into());
+    }
+    let mut hosts = Vec::from_iter(hosts);
+    hosts.sort_by(|one, other| one.1.first().cmp(&other.1.first()));
+    for (steps, nodes) in hosts {
+        say(&format!(
+            "  {nodes}: done, and skipped: {}\n",
+            neutralise_text(&steps)
+        ));
+    }
+    for act in &open {
+        let (node, step) = (
+            act.node.as_deref().unwrap_or("-"),
+            act.path.parts().next_back().unwrap_or_default(),
+        );
+        say(&format!(
+            "  {node}: unknown; unless the host shows that it was done, the resume asks: {}\n",
+            neutralise_text(step)
         ));
     }
 }

@@ -1,11 +1,11 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use super::arguments::{Color, RunFlags};
+use super::arguments::{Color, Format, ReportFlags, RunFlags};
 use super::conduct::{Ready, ReportOptions, carry_out};
 use super::exit::{Exit, Stop};
 use super::prepare::{PlanRequest, prepare_plan};
-use super::streams::error_style;
+use super::streams::{error_style, is_attended};
 use crate::diagnostic::{Problems, Style, nearest};
 use crate::driver::RunArguments;
 use crate::messages;
@@ -20,12 +20,18 @@ pub(super) fn run_script(flags: &RunFlags, color: Color) -> Result<Exit, Stop> {
     // A run never falls back to the simulated cluster.
     let choice = flags.runbook.cluster.choice_or(InventoryChoice::Found);
     let opened = Project::open(&flags.runbook.file, &choice)?;
-    let ready = prepare_opened(flags, opened, error_style(color))?;
-    carry_out(
-        &ReportOptions::of(&flags.report, &flags.ssh, &flags.lock),
-        color,
-        ready,
-    )
+    let mut ready = prepare_opened(flags, opened, error_style(color))?;
+    ready.options.asks_on_failure = ready.journaled.is_some() && asks_on_failure(flags.yes, &flags.report);
+    let report_options = ReportOptions {
+        window: flags.window.clone(),
+        ..ReportOptions::of(&flags.report, &flags.ssh, &flags.lock)
+    };
+    carry_out(&report_options, color, ready)
+}
+
+/// Whether a failed step waits for a person. A program that reads the JSON would not expect that.
+pub(super) fn asks_on_failure(yes: bool, report: &ReportFlags) -> bool {
+    !yes && report.output.format == Format::Human && is_attended()
 }
 
 /// Plans a runbook that was opened, and begins its journal.
@@ -96,7 +102,7 @@ pub(super) fn check_answers(named: &BTreeMap<String, bool>, plan: &Plan) -> Resu
     let names = plan.question_names();
     let Some(unknown) = named.keys().find(|name| {
         !(names.contains(name.as_str())
-            || *name == crate::run::STOP_AGAIN
+            || crate::run::RESUME_QUESTIONS.contains(&name.as_str())
             || ["undo-", "step-", "anew-", "done-"]
                 .iter()
                 .any(|known| name.starts_with(known)))

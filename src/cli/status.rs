@@ -15,6 +15,12 @@ use crate::report::neutralise_text;
 pub(super) fn show_status(flags: &StatusFlags, color: Color) -> Result<Exit, Stop> {
     check_ssh_config(flags.ssh.ssh_config.as_deref())?;
     let mut project = flags.cluster.open(InventoryChoice::Found)?;
+    if let Some(run) = &flags.forget {
+        let run = project.forget_run(run, &flags.ssh.connection(false))?;
+        say(&format!(
+            "{run} no longer shows as unfinished; its journal is unchanged\n"
+        ));
+    }
     let problems = project.load_systems()?;
     let Some(program) = project.program().filter(|_| !problems.has_errors()).cloned() else {
         say(&project.render(&problems, error_style(color)));
@@ -112,6 +118,15 @@ fn describe(status: &Status) -> String {
                 format!("  {name:width$}  {}\n", neutralise_text(&row.replace('\n', " ")))
             }));
         }
+    }
+    if !status.unfinished.is_empty() {
+        text.push_str("unfinished runs\n");
+        text.extend(
+            status
+                .unfinished
+                .iter()
+                .map(|it| format!("  {}\n", neutralise_text(&it.describe()))),
+        );
     }
     format!("{text}lock  {}\n", neutralise_text(&lock))
 }

@@ -79,6 +79,38 @@ impl<W: Write> Write for Output<W> {
     }
 }
 
+/// Starts each line with the time at which it is written.
+pub(super) struct Timestamped<W> {
+    to: W,
+    is_at_start: bool,
+}
+
+impl<W> Timestamped<W> {
+    pub fn new(to: W) -> Timestamped<W> {
+        Timestamped {
+            to,
+            is_at_start: true,
+        }
+    }
+}
+
+impl<W: Write> Write for Timestamped<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        for line in bytes.split_inclusive(|byte| *byte == b'\n') {
+            if self.is_at_start {
+                write!(self.to, "{} ", crate::driver::write_now())?;
+            }
+            self.to.write_all(line)?;
+            self.is_at_start = line.ends_with(b"\n");
+        }
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.to.flush()
+    }
+}
+
 /// Tries again while a stream is full: ssh and some build servers leave theirs so that a write does not wait.
 fn patiently<T>(mut write: impl FnMut() -> io::Result<T>) -> io::Result<T> {
     loop {
@@ -122,6 +154,11 @@ pub(super) fn error_style(color: Color) -> Style {
 /// Whether standard output is coloured.
 pub(super) fn is_coloured(color: Color) -> bool {
     wants_color(color, io::stdout().is_terminal())
+}
+
+/// Whether a person can read a question and answer it.
+pub(super) fn is_attended() -> bool {
+    io::stdin().is_terminal() && io::stderr().is_terminal()
 }
 
 /// Whether what is going on can be drawn below the report: both go to a terminal that can wipe rows away.

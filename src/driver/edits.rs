@@ -4,9 +4,11 @@ use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
 
 use super::Interrupted;
-use crate::journal::Entry;
-use crate::plan::{Plan, StepNames};
+use crate::inventory::NodeSet;
+use crate::journal::{Entry, EventKind, StepResult};
+use crate::plan::{Edit, Plan, StepNames};
 use crate::project::{InventoryChoice, Project};
+use crate::transport::StepPath;
 
 impl Interrupted {
     /// The names under which the journal knows the steps of `plan`. The journal keeps every text of the run, so each
@@ -37,7 +39,16 @@ impl Interrupted {
         let (mut names, mut known) = (StepNames::default(), HashSet::new());
         for (edit, pair) in (1..).zip(plans.windows(2)) {
             known.extend(names.all(pair[0]));
-            names = names.after_edit(pair[0], pair[1], edit);
+            let open = self.open_bodies_before(edit);
+            let is_unfinished = &|names: &[String]| open.iter().any(|body| lies_in(body, names));
+            names = names.after_edit(
+                pair[0],
+                pair[1],
+                &Edit {
+                    number: edit,
+                    is_unfinished,
+                },
+            );
             // Earlier versions named the steps of an edited runbook by their new words alone.
             let plain = StepNames::default().all(pair[1]);
             let mut parts = self.past().path_parts();
@@ -45,7 +56,58 @@ impl Interrupted {
                 names = StepNames::default();
             }
         }
+        if !is_edited_now {
+            (names.latest, names.removed) = Default::default();
+        }
         names
+    }
+
+    /// The blocks on nodes that had begun and not ended well before an edit.
+    fn open_bodies_before(&self, edit: usize) -> HashSet<StepPath> {
+        let (mut open, mut edits) = (HashSet::new(), 0);
+        for (_, entry) in &self.account.entries {
+            match entry {
+                Entry::Resumed(resumption) => edits += usize::from(resumption.texts.is_some()),
+                Entry::Happened(record) if edits < edit => match &record.what {
+                    EventKind::NodeEnded {
+                        path,
+                        result: StepResult::Done | StepResult::Skipped(_),
+                        ..
+                    } => _ = open.remove(path),
+                    EventKind::NodeStarted { path, .. } | EventKind::NodeEnded { path, .. } => {
+                        _ = open.insert(path.clone())
+                    }
+                    _ => {}
+                },
+                _ => {}
+            }
+        }
+        open
+    }
+
+    /// The changes that were made and have no match in the edited runbook, each with its hosts. A host that has finished
+    /// a block which is still there does not count: it runs nothing new.
+    pub(crate) fn unmatched_changes(&self, names: &StepNames) -> BTreeMap<String, NodeSet> {
+        let mut found: BTreeMap<String, NodeSet> = BTreeMap::new();
+        for (path, node) in self.past().changes() {
+            let Some(removed) = names.removed.iter().find(|removed| lies_in(path, removed)) else {
+                continue;
+            };
+            if !path
+                .bodies()
+                .any(|body| self.past().has_ended_well(&body) && !lies_in(&body, removed))
+            {
+                let step = path
+                    .parts()
+                    .take_while(|it| !it.starts_with("hooks of "))
+                    .last()
+                    .unwrap_or_default();
+                let hosts = found.entry(step.to_owned()).or_default();
+                node.into_iter()
+                    .for_each(|node| hosts.insert(node.as_str().into()));
+            }
+        }
+        found
     }
 
     /// `None` if a text no longer fits the inventory or the parameters.
@@ -62,4 +124,16 @@ impl Interrupted {
         given.retain(|name, _| declared.iter().any(|it| it.name == *name));
         project.outline(&given).ok()
     }
+}
+
+/// Whether a path lies in the step with these names. It also has the nodes and turns between them.
+fn lies_in(path: &StepPath, names: &[String]) -> bool {
+    let mut parts = path.parts();
+    path.parts()
+        .next()
+        .zip(names.first())
+        .is_some_and(|(part, name)| part == name.replace('\n', " "))
+        && names
+            .iter()
+            .all(|name| parts.any(|part| part == name.replace('\n', " ")))
 }

@@ -5,10 +5,10 @@ use std::rc::Rc;
 use super::journal_folder::{describe_self, journal_folder, load_account, name_side, write_now};
 use super::{JournaledRun, LivenessLock};
 use crate::diagnostic::Problems;
-use crate::inventory::{NodeName, matches_stored};
+use crate::inventory::{NodeSet, matches_stored};
 use crate::journal::{
-    Account, BegunAnew, Entry, EventKind, HandedOver, Journal, Marked, OpenAct, Opening, Record, Resumption,
-    RunHistory, StepPlace, TakenBack, WrittenSpan,
+    Account, BegunAnew, Entry, HandedOver, Journal, Marked, Opening, Resumption, RunHistory, TakenBack,
+    WHOLE_HOST,
 };
 use crate::library::{RUNBOOKS, Shipped};
 use crate::project::standard::StandardModule;
@@ -24,6 +24,8 @@ pub struct Interrupted {
     texts: Vec<(String, String)>,
     inventory: String,
     given_away: Option<HandedOver>,
+    /// The `finally` blocks outside any node that have run after its failure. `past` has forgotten them.
+    pub(super) reverted: Vec<StepPath>,
 }
 
 /// What is different from what the run was begun with.
@@ -35,17 +37,15 @@ pub struct Changes {
     has_inventory: bool,
 }
 
-/// What a person says of a step that was finished by hand.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct StepMark {
-    /// Whether it counts as done; otherwise it is skipped.
-    pub is_done: bool,
-    /// The step: its line in the runbook, its words, or its path.
-    pub step: String,
-    /// The node; none: it belongs to no node.
-    pub node: Option<String>,
-    /// Why.
-    pub why: String,
+/// How a resume differs from the run so far.
+#[derive(Default)]
+pub(crate) struct Continuation {
+    /// Blocks and steps that start again, because what they did was taken back.
+    pub anew: Vec<StepPath>,
+    /// `--skip`
+    pub left_out: NodeSet,
+    /// Nothing is written to the journal.
+    pub is_dry_run: bool,
 }
 
 impl Interrupted {
@@ -86,7 +86,7 @@ impl Interrupted {
 
     fn of(account: Account) -> Result<Interrupted, ProjectError> {
         let run = account.opening.run.clone();
-        let past = RunHistory::read(account.entries.iter().map(|(_, entry)| entry));
+        let mut past = RunHistory::read(account.entries.iter().map(|(_, entry)| entry));
         let refuse = |why: &str, help: &str| {
             Err(ProjectError::NotResumed {
                 run: run.clone(),
@@ -103,12 +103,14 @@ impl Interrupted {
         if past.exit_code() == Some(0) {
             return refuse("it ended successfully", "run the runbook again to repeat it");
         }
-        if past.taken_back().whole {
+        let reverted = past.last_cleanups();
+        if reverted.iter().any(|it| it.keyword() != "finally") {
             return refuse(
-                "the runbook itself undid its changes at the end, by `undo` or `finally`",
+                "the runbook itself undid its changes at the end, by `undo`",
                 "run the runbook again; `--limit` leaves out nodes that are done, which `quorate show` lists",
             );
         }
+        reverted.iter().for_each(|it| past.begin_anew(it));
         let resumptions = account.entries.iter().filter_map(|(_, entry)| match entry {
             Entry::Resumed(resumption) => Some(resumption),
             _ => None,
@@ -124,6 +126,7 @@ impl Interrupted {
             texts,
             inventory,
             given_away: None,
+            reverted,
         })
     }
 
@@ -271,8 +274,26 @@ impl Interrupted {
         changes: &Changes,
         anew: &[StepPath],
     ) -> Result<JournaledRun, ProjectError> {
+        let anew = anew.to_vec();
+        self.reopen_with(
+            project,
+            changes,
+            &Continuation {
+                anew,
+                ..Continuation::default()
+            },
+        )
+    }
+
+    pub(crate) fn reopen_with(
+        self,
+        project: &Project,
+        changes: &Changes,
+        continuation: &Continuation,
+    ) -> Result<JournaledRun, ProjectError> {
         let run = self.opening().run.clone();
         let mut journaled = open_again(&run)?;
+        journaled.journal.borrow_mut().unsaved = continuation.is_dry_run.then(Vec::new);
         // What was accepted once stays accepted.
         let mut entries = self.account.entries.iter();
         let was_accepted = entries
@@ -293,154 +314,32 @@ impl Interrupted {
                 texts: changes.has_texts.then(|| project.texts()),
                 inventory: changes.has_inventory.then(|| project.describe_inventory()),
             }));
-            for block in anew {
+            for block in self.reverted.iter().chain(&continuation.anew) {
                 journal.push(&Entry::BegunAnew(BegunAnew {
                     when: write_now(),
                     who: who.clone(),
                     path: block.as_str().to_owned(),
                 }));
             }
+            for node in &continuation.left_out {
+                journal.push(&Entry::Marked(Marked {
+                    when: write_now(),
+                    who: who.clone(),
+                    is_done: false,
+                    step: WHOLE_HOST.to_owned(),
+                    path: WHOLE_HOST.to_owned(),
+                    node: Some(node.to_string()),
+                    why: "`resume --skip` leaves it out".to_owned(),
+                }));
+            }
             journal.commit(true)?;
         }
         Ok(journaled)
     }
-
-    /// Writes down what a person says of steps, all of it or nothing; the path of each step.
-    ///
-    /// # Errors
-    ///
-    /// [`ProjectError`] when the run has come to no such step, or to several, or two marks are of one step.
-    pub fn mark(self, marks: &[StepMark]) -> Result<Vec<StepPath>, ProjectError> {
-        let mut paths: Vec<StepPath> = Vec::new();
-        for (index, mark) in marks.iter().enumerate() {
-            let path = self.find_markable(mark)?;
-            let mut before = paths.iter().zip(marks);
-            if before.any(|(known, other)| *known == path && other.node == mark.node) {
-                return Err(ProjectError::Given(format!(
-                    "--mark: `{path}` is marked twice, the second time in mark {}; mark it once",
-                    index + 1
-                )));
-            }
-            paths.push(path);
-        }
-        let journaled = open_again(&self.opening().run)?;
-        for (mark, path) in marks.iter().zip(&paths) {
-            journaled.journal.borrow_mut().push(&Entry::Marked(Marked {
-                when: write_now(),
-                who: describe_self().0,
-                is_done: mark.is_done,
-                step: mark.step.clone(),
-                path: path.as_str().to_owned(),
-                node: mark.node.clone(),
-                why: mark.why.clone(),
-            }));
-        }
-        journaled.close()?;
-        Ok(paths)
-    }
-
-    /// The path of the step of a mark, of which nothing is needed but whether it was done.
-    fn find_markable(&self, mark: &StepMark) -> Result<StepPath, ProjectError> {
-        let node = mark.node.as_deref();
-        let path = self.find_step(&mark.step, node)?;
-        let mut open = self.past.open_acts().into_iter();
-        if open.any(|act| act.is_kept && act.path == path && act.node.as_deref() == node) {
-            return Err(ProjectError::Given(format!(
-                "--mark: what `{path}` printed is used by the runbook and cannot be entered here; repeat the step: when `quorate resume` asks at a terminal whether it was done, answer `not`"
-            )));
-        }
-        Ok(path)
-    }
-
-    /// The path of a step that the run has come to on a node, by its line, its words or its path: one of
-    /// which nobody knows whether it was done, if there is one.
-    fn find_step(&self, step: &str, node: Option<&str>) -> Result<StepPath, ProjectError> {
-        let places = self.account.entries.iter().filter_map(|(_, entry)| match entry {
-            Entry::Happened(record) => markable(record),
-            _ => None,
-        });
-        let mut known: Vec<(StepPath, usize)> = Vec::new();
-        let mut worded: Vec<StepPath> = Vec::new();
-        for (place, words) in places.filter(|(place, _)| place.node.as_ref().map(NodeName::as_str) == node) {
-            let path = place.path.clone();
-            if words.contains(&step) {
-                worded.push(path.clone());
-            }
-            if !known.iter().any(|(other, _)| *other == path) {
-                known.push((path, place.span.line));
-            }
-        }
-        let is_meant = |path: &StepPath, line: usize| {
-            step.parse() == Ok(line)
-                || path.to_string() == step
-                || path.as_str() == step
-                || path.parts().next_back() == Some(step)
-                || worded.contains(path)
-        };
-        let meant: Vec<&StepPath> = known
-            .iter()
-            .filter(|(path, line)| is_meant(path, *line))
-            .map(|(path, _)| path)
-            .collect();
-        let open = self.past.open_acts();
-        let is_open = |path: &&&StepPath| open.iter().any(|act| act.path == ***path);
-        let still_open: Vec<&&StepPath> = meant.iter().filter(is_open).collect();
-        match (&still_open[..], &meant[..]) {
-            ([path], _) => Ok((**path).clone()),
-            (_, [path]) => Ok((*path).clone()),
-            (_, found) => Err(self.no_step(step, node, found, &open)),
-        }
-    }
-
-    fn no_step(&self, step: &str, node: Option<&str>, found: &[&StepPath], open: &[OpenAct]) -> ProjectError {
-        let on = node.map_or_else(|| "outside any node".to_owned(), |node| format!("on {node}"));
-        let list =
-            |paths: Vec<String>| -> String { paths.iter().map(|path| format!("\n  {path}")).collect() };
-        let (why, help) = match (found.is_empty(), open.is_empty()) {
-            (false, _) => (
-                format!("`{step}` {on} is ambiguous; give its path:"),
-                list(found.iter().map(ToString::to_string).collect()),
-            ),
-            (true, false) => (
-                format!(
-                    "the run has not reached a step `{step}` {on}; the outcome of these steps is unknown:"
-                ),
-                list(
-                    open.iter()
-                        .map(|act| format!("{} ({})", act.path, act.node.as_deref().unwrap_or("-")))
-                        .collect(),
-                ),
-            ),
-            (true, true) => (
-                format!("the run has not reached a step `{step}` {on}"),
-                "; give its line in the runbook, or its words as `quorate show` prints them".to_owned(),
-            ),
-        };
-        ProjectError::Given(format!("--mark: {why}{help}"))
-    }
-}
-
-/// The place of an event that a person can say something of, an act or a question, and its words.
-fn markable(record: &Record) -> Option<(&StepPlace<WrittenSpan>, Vec<&str>)> {
-    match &record.what {
-        EventKind::StepStarted {
-            place, what, command, ..
-        } => Some((
-            place,
-            [Some(what), command.as_ref()]
-                .into_iter()
-                .flatten()
-                .map(String::as_str)
-                .collect(),
-        )),
-        EventKind::StepEnded { place, what, .. } => Some((place, vec![what])),
-        EventKind::Answered { place, name, .. } => Some((place, vec![name])),
-        _ => None,
-    }
 }
 
 /// Opens the journal of a run that goes on.
-fn open_again(run: &str) -> Result<JournaledRun, ProjectError> {
+pub(super) fn open_again(run: &str) -> Result<JournaledRun, ProjectError> {
     let journal = Journal::open(&journal_folder()?)?;
     let Some(liveness_lock) = LivenessLock::begin(journal.folder(), run)? else {
         let pid = LivenessLock::feel(journal.folder(), run).unwrap_or_default();

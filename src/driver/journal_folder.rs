@@ -130,6 +130,11 @@ pub fn name_run(title: &str) -> String {
     format!("{stamp}-{title}-{:04x}", salt & 0xffff)
 }
 
+/// The file that asks a run to park. A signal would not reach the run of a colleague who shares the journal.
+pub(crate) fn pause_file(journal: &Path, run: &str) -> PathBuf {
+    journal.join(ALIVE).join(format!("{run}.pause"))
+}
+
 /// Shows that a run is alive, as long as its process is.
 #[derive(Debug)]
 pub struct LivenessLock {
@@ -164,6 +169,8 @@ impl LivenessLock {
             Err(TryLockError::WouldBlock) => return Ok(None),
             Err(TryLockError::Error(error)) => return Err(not_kept(error)),
         }
+        // A request from before this resume is void.
+        let _ = fs::remove_file(pause_file(journal, run));
         file.set_len(0).map_err(not_kept)?;
         let pid = format!("{}\n", std::process::id());
         file.write_all(pid.as_bytes()).map_err(not_kept)?;

@@ -1,5 +1,7 @@
 //! Drives real, simulated and resumed runs: connections, the lock, signals and the journal's folder.
 
+mod calendar;
+mod colleagues;
 pub(crate) mod connection_options;
 mod discovery;
 mod edits;
@@ -8,10 +10,12 @@ mod interrupted;
 mod journal_folder;
 mod journaled_run;
 pub(crate) mod locking;
+mod marks;
 mod own_machine;
 mod preflight;
 pub(crate) mod real_run;
 mod rehearsing;
+mod reverted;
 mod run;
 mod run_list;
 mod setting;
@@ -20,14 +24,18 @@ pub(crate) mod simulated_run;
 mod status;
 mod watching;
 
+pub(crate) use calendar::{read_until, write_ago};
 pub use connection_options::ConnectionOptions;
-pub use interrupted::{Changes, Interrupted, StepMark};
+pub(crate) use interrupted::Continuation;
+pub use interrupted::{Changes, Interrupted};
+pub(crate) use journal_folder::pause_file;
 pub use journal_folder::{
     LivenessLock, describe_self, export_run, history_file, import_run, journal_folder, load_account,
     load_accounts, output_folder, verify_journal, write_export, write_now,
 };
 pub use journaled_run::{JournaledRun, RunArguments};
 pub use locking::LockOptions;
+pub use marks::StepMark;
 pub use rehearsing::{NOT_SEEN, RehearsalOptions};
 pub use run::ask_person;
 pub(crate) use run_list::RunList;

@@ -4,21 +4,23 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::Setting;
+use super::colleagues::{Announcement, Announcing};
 use super::connection_options::open_runtime;
 use super::elsewhere::leave_word;
-use super::locking::RunLock;
+use super::locking::{RunLock, refuse};
 use super::real_run::RealRun;
 use super::signals::listen;
 use super::simulated_run::{SimulatedRun, ThinkingPerson};
-use crate::journal::{Entry, Event, Record, Recorder, WithOverridden};
-use crate::lock::HolderKind;
+use crate::journal::{Entry, Event, JournalStore, Opening, Record, Recorder, RunJournal, WithOverridden};
+use crate::lock::{HolderKind, NoticeBoard};
 use crate::plan::Plan;
 use crate::project::{Project, ProjectError};
+use crate::report::neutralise_text;
 use crate::run::{Ending, JournalOptions, RunOptions, run_journaled, run_plan};
 use crate::simulator::SimulatedCluster;
 use crate::transport::{
-    Answer, Answers, InTurn, Io, Person, Question, SshTransport, SteadyClock, SystemClock, Terminal,
-    TerminalPerson,
+    Answer, Answers, FailureDialog, InTurn, Io, Person, Question, SshTransport, SteadyClock, SystemClock,
+    Terminal, TerminalPerson,
 };
 
 impl Project {
@@ -34,16 +36,25 @@ impl Project {
         setting: &Setting,
         recorder: &mut dyn Recorder,
     ) -> Result<Ending, ProjectError> {
-        let person = InTurn::new(
-            setting.answers.clone(),
-            TerminalPerson {
-                terminal: setting.terminal.clone(),
-                cluster: self.inventory.name.clone(),
-                notifier: setting.notifier.clone(),
-                listener: setting.question_listener.clone(),
-                resumes: setting.journaled.is_some(),
-            },
-        );
+        let at_terminal = TerminalPerson {
+            terminal: setting.terminal.clone(),
+            cluster: self.inventory.name.clone(),
+            notifier: setting.notifier.clone(),
+            listener: setting.question_listener.clone(),
+            resumes: setting.journaled.is_some(),
+        };
+        let dialog = FailureDialog {
+            person: at_terminal,
+            inventory: plan.inventory.clone(),
+            ssh_config: setting
+                .connection
+                .config
+                .clone()
+                .or(plan.inventory.ssh.config.clone()),
+            neutralise: neutralise_text,
+        };
+        let person = InTurn::new(setting.answers.clone(), dialog);
+        let _ = options.stop_requested.terminal.set(setting.terminal.clone());
         match self.shape() {
             Some(shape) => {
                 let mut recorder = WithOverridden::new(Box::new(recorder), setting.overridden.clone());
@@ -107,11 +118,32 @@ impl Project {
         };
         let note = |event: &Event| self.keep(setting, event);
         let ended = run.carry_out(plan, options, recorder, note, async |io, options, recorder| {
-            self.walk(plan, io, options, setting, lock.as_ref(), recorder)
+            let Some(announcement) = self.announce(plan, setting, &transport).await? else {
+                return self
+                    .walk(plan, io, options, setting, lock.as_ref(), recorder)
+                    .await;
+            };
+            if let Err(failure) = announcement
+                .review(terminal, (!options.dry_run).then_some(person))
+                .await
+            {
+                let (ending, [begun, ended]) = refuse(plan, failure);
+                recorder.record(&begun);
+                recorder.record(&ended);
+                self.keep_end(setting, ended);
+                return Ok(ending);
+            }
+            if options.dry_run {
+                return self.walk(plan, io, options, setting, None, recorder).await;
+            }
+            let mut recorder = Announcing::new(recorder, &announcement);
+            announcement
+                .accompany(self.walk(plan, io, options, setting, lock.as_ref(), &mut recorder))
                 .await
         });
         if let (Ok(ending), Some(run)) = (&ended, &setting.lock.former_run)
             && ending.exit_code == 0
+            && !options.dry_run
         {
             runtime.block_on(leave_word(&transport, inventory, run));
         }
@@ -121,10 +153,43 @@ impl Project {
         ended
     }
 
+    /// Reads the notices of other runs, if this one may change something.
+    async fn announce<'a>(
+        &self,
+        plan: &Plan,
+        setting: &Setting,
+        transport: &'a SshTransport,
+    ) -> Result<Option<Announcement<'a>>, ProjectError> {
+        if plan.acting().is_none() {
+            return Ok(None);
+        }
+        let entries = setting
+            .journaled
+            .as_ref()
+            .map(|it| it.borrow().entries())
+            .transpose()?
+            .unwrap_or_default();
+        let opening = match entries.first() {
+            Some(Entry::Opened(opening)) => Opening::clone(opening),
+            _ => Opening::default(),
+        };
+        let board = NoticeBoard::new(transport, &plan.inventory);
+        Ok(Some(
+            Announcement::open(board, &opening, &entries, setting.lock.reason.as_ref()).await,
+        ))
+    }
+
+    /// Records the end of a resume that has started nothing, at the time at which the run stands.
+    fn keep_end(&self, setting: &Setting, ended: Event) {
+        let past = setting.journaled.as_ref().and_then(|it| it.borrow().past().ok());
+        let at = past.map(|it| it.length()).unwrap_or_default();
+        self.keep(setting, &Event { at, ..ended });
+    }
+
     fn keep(&self, setting: &Setting, event: &Event) {
         if let Some(journal) = &setting.journaled {
             let entry = Entry::Happened(Record::of(event, self.sources()));
-            journal.borrow_mut().push(&entry);
+            RunJournal::push(&mut journal.borrow_mut(), &entry);
         }
     }
 

@@ -27,6 +27,8 @@ pub(crate) struct Signals {
     hang_up: Option<Signal>,
     /// Whether one has come that ends a session as well: all but Ctrl-C.
     is_ending: bool,
+    /// Whether the last one was SIGHUP. The kernel and the shell each send one, so it is never a second request.
+    was_hang_up: bool,
 }
 
 /// Becomes true when somebody presses Ctrl-C; pressed once more, it ends the process at once.
@@ -81,6 +83,7 @@ impl Signals {
             terminate: signal(SignalKind::terminate())?,
             hang_up,
             is_ending: false,
+            was_hang_up: false,
         })
     }
 
@@ -92,11 +95,11 @@ impl Signals {
     /// Waits for the next one.
     pub async fn next(&mut self) {
         poll_fn(|context| {
-            let ends = [Some(&mut self.terminate), self.hang_up.as_mut()];
-            let is_ending = ends
-                .into_iter()
-                .flatten()
-                .any(|signal| signal.poll_recv(context).is_ready());
+            self.was_hang_up = self
+                .hang_up
+                .as_mut()
+                .is_some_and(|it| it.poll_recv(context).is_ready());
+            let is_ending = self.was_hang_up || self.terminate.poll_recv(context).is_ready();
             self.is_ending |= is_ending;
             match is_ending || self.interrupt.poll_recv(context).is_ready() {
                 true => Poll::Ready(()),
@@ -125,6 +128,7 @@ pub(crate) async fn run_with_signals<F: Future>(
     terminal: &Terminal,
 ) -> Option<F::Output> {
     let mut run = std::pin::pin!(run);
+    let mut was_asked = stop_requested.is_made();
     loop {
         {
             let next = std::pin::pin!(signals.next());
@@ -134,7 +138,9 @@ pub(crate) async fn run_with_signals<F: Future>(
         }
         // Whoever waits at the terminal wants no more of it. Where nobody is left there, the nodes in hand are finished.
         let ends_waits = !signals.is_ending && stop_requested.end_waits();
-        if stop_requested.make() && !ends_waits {
+        stop_requested.make();
+        // systemd sends SIGHUP right after SIGTERM when it ends a login session.
+        if !signals.was_hang_up && std::mem::replace(&mut was_asked, true) && !ends_waits {
             return None;
         }
         match signals.is_ending {

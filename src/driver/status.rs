@@ -6,13 +6,13 @@ use futures_util::future::join_all;
 use futures_util::stream::{self, StreamExt};
 use serde::Serialize;
 
-use super::ConnectionOptions;
 use super::locking::open_seats;
 use super::preflight::{Fault, find_faults};
+use super::{ConnectionOptions, Interrupted};
 use crate::diagnostic::Problems;
 use crate::evaluate::Reply;
 use crate::inventory::NodeName;
-use crate::lock::find_holder;
+use crate::lock::{FORGOTTEN, Notice, NoticeBoard, RUNNING, find_holder};
 use crate::plan::{DEFAULT_FAN_OUT, Forecast, Plan, PlannedChange, ServiceTarget};
 use crate::project::unguarded::suggested_systems;
 use crate::project::{Project, ProjectError};
@@ -31,6 +31,7 @@ pub(crate) struct Status {
     pub hosts: Vec<HostStatus>,
     pub problems: Vec<Fault>,
     pub lock: LockStatus,
+    pub unfinished: Vec<Notice>,
 }
 
 #[derive(Serialize)]
@@ -67,6 +68,43 @@ impl Project {
         self.check_named(&beside, "status", &format!("language 1\n{uses}"))
     }
 
+    /// Takes a run off the list of unfinished work; returns its whole name.
+    pub(crate) fn forget_run(
+        &self,
+        name: &str,
+        connection: &ConnectionOptions,
+    ) -> Result<String, ProjectError> {
+        let wrong = |why: &str| Err(ProjectError::Given(format!("--forget {name}: {why}")));
+        if self.is_simulated() {
+            return wrong("a simulated cluster has no unfinished runs");
+        }
+        connection.visit(&self.inventory, &Terminal::new(None), async |transport| {
+            let board = NoticeBoard::new(transport, &self.inventory);
+            let notices = board.read().await;
+            let mut meant = notices
+                .unfinished()
+                .into_iter()
+                .filter(|it| it.run.contains(name));
+            let notice = match (meant.next(), meant.next()) {
+                (Some(notice), None) => Notice {
+                    state: FORGOTTEN.to_owned(),
+                    updated: super::write_now(),
+                    ..notice.clone()
+                },
+                (None, _) => return wrong("this cluster has no such unfinished run"),
+                _ => return wrong("several unfinished runs match; give more of the name"),
+            };
+            let files = notices
+                .all()
+                .filter(|it| it.run == notice.run)
+                .map(|it| it.file.as_str());
+            match board.post(&notice, &Vec::from_iter(files)).await {
+                true => Ok(notice.run),
+                false => wrong("no node of the lock has taken the change"),
+            }
+        })?
+    }
+
     /// Measures the systems of a plan, and changes nothing.
     pub(crate) fn status(&self, plan: &Plan, connection: &ConnectionOptions) -> Result<Status, ProjectError> {
         if let Some(shape) = self.shape() {
@@ -86,14 +124,34 @@ impl Project {
                 },
                 Err(description) => LockStatus::Unknown { description },
             };
+            let notices = NoticeBoard::new(transport, &plan.inventory).read().await;
+            let unfinished = notices.unfinished().into_iter().cloned().map(|mut notice| {
+                if notice.state == RUNNING && !is_alive(&notice, &lock) {
+                    "broken off".clone_into(&mut notice.state);
+                }
+                notice
+            });
             let mut status = Status {
                 problems,
+                unfinished: unfinished.collect(),
                 lock,
                 ..measure(plan, transport, &SystemClock::new()).await
             };
             status.apply_problems(plan);
             Ok(status)
         })?
+    }
+}
+
+/// A killed run keeps its lock until the lease ends; the journal of this machine may know better.
+fn is_alive(notice: &Notice, lock: &LockStatus) -> bool {
+    match lock {
+        LockStatus::Held {
+            run, expired: false, ..
+        } if *run == notice.run => Interrupted::find(run).is_err(),
+        LockStatus::Held { run, expired, .. } => !expired && run.split(' ').next() == Some(&notice.run),
+        LockStatus::Free => false,
+        LockStatus::Unknown { .. } => true,
     }
 }
 
@@ -184,6 +242,7 @@ async fn measure(plan: &Plan, transport: &dyn Transport, clock: &dyn Clock) -> S
             systems,
             problems: Vec::new(),
             lock: LockStatus::Free,
+            unfinished: Vec::new(),
         }
     })
     .await

@@ -105,14 +105,19 @@ impl Account {
 
     /// Whether it found the cluster locked, and so never began.
     pub fn was_locked_out(&self) -> bool {
-        let is_deed = |(_, entry): &(u64, Entry)| matches!(entry, Entry::Sent(_) | Entry::Answered(_));
-        matches!(self.state, RunState::Ended { exit_code: 7, .. }) && !self.entries.iter().any(is_deed)
+        matches!(self.state, RunState::Ended { exit_code: 7, .. }) && !self.has_changed()
+    }
+
+    /// Whether it has sent a change, or asked a person.
+    pub(crate) fn has_changed(&self) -> bool {
+        self.entries
+            .iter()
+            .any(|(_, entry)| matches!(entry, Entry::Sent(_) | Entry::Answered(_)))
     }
 
     /// Whether it ended well without a change.
     pub(crate) fn only_looked(&self) -> bool {
-        let is_deed = |(_, entry): &(u64, Entry)| matches!(entry, Entry::Sent(_) | Entry::Answered(_));
-        matches!(self.state, RunState::Ended { exit_code: 0, .. }) && !self.entries.iter().any(is_deed)
+        matches!(self.state, RunState::Ended { exit_code: 0, .. }) && !self.has_changed()
     }
 
     /// The acts of which nobody knows whether they were done.

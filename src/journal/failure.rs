@@ -87,6 +87,11 @@ impl RunFailureKind {
         known.unwrap_or(RunFailureKind::Failed)
     }
 
+    /// Whether the run has stopped although nothing went wrong.
+    pub(crate) fn is_pause(self) -> bool {
+        matches!(self, RunFailureKind::Parked | RunFailureKind::Interrupted)
+    }
+
     /// The kind in one word, as reports show it and as the JSON output writes it.
     pub fn word(self) -> &'static str {
         match self {

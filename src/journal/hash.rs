@@ -20,3 +20,8 @@ pub(super) fn read_hash(text: &str) -> Vec<u8> {
         .decode(text.as_bytes())
         .unwrap_or_default()
 }
+
+/// A short name for a text that does not reveal it.
+pub(crate) fn fingerprint(text: &str) -> String {
+    write_hash(&Sha256::digest(text.as_bytes())[..8])
+}

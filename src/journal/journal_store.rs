@@ -41,6 +41,14 @@ pub trait JournalStore {
     }
 }
 
+impl RunJournal {
+    pub(crate) fn entries(&self) -> Result<Vec<Entry>, JournalError> {
+        let mut entries = self.whole().entries(self.name())?;
+        entries.extend(self.unsaved.iter().flatten().cloned());
+        Ok(entries)
+    }
+}
+
 impl JournalStore for RunJournal {
     fn name(&self) -> &str {
         RunJournal::name(self)
@@ -59,7 +67,8 @@ impl JournalStore for RunJournal {
     }
 
     fn past(&self) -> Result<Rc<RunHistory>, JournalError> {
-        let mut past = RunHistory::read(&self.whole().entries(RunJournal::name(self))?);
+        let mut past = RunHistory::read(&self.entries()?);
+        past.is_stored = true;
         past.step_names.clone_from(&self.step_names);
         Ok(past.into())
     }

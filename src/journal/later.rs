@@ -48,7 +48,7 @@ impl Later {
             What::BodyEnded(is_well) => {
                 *is_well || self.goes_on_after(&row.path) || self.cleaned.contains(&row.path)
             }
-            What::BodyBegan | What::CleaningUp => true,
+            What::BodyBegan | What::CleaningUp { .. } => true,
         }
     }
 

@@ -4,12 +4,15 @@
 //! it is shown.
 
 mod account;
+mod aftermath;
+mod archive;
 mod debt;
 mod entry;
 mod error;
 mod event;
 mod exchange;
 mod failure;
+mod gaps;
 mod hash;
 mod heading;
 mod journal_store;
@@ -26,12 +29,15 @@ mod replaying_io;
 mod row;
 mod run_history;
 mod store;
+mod taken_back;
 mod verify;
 mod written;
 
 #[doc(hidden)]
 pub use crate::renamed::journal::*;
 pub use account::{Account, RunState};
+pub(crate) use aftermath::WHOLE_HOST;
+pub(crate) use archive::archive_folder;
 pub use debt::{Debt, DebtKind, OwedCommand, WrittenDebt};
 pub use entry::{
     Answered, BegunAnew, Entry, HandedOver, Marked, Opening, Replied, Reply, Resumption, Sent, Settled,
@@ -39,6 +45,7 @@ pub use entry::{
 pub use error::JournalError;
 pub use event::{Event, EventKind, NO_STEP, NOBODY, StepPlace};
 pub use failure::{RunFailure, RunFailureKind, StepResult};
+pub(crate) use hash::fingerprint;
 pub(crate) use heading::RunHeading;
 pub use journal_store::{JournalStore, MemoryPages};
 pub use journaling_recorder::JournalingRecorder;
@@ -47,8 +54,12 @@ pub use manner::{CaughtBy, FanOut};
 pub use overridden::{OverriddenFinding, WithOverridden};
 pub use record::Record;
 pub use recorder::Recorder;
+pub(crate) use replay::{Progress, Replay};
 pub use replaying_io::{ReplayOutcome, ReplayingIo, Retraced, StillUnknown, Watch};
-pub use run_history::{OpenAct, RunHistory, TakenBack};
+pub(crate) use row::BLOCK_ENDED;
+pub(crate) use row::{RETRY, SKIP, WHAT_NOW};
+pub use run_history::{OpenAct, RunHistory};
 pub use store::{Journal, RunJournal, is_shared, share_file};
+pub use taken_back::TakenBack;
 pub use verify::{SealState, Verification, verify_folder};
 pub use written::WrittenSpan;

@@ -20,6 +20,8 @@ pub(super) struct PendingAnswers {
     /// Answers that a search has passed and nobody has asked for, by their steps.
     passed: HashMap<StepPath, VecDeque<usize>>,
     is_given: Vec<bool>,
+    /// No answer before this row is left.
+    first_left: usize,
     /// The answers in order of time, once that was needed.
     by_time: Option<Vec<usize>>,
 }
@@ -29,6 +31,7 @@ impl PendingAnswers {
         PendingAnswers {
             first: 0,
             searched: 0,
+            first_left: 0,
             passed: HashMap::default(),
             is_given: vec![false; past.rows().len()],
             by_time: None,
@@ -83,11 +86,23 @@ impl PendingAnswers {
 
     pub fn mark_given(&mut self, index: usize) {
         self.is_given[index] = true;
+        let rows = self.past.rows();
+        while rows
+            .get(self.first_left)
+            .is_some_and(|row| self.is_given[self.first_left] || !row.is_answer())
+        {
+            self.first_left += 1;
+        }
     }
 
     /// The answers that were not given yet, in order.
     pub fn iter(&self) -> impl Iterator<Item = &Row> {
-        let rows = self.past.rows().iter().zip(&self.is_given).skip(self.first);
+        let rows = self
+            .past
+            .rows()
+            .iter()
+            .zip(&self.is_given)
+            .skip(self.first.max(self.first_left));
         rows.filter(|(row, is_given)| !**is_given && row.is_answer())
             .map(|(row, _)| &**row)
     }

@@ -8,10 +8,22 @@ use std::time::Duration;
 use foldhash::HashMap;
 
 use super::pending_answers::PendingAnswers;
-use super::row::{OperationKey, Row};
+use super::row::{OperationKey, Row, WHAT_NOW};
 use super::run_history::{DebtName, RunHistory, TellerName};
 use super::{EventKind, StepResult};
-use crate::transport::{Answer, Outcome, Progress, StepPath, TransportError};
+use crate::inventory::NodeName;
+use crate::transport::{Answer, Decision, Outcome, StepPath, TransportError};
+
+/// Where a change stands in relation to the journal of its run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Progress {
+    /// The journal has it, so it is not sent.
+    Replaying,
+    /// It is new, and the journal has later changes: the runbook was edited, or a `finally` has reverted it.
+    Behind,
+    /// It is new.
+    Live,
+}
 
 /// How far a resumed run is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,10 +42,15 @@ pub(super) enum Phase {
 /// The walk depends on nothing but the answers that it gets, and their order.
 /// One answer is given at a time, and the next one only when the walk waits for answers
 /// everywhere; what is not known is held back until nothing known is left.
-pub(super) struct Replay {
-    pub phase: Cell<Phase>,
+pub(crate) struct Replay {
+    pub(super) phase: Cell<Phase>,
     /// Time since the run began.
-    pub now: Cell<Duration>,
+    pub(super) now: Cell<Duration>,
+    /// Whether the walk is in a step that the journal lacks although it has later ones. Such a step runs live, and the
+    /// replay continues after it.
+    is_inserting: Cell<bool>,
+    /// How long such steps have taken.
+    inserted: Cell<Duration>,
     /// The place in the journal behind all that was given, and when the last of that came.
     given: Cell<(usize, Duration)>,
     left: RefCell<PendingAnswers>,
@@ -105,6 +122,8 @@ impl Replay {
         Replay {
             phase: Cell::new(phase),
             now: Cell::new(Duration::ZERO),
+            is_inserting: Cell::new(false),
+            inserted: Cell::default(),
             given: Cell::default(),
             left: RefCell::new(PendingAnswers::new(Rc::clone(&past))),
             waiting: RefCell::default(),
@@ -141,7 +160,7 @@ impl Replay {
     }
 
     /// What is known of a command, when its turn has come; `None` once the run is live for it.
-    pub async fn command(
+    pub(super) async fn command(
         &self,
         key: &OperationKey,
         changes: bool,
@@ -150,7 +169,7 @@ impl Replay {
     }
 
     /// What is known of an answer, when its turn has come; `None` once the run is live for it.
-    pub async fn answer(&self, key: &OperationKey) -> Option<Answer> {
+    pub(super) async fn answer(&self, key: &OperationKey) -> Option<Answer> {
         self.wait_for(Row::answer, key, true).await
     }
 
@@ -159,9 +178,9 @@ impl Replay {
         let rows = self.past.rows();
         if self.is_live() {
             // Past something that is new, as in an edited runbook, guards are measured anew.
-            return known
-                .filter(|(row, _)| rows[*row].is_kept())
-                .map(|(_, what)| what);
+            let (row, what) = known?;
+            self.left.borrow_mut().mark_given(row);
+            return rows[row].is_kept().then_some(what);
         }
         let slot = Rc::new(Slot::default());
         match known {
@@ -186,16 +205,69 @@ impl Replay {
         }
     }
 
-    /// Waits until the run is live, unless the journal has this change.
-    pub async fn begin_change(&self, key: &OperationKey) -> Progress {
-        if self.left.borrow_mut().has(key) || self.is_finished(&key.path, key.node.as_deref()) {
+    /// Waits until the run is live, unless the journal has this change. `words` are the command, or a question's name.
+    pub async fn begin_change(&self, path: &StepPath, node: Option<&NodeName>, words: &str) -> Progress {
+        let key = OperationKey::of(path, node, words);
+        if self.left.borrow_mut().has(&key) || self.is_finished(path, key.node.as_deref()) {
             return Progress::Replaying;
         }
-        self.wait_for(|_| None::<()>, key, true).await;
-        let (left, body) = (self.left.borrow(), key.path.body());
-        match left.iter().any(|row| row.is_weighty() && row.path.is_in(&body)) {
+        self.go_live(path).await;
+        match self.is_inserting() || self.has_changes_left(&path.body()) {
             true => Progress::Behind,
             false => Progress::Live,
+        }
+    }
+
+    /// Waits until the run is live.
+    pub async fn go_live(&self, path: &StepPath) {
+        self.wait_for(|_| None::<()>, &OperationKey::of(path, None, ""), true)
+            .await;
+    }
+
+    /// Whether the walk has yet to reach a change that the journal has of a step or a body.
+    pub fn has_changes_left(&self, path: &StepPath) -> bool {
+        let left = self.left.borrow();
+        left.iter().any(|row| row.is_weighty() && row.path.is_in(path))
+    }
+
+    /// The recorded decision about a failure that the walk has just replayed.
+    pub async fn decision(&self, path: &StepPath, node: Option<&NodeName>) -> Option<Decision> {
+        let key = OperationKey::of(path, node, WHAT_NOW);
+        if !self.left.borrow_mut().has(&key) {
+            return None;
+        }
+        self.wait_for(Row::decision, &key, true).await
+    }
+
+    pub fn begin_insertion(&self) {
+        self.is_inserting.set(true);
+    }
+
+    pub fn is_inserting(&self) -> bool {
+        self.is_inserting.get()
+    }
+
+    /// Lets the inserted step work on the cluster. The time of the replay stands still, since later rows depend on it.
+    pub(super) fn release_insertion(&self) {
+        self.phase.set(Phase::Live);
+        self.wake_all();
+    }
+
+    /// Returns to the replay; `now` is the time of the walk.
+    pub fn end_insertion(&self, now: Duration) {
+        self.is_inserting.set(false);
+        if self.phase.get() == Phase::Live {
+            self.inserted
+                .set(self.inserted.get() + now.saturating_sub(self.now.get()));
+            self.phase.set(Phase::Replaying);
+        }
+    }
+
+    /// How much later an event happens than the walk believes.
+    pub(super) fn delay(&self) -> Duration {
+        match self.is_inserting() {
+            true => self.past.length().saturating_sub(self.now.get()) + self.inserted.get(),
+            false => Duration::ZERO,
         }
     }
 
@@ -287,7 +359,7 @@ impl Replay {
     }
 
     /// Acts of which nobody knows whether they were done, and that the walk has not come to.
-    pub fn open_left(&self) -> Vec<OperationKey> {
+    pub(super) fn open_left(&self) -> Vec<OperationKey> {
         let left = self.left.borrow();
         left.iter()
             .filter(|row| row.is_unsettled())
@@ -298,7 +370,12 @@ impl Replay {
     /// Lets everybody work on the cluster.
     pub fn release_all(&self) {
         self.phase.set(Phase::Live);
-        self.now.set(self.now.get().max(self.past.length()));
+        self.now
+            .set(self.now.get().max(self.past.length()) + self.inserted.get());
+        self.wake_all();
+    }
+
+    fn wake_all(&self) {
         self.held.take().iter().for_each(|one| one.slot.wake());
         self.waiting.take().iter().for_each(|waiting| waiting.slot.wake());
     }
@@ -349,8 +426,16 @@ impl Replay {
     /// Whether an event is a note or the like that comes after the interruption, so that nobody has seen it
     /// yet. It is asked once of each event.
     pub fn is_unseen(&self, what: &EventKind) -> bool {
-        let Some(place) = what.told_by() else {
-            return false;
+        let is_new = |path| {
+            !self.past.aftermath.begun.contains(path)
+                && !self.past.has_ended_well(path)
+                && (self.is_inserting() || self.is_exhausted())
+        };
+        let place = match (what, what.told_by()) {
+            (EventKind::NodesChosen { place, .. }, _) => return is_new(&place.path),
+            (EventKind::NodeStarted { path, .. }, _) => return is_new(path),
+            (_, Some(place)) => place,
+            (_, None) => return false,
         };
         let teller = (place.path.clone(), place.node.clone());
         let known = self.past.count_told(&teller);

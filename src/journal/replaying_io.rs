@@ -16,10 +16,9 @@ use super::run_history::RunHistory;
 use super::written::milliseconds;
 use super::{Entry, Event, EventKind, JournalError, JournalStore, Record};
 use crate::diagnostic::SourceMap;
-use crate::inventory::NodeName;
 use crate::transport::{
-    Answer, Clock, Decision, Failure, Io, Outcome, Person, Progress, Purpose, Question, QuestionKind,
-    Request, Settlement, StepPath, StopRequest, Transport, TransportError,
+    Answer, Clock, Decision, Failure, Io, Outcome, Person, Purpose, Question, QuestionKind, Request,
+    Settlement, StepPath, StopRequest, Transport, TransportError,
 };
 
 /// How long a command may go on once the file that it reads has ended: it may hash a large one.
@@ -32,7 +31,7 @@ pub struct ReplayingIo<'d> {
     io: Io<'d>,
     sources: &'d SourceMap,
     journal: &'d RefCell<dyn JournalStore>,
-    pub(super) replay: Replay,
+    pub(crate) replay: Replay,
     /// The step at which a run from a checkpoint goes live.
     checkpoint: Option<StepPath>,
     /// The time of the clock at which the run went live.
@@ -192,6 +191,11 @@ impl<'d> ReplayingIo<'d> {
     fn advance(&self, may_pass_over: bool) -> Advance {
         match self.replay.phase.get() {
             Phase::Replaying if self.replay.give_next() => Advance::Again,
+            Phase::Replaying if self.replay.is_inserting() => {
+                self.opened_at.set(self.io.clock.now());
+                self.replay.release_insertion();
+                Advance::Again
+            }
             Phase::Replaying if self.unsettled.get() > 0 || !self.replay.open_left().is_empty() => {
                 self.opened_at.set(self.io.clock.now());
                 self.replay.phase.set(Phase::Settling);
@@ -291,7 +295,7 @@ impl<'d> ReplayingIo<'d> {
             return;
         }
         let mut record = Record::of(event, self.sources);
-        record.at_ms = milliseconds::of(event.at + self.since);
+        record.at_ms = milliseconds::of(event.at + self.since + self.replay.delay());
         if let (true, EventKind::Named { value, .. }) = (self.hides_values, &mut record.what) {
             "***".clone_into(value);
         }
@@ -384,11 +388,7 @@ enum Advance {
 #[async_trait(?Send)]
 impl Transport for ReplayingIo<'_> {
     async fn carry_out(&self, request: &Request) -> Result<Outcome, TransportError> {
-        let key = OperationKey {
-            path: request.path.clone(),
-            node: request.node.as_ref().map(|node| node.as_str().to_owned()),
-            words: request.command.as_str().to_owned(),
-        };
+        let key = OperationKey::of(&request.path, request.node.as_ref(), request.command.as_str());
         let acts = request.purpose == Purpose::Act;
         if let Some(known) = self.replay.command(&key, acts).await {
             if matches!(known, Err(TransportError::Unsettled { .. })) {
@@ -418,15 +418,6 @@ impl Transport for ReplayingIo<'_> {
         } else if self.checkpoint.as_ref() == Some(path) && self.replay.is_exhausted() {
             self.go_live();
         }
-    }
-
-    async fn begin_change(&self, path: &StepPath, node: Option<&NodeName>, words: &str) -> Progress {
-        let key = OperationKey {
-            path: path.clone(),
-            node: node.map(ToString::to_string),
-            words: words.to_owned(),
-        };
-        self.replay.begin_change(&key).await
     }
 
     async fn begin_settling(&self, path: &StepPath) {
@@ -461,11 +452,7 @@ impl Transport for ReplayingIo<'_> {
 #[async_trait(?Send)]
 impl Person for ReplayingIo<'_> {
     async fn ask(&self, question: &Question) -> Answer {
-        let key = OperationKey {
-            path: question.path.clone(),
-            node: question.node.as_ref().map(ToString::to_string),
-            words: question.name.clone(),
-        };
+        let key = OperationKey::of(&question.path, question.node.as_ref(), &question.name);
         if let Some(known) = self.replay.answer(&key).await {
             return known;
         }

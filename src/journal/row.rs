@@ -5,7 +5,16 @@ use std::time::Duration;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use super::entry::{Answered, Reply};
-use crate::transport::{Answer, Outcome, StepPath, TransportError};
+use crate::inventory::NodeName;
+use crate::transport::{Answer, Decision, Outcome, StepPath, TransportError};
+
+/// The name of the question after a failed step, and two of its answers. They are a part of the journal's format.
+pub(crate) const WHAT_NOW: &str = "what-now";
+pub(crate) const RETRY: &str = "retry";
+pub(crate) const SKIP: &str = "skip";
+
+/// The cause of a `finally` that no failure has brought about. It is a part of the journal's format.
+pub(crate) const BLOCK_ENDED: &str = "the block ended";
 
 /// One thing that is known.
 #[derive(Debug, Clone)]
@@ -30,7 +39,9 @@ pub(super) enum What {
     /// It ended, well or not.
     BodyEnded(bool),
     /// What a block owes at its end was begun.
-    CleaningUp,
+    CleaningUp {
+        is_after_failure: bool,
+    },
 }
 
 /// A command that was sent.
@@ -85,6 +96,16 @@ pub(super) struct OperationKey {
     pub words: String,
 }
 
+impl OperationKey {
+    pub fn of(path: &StepPath, node: Option<&NodeName>, words: &str) -> OperationKey {
+        OperationKey {
+            path: path.clone(),
+            node: node.map(ToString::to_string),
+            words: words.to_owned(),
+        }
+    }
+}
+
 impl Row {
     /// Whether the same is known at the same place.
     pub fn is_same(&self, other: &Row) -> bool {
@@ -126,7 +147,7 @@ impl Row {
     /// Whether it must not be passed over: an act, or what a person has done. A probe changes nothing.
     pub fn is_weighty(&self) -> bool {
         match &self.what {
-            What::Command(command) => command.acts,
+            What::Command(command) => command.acts && !command.is_skipped,
             What::Answer(answered) => answered.is_deed,
             _ => false,
         }
@@ -158,6 +179,15 @@ impl Row {
         }
     }
 
+    /// What a person has decided about a failed step.
+    pub fn decision(&self) -> Option<Decision> {
+        match &self.what {
+            What::Answer(answered) if answered.answer == SKIP => Some(Decision::Skip),
+            What::Answer(_) => Some(Decision::Retry),
+            _ => None,
+        }
+    }
+
     /// What a person has answered.
     pub fn answer(&self) -> Option<Answer> {
         match &self.what {
@@ -173,7 +203,7 @@ impl What {
         match self {
             What::Command(command) => command.acts && !command.is_skipped,
             What::Answer(answered) => answered.is_deed,
-            What::CleaningUp => true,
+            What::CleaningUp { .. } => true,
             What::BodyBegan | What::BodyEnded(_) => false,
         }
     }

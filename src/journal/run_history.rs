@@ -1,12 +1,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use foldhash::{HashMap, HashSet, HashSetExt};
+use foldhash::{HashMap, HashSet};
 
-use super::entry::{Marked, Replied, Sent, Settled};
+use super::aftermath::{Aftermath, WHOLE_HOST};
+use super::entry::{Answered, Marked, Replied, Sent, Settled};
 use super::later::Later;
-use super::row::{Command, Fate, Row, What, may_run};
-use super::{CaughtBy, Entry, EventKind, Record, StepPlace, StepResult, WrittenSpan};
+use super::row::BLOCK_ENDED;
+use super::row::{Command, Fate, RETRY, Row, SKIP, WHAT_NOW, What, may_run};
+use super::{CaughtBy, DebtKind, Entry, EventKind, Record, StepPlace, StepResult, WrittenSpan};
 use crate::inventory::NodeName;
 use crate::plan::StepNames;
 use crate::transport::StepPath;
@@ -36,6 +38,9 @@ pub struct RunHistory {
     is_resumed: bool,
     /// The names of the steps in paths, where the runbook was edited.
     pub(crate) step_names: StepNames,
+    pub(crate) aftermath: Aftermath,
+    /// Whether the journal outlives the process, so that a person may resume the run much later.
+    pub(crate) is_stored: bool,
 }
 
 /// How many of the latest rows are searched for a path to share.
@@ -69,15 +74,6 @@ pub struct OpenAct {
     pub may_run: Duration,
 }
 
-/// Blocks whose undo or finally has run, so that what they did may be gone.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct TakenBack {
-    /// Whether that is the runbook itself.
-    pub whole: bool,
-    /// The bodies on nodes.
-    pub bodies: Vec<StepPath>,
-}
-
 impl RunHistory {
     /// Whether time has passed in which people may have changed the cluster.
     pub(crate) fn is_resumed(&self) -> bool {
@@ -88,11 +84,13 @@ impl RunHistory {
         path.bodies().any(|body| self.has_ended_well(&body))
     }
 
-    /// The parts of all paths, up to the hooks of services.
+    /// The parts of all paths, up to the hooks of services and the steps that an edit has added.
     pub(crate) fn path_parts(&self) -> impl Iterator<Item = &str> {
-        self.rows
-            .iter()
-            .flat_map(|row| row.path.parts().take_while(|it| !it.starts_with("hooks of ")))
+        self.rows.iter().flat_map(|row| {
+            row.path
+                .parts()
+                .take_while(|it| !it.starts_with("hooks of ") && !StepNames::is_added_name(it))
+        })
     }
 
     /// Whether a step has sent this command.
@@ -142,21 +140,74 @@ impl RunHistory {
             }
             Entry::Settled(settled) => self.take_settled(settled),
             Entry::Marked(marked) => self.take_mark(marked),
-            Entry::BegunAnew(anew) => {
-                let path = StepPath::read(&anew.path);
-                self.rows.retain(|row| !row.path.is_in(&path));
-                self.ended_well.retain(|body| !body.is_in(&path));
-                // What belongs to no step has no path.
-                self.debts
-                    .retain(|(at, ..), _| at.as_str().is_empty() || !at.is_in(&path));
-                self.told.retain(|(at, _), _| !at.is_in(&path));
+            Entry::BegunAnew(anew) => self.begin_anew(&StepPath::read(&anew.path)),
+        }
+    }
+
+    /// Forgets all that was done in a step or a body.
+    pub(crate) fn begin_anew(&mut self, path: &StepPath) {
+        self.rows.retain(|row| !row.path.is_in(path));
+        self.ended_well.retain(|body| !body.is_in(path));
+        // What belongs to no step has no path.
+        self.debts
+            .retain(|(at, ..), _| at.as_str().is_empty() || !at.is_in(path));
+        self.told.retain(|(at, _), _| !at.is_in(path));
+        self.aftermath.begun_anew.insert(path.clone());
+        if path.is_cleanup() {
+            // Nothing follows the failure any more, so its step is tried again.
+            self.forget_what_nothing_followed();
+        }
+    }
+
+    /// Whether a body has ended for good: well, or badly in a run that continued.
+    pub(crate) fn is_over(&self, body: &StepPath) -> bool {
+        self.over.contains(body)
+    }
+
+    /// Whether a host has begun a body of this step and not finished it.
+    pub(crate) fn is_unfinished(&self, step: &StepPath) -> bool {
+        let mut bodies = self.rows.iter().filter(|row| row.what == What::BodyBegan);
+        bodies.any(|row| row.path.is_in(step) && !self.ended_well.contains(&row.path))
+    }
+
+    /// The changes that were made, each with its node.
+    pub(crate) fn changes(&self) -> impl Iterator<Item = (&StepPath, Option<&String>)> {
+        let rows = self.rows.iter().filter(|row| row.is_weighty());
+        rows.map(|row| (&row.path, row.node()))
+    }
+
+    /// A host whose service may be down must come first in a resume, so the order that chose it stays.
+    fn keep_order(&mut self) {
+        let latest = self
+            .rows
+            .iter_mut()
+            .rev()
+            .filter(|row| row.path.keyword() == "on");
+        for row in latest.take_while(|row| !row.is_kept()) {
+            if let What::Command(command) = &mut Arc::make_mut(row).what {
+                command.is_kept = true;
             }
         }
     }
 
+    fn leave_out(&mut self, node: &str) {
+        let is_open = |row: &Arc<Row>| {
+            row.path
+                .bodies()
+                .next()
+                .is_some_and(|body| body.node() == Some(node))
+                && matches!(&row.what, What::Command(command) if command.fate == Fate::Unsettled)
+        };
+        self.rows.retain(|row| !is_open(row));
+        self.forget_what_nothing_followed();
+        let ended = self.over.iter().filter(|body| body.node() == Some(node));
+        let left_out = self.aftermath.left_out.entry(NodeName::from(node));
+        left_out.or_insert_with(|| ended.cloned().collect());
+    }
+
     fn add(&mut self, order: usize, at: u64, path: &str, what: What) {
         self.last_at = self.last_at.max(at);
-        if StepPath::is_comparing(path) {
+        if StepPath::is_repair(path) {
             return;
         }
         let mut recent = self.rows.iter().rev().take(RECENT_ROWS);
@@ -194,6 +245,7 @@ impl RunHistory {
     fn take_record(&mut self, order: usize, record: &Record) {
         let at = record.at_ms;
         self.last_at = self.last_at.max(at);
+        self.aftermath.take(record);
         if let Some(place) = record.what.told_by() {
             let teller = (place.path.clone(), place.node.clone());
             *self.told.entry(teller).or_default() += 1;
@@ -209,8 +261,14 @@ impl RunHistory {
                 }
                 self.add(order, at, path.as_str(), What::BodyEnded(is_well));
             }
-            EventKind::CleaningUp { place, .. } => {
-                self.add(order, at, place.path.as_str(), What::CleaningUp);
+            EventKind::CleaningUp { place, why, .. } => {
+                let is_after_failure = why != BLOCK_ENDED;
+                self.add(
+                    order,
+                    at,
+                    place.path.as_str(),
+                    What::CleaningUp { is_after_failure },
+                );
             }
             EventKind::StepEnded { place, result, .. } => {
                 self.take_judgement(place, *result == StepResult::Done);
@@ -231,6 +289,30 @@ impl RunHistory {
                     debt.is_settled,
                 );
                 *self.debts.entry(name).or_default() += 1;
+                if debt.kind == DebtKind::MaybeStopped {
+                    self.keep_order();
+                }
+            }
+            // A resume follows a retry or a skip. After `undo` and `stop` it asks again.
+            EventKind::Answered {
+                place, name, answer, ..
+            } if name == WHAT_NOW && [RETRY, SKIP].contains(&answer.as_str()) => {
+                let mut failed = self.rows.iter().rev().filter(|row| row.path == place.path);
+                let is_kept = failed
+                    .next()
+                    .is_some_and(|row| matches!(&row.what, What::Command(it) if it.is_kept && !it.acts));
+                let decided = Answered {
+                    at_ms: at,
+                    path: place.path.as_str().to_owned(),
+                    name: name.clone(),
+                    text: String::new(),
+                    node: place.node.as_ref().map(ToString::to_string),
+                    is_deed: false,
+                    // A yes is never forgotten, and neither is the failed value that it belongs to.
+                    answer: if is_kept && answer == RETRY { "yes" } else { answer }.to_owned(),
+                    why: None,
+                };
+                self.add(order, at, place.path.as_str(), What::Answer(decided));
             }
             EventKind::RunEnded { exit_code, .. } => self.exit_code = Some(*exit_code),
             _ => {}
@@ -270,6 +352,9 @@ impl RunHistory {
     }
 
     fn take_sent(&mut self, order: usize, sent: &Sent) {
+        if let Some(node) = &sent.node {
+            self.aftermath.take_change(node);
+        }
         let command = Command {
             node: sent.node.clone(),
             command: sent.command.clone(),
@@ -335,6 +420,9 @@ impl RunHistory {
     }
 
     fn take_mark(&mut self, marked: &Marked) {
+        if let (WHOLE_HOST, Some(node)) = (marked.path.as_str(), &marked.node) {
+            return self.leave_out(node);
+        }
         let mark = Mark {
             path: StepPath::read(&marked.path),
             node: marked.node.clone(),
@@ -361,7 +449,7 @@ impl RunHistory {
             let rows = self.rows.iter().filter(|row| is_it(&row.what));
             rows.flat_map(|row| row.bodies.iter().cloned()).collect()
         };
-        let cleaned = bodies_of(|what| matches!(what, What::CleaningUp));
+        let cleaned = bodies_of(|what| matches!(what, What::CleaningUp { .. }));
         let mut later = Later::new(cleaned, bodies_of(What::is_deed));
         let mut kept = Vec::with_capacity(self.rows.len());
         self.is_pruned = true;
@@ -440,47 +528,13 @@ impl RunHistory {
         self.rows.iter().filter(is_done).count()
     }
 
-    /// The blocks whose undo or finally has run to its end after something went wrong.
-    pub fn taken_back(&self) -> TakenBack {
-        let mut found = TakenBack::default();
-        let mut ended: HashSet<StepPath> = HashSet::new();
-        for row in &self.rows {
-            match row.what {
-                What::BodyEnded(false) if !self.over.contains(&row.path) => {
-                    ended.insert(row.path.clone());
-                }
-                What::BodyEnded(_) | What::BodyBegan => {
-                    ended.remove(&row.path);
-                }
-                _ => {}
-            }
-        }
-        for row in self
-            .rows
-            .iter()
-            .filter(|row| matches!(row.what, What::CleaningUp))
-        {
-            let outermost = row.bodies.iter().find(|body| ended.contains(*body)).cloned();
-            match outermost {
-                Some(body) if !found.bodies.contains(&body) => found.bodies.push(body),
-                Some(_) => {}
-                None if row.bodies.iter().any(|body| self.over.contains(body)) => {}
-                None => {
-                    found.whole |=
-                        self.exit_code.is_some_and(|code| code != 0) && row.path.body() == StepPath::default()
-                }
-            }
-        }
-        found
-    }
-
     /// All that is known, in the order in which it came.
     pub(super) fn rows(&self) -> &[Arc<Row>] {
         &self.rows
     }
 
     /// Whether it is written that a body has ended well.
-    pub(super) fn has_ended_well(&self, body: &StepPath) -> bool {
+    pub(crate) fn has_ended_well(&self, body: &StepPath) -> bool {
         self.ended_well.contains(body)
     }
 
@@ -490,7 +544,7 @@ impl RunHistory {
     }
 
     /// How many notes and the like are written down of this step.
-    pub(super) fn count_told(&self, teller: &TellerName) -> usize {
+    pub(crate) fn count_told(&self, teller: &TellerName) -> usize {
         self.told.get(teller).copied().unwrap_or_default()
     }
 

@@ -341,6 +341,8 @@ pub struct RunJournal {
     is_synced: bool,
     /// For a resume of an edited runbook.
     pub(crate) step_names: crate::plan::StepNames,
+    /// The entries of a dry run, which never reach the file.
+    pub(crate) unsaved: Option<Vec<Entry>>,
 }
 
 /// An entry that is not written yet.
@@ -388,6 +390,7 @@ impl RunJournal {
             pending: Vec::new(),
             is_synced: false,
             step_names: Default::default(),
+            unsaved: None,
         }
     }
 
@@ -408,6 +411,9 @@ impl RunJournal {
 
     /// Adds an entry; it is written with the next [`RunJournal::commit`].
     pub fn push(&mut self, entry: &Entry) {
+        if let Some(unsaved) = &mut self.unsaved {
+            return unsaved.push(entry.clone());
+        }
         let files = find_files(&self.journal.folder, &self.name, entry);
         let pending = Pending::of(entry, &files, &self.last);
         self.last = pending.hash;
@@ -421,7 +427,7 @@ impl RunJournal {
     ///
     /// [`JournalError::NotWritten`] when that is not possible; what waits goes on waiting.
     pub fn commit(&mut self, is_synced: bool) -> Result<(), JournalError> {
-        if self.pending.is_empty() && self.is_synced >= is_synced {
+        if self.unsaved.is_some() || (self.pending.is_empty() && self.is_synced >= is_synced) {
             return Ok(());
         }
         let written = self.write(is_synced);
@@ -454,7 +460,11 @@ impl RunJournal {
     /// [`JournalError::NotWritten`] when that is not possible.
     pub fn close(mut self) -> Result<(), JournalError> {
         self.commit(true)?;
-        self.journal.seal()
+        if self.unsaved.is_some() {
+            Ok(())
+        } else {
+            self.journal.seal()
+        }
     }
 }
 
@@ -494,7 +504,7 @@ fn is_of_network(kind: FsType) -> bool {
 
 /// Makes the folder and an empty file, which nobody else can read; a folder that is there already
 /// and may be written by its group is shared by it, and so is the file.
-fn prepare_folder(folder: &Path) -> std::io::Result<()> {
+pub(super) fn prepare_folder(folder: &Path) -> std::io::Result<()> {
     DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
     let path = folder.join(FILE);
     if !path.exists() {

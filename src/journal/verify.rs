@@ -1,19 +1,20 @@
 use std::fs::{self, OpenOptions};
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::error::describe_io;
+use super::gaps::{Gaps, read_gaps};
 use super::hash::{Hash, link, read_hash, write_hash};
 use super::kept_file::{digest, output_folder_of, read_files};
 use super::store::{FILE, FORM, Journal, TABLES, describe, describe_check, share_file};
 use super::{Entry, EventKind, JournalError, Record};
 
 /// The file beside the journal that says how it was left.
-const SEAL: &str = "journal.seal";
+pub(super) const SEAL: &str = "journal.seal";
 
 /// How the journal was left when a run had ended and nobody else wrote to it.
 #[derive(Serialize, Deserialize)]
@@ -116,8 +117,6 @@ impl Journal {
             let asked = format!("SELECT count(*) FROM {table}");
             self.connection.query_row(&asked, [], |row| row.get(0))
         };
-        let counted = || Ok((count("run")? as usize, count("entry")? as usize));
-        let (runs, entries) = counted().map_err(|error| failed(describe(&error)))?;
         let busy: rusqlite::Result<i64> =
             self.connection
                 .query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |row| row.get(0));
@@ -125,8 +124,18 @@ impl Journal {
             return Ok(());
         }
         let (file, seal) = (folder.join(FILE), folder.join(SEAL));
+        // Both read the whole file.
+        let (digested, counted) = std::thread::scope(|scope| {
+            let digested = scope.spawn(|| digest(&file));
+            let counted = count("run").and_then(|runs| Ok((runs as usize, count("entry")? as usize)));
+            (digested.join().expect("hashing does not panic"), counted)
+        });
+        let (runs, entries) = counted.map_err(|error| failed(describe(&error)))?;
+        if is_written_to(&file) {
+            return Ok(());
+        }
         let write = || -> std::io::Result<()> {
-            let (size_bytes, sha256) = digest(&file)?;
+            let (size_bytes, sha256) = digested?;
             let seal_text = serde_json::to_string(&Seal {
                 size_bytes,
                 sha256,
@@ -157,14 +166,14 @@ impl Journal {
         // What a run writes from now on makes the seal an old one, and no false one.
         let seal = fs::read_to_string(self.folder.join(SEAL)).ok();
         self.verify_database(&mut found);
-        let mut before: Option<String> = None;
+        let (mut before, gaps): (Option<String>, _) = (None, read_gaps(&self.folder));
         for run in self.runs()? {
             found.runs += 1;
             // A run that came from elsewhere follows one that is elsewhere.
             let is_imported = self.is_imported(&run);
             let expected = match is_imported {
                 true => None,
-                false => Some(before.as_deref()),
+                false => Some((before.as_deref(), &gaps)),
             };
             before = self.verify_run(&run, expected, &mut found);
             self.verify_files(&run, is_imported, &mut found);
@@ -230,7 +239,7 @@ impl Journal {
     fn verify_run(
         &self,
         run: &str,
-        before: Option<Option<&str>>,
+        before: Option<(Option<&str>, &Gaps)>,
         found: &mut Verification,
     ) -> Option<String> {
         let bodies = match self.bodies(run) {
@@ -254,7 +263,11 @@ impl Journal {
             first.get_or_insert_with(|| write_hash(hash));
             match self.read_entry(body) {
                 Ok(Entry::Opened(opening)) if number == 0 => {
-                    if opening.run != run || before.is_some_and(|before| opening.after.as_deref() != before) {
+                    let follows = before.is_none_or(|(before, gaps)| {
+                        opening.after.as_deref() == before
+                            || gaps.contains(&(opening.after.clone(), before.map(str::to_owned)))
+                    });
+                    if opening.run != run || !follows {
                         found.faults.push(format!(
                             "run {run}: a run before it is missing, or its name was altered"
                         ));
@@ -349,17 +362,14 @@ impl Journal {
                 found.runs, found.entries, left.runs, left.entries
             ));
         }
-        let mut log: PathBuf = file.clone();
-        log.as_mut_os_string().push("-wal");
-        let is_written_to = || log.metadata().is_ok_and(|entry| entry.len() > 0);
         // A run that was broken off since then has left no seal of its own.
-        if is_written_to() || (left.runs, left.entries) != (found.runs, found.entries) {
+        if is_written_to(&file) || (left.runs, left.entries) != (found.runs, found.entries) {
             return Ok(());
         }
         let (size_bytes, sha256) = digest(&file).map_err(|error| self.damaged(&describe_io(&error)))?;
         let is_same = left.size_bytes == size_bytes && read_hash(&left.sha256) == read_hash(&sha256);
         let is_seal_left = fs::read_to_string(&path).is_ok_and(|now| now == text);
-        if !is_same && (is_written_to() || !is_seal_left) {
+        if !is_same && (is_written_to(&file) || !is_seal_left) {
             // A run has written meanwhile.
             return Ok(());
         }
@@ -382,4 +392,11 @@ fn is_end(entry: &Entry) -> bool {
             ..
         })
     )
+}
+
+/// Whether the write-ahead log has entries that the file lacks.
+fn is_written_to(file: &Path) -> bool {
+    file.with_file_name(format!("{FILE}-wal"))
+        .metadata()
+        .is_ok_and(|it| it.len() > 0)
 }

@@ -110,7 +110,7 @@ impl Holder {
 }
 
 /// A text as part of one line, without what a terminal would obey.
-fn plain(text: &str) -> String {
+pub(super) fn plain(text: &str) -> String {
     let is_odd = |letter: &char| {
         letter.is_control()
             || matches!(*letter, '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')

@@ -16,6 +16,7 @@ mod held;
 mod holder;
 mod hosts;
 mod nodes;
+mod notice;
 #[cfg(test)]
 mod program_tests;
 mod seat;
@@ -30,6 +31,7 @@ pub use held::{Claim, MaintenanceLock, Taken, is_of_lock, seat_limit};
 pub use holder::{Holder, HolderKind};
 pub(crate) use hosts::HostLocks;
 pub use nodes::NodeSeats;
+pub(crate) use notice::{DONE, FORGOTTEN, Notice, NoticeBoard, Notices, RUNNING};
 pub use seat::{Action, Age, Reply, Seats};
 pub use survey::Sighting;
 pub(crate) use survey::find_holder;

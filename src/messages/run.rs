@@ -16,6 +16,8 @@ messages! {
     output_differs(command, pattern) = "the output of `{command}` does not match /{pattern}/";
     time_is_over() = "the time limit of `within` is over, so nothing more is started";
 
+    brought_back(service) = "the run ends early, so it starts {service} again first";
+
     guard_does_not_hold(guard, why) = "`{guard}` does not hold: {why}";
     counts_as_failed(guard, why) = "`{guard}` cannot be measured, so it counts as failed: {why}";
     holds_for(length) = "holds for {length} of";
@@ -31,7 +33,8 @@ messages! {
     not_a_batch_size(value) = "{value} is not a size of a batch: write a count or a percentage";
     unknown_order(fact, why) = "`{fact}` decides which node is last, and it could not be read: {why}";
     done_too_early(nodes, fact) = "{nodes} is `{fact}` now and should be last, but is already done";
-    change_last(nodes, fact) = "{nodes} is not done yet; make one of these `{fact}` first, or work on these nodes alone in a new run";
+    change_last(nodes, fact) = "{nodes} is not done yet; make one of these `{fact}` first, or continue with --override leader-done=WHY";
+    leads_early(nodes, fact) = "{nodes} is `{fact}` now and is already done; the others follow in their order";
     limit_skips_step(nodes) = "the selected hosts need a step on {nodes}, which the limit leaves out";
     widen_limit(nodes) = "include {nodes} in the limit; --override limit-skips-step=WHY skips the step";
     limit_breaks_order(nodes, fact, others) = "{nodes} is `{fact}` and must come last, but the limit leaves out {others}";

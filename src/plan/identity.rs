@@ -15,6 +15,17 @@ pub(crate) struct StepNames {
     names: HashMap<StepId, String>,
     /// The steps that were not in the runbook when the run began.
     added: HashSet<StepId>,
+    /// The steps that the latest edit has added, and those that it has removed, each with the names around it.
+    pub latest: HashSet<StepId>,
+    pub removed: Vec<Vec<String>>,
+}
+
+/// One edit of a runbook.
+pub(crate) struct Edit<'e> {
+    /// Counts the edits of the run.
+    pub number: usize,
+    /// Whether the run had stopped in the step with these names.
+    pub is_unfinished: &'e dyn Fn(&[String]) -> bool,
 }
 
 impl StepNames {
@@ -28,6 +39,14 @@ impl StepNames {
         names.collect()
     }
 
+    /// Whether a part of a path names a step that an edit has added.
+    pub fn is_added_name(part: &str) -> bool {
+        let number = part
+            .rsplit_once(" (edit ")
+            .and_then(|(_, rest)| rest.strip_suffix(')'));
+        number.is_some_and(|it| it.parse::<usize>().is_ok())
+    }
+
     pub fn is_added(&self, step: &Step) -> bool {
         self.added.contains(&step.id)
     }
@@ -39,33 +58,48 @@ impl StepNames {
         blocks.flat_map(|block| self.of_block(block)).collect()
     }
 
-    /// The names for `new`, if these are the names of `old`. `edit` counts the edits of the run.
-    pub fn after_edit(&self, old: &Plan, new: &Plan, edit: usize) -> StepNames {
+    /// The names for `new`, if these are the names of `old`.
+    pub fn after_edit(&self, old: &Plan, new: &Plan, edit: &Edit<'_>) -> StepNames {
         let mut next = StepNames::default();
-        self.carry_over(&old.steps, &new.steps, edit, &mut next);
+        self.carry_over((&old.steps, &new.steps), &[], edit, &mut next);
         next
     }
 
-    fn carry_over(&self, old: &[Step], new: &[Step], edit: usize, next: &mut StepNames) {
+    fn carry_over(
+        &self,
+        (old, new): (&[Step], &[Step]),
+        around: &[String],
+        edit: &Edit<'_>,
+        next: &mut StepNames,
+    ) {
         let (old_names, plain) = (self.of_block(old), StepNames::default().of_block(new));
-        for ((step, former), plain) in new.iter().zip(match_steps(old, new)).zip(plain) {
+        let names_of = |former: usize| [around, &old_names[former..=former]].concat();
+        let matches = match_steps(old, new, &|former| (edit.is_unfinished)(&names_of(former)));
+        next.removed.extend(
+            (0..old.len())
+                .filter(|it| !matches.contains(&Some(*it)))
+                .map(names_of),
+        );
+        for ((step, former), plain) in new.iter().zip(matches).zip(plain) {
             let Some(former) = former else {
                 // A name of its own keeps it from taking the results of a step that was deleted.
-                next.names.insert(step.id, format!("{plain} (edit {edit})"));
+                next.names
+                    .insert(step.id, format!("{plain} (edit {})", edit.number));
                 next.added.insert(step.id);
+                next.latest.insert(step.id);
                 continue;
             };
             next.names.insert(step.id, old_names[former].clone());
             next.added.extend(self.is_added(&old[former]).then_some(step.id));
-            for (old, new) in old[former].kind.bodies().into_iter().zip(step.kind.bodies()) {
-                self.carry_over(old, new, edit, next);
+            for bodies in old[former].kind.bodies().into_iter().zip(step.kind.bodies()) {
+                self.carry_over(bodies, &names_of(former), edit, next);
             }
         }
     }
 }
 
 /// For each new step of a block, the place of the old step that it is.
-fn match_steps(old: &[Step], new: &[Step]) -> Vec<Option<usize>> {
+fn match_steps(old: &[Step], new: &[Step], is_unfinished: &dyn Fn(usize) -> bool) -> Vec<Option<usize>> {
     let [old_texts, new_texts] = [old, new].map(|steps| Vec::from_iter(steps.iter().map(whole_text)));
     let mut found = vec![None; new.len()];
     for operation in capture_diff_slices(Algorithm::Myers, &old_texts, &new_texts) {
@@ -77,7 +111,15 @@ fn match_steps(old: &[Step], new: &[Step]) -> Vec<Option<usize>> {
     }
     let is_moved = |former: usize, place: usize| old_texts[former] == new_texts[place];
     let is_edited = |former: usize, place: usize| is_edit_of(&old[former], &new[place]);
-    for is_same in [&is_moved as &dyn Fn(usize, usize) -> bool, &is_edited] {
+    // Whoever rewrites the block that has failed corrects it.
+    let is_corrected = |former: usize, place: usize| {
+        identify_step(&old[former].kind) == identify_step(&new[place].kind) && is_unfinished(former)
+    };
+    for is_same in [
+        &is_moved as &dyn Fn(usize, usize) -> bool,
+        &is_edited,
+        &is_corrected,
+    ] {
         let taken: HashSet<usize> = found.iter().flatten().copied().collect();
         let deleted: Vec<usize> = (0..old.len()).filter(|it| !taken.contains(it)).collect();
         let added: Vec<usize> = (0..new.len()).filter(|it| found[*it].is_none()).collect();

@@ -7,6 +7,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use super::step::{OnStep, Plan, Step, StepId, StepKind, steps_within};
+use crate::diagnostic::Spanned;
 use crate::inventory::{NodeName, NodeSet};
 use crate::syntax::{ServiceAction, SimpleWord};
 
@@ -179,6 +180,18 @@ impl Plan {
     /// order itself.
     pub(crate) fn needs_whole_order(&self, on: &OnStep) -> bool {
         !self.program.reads_limit() && self.changes_node(&on.body)
+    }
+
+    /// Whether the run must stop when a finished node becomes the holder of `fact`: the block may install a new version,
+    /// and the module of the fact cares about the order of versions.
+    pub(crate) fn has_strict_order(&self, module: &str, fact: &Spanned<String>, on: &OnStep) -> bool {
+        let fact = self.program.fact(module, &fact.node);
+        let cares = fact.is_some_and(|it| {
+            self.program
+                .guard(&it.module, "upgrade-in-order")
+                .is_some_and(|guard| guard.module == it.module)
+        });
+        cares && self.changes_node(&on.body)
     }
 
     fn changes_node(&self, steps: &[Step]) -> bool {

@@ -18,7 +18,7 @@ mod step;
 pub use build::{build_outline, build_plan, lay_out_plan};
 pub use error::PlanError;
 pub(crate) use forecast::{Forecast, PlannedChange, forecast};
-pub(crate) use identity::StepNames;
+pub(crate) use identity::{Edit, StepNames};
 pub(crate) use limit::{LIMIT_ORDER, LIMIT_SKIPS_STEP, LimitRule, NodeLimit};
 pub use order::{DEFAULT_FAN_OUT, batches, domain_of, order_services};
 pub use outline::{PathParts, describe_step, describe_test, describe_undo, identify_step};

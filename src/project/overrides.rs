@@ -16,6 +16,7 @@ const RUN_FINDINGS: &[&str] = &[
     OWN_MACHINE,
     crate::run::CRASH_LOOP,
     crate::run::STATE_DIFFERS,
+    crate::run::LEADER_DONE,
     INSTALLATION,
     crate::plan::LIMIT_ORDER,
     crate::plan::LIMIT_SKIPS_STEP,

@@ -154,7 +154,7 @@ impl BaselineResult {
             *allowed.entry(act).or_default() += 1;
         }
         let acts = done.iter().map(|(act, _)| &**act);
-        acts.filter(|act| !crate::transport::StepPath::is_comparing(act.path.as_str()))
+        acts.filter(|act| !crate::transport::StepPath::is_repair(act.path.as_str()))
             .find(|act| {
                 // A `retry` asks for its repetitions.
                 let left = allowed.entry(act).or_insert(isize::from(act.path.is_retried()));

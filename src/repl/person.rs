@@ -13,7 +13,8 @@ use crate::inventory::NodeName;
 use crate::messages;
 use crate::report::neutralise_text;
 use crate::transport::{
-    Answer, Decision, Failure, Person, Question, QuestionKind, Terminal, read_answer, write_question,
+    Answer, CHOICES_EXPLAINED, Decision, Failure, Person, Question, QuestionKind, Reaction, Terminal,
+    describe_failed_step, read_answer, write_question,
 };
 
 /// How often an answer that is none is asked for again.
@@ -22,13 +23,6 @@ const ATTEMPTS: usize = 3;
 /// Shown after a manual step that does nothing in a simulation.
 const UNCHANGED: &str = "the simulated cluster is unchanged; to simulate the step, write `rehearsed as \"simulate power-on\"`, \
      or what else it does, after its text";
-
-/// What can be decided about a step that failed.
-const WORDS: &str = "  retry  repeats the step
-  skip   skips this node (without a node: this step) and continues
-  shell  opens a shell on the node, and asks again
-  undo   starts nothing more, and undoes what the statement did
-  stop   starts nothing more, and leaves everything as it is";
 
 /// The person at the prompt.
 #[derive(Clone)]
@@ -128,19 +122,11 @@ impl Person for PromptPerson {
 
     async fn decide(&self, failure: &Failure) -> Option<Decision> {
         let _turn = self.terminal.take().await;
-        let place = failure
-            .node
-            .as_ref()
-            .map_or_else(String::new, |node| format!("{node}: "));
-        let warning = match failure.is_unknown {
-            true => "\nit may have happened anyway: check before you try again",
-            false => "",
-        };
         let choices = match failure.node {
             Some(_) => "retry, skip this node, shell, undo, stop? ",
             None => "retry, skip, undo, stop? ",
         };
-        let mut question = format!("{place}{}{warning}\n{choices}", failure.message);
+        let mut question = format!("{}\n{choices}", describe_failed_step(failure));
         let decision = loop {
             let read = self.put(&question).await;
             question = choices.to_owned();
@@ -149,20 +135,11 @@ impl Person for PromptPerson {
                 Read::Interrupted => break Decision::Stop,
                 Read::End => return None,
             };
-            break match (line.trim().to_lowercase().as_str(), &failure.node) {
-                ("retry" | "r", _) => Decision::Retry,
-                ("skip" | "s", _) => Decision::Skip,
-                ("undo" | "u", _) => Decision::Undo,
-                ("stop" | "no" | "q", _) => Decision::Stop,
-                ("shell" | "sh", Some(node)) => {
-                    self.open_shell(node).await;
-                    continue;
-                }
-                _ => {
-                    say!("{WORDS}");
-                    continue;
-                }
-            };
+            match Reaction::read(&line, failure) {
+                Reaction::Decided(decision) => break decision,
+                Reaction::Shell(node) => self.open_shell(node).await,
+                Reaction::Other => say!("{CHOICES_EXPLAINED}"),
+            }
         };
         if decision == Decision::Skip {
             self.has_skipped.set(true);

@@ -42,7 +42,7 @@ pub enum NodeState {
     Failed,
     /// It cannot be told, or it was in hand when the run broke off.
     Unknown,
-    /// It was in hand when the run broke off, and what became of each act on it was found out since.
+    /// The run parked or was interrupted on it, and the outcome of each step is known.
     Begun,
     /// It was never begun.
     NotReached,
@@ -427,6 +427,7 @@ fn state_of(result: &StepResult) -> NodeState {
             kind: RunFailureKind::Unknown,
             ..
         }) => NodeState::Unknown,
+        StepResult::RunFailure(failure) if failure.kind.is_pause() => NodeState::Begun,
         StepResult::RunFailure(_) => NodeState::Failed,
         StepResult::NotReached => NodeState::NotReached,
     }

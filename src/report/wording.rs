@@ -173,6 +173,7 @@ pub(super) fn write_step(place: &StepPlace, what: &str, command: Option<String>)
 pub(super) fn failure_mark(failure: &RunFailure) -> Mark {
     match failure.kind {
         RunFailureKind::Unknown => Mark::Unknown,
+        kind if kind.is_pause() => Mark::Passed,
         _ => Mark::Bad,
     }
 }
@@ -194,6 +195,7 @@ pub(super) fn describe_end(
             let was_told = told.contains(&(failure.message.clone(), Some(node.clone())));
             let word = match failure.kind {
                 kind @ (RunFailureKind::Unknown | RunFailureKind::Refused) => kind.word(),
+                kind if kind.is_pause() => kind.word(),
                 RunFailureKind::Locked => "not begun",
                 _ => "failed",
             };

@@ -81,7 +81,7 @@ impl Executor<'_> {
         call: &CommandCall,
     ) -> StepOutcome {
         let act = match self.prepare(context, step, call).await {
-            Err(interrupt) if self.options.dry_run && self.has_held_back() => {
+            Err(interrupt) if self.is_dry_run() && self.has_held_back() => {
                 // A value in it is not known yet: shown as such.
                 let command = match &call.command.node {
                     Expression::Text(template) => self
@@ -247,9 +247,14 @@ impl Executor<'_> {
             }
         };
         let command = Some(act.command.to_string());
-        if act.purpose == Purpose::Act || (self.options.dry_run && act.output_file.is_some()) {
+        if act.purpose == Purpose::Act || (self.is_dry_run() && act.output_file.is_some()) {
+            self.leave_out(context)?;
             self.check_deadline(context)?;
-            if self.options.dry_run {
+            let effect = (act.command.kind != CommandKind::Plain).then_some(&act.settles);
+            self.compare_before_change(context, act.command.as_str(), effect)
+                .await?;
+            self.state.borrow_mut().has_changed = true;
+            if self.is_dry_run() {
                 self.state.borrow_mut().held_back = true;
                 self.record(EventKind::HeldBack {
                     place,
@@ -260,10 +265,6 @@ impl Executor<'_> {
                     self.preview(context, act, preview).await;
                 }
                 return Ok(None);
-            }
-            // Starts and stops look at the state themselves.
-            if act.command.kind == CommandKind::Plain {
-                self.compare_stopped(context, act.command.as_str()).await?;
             }
             if self.options.step {
                 self.ask_first(context, act).await?;
@@ -312,8 +313,12 @@ impl Executor<'_> {
             replied,
             Ok(_) | Err(TransportError::Unknown { .. } | TransportError::Settled)
         );
+        let is_marked = replied == Err(TransportError::Settled) && !self.is_replaying();
         let judged = self.judge_reply(context, act, replied);
         let result = match &judged {
+            Ok(_) if is_marked => {
+                StepResult::Skipped("it was not sent, because it is marked or settled".to_owned())
+            }
             Ok(_) | Err(Interrupt::Skipped(_) | Interrupt::GivenUp(_)) => StepResult::Done,
             Err(Interrupt::RunFailure(failure)) => StepResult::RunFailure((**failure).clone()),
         };
@@ -428,8 +433,7 @@ impl Executor<'_> {
     pub(super) fn check_deadline(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
         match context.deadline {
             Some(deadline) if self.now() >= deadline => {
-                let message = messages::time_is_over();
-                Err(context.fail(RunFailureKind::Failed, message))
+                Err(self.out_of_time(context, messages::time_is_over()))
             }
             _ => Ok(()),
         }

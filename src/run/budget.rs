@@ -28,7 +28,7 @@ impl Executor<'_> {
         let Some(budget) = &target.service.budget else {
             return Ok(());
         };
-        if !self.options.has_tokens() || (self.options.dry_run && self.has_held_back()) {
+        if !self.options.has_tokens() || (self.is_dry_run() && self.has_held_back()) {
             return Ok(());
         }
         let (loss, counted) = self.count_loss(context, budget, target, Some(node)).await?;
@@ -377,6 +377,14 @@ impl Executor<'_> {
                     None => continue,
                 },
             };
+            // Some systems do not list a member that a failed restart has left down.
+            let failed = self.failed_stops(&context.further("its own work")).await;
+            if counted.blind.is_none()
+                && counted.named.is_within(&group)
+                && failed.iter().any(|it| it.is_same_service(&target))
+            {
+                continue;
+            }
             let cure = match (&counted.blind, group.is_within(&counted.named)) {
                 (Some(_), _)
                     if self
@@ -450,7 +458,7 @@ impl Executor<'_> {
                 .cloned()
                 .unwrap_or_default()
         };
-        if self.options.dry_run {
+        if self.is_dry_run() {
             return;
         }
         let (group, node) = (group.to_owned(), node.clone());

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use crate::journal::{
-    CaughtBy, Debt, DebtKind, EventKind, OwedCommand, RunFailure, RunFailureKind, StepPlace,
+    BLOCK_ENDED, CaughtBy, Debt, DebtKind, EventKind, OwedCommand, RunFailure, RunFailureKind, StepPlace,
 };
 use crate::messages;
 use crate::plan::{Step, describe_step, describe_undo};
@@ -42,7 +42,7 @@ pub(super) struct Cleanup {
 /// An `undo` or `finally` that a session remembers.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Owed {
-    place: StepPlace,
+    pub place: StepPlace,
     debt: Debt,
 }
 
@@ -77,7 +77,7 @@ impl Executor<'_> {
             what: words.join("; "),
             commands: Vec::new(),
         };
-        match (self.options.dry_run, due) {
+        match (self.is_dry_run(), due) {
             (true, Due::AfterSuccess | Due::Always) => {}
             // Only a failure brings it about, so that it is shown here or never.
             (true, Due::AfterFailure) => self.record(EventKind::Branch {
@@ -118,6 +118,9 @@ impl Executor<'_> {
     pub(super) async fn clean_up(&self, outcome: StepOutcome, cleanups: Cleanups) -> StepOutcome {
         let mut outcome = outcome;
         for cleanup in cleanups.into_inner().into_iter().rev() {
+            if self.leave_out(&cleanup.context).is_err() {
+                continue;
+            }
             let why = match &outcome {
                 Err(Interrupt::RunFailure(failure)) if failure.kind == RunFailureKind::Parked => continue,
                 Err(Interrupt::RunFailure(_) | Interrupt::GivenUp(_)) if cleanup.due == Due::AfterSuccess => {
@@ -126,7 +129,7 @@ impl Executor<'_> {
                 }
                 Err(Interrupt::RunFailure(failure)) => failure.message.clone(),
                 Err(Interrupt::GivenUp(why)) => why.clone(),
-                _ if cleanup.due != Due::AfterFailure => "the block ended".to_owned(),
+                _ if cleanup.due != Due::AfterFailure => BLOCK_ENDED.to_owned(),
                 // A block that ends well forgets its undos.
                 _ => {
                     self.settle_cleanup(&cleanup);
@@ -174,7 +177,7 @@ impl Executor<'_> {
 
     /// Forgets an `undo` or `finally` that is done, or that nobody wants any more.
     fn settle_cleanup(&self, cleanup: &Cleanup) {
-        if self.options.dry_run {
+        if self.is_dry_run() {
             return;
         }
         self.forget_owed(cleanup);
@@ -190,7 +193,7 @@ impl Executor<'_> {
 
     /// Remembers what was owed and has not been done.
     fn leave_undone(&self, cleanup: &Cleanup) {
-        if self.options.dry_run {
+        if self.is_dry_run() {
             return;
         }
         self.forget_owed(cleanup);
@@ -203,7 +206,7 @@ impl Executor<'_> {
     /// With a person present an undo is offered, not fired.
     async fn may_undo(&self, cleanup: &Cleanup, why: &str) -> bool {
         match self.decided.get() {
-            _ if self.options.dry_run => return false,
+            _ if self.is_dry_run() => return false,
             Some(Decision::Undo) => return true,
             Some(Decision::Stop) => return false,
             _ => {}

@@ -1,6 +1,6 @@
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
-use crate::journal::{EventKind, RunFailure, RunFailureKind};
+use crate::journal::{EventKind, RETRY, RunFailure, RunFailureKind, SKIP, WHAT_NOW};
 use crate::plan::Step;
 use crate::transport::{Decision, Failure};
 
@@ -25,28 +25,39 @@ impl Executor<'_> {
         let Interrupt::RunFailure(failure) = &interrupt else {
             return Err(interrupt);
         };
-        if !self.is_for_a_person(context, step, failure) {
-            return Err(interrupt);
-        }
+        let recorded = match self
+            .replay
+            .filter(|_| self.is_replaying() && step.kind.bodies().is_empty())
+        {
+            Some(replay) => replay.decision(&context.path, context.node()).await,
+            None => None,
+        };
         let asked = Failure {
             message: failure.message.clone(),
             node: context.node().cloned(),
             is_unknown: failure.kind == RunFailureKind::Unknown,
         };
-        let Some(decision) = self.io.person.decide(&asked).await else {
+        let decision = match recorded {
+            None if self.is_for_a_person(context, step, failure) => self.io.person.decide(&asked).await,
+            recorded => recorded,
+        };
+        let Some(decision) = decision else {
             return Err(interrupt);
         };
         // A person may have started or stopped anything meanwhile.
         self.state.borrow_mut().epoch += 1;
+        if self.is_runbook && recorded.is_none() {
+            self.comparison.renew();
+        }
         let answer = match decision {
-            Decision::Retry => "retry",
-            Decision::Skip => "skip",
+            Decision::Retry => RETRY,
+            Decision::Skip => SKIP,
             Decision::Undo => "undo",
             Decision::Stop => "stop",
         };
         self.record(EventKind::Answered {
             place: context.place(),
-            name: "what-now".to_owned(),
+            name: WHAT_NOW.to_owned(),
             text: asked.message,
             answer: answer.to_owned(),
             given: None,
@@ -67,6 +78,7 @@ impl Executor<'_> {
     fn is_for_a_person(&self, context: &ExecutionContext, step: &Step, failure: &RunFailure) -> bool {
         self.options.asks_on_failure
             && !self.options.dry_run
+            && !self.is_replaying()
             && !context.is_caught
             && !self.is_stopping(context)
             && self.decided.get().is_none()

@@ -10,15 +10,16 @@ use super::cleanup::{Cleanups, Due};
 use super::command_effects::CommandEffects;
 use super::decide::Next;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
+use super::pace::Pace;
 use super::session_state::SessionState;
 use super::state_comparison::StateComparison;
 use super::step_cache::CacheCursor;
 use super::token::State;
 use super::{Ending, RunOptions};
-use crate::diagnostic::Spanned;
+use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::{ExecutionTarget, Frame, Memo};
-use crate::inventory::NodeName;
-use crate::journal::{Event, EventKind, Recorder, RunFailureKind, RunHistory};
+use crate::inventory::{NodeName, NodeSet};
+use crate::journal::{Event, EventKind, Recorder, Replay, RunFailureKind, RunHistory};
 use crate::messages;
 use crate::plan::{DEFAULT_FAN_OUT, NodeLimit, PathParts, Plan, Step, StepKind, StepNames, describe_step};
 use crate::syntax::{Expression, SimpleWord, Written};
@@ -63,6 +64,10 @@ pub(super) async fn run_executor(executor: Executor<'_>, session: &SessionState)
         steps: plan.step_count,
     });
     let ended = executor.whole(session).await;
+    // The end is news even if the journal has answered every step.
+    if let Some(replay) = executor.replay.filter(|it| !it.is_live() && it.is_exhausted()) {
+        replay.go_live(&StepPath::default()).await;
+    }
     let failure = match ended {
         Ok(_) | Err(Interrupt::Skipped(_) | Interrupt::GivenUp(_)) => None,
         Err(Interrupt::RunFailure(failure)) => Some(*failure),
@@ -97,7 +102,14 @@ pub(super) struct Executor<'w> {
     pub comparison: StateComparison,
     /// Services of suggested systems that turned out not to be measurable, by their keys.
     pub unguarded: RefCell<Vec<String>>,
-    began: Duration,
+    pub began: Duration,
+    pub pace: Pace,
+    /// Hosts that have failed or were skipped. The run does not start what it has stopped there.
+    pub given_up: RefCell<NodeSet>,
+    /// Where `within` has ended a step.
+    pub timed_out: RefCell<Vec<(Span, Option<NodeName>)>>,
+    /// How far the walk is in its journal.
+    pub replay: Option<&'w Replay>,
     /// What facts have come to before.
     pub memo: Rc<Memo>,
     /// What the journal had when this run was resumed.
@@ -131,6 +143,10 @@ impl<'w> Executor<'w> {
             comparison: StateComparison::default(),
             unguarded: RefCell::default(),
             began: io.clock.now(),
+            pace: Pace::new(options.stop_requested.parking.borrow().time_left()),
+            given_up: RefCell::default(),
+            timed_out: RefCell::default(),
+            replay: None,
             memo: options.memo.clone().unwrap_or_default(),
             past: None,
             cursor: None,
@@ -157,6 +173,8 @@ impl Executor<'_> {
         let outcome = self.steps(&mut context, &self.plan.steps, &cleanups).await;
         session.keep(&self.plan.steps, &context.frame.scope, &outcome);
         let outcome = self.clean_up(outcome, cleanups).await;
+        Box::pin(self.bring_back(&context, &outcome)).await;
+        Box::pin(self.note_false_guards(&outcome)).await;
         let value = self.ask_left_stopped(&context, outcome).await?;
         self.check_for_crashes(&context).await?;
         Ok(value)
@@ -191,7 +209,16 @@ impl Executor<'_> {
 
     /// Whether a dry run has skipped a change: measured values may then differ from those of a real run.
     pub(super) fn has_held_back(&self) -> bool {
-        self.state.borrow().held_back
+        self.is_dry_run() && self.state.borrow().held_back
+    }
+
+    /// A resume replays its journal as it happened, also in a dry run.
+    pub(super) fn is_dry_run(&self) -> bool {
+        self.options.dry_run && !self.is_replaying()
+    }
+
+    pub(super) fn is_replaying(&self) -> bool {
+        self.replay.is_some_and(|replay| !replay.is_live())
     }
 
     /// Whether Ctrl-C lets nothing more be begun here.
@@ -267,11 +294,17 @@ impl Executor<'_> {
             if self.skip_on_finished_host(context, step) {
                 continue;
             }
+            if !self.is_owed_by_begun_host(context, step) {
+                self.leave_out(context)?;
+            }
+            if let Some(replay) = self.replay.filter(|it| self.options.dry_run && it.is_exhausted()) {
+                replay.go_live(path).await;
+            }
             if context.is_alone() {
                 self.io.transport.begin_step(path);
             }
             last = loop {
-                match self.cached_or_execute(context, step, cleanups).await {
+                match self.execute_or_insert(context, step, cleanups).await {
                     Err(interrupt) => match self.decide(context, step, interrupt).await? {
                         Next::Again => {}
                         Next::Further => break Value::text(""),
@@ -455,7 +488,7 @@ impl Executor<'_> {
         match truth {
             Truth::Yes => self.sequence(context.clone(), body, cleanups).await,
             Truth::No => self.sequence(context.clone(), otherwise, cleanups).await,
-            Truth::Unknown(_) if self.options.dry_run => {
+            Truth::Unknown(_) if self.is_dry_run() => {
                 // Either may be taken when it is run for real, so both are shown.
                 self.record(EventKind::Branch {
                     place: context.place(),
@@ -498,7 +531,7 @@ impl Executor<'_> {
         };
         let turns = match found {
             // The body is shown once.
-            unknown @ Value::Unknown(_) if self.options.dry_run => vec![unknown],
+            unknown @ Value::Unknown(_) if self.is_dry_run() => vec![unknown],
             found => {
                 self.measured(context, |evaluator, _| evaluator.items(found.clone(), list.span))
                     .await?

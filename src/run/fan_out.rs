@@ -9,7 +9,7 @@ use futures_util::stream::{FuturesUnordered, StreamExt};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::node_order::NodeOrder;
-use crate::evaluate::{Ask, ExecutionTarget, Reply, gather};
+use crate::evaluate::{Ask, Reply, gather};
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{CaughtBy, EventKind, FanOut, RunFailure, RunFailureKind, StepResult};
 use crate::messages;
@@ -89,7 +89,7 @@ impl Executor<'_> {
             })
             .await
         {
-            Err(_) if self.options.dry_run && self.has_held_back() => {
+            Err(_) if self.is_dry_run() && self.has_held_back() => {
                 self.show_held_back(context, &on.body);
                 return Ok(Value::unknown("the nodes are unknown in a dry run"));
             }
@@ -122,6 +122,7 @@ impl Executor<'_> {
             return Ok(gather(Vec::new()));
         }
         let mut inner = context.clone();
+        inner.is_rollout = self.is_rollout(context, on);
         let mut options = self.on_options(&mut inner, on).await?;
         if !left_out.is_empty() && self.plan.needs_whole_order(on) {
             options.skipped = left_out;
@@ -285,7 +286,9 @@ impl Executor<'_> {
             for node in &batch {
                 left.remove(node);
             }
-            self.batch(context, on, &batch, options, tally).await;
+            let is_stale = self.is_replaying() && self.comparison.is_due.get() && !left.is_empty();
+            self.batch(context, on, (&batch, is_stale.then_some(&order)), options, tally)
+                .await;
         }
         Ok(())
     }
@@ -340,11 +343,13 @@ impl Executor<'_> {
     }
 
     /// Walks the body on some nodes at once; nodes in hand finish, no further node begins after a failure.
+    ///
+    /// `stale` is the order, if the journal has answered it.
     async fn batch(
         &self,
         context: &ExecutionContext,
         on: &OnStep,
-        nodes: &NodeSet,
+        (nodes, stale): (&NodeSet, Option<&NodeOrder<'_>>),
         options: &Options,
         tally: &mut Tally,
     ) {
@@ -352,26 +357,41 @@ impl Executor<'_> {
         let mut context = context.clone();
         context.is_concurrent |= nodes.len() > 1 && width > 1;
         let context = &context;
-        if let (1, Some(node), false) = (nodes.len(), nodes.first(), self.is_stopping(context)) {
-            // A set of futures would poll the whole run once more after each reply.
-            tally.begun.insert(node.clone());
-            let (result, outcome) = self.passing_time(self.on_node(context, on, node.clone())).await;
-            return tally.add(node.clone(), result, outcome);
-        }
-        let mut waiting = nodes.iter().cloned();
+        let work = async |node: NodeName| {
+            let mut context = context.clone();
+            let facts = stale
+                .map(|order| order.facts_without(&node))
+                .filter(|it| !it.is_empty());
+            context.stale_order = facts.map(|it| Rc::new(RefCell::new(it)));
+            let (result, outcome) = self.on_node(&context, on, node.clone()).await;
+            (node, result, outcome)
+        };
+        let mut waiting = nodes.iter().cloned().peekable();
         let mut in_hand = FuturesUnordered::new();
         loop {
             while in_hand.len() < width && !tally.is_closed(options) {
-                let Some(node) = waiting.next() else { break };
+                let Some(node) = waiting.peek().cloned() else {
+                    break;
+                };
                 if self.is_stopping(context) {
                     tally.failures.push(interrupted(context));
                     break;
                 }
+                match self.reason_to_park(context, &node) {
+                    Some(_) if !in_hand.is_empty() => break,
+                    Some(reason) if self.may_park() => {
+                        return tally.failures.push(self.park(context, &node, &reason).await);
+                    }
+                    _ => self.count_start(context, &node),
+                }
+                waiting.next();
                 tally.begun.insert(node.clone());
-                in_hand.push(async {
-                    let (result, outcome) = self.on_node(context, on, node.clone()).await;
-                    (node, result, outcome)
-                });
+                if nodes.len() == 1 {
+                    // A set of futures would poll the whole run once more after each reply.
+                    let (node, result, outcome) = self.passing_time(work(node)).await;
+                    return tally.add(node, result, outcome);
+                }
+                in_hand.push(work(node));
             }
             let Some((node, result, outcome)) = self.passing_time(in_hand.next()).await else {
                 break;
@@ -393,62 +413,6 @@ impl Executor<'_> {
                 Either::Right(_) => self.pass_time(),
             }
         }
-    }
-
-    async fn on_node(
-        &self,
-        context: &ExecutionContext,
-        on: &OnStep,
-        node: NodeName,
-    ) -> (StepResult, StepOutcome) {
-        let mut inner = context.clone();
-        inner.path = context.path.on(node.as_str());
-        let there = inner.clone();
-        if let Some(value) = self.take_cached(&mut inner) {
-            return (StepResult::Done, Ok(value));
-        }
-        let open = self.open_step(&inner);
-        let path = inner.path.clone();
-        self.record(EventKind::NodeStarted {
-            step: context.step,
-            node: node.clone(),
-            path: path.clone(),
-        });
-        let mut bodies = (*context.bodies).clone();
-        {
-            let mut state = self.state.borrow_mut();
-            state.next_body += 1;
-            bodies.push(state.next_body);
-        }
-        inner.bodies = Rc::new(bodies);
-        inner.frame.place = ExecutionTarget::Node(node.clone());
-        if let Some(name) = &on.each {
-            inner = inner.with(name, Value::Node(node.clone()));
-        }
-        let outcome = self.scoped(inner, &on.body).await;
-        let (result, outcome) = match outcome {
-            Ok(value) => (StepResult::Done, Ok(value)),
-            Err(Interrupt::Skipped(why) | Interrupt::GivenUp(why)) => {
-                (StepResult::Skipped(why), Ok(Value::unknown("skipped")))
-            }
-            Err(Interrupt::RunFailure(mut failure)) => {
-                failure.node.get_or_insert_with(|| node.clone());
-                (
-                    StepResult::RunFailure((*failure).clone()),
-                    Err(Interrupt::RunFailure(failure)),
-                )
-            }
-        };
-        self.record(EventKind::NodeEnded {
-            step: context.step,
-            node,
-            path,
-            result: result.clone(),
-        });
-        if let (StepResult::Done, Ok(value), Some(open)) = (&result, &outcome, open) {
-            self.close_step(open, &there, value);
-        }
-        (result, outcome)
     }
 
     /// Asks the hooks that wait for the end of the `on`, and says how it ended.
@@ -475,6 +439,10 @@ impl Executor<'_> {
             values.sort_by(|left, right| left.0.cmp(&right.0));
             return Ok(gather(values));
         }
+        // Failures that are tolerated must not turn a park into a failure, with its undos.
+        let parked = failures.iter().position(|it| it.kind == RunFailureKind::Parked);
+        let parked = parked.map(|index| failures[index].clone());
+        failures.retain(|it| it.kind != RunFailureKind::Parked);
         let tolerated = Tally {
             failures: failures.clone(),
             has_no_order: tally.has_no_order,
@@ -485,7 +453,9 @@ impl Executor<'_> {
                 let (place, by) = (context.place(), CaughtBy::Tolerated);
                 self.record(EventKind::Caught { place, by, failure });
             }
-            return Ok(gather(tally.values));
+            return parked.map_or(Ok(gather(tally.values)), |it| {
+                Err(Interrupt::RunFailure(Box::new(it)))
+            });
         }
         let worst = failures.into_iter().max_by_key(|failure| failure.kind);
         Err(worst.map_or(Interrupt::Skipped(String::new()), |worst| {

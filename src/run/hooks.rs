@@ -128,6 +128,7 @@ impl Executor<'_> {
         target: &ServiceTarget,
     ) -> Result<(), Interrupt> {
         self.forget_stopped(context, node, target);
+        self.rely_on(context, target, node);
         if context.is_losing(target, node) {
             return Ok(());
         }

@@ -88,6 +88,8 @@ pub async fn run_journaled(
         let session = SessionState::default();
         let mut executor = Executor::new(plan, io, options, &session, &mut journaled);
         executor.is_runbook = true;
+        executor.comparison.is_due.set(past.is_resumed());
+        executor.replay = Some(&replaying.replay);
         executor.past = Some(past);
         executor.cursor =
             step_cache.map(|(step_cache, shared)| CacheCursor::new(step_cache, shared, &replaying));

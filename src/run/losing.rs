@@ -94,7 +94,7 @@ impl Executor<'_> {
             let value = self.command(context, step, call).await?;
             // A package starts its service.
             services.iter().for_each(|one| self.expect_running(one, node));
-            if !call.may_disconnect || self.options.dry_run {
+            if !call.may_disconnect || self.is_dry_run() {
                 return self.leave_losing(&checks, node, running).await.map(|()| value);
             }
             // The node may not answer yet, and `after start` waits for it.
@@ -175,7 +175,7 @@ impl Executor<'_> {
         node: &NodeName,
         mut target: Vec<ServiceTarget>,
     ) -> Result<(), Interrupt> {
-        if self.options.dry_run {
+        if self.is_dry_run() {
             return Ok(());
         }
         target.retain(|one| !context.is_losing(one, node));
@@ -199,6 +199,7 @@ impl Executor<'_> {
                 let help = messages::start_inside_losing(&one.name());
                 return Err(context.fail(RunFailureKind::Failed, message).with_help(help));
             }
+            self.rely_on(context, &one, node);
             self.after_start(context, &one).await?;
         }
         Ok(())
@@ -242,6 +243,12 @@ impl Executor<'_> {
         if self.carry_out(&inner, &act).await?.is_none() {
             return Ok(Value::text(""));
         }
+        self.stop_relying(None, &node);
+        // The boot may start what is stopped.
+        let stopped = self.state.borrow().stopped.in_order();
+        stopped
+            .iter()
+            .for_each(|it| self.expect_running(&it.target, &node));
         self.after_going_down(&inner, &node).await?;
         let end = self.now() + limit;
         loop {

@@ -22,7 +22,7 @@ impl Executor<'_> {
         node: &NodeName,
         target: &ServiceTarget,
     ) -> Result<(), Interrupt> {
-        if self.options.dry_run && self.has_held_back() {
+        if self.is_dry_run() && self.has_held_back() {
             return Ok(());
         }
         for need in &target.service.needs {
@@ -76,7 +76,7 @@ impl Executor<'_> {
         target: &ServiceTarget,
         together: &[ServiceTarget],
     ) -> Result<(), Interrupt> {
-        if self.options.dry_run && self.has_held_back() {
+        if self.is_dry_run() && self.has_held_back() {
             return Ok(());
         }
         // Outside an outage the budget has been asked already, so what needs the role in the

@@ -4,12 +4,15 @@ use std::time::Duration;
 
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
+use super::resumed::Difference;
+use super::state_comparison::{OUT_OF_ORDER, STATE_DIFFERS};
 use crate::diagnostic::Spanned;
-use crate::inventory::NodeSet;
-use crate::journal::RunFailureKind;
+use crate::inventory::{NodeName, NodeSet};
+use crate::journal::{EventKind, RunFailureKind};
 use crate::messages;
-use crate::plan::{LIMIT_ORDER, LIMIT_SKIPS_STEP, OnStep, forecast};
+use crate::plan::{LIMIT_ORDER, LIMIT_SKIPS_STEP, OnStep, ServiceTarget, forecast};
 use crate::syntax::{Expression, OnOption};
+use crate::transport::StepPath;
 use crate::value::{Type, Value};
 
 /// How long a fact that orders nodes is asked again before the `on` fails.
@@ -17,12 +20,16 @@ const ORDER_LIMIT: Duration = Duration::from_secs(60);
 /// The pause between two such askings.
 const ORDER_EVERY: Duration = Duration::from_secs(5);
 
+/// The name for `--override` when a finished node becomes the leader during an upgrade.
+pub(crate) const LEADER_DONE: &str = "leader-done";
+
 /// The `last` options of an `on`.
 pub(super) struct NodeOrder<'p> {
     /// Each fact with its latest value. The one that is written last comes first here, and outranks the others.
     facts: Vec<(&'p Spanned<String>, NodeSet)>,
     /// Nodes that the limit leaves out although they must come before the last one.
     skipped: NodeSet,
+    on: &'p OnStep,
 }
 
 impl<'p> NodeOrder<'p> {
@@ -34,7 +41,14 @@ impl<'p> NodeOrder<'p> {
         NodeOrder {
             facts: facts.collect(),
             skipped,
+            on,
         }
+    }
+
+    /// The facts by which `node` was not to wait for the others.
+    pub fn facts_without(&self, node: &NodeName) -> Vec<Spanned<String>> {
+        let facts = self.facts.iter().filter(|(_, holders)| !holders.contains(node));
+        facts.map(|(fact, _)| Spanned::clone(fact)).collect()
     }
 }
 
@@ -77,7 +91,24 @@ impl Executor<'_> {
             if rank > 0 && holders.iter().any(|node| done.contains(node)) {
                 continue;
             }
-            *holders = self.read_last(context, fact, left, done).await?;
+            let before = std::mem::replace(holders, self.read_last(context, fact).await?);
+            let early = holders.intersection(done);
+            if !early.is_empty() && !self.is_dry_run() {
+                if self.plan.has_strict_order(&context.frame.module, fact, order.on) {
+                    let (message, help) = (
+                        messages::done_too_early(&early, &fact.node),
+                        messages::change_last(&left, &fact.node),
+                    );
+                    let refused = self.refuse(context, LEADER_DONE, message.clone(), None);
+                    refused.map_err(|_| context.fail(RunFailureKind::Failed, message).with_help(help))?;
+                } else if before != *holders {
+                    let what = messages::leads_early(&early, &fact.node);
+                    self.record(EventKind::Branch {
+                        place: context.place(),
+                        what,
+                    });
+                }
+            }
             let (waiting, skipped) = (holders.intersection(left), order.skipped.difference(holders));
             if !waiting.is_empty() && !skipped.is_empty() {
                 let message = messages::limit_breaks_order(&waiting, &fact.node, &skipped);
@@ -101,18 +132,15 @@ impl Executor<'_> {
         &self,
         context: &ExecutionContext,
         fact: &Spanned<String>,
-        left: &NodeSet,
-        done: &NodeSet,
     ) -> Result<NodeSet, Interrupt> {
         let written = Spanned::new(Expression::Name(fact.node.clone()), fact.span);
         let end = self.now() + ORDER_LIMIT;
         let last = loop {
-            let read = self
-                .value_as(&context.keeping_replies(), &written, &Type::Nodes)
-                .await;
+            // A resume reads it again, unless a change has followed.
+            let read = self.value_as(context, &written, &Type::Nodes).await;
             match read {
                 Ok(Value::Nodes(nodes)) => break nodes,
-                Err(_) | Ok(_) if self.options.dry_run && self.has_held_back() => break NodeSet::default(),
+                Err(_) | Ok(_) if self.is_dry_run() && self.has_held_back() => break NodeSet::default(),
                 Err(Interrupt::RunFailure(mut failure)) if self.now() >= end => {
                     failure.message = messages::unknown_order(&fact.node, &failure.message);
                     return Err(Interrupt::RunFailure(failure));
@@ -127,12 +155,54 @@ impl Executor<'_> {
                 }
             }
         };
-        let early = last.intersection(done);
-        if !early.is_empty() && !left.is_empty() && !self.options.dry_run {
-            let message = messages::done_too_early(&early, &fact.node);
-            let help = messages::change_last(&left, &fact.node);
-            return Err(context.fail(RunFailureKind::Failed, message).with_help(help));
-        }
         Ok(last)
+    }
+
+    /// A host that the journal has chosen may have become the leader during the interruption.
+    pub(super) async fn compare_order(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        services: &[ServiceTarget],
+    ) -> Result<(), Interrupt> {
+        let Some((replay, facts)) = self.replay.zip(context.stale_order.as_ref()) else {
+            return Ok(());
+        };
+        let is_history = match replay.is_live() {
+            true => replay.has_changes_left(&context.path),
+            false => replay.has_changes_left(&StepPath::default()),
+        };
+        if is_history
+            || context
+                .path
+                .bodies()
+                .last()
+                .is_some_and(|body| body.node() != Some(node.as_str()))
+        {
+            return Ok(());
+        }
+        replay.go_live(&context.path).await;
+        let mut there = Self::comparing(context, node, context.as_root);
+        there.frame.module = self.plan.program.module.as_str().into();
+        for fact in facts.take() {
+            // A cluster whose member is down may have no leader, and that member is none.
+            let written = Spanned::new(Expression::Name(fact.node.clone()), fact.span);
+            if !matches!(self.value_as(&there, &written, &Type::Nodes).await, Ok(Value::Nodes(it)) if it.contains(node))
+            {
+                continue;
+            }
+            let difference = Difference {
+                found: format!(
+                    "{node} is `{}` now and should be last, but this run has already begun there",
+                    fact.node
+                ),
+                finding: STATE_DIFFERS,
+                name: OUT_OF_ORDER,
+                question: &format!("Take {} down there before the other hosts?", services[0].name()),
+                effect: "to finish this host first, or hand its role to another host",
+            };
+            self.park_at_difference(self.ask_about(&there, difference).await.map(drop))?;
+        }
+        Ok(())
     }
 }

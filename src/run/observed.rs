@@ -22,7 +22,7 @@ impl Executor<'_> {
         call: &CommandCall,
     ) -> Vec<ServiceTarget> {
         // A hook may run a command while this run holds the turn.
-        let applies = context.outage.is_none() && !self.options.dry_run && !context.is_hook;
+        let applies = context.outage.is_none() && !self.is_dry_run() && !context.is_hook;
         let Some(node) = context.node().filter(|_| applies) else {
             return Vec::new();
         };

@@ -63,7 +63,7 @@ impl Executor<'_> {
 
     /// What was stopped inside must run again, by its own status, or be left by word.
     async fn ask_stopped(&self, context: &ExecutionContext, outage: &Outage) -> Result<(), Interrupt> {
-        if self.options.dry_run {
+        if self.is_dry_run() {
             return Ok(());
         }
         let mut left = Vec::new();
@@ -88,7 +88,7 @@ impl Executor<'_> {
         let Interrupt::RunFailure(mut failure) = interrupt else {
             return interrupt;
         };
-        if self.options.dry_run {
+        if self.is_dry_run() {
             // It was only shown.
             return Interrupt::RunFailure(failure);
         }

@@ -14,7 +14,7 @@ impl Executor<'_> {
         question: Question,
     ) -> Result<(), Interrupt> {
         let place = context.place();
-        if self.options.dry_run {
+        if self.is_dry_run() {
             let what = format!("{}: {}", question.name, question.text);
             if question.kind == QuestionKind::Manual {
                 self.state.borrow_mut().held_back = true;
@@ -123,7 +123,12 @@ impl Executor<'_> {
             ),
             None => None,
         };
-        self.compare_stopped(context, name).await?;
+        self.compare_before_change(context, name, None).await?;
+        self.state.borrow_mut().has_changed = true;
+        self.state.borrow_mut().is_after_manual = true;
+        if let Some(node) = context.node() {
+            self.stop_relying(None, node);
+        }
         let (name, node) = (name.to_owned(), context.node().cloned());
         self.question(
             context,

@@ -16,8 +16,9 @@ impl Executor<'_> {
         test: &Spanned<Test>,
         otherwise: Option<&Written>,
     ) -> StepOutcome {
+        self.compare_before_check(context).await?;
         let verdict = self.judge(context, test).await?;
-        let shown_only = self.options.dry_run && self.has_held_back();
+        let shown_only = self.is_dry_run() && self.has_held_back();
         let what = describe_test(&test.node);
         self.record(EventKind::Asked {
             place: context.place(),
@@ -26,13 +27,16 @@ impl Executor<'_> {
             reason: verdict.reason.clone(),
             shown_only,
         });
-        if verdict.holds() || shown_only {
+        if verdict.holds() {
+            self.remember_guard(context, test);
+        }
+        if verdict.holds()
+            || shown_only
+            || (!context.is_hook && Box::pin(self.excuse_guard(context, test)).await)
+        {
             return Ok(Value::Bool(verdict.holds()));
         }
-        let name = match &test.node {
-            Test::Guard(call) => call.name.node.clone(),
-            Test::Condition(_) => "condition".to_owned(),
-        };
+        let name = name_of(&test.node);
         let message = match (otherwise, &test.node) {
             (None, _) => refusal(&what, &verdict),
             (Some(why), Test::Guard(_)) => {
@@ -171,8 +175,16 @@ impl Executor<'_> {
     }
 }
 
+/// The name of a guard for `--override`.
+pub(super) fn name_of(test: &Test) -> String {
+    match test {
+        Test::Guard(call) => call.name.node.clone(),
+        Test::Condition(_) => "condition".to_owned(),
+    }
+}
+
 /// A refusal in words: the guard and what was measured.
-fn refusal(what: &str, verdict: &Verdict) -> String {
+pub(super) fn refusal(what: &str, verdict: &Verdict) -> String {
     match &verdict.truth {
         Truth::Unknown(_) => messages::counts_as_failed(&what, &verdict.reason),
         _ => messages::guard_does_not_hold(&what, &verdict.reason),

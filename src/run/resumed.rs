@@ -1,36 +1,38 @@
-//! The journal says what was done, and the cluster says what is true: checks that only a resume needs.
+//! The journal says what was done, and the cluster says what is true: a resume compares the two before it changes anything.
+
+use std::rc::Rc;
 
 use tokio::task::unconstrained;
 
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
-use super::state_comparison::{STATE_DIFFERS, STOP_AGAIN};
-use super::stopped::StoppedService;
+use super::settle::CompletionCheck;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
-use crate::journal::{EventKind, RunFailureKind};
-use crate::plan::{ServiceTarget, Step, StepKind, describe_step};
-use crate::transport::{Progress, Question, QuestionKind};
+use crate::journal::{Progress, RunFailureKind};
+use crate::plan::ServiceTarget;
+use crate::transport::{Question, QuestionKind, StepPath};
+
+/// A difference between the journal and the cluster, about which a person must decide.
+pub(super) struct Difference<'d> {
+    pub found: String,
+    /// The name for `--override`.
+    pub finding: &'d str,
+    /// The name for `--answer`.
+    pub name: &'d str,
+    pub question: &'d str,
+    /// What a yes does.
+    pub effect: &'d str,
+}
+
+/// What a person has allowed.
+#[derive(PartialEq, Eq)]
+pub(super) enum Consent {
+    Answered,
+    Overridden,
+}
 
 impl Executor<'_> {
-    /// Skips a step that was added to the runbook after its host had finished; returns whether it did.
-    pub(super) fn skip_on_finished_host(&self, context: &ExecutionContext, step: &Step) -> bool {
-        // Later steps may need the value of a `let`.
-        let is_skipped = self.past.as_ref().is_some_and(|past| {
-            past.step_names.is_added(step)
-                && !matches!(step.kind, StepKind::Let { .. })
-                && past.is_on_finished_host(&context.path)
-        });
-        if is_skipped {
-            self.record(EventKind::PassedOver {
-                place: context.place(),
-                what: describe_step(&step.kind),
-                why: "this host had finished before the edit".to_owned(),
-            });
-        }
-        is_skipped
-    }
-
     /// Notes that a command of the runbook may have started a service, so that it is no surprise if it runs.
     pub(super) fn expect_running(&self, target: &ServiceTarget, node: &NodeName) {
         let stopped = self.state.borrow().stopped.in_order().into_iter();
@@ -39,96 +41,195 @@ impl Executor<'_> {
         settled.extend(started.map(|it| (it.node, it.target.full_key())));
     }
 
-    /// Before a resume makes a change that its journal lacks, the services that it has stopped must still be stopped.
-    /// `words` are the command, or the name of a manual step.
-    pub(super) async fn compare_stopped(
+    /// Notes that the remaining steps may rely on a service that this run has started.
+    pub(super) fn rely_on(&self, context: &ExecutionContext, target: &ServiceTarget, node: &NodeName) {
+        if self.past.is_some() {
+            let mut state = self.state.borrow_mut();
+            Rc::make_mut(&mut state.relied_on).insert(
+                (node.clone(), target.full_key()),
+                (target.clone(), context.as_root),
+            );
+        }
+    }
+
+    /// Notes that the runbook takes a service down, or with `None` that it may take down the whole node.
+    pub(super) fn stop_relying(&self, target: Option<&ServiceTarget>, node: &NodeName) {
+        let mut state = self.state.borrow_mut();
+        let here = state
+            .relied_on
+            .range((node.clone(), String::new())..)
+            .take_while(|((at, _), _)| at == node);
+        let here = here.filter(|(_, (known, _))| target.is_none_or(|it| it.is_same_service(known)));
+        for key in Vec::from_iter(here.map(|(key, _)| key.clone())) {
+            Rc::make_mut(&mut state.relied_on).remove(&key);
+        }
+    }
+
+    /// Compares before a change that the journal lacks. `words` are the command, or the name of a manual step;
+    /// `effect` is `None` for a step whose effect is unknown.
+    pub(super) async fn compare_before_change(
         &self,
         context: &ExecutionContext,
         words: &str,
+        effect: Option<&CompletionCheck>,
     ) -> Result<(), Interrupt> {
-        if context.is_hook || !self.past.as_ref().is_some_and(|past| past.is_resumed()) {
+        let comparison = &self.comparison;
+        let Some(replay) = self
+            .replay
+            .filter(|_| !StepPath::is_repair(context.path.as_str()))
+        else {
             return Ok(());
-        }
-        let is_idle = self.comparison.difference.try_lock().is_ok_and(|it| it.is_none());
-        if is_idle && self.next_to_compare().is_none() {
-            return Ok(());
-        }
-        let progress = self
-            .io
-            .transport
-            .begin_change(&context.path, context.node(), words)
-            .await;
+        };
+        let progress = match comparison.is_due.get() {
+            true => replay.begin_change(&context.path, context.node(), words).await,
+            false => Progress::Live,
+        };
         if progress == Progress::Replaying {
             return Ok(());
         }
-        let mut difference = unconstrained(self.comparison.difference.lock()).await;
-        while let Some(one) = self.next_to_compare().filter(|_| difference.is_none()) {
-            let compared = Box::pin(self.restore_stop(context, &one, progress)).await;
-            let key = (one.node, one.target.full_key());
-            self.comparison.settled.borrow_mut().insert(key);
-            if let Err(Interrupt::RunFailure(mut failure)) = compared {
-                // Nothing catches a parked run, and no `undo` of it works on the running service.
-                failure.kind = RunFailureKind::Parked;
-                *difference = Some(*failure);
-            }
+        if comparison.is_due.get() {
+            let compared = Box::pin(self.compare(context, effect, progress)).await;
+            self.park_at_difference(compared)?;
         }
-        match difference.clone() {
-            Some(failure) => Err(Interrupt::RunFailure(Box::new(failure))),
-            None => Ok(()),
-        }
+        comparison.has_changed.set(true);
+        Ok(())
     }
 
-    fn next_to_compare(&self) -> Option<StoppedService> {
-        let settled = self.comparison.settled.borrow();
-        let mut stopped = self.state.borrow().stopped.in_order().into_iter();
-        stopped.find(|it| it.is_sure && !settled.contains(&(it.node.clone(), it.target.full_key())))
-    }
-
-    async fn restore_stop(
-        &self,
-        context: &ExecutionContext,
-        one: &StoppedService,
-        progress: Progress,
-    ) -> Result<(), Interrupt> {
-        let (name, node) = (&one.name, &one.node);
-        let mut there = context.clone();
-        there.path = context.path.comparing();
-        there.frame.place = ExecutionTarget::Node(node.clone());
-        there.as_root = one.as_root;
-        there.is_kept = false;
-        // A host may be switched off for the work.
-        if !matches!(self.status(&there, node, &one.target).await, Ok(Some(true))) {
-            return Ok(());
-        }
-        let difference = format!("{name} runs on {node}, although this run has stopped it");
-        let anyway = format!("--override {STATE_DIFFERS}=\"why\" continues while it runs");
-        let Err(refused) = self.refuse(&there, STATE_DIFFERS, difference.clone(), None) else {
+    /// A guard or a wait that expects a service in another state would only fail, or run out of time.
+    pub(super) async fn compare_before_check(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
+        let is_due = self.comparison.is_due.get() && !StepPath::is_repair(context.path.as_str());
+        let Some(replay) = self
+            .replay
+            .filter(|it| is_due && !it.is_inserting() && (it.is_live() || it.is_exhausted()))
+        else {
             return Ok(());
         };
-        if progress == Progress::Behind {
-            return Err(refused.with_help(format!(
-                "the edit puts a step before others that are done here; restore the former text, or start a new run; {anyway}"
-            )));
+        replay.go_live(&context.path).await;
+        let compared = Box::pin(async {
+            {
+                let _turn = unconstrained(self.comparison.measuring.lock()).await;
+                self.compare_running(context, None).await?;
+            }
+            // Only `after stop` is sure not to hold the critical section.
+            let may_stop = !context.is_hook || context.awaits_stop;
+            let is_sure = !self.state.borrow().is_after_manual;
+            match may_stop && is_sure {
+                true => self.compare_stopped(context, Progress::Live).await,
+                false => Ok(()),
+            }
+        });
+        self.park_at_difference(compared.await)
+    }
+
+    /// Nothing catches a parked run, and no `undo` of it works on a cluster that has changed.
+    pub(super) fn park_at_difference(&self, compared: Result<(), Interrupt>) -> Result<(), Interrupt> {
+        let mut difference = self.comparison.difference.borrow_mut();
+        if let Err(Interrupt::RunFailure(mut failure)) = compared {
+            failure.kind = RunFailureKind::Parked;
+            difference.get_or_insert(*failure);
         }
+        difference
+            .clone()
+            .map_or(Ok(()), |it| Err(Interrupt::RunFailure(Box::new(it))))
+    }
+
+    async fn compare(
+        &self,
+        context: &ExecutionContext,
+        effect: Option<&CompletionCheck>,
+        progress: Progress,
+    ) -> Result<(), Interrupt> {
+        let starts = match effect {
+            Some(CompletionCheck::Service(target, true) | CompletionCheck::Repetition(target)) => {
+                Some(target)
+            }
+            _ => None,
+        };
+        {
+            let _turn = unconstrained(self.comparison.measuring.lock()).await;
+            self.park_at_difference(Ok(()))?;
+            self.compare_running(context, starts).await?;
+            // No guard of the runbook may keep the run from bringing back what it has taken down.
+            let is_repair = starts
+                .zip(context.node())
+                .is_some_and(|(target, node)| self.has_left_down(target, node));
+            if !is_repair && !context.is_cleanup {
+                self.compare_opening_guards(context).await?;
+            }
+            if progress == Progress::Behind {
+                self.compare_inserted_step(context).await?;
+            }
+        }
+        // Starts and stops look at the state themselves.
+        if context.is_hook
+            || matches!(
+                effect,
+                Some(CompletionCheck::Service(..) | CompletionCheck::Repetition(_))
+            )
+        {
+            return self.count_added_tokens(context, effect).await;
+        }
+        self.compare_stopped(context, progress).await?;
+        self.count_added_tokens(context, effect).await
+    }
+
+    async fn compare_stopped(&self, context: &ExecutionContext, progress: Progress) -> Result<(), Interrupt> {
+        let _turn = unconstrained(self.comparison.stopping.lock()).await;
+        self.park_at_difference(Ok(()))?;
+        while let Some(one) = self.next_stopped() {
+            self.restore_stop(context, &one, progress).await?;
+            self.comparison
+                .settled
+                .borrow_mut()
+                .insert((one.node, one.target.full_key()));
+        }
+        Ok(())
+    }
+
+    /// Whether the run had left a service down when it was interrupted.
+    pub(super) fn has_left_down(&self, target: &ServiceTarget, node: &NodeName) -> bool {
+        let mut down = self.past.iter().flat_map(|past| past.aftermath.down());
+        down.any(|(service, at)| *service == target.service.name && at == node)
+    }
+
+    /// The place of a comparison on a node. Its failures are no question for `decide`.
+    pub(super) fn comparing(context: &ExecutionContext, node: &NodeName, as_root: bool) -> ExecutionContext {
+        let mut there = context.catching();
+        there.path = context.path.comparing();
+        there.frame.place = ExecutionTarget::Node(node.clone());
+        (there.as_root, there.is_kept, there.deadline) = (as_root, false, None);
+        there
+    }
+
+    /// Shows a difference and fails, unless a person allows the run to continue.
+    pub(super) async fn ask_about(
+        &self,
+        there: &ExecutionContext,
+        difference: Difference<'_>,
+    ) -> Result<Consent, Interrupt> {
+        let Difference {
+            found,
+            finding,
+            name,
+            question,
+            effect,
+        } = difference;
+        let Err(refused) = self.refuse(there, finding, found.clone(), None) else {
+            return Ok(Consent::Overridden);
+        };
         let question = Question {
             kind: QuestionKind::Irreversible,
-            name: STOP_AGAIN.to_owned(),
-            text: format!(
-                "{difference}. Work that was done on its files may be out of date. Stop it again and continue?"
-            ),
-            node: Some(node.clone()),
+            name: name.to_owned(),
+            text: format!("{found}. {question}"),
+            node: there.node().cloned(),
             rehearsed_as: None,
             path: there.path.clone(),
         };
-        if self.question(&there, question).await.is_err() {
-            return Err(refused.with_help(format!(
-                "the next step expects it stopped; resume with --answer {STOP_AGAIN}=yes to stop it under its guards; {anyway}"
-            )));
+        match self.question(there, question).await {
+            Ok(()) => Ok(Consent::Answered),
+            Err(_) => Err(refused.with_help(format!(
+                "resume with --answer {name}=yes {effect}; --override {finding}=\"why\" continues as things are"
+            ))),
         }
-        self.stop(&there, node, vec![one.target.clone()]).await?;
-        if one.is_meant {
-            self.note_left(&one.target, node);
-        }
-        Ok(())
     }
 }

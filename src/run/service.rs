@@ -292,6 +292,7 @@ impl Executor<'_> {
         let mut running = Vec::new();
         for one in target {
             if self.status(context, node, &one).await? == Some(false) {
+                self.stop_relying(Some(&one), node);
                 self.pass_over(context, &one, "stop", messages::already_stopped());
             } else {
                 running.push(one);
@@ -365,7 +366,7 @@ impl Executor<'_> {
         node: &NodeName,
         target: &ServiceTarget,
     ) -> Result<(), Interrupt> {
-        if self.options.dry_run {
+        if self.is_dry_run() {
             return Ok(());
         }
         let (name, status) = (&target.service.name, self.status(context, node, target).await?);
@@ -393,6 +394,9 @@ impl Executor<'_> {
         // A token is for an act that is about to begin.
         self.check_deadline(context)?;
         self.check_for_crashes(context).await?;
+        if context.stale_order.is_some() && !target.is_empty() {
+            Box::pin(self.compare_order(context, node, target)).await?;
+        }
         let leaving: Vec<&ServiceTarget> = target
             .iter()
             .filter(|one| !context.is_losing(one, node))
@@ -411,6 +415,7 @@ impl Executor<'_> {
             }
             self.ask_dependents(context, node, one, target).await?;
         }
+        target.iter().for_each(|one| self.stop_relying(Some(one), node));
         for one in leaving {
             self.take_token(context, node, one);
         }
@@ -418,7 +423,7 @@ impl Executor<'_> {
     }
 
     pub(super) fn take_token(&self, context: &ExecutionContext, node: &NodeName, target: &ServiceTarget) {
-        if !self.options.has_tokens() || target.service.budget.is_none() || self.options.dry_run {
+        if !self.options.has_tokens() || target.service.budget.is_none() || self.is_dry_run() {
             return;
         }
         let fact = target.service.members.as_ref().map(|members| {
@@ -454,7 +459,7 @@ impl Executor<'_> {
         }
     }
 
-    async fn start(
+    pub(super) async fn start(
         &self,
         context: &ExecutionContext,
         node: &NodeName,
@@ -464,6 +469,7 @@ impl Executor<'_> {
         if self.status(context, node, target).await? == Some(true) {
             self.pass_over(context, target, "start", messages::already_running());
             self.forget_stopped(context, node, target);
+            self.rely_on(context, target, node);
             if self.state.borrow_mut().token(&target.key(), node).is_none() {
                 return Ok(());
             }
@@ -484,6 +490,7 @@ impl Executor<'_> {
         self.ask_needs(context, node, target).await?;
         let only_target = std::slice::from_ref(target);
         let section = self.enter_section(context, only_target).await;
+        let was_away = self.tokens_of(target).contains(node);
         let action = match self.take_away(context, node, only_target).await {
             Ok(()) => ServiceAction::Restart,
             Err(refused) => {
@@ -502,7 +509,11 @@ impl Executor<'_> {
                 ServiceAction::Start
             }
         };
-        self.send_service_command(context, target, action).await?;
+        let sent = self.send_service_command(context, target, action).await;
+        if !was_away && matches!(&sent, Err(Interrupt::RunFailure(it)) if it.kind == RunFailureKind::Parked) {
+            self.return_token(node, target);
+        }
+        sent?;
         drop(section);
         self.record_state(target, node, true);
         self.finish_start(context, node, target).await
@@ -534,7 +545,7 @@ impl Executor<'_> {
 
 /// Whether a command was never begun: what it would have stopped still runs.
 pub(super) fn surely_did_not_run(interrupt: &Interrupt) -> bool {
-    matches!(interrupt, Interrupt::RunFailure(failure) if failure.kind == RunFailureKind::Unreachable)
+    matches!(interrupt, Interrupt::RunFailure(failure) if matches!(failure.kind, RunFailureKind::Unreachable | RunFailureKind::Parked))
 }
 
 fn said(reply: &Reply) -> String {

@@ -81,7 +81,7 @@ impl Executor<'_> {
     }
 
     pub(super) fn watch_for_crashes(&self, target: &ServiceTarget, node: &NodeName) {
-        if self.plan.watches_for_crashes(&target.service) && !self.options.dry_run {
+        if self.plan.watches_for_crashes(&target.service) && !self.is_dry_run() {
             self.state
                 .borrow_mut()
                 .started
@@ -135,7 +135,7 @@ impl Executor<'_> {
         target: &ServiceTarget,
     ) -> Result<UnitState, Interrupt> {
         // The node still shows the state before the changes that a dry run skipped.
-        if self.options.dry_run
+        if self.is_dry_run()
             && self.has_held_back()
             && let Some(runs) = self.state.borrow().last_seen(&target.full_key(), node)
         {
@@ -145,18 +145,44 @@ impl Executor<'_> {
                 UnitState::Stopped
             });
         }
-        let command = self
-            .action_command(context, target, ServiceAction::Status)
-            .await?;
-        let state = match self.probe_status(context, node, command).await {
-            Reply::Ran { status, .. } => UnitState::of_status(status),
-            Reply::Silent(why) => {
-                return Err(context.fail(RunFailureKind::Unreachable, messages::unknown_state(&node, &why)));
-            }
-        };
+        let state = self.probe_unit(context, node, target).await?;
         if let Some(running) = state.runs() {
             self.record_state(target, node, running);
         }
         Ok(state)
+    }
+
+    /// The state of a service as it is now, also in a dry run. The run does not remember it. Of several instances, one
+    /// that is not stopped decides.
+    pub(super) async fn measure_unit(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+    ) -> Result<UnitState, Interrupt> {
+        for one in target.one_by_one() {
+            let state = self.probe_unit(context, node, &one).await?;
+            if state != UnitState::Stopped {
+                return Ok(state);
+            }
+        }
+        Ok(UnitState::Stopped)
+    }
+
+    async fn probe_unit(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+    ) -> Result<UnitState, Interrupt> {
+        let command = self
+            .action_command(context, target, ServiceAction::Status)
+            .await?;
+        match self.probe_status(context, node, command).await {
+            Reply::Ran { status, .. } => Ok(UnitState::of_status(status)),
+            Reply::Silent(why) => {
+                Err(context.fail(RunFailureKind::Unreachable, messages::unknown_state(&node, &why)))
+            }
+        }
     }
 }

@@ -39,7 +39,13 @@ impl Executor<'_> {
         let mut there = context.clone();
         there.path = context.path.settling();
         self.io.transport.begin_settling(&there.path).await;
-        let end = self.now() + may_run;
+        // A dry run looks once.
+        let end = self.now()
+            + if self.options.dry_run {
+                Duration::ZERO
+            } else {
+                may_run
+            };
         let (is_done, by) = match &act.settles {
             CompletionCheck::Service(target, should_run) => {
                 self.settle_by_service(&there, (target, *should_run), end).await
@@ -57,6 +63,14 @@ impl Executor<'_> {
                     by,
                 },
             );
+        }
+        if self.options.dry_run {
+            let by = "a dry run assumes that it was not done".to_owned();
+            return Settlement {
+                is_done: Some(false),
+                is_output_lost: false,
+                by,
+            };
         }
         let settlement = self.settle_by_person(&there, act, (&by, end)).await;
         without_output(context, settlement)
@@ -141,7 +155,11 @@ impl Executor<'_> {
         let Some(node) = context.node().cloned() else {
             return (None, String::new());
         };
-        let last_look = self.now() + REBOOT_LIMIT;
+        let last_look = if self.options.dry_run {
+            end
+        } else {
+            self.now() + REBOOT_LIMIT
+        };
         loop {
             match self.boot_id(context, &node).await {
                 Ok(now) if now != before => return (Some(true), format!("{node} has another boot id")),
@@ -244,7 +262,7 @@ fn without_output(context: &ExecutionContext, settlement: Settlement) -> Settlem
     }
 }
 
-fn describe_halt(interrupt: &Interrupt) -> String {
+pub(super) fn describe_halt(interrupt: &Interrupt) -> String {
     match interrupt {
         Interrupt::RunFailure(failure) => failure.message.clone(),
         Interrupt::Skipped(why) | Interrupt::GivenUp(why) => why.clone(),

@@ -1,23 +1,70 @@
 //! What a resume has found when it compared its journal with the hosts.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::HashSet;
 
 use tokio::sync::Mutex;
 
-use crate::inventory::NodeName;
+use super::execution_context::ExecutionContext;
+use crate::diagnostic::Spanned;
+use crate::inventory::{NodeName, NodeSet};
 use crate::journal::RunFailure;
+use crate::syntax::Test;
+use crate::transport::StepPath;
 
-/// The name for `--override` when a service runs that the run has stopped.
+/// The name for `--override` when a service is not in the state in which the run has left it.
 pub(crate) const STATE_DIFFERS: &str = "state-differs";
-/// The name of the question whether to stop it again.
-pub(crate) const STOP_AGAIN: &str = "stop-again";
+/// Whether to stop a service again that runs.
+pub(super) const STOP_AGAIN: &str = "stop-again";
+/// Whether to start a service again that is stopped.
+pub(super) const START_AGAIN: &str = "start-again";
+/// Whether the run itself is the reason why an opening guard fails.
+pub(super) const OWN_WORK: &str = "own-work";
+/// Whether to take a step at another place than the runbook gives it.
+pub(super) const OUT_OF_ORDER: &str = "out-of-order";
+/// The questions that quorate adds to those of a runbook.
+pub(crate) const RESUME_QUESTIONS: [&str; 4] = [STOP_AGAIN, START_AGAIN, OWN_WORK, OUT_OF_ORDER];
 
 /// How far a resume has compared its journal with the hosts.
 #[derive(Default)]
 pub(super) struct StateComparison {
-    /// The difference that has parked the run. Other nodes wait here while one compares.
-    pub difference: Mutex<Option<RunFailure>>,
+    /// Whether people may have changed the cluster: the run was interrupted, or has waited at a failure.
+    pub is_due: Cell<bool>,
+    /// The difference that has parked the run.
+    pub difference: RefCell<Option<RunFailure>>,
+    /// Other nodes wait here while one measures. A hook may wait while it holds the critical section, so nothing
+    /// is stopped under this lock.
+    pub measuring: Mutex<()>,
+    /// The same for the services that are stopped again.
+    pub stopping: Mutex<()>,
+    pub has_measured_running: Cell<bool>,
+    pub has_measured_guards: Cell<bool>,
+    /// The opening guards that wait until the run has its services back.
+    pub postponed_guards: RefCell<Vec<StepPath>>,
+    /// Whether members count as down that the budgets have not seen yet.
+    pub has_added_tokens: Cell<bool>,
     /// Stopped services that need no look: they were measured, or the runbook itself may have started them.
     pub settled: RefCell<HashSet<(NodeName, String)>>,
+    /// The hosts on which a step may run before others that are done.
+    pub out_of_order: RefCell<NodeSet>,
+    /// Whether this process has made a change, not only replayed one.
+    pub has_changed: Cell<bool>,
+}
+
+impl StateComparison {
+    /// Makes the next change measure the services again.
+    pub fn renew(&self) {
+        self.is_due.set(true);
+        self.has_measured_running.set(false);
+        self.settled.borrow_mut().clear();
+    }
+}
+
+/// A `require` that has held before the first change of the run.
+#[derive(Debug, Clone)]
+pub(super) struct OpeningGuard {
+    pub context: ExecutionContext,
+    pub test: Spanned<Test>,
+    /// Whether the journal has answered it, not the cluster.
+    pub is_replayed: bool,
 }

@@ -36,6 +36,7 @@ pub struct StoppedService {
     pub(super) as_root: bool,
     /// Whether somebody has said that it may stay so.
     pub(super) is_meant: bool,
+    pub(super) is_in_outage: bool,
     /// Its place in the order in which they were stopped.
     number: usize,
 }
@@ -102,6 +103,7 @@ impl Stopped {
             at: context.span,
             as_root: context.as_root,
             is_meant: false,
+            is_in_outage: context.outage.is_some(),
             number: self.count,
         };
         Rc::make_mut(&mut self.all).insert(key, one);
@@ -183,6 +185,8 @@ impl Executor<'_> {
         by: (&ExecutionContext, ServiceAction),
         is_sure: bool,
     ) {
+        self.stop_relying(Some(target), node);
+        self.state.borrow_mut().is_after_manual = false;
         self.comparison
             .settled
             .borrow_mut()
@@ -265,7 +269,7 @@ impl Executor<'_> {
         context: &ExecutionContext,
         outcome: StepOutcome,
     ) -> StepOutcome {
-        if !self.is_runbook || self.options.dry_run {
+        if !self.is_runbook || self.is_dry_run() {
             return outcome;
         }
         let mut stopped = self.state.borrow().stopped.in_order();
@@ -322,7 +326,7 @@ impl Executor<'_> {
     }
 
     /// Whether an override says that a service may stay stopped.
-    fn is_let_be(&self, one: &StoppedService) -> bool {
+    pub(super) fn is_let_be(&self, one: &StoppedService) -> bool {
         let allowed = self.options.overrides.iter().find(|allowed| {
             let is_it =
                 allowed.name == LEFT_STOPPED || LEFT_STOPPED.strip_prefix("check::") == Some(&allowed.name);

@@ -1,10 +1,11 @@
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use foldhash::HashMap;
 
 use super::cleanup::Owed;
 use super::execution_context::{BodyId, ExecutionContext};
+use super::state_comparison::OpeningGuard;
 use super::stopped::Stopped;
 use crate::evaluate::{Groups, Mask};
 use crate::inventory::NodeName;
@@ -36,6 +37,13 @@ pub(super) struct State {
     pub replaced: BTreeSet<(String, NodeName)>,
     /// What this run has stopped and not started again.
     pub stopped: Stopped,
+    /// What this run has started and not taken down since, by node and key, and whether as root.
+    pub relied_on: Rc<BTreeMap<(NodeName, String), (crate::plan::ServiceTarget, bool)>>,
+    /// Whether the walk has passed a change.
+    pub has_changed: bool,
+    /// Whether a manual step has come since the last stop. The person may have been meant to start a host.
+    pub is_after_manual: bool,
+    pub opening_guards: Rc<Vec<OpeningGuard>>,
     /// The facts that were measured last.
     pub measured: Vec<(String, Value)>,
     /// The facts that were measured when something was refused last.

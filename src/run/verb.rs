@@ -137,7 +137,7 @@ impl Executor<'_> {
             self.change_group(&membership.group, host, false);
         }
         for role in self.roles_in(&membership.group) {
-            if membership.joins && !self.options.dry_run {
+            if membership.joins && !self.is_dry_run() {
                 // Starting it inside the verb may have given the token back already.
                 if self.tokens_of(&role).contains(host) {
                     self.after_start(&there, &role).await?;

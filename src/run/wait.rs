@@ -52,11 +52,13 @@ impl Executor<'_> {
             None => DEFAULT_INTERVAL,
         };
         let what = describe_test(&test.node);
+        self.compare_before_check(context).await?;
         let mut began = self.now();
         let mut window = Holding::default();
         let (mut last_said, mut said_at) = (None, began);
         let mut blind_since = None;
         loop {
+            self.compare_before_check(context).await?;
             let verdict = self
                 .wait_unless_interrupted(context, &what, self.judge(context, test))
                 .await??;
@@ -68,7 +70,7 @@ impl Executor<'_> {
                 .map_or(began + limit, |deadline| deadline.min(began + limit));
             let waited = now.saturating_sub(began);
             // A dry run looks once and waits for nothing.
-            if self.options.dry_run {
+            if self.is_dry_run() {
                 let (holds, reason) = (verdict.truth.known(), verdict.reason);
                 self.record(EventKind::Asked {
                     place: context.place(),
@@ -181,7 +183,12 @@ impl Executor<'_> {
             None if is_blind => messages::waited_unmeasured(&length, &what, &reason),
             None => messages::waited_in_vain(&length, &what, &reason),
         };
-        Err(context.fail(RunFailureKind::Failed, message))
+        Err(
+            match context.deadline.is_some_and(|deadline| self.now() >= deadline) {
+                true => self.out_of_time(context, message),
+                false => context.fail(RunFailureKind::Failed, message),
+            },
+        )
     }
 
     /// Waits for something that changes nothing, unless a person ends all waits first.

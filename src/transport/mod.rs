@@ -32,12 +32,16 @@ pub use dry::DryTransport;
 pub use input::Input;
 pub use io::Io;
 pub use local::{LocalTransport, name_user};
+pub(crate) use operator::decision::{
+    CHOICES_EXPLAINED, FailureDialog, Reaction, describe_failed_step, shell_command,
+};
 pub use operator::notify::Notifier;
 pub use operator::person::{Answers, InTurn, QuestionListener, TerminalPerson, read_answer, write_question};
 pub use operator::secrets::{NoSecrets, TerminalSecrets};
 pub use operator::terminal::{Screen, Terminal, Turn};
 pub use path::StepPath;
 pub use ssh::{SshOptions, SshTransport, ssh_words};
+pub(crate) use stop::Parking;
 pub use stop::StopRequest;
 pub use tee::{Listener, Tee};
 
@@ -234,12 +238,6 @@ pub trait Transport {
     /// Waits until what nobody knows can be found out: a run that is resumed replays first all that is known.
     async fn begin_settling(&self, _path: &StepPath) {}
 
-    /// Waits until a resumed run may make a change that its journal lacks. `words` are the command, or a question's name.
-    #[doc(hidden)]
-    async fn begin_change(&self, _path: &StepPath, _node: Option<&NodeName>, _words: &str) -> Progress {
-        Progress::Live
-    }
-
     /// Takes in what is known of a request that was [`TransportError::Unsettled`], and gives what
     /// came of it.
     async fn settle(&self, request: &Request, settlement: &Settlement) -> Result<Outcome, TransportError> {
@@ -256,18 +254,6 @@ pub trait Transport {
             }),
         }
     }
-}
-
-/// Where a change stands in relation to the journal of its run.
-#[doc(hidden)]
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Progress {
-    /// The journal has it, so it is not sent.
-    Replaying,
-    /// It is new, and the journal has later changes of its block: the runbook was edited.
-    Behind,
-    /// It is new.
-    Live,
 }
 
 /// Whether an act was done of which nobody knew it.

@@ -9,6 +9,8 @@ const NODE: char = '@';
 const SETTLING: &str = "settled by";
 /// Starts the path of what a resume does to compare its journal with the hosts.
 const COMPARING: &str = "compared on resume";
+/// Starts the path of the starts that follow a signal or an expired `within`.
+const BRINGING_BACK: &str = "brought back";
 
 /// Which statement of a run something belongs to: the words of the statements that enclose it,
 /// the nodes in hand and the values of the turns, outermost first. It is the same in every run of
@@ -61,9 +63,24 @@ impl StepPath {
         self.child(COMPARING)
     }
 
-    /// Whether a written path belongs to such a comparison. Each resume makes its own, so none is replayed.
-    pub(crate) fn is_comparing(written: &str) -> bool {
-        written.contains(COMPARING) && written.split('\n').any(|part| part == COMPARING)
+    pub(crate) fn bringing_back(&self) -> StepPath {
+        self.child(BRINGING_BACK)
+    }
+
+    /// Whether a written path belongs to work that quorate adds to the runbook. A resume replays none of it.
+    pub(crate) fn is_repair(written: &str) -> bool {
+        [COMPARING, BRINGING_BACK]
+            .iter()
+            .any(|mark| written.contains(mark) && written.split('\n').any(|part| part == *mark))
+    }
+
+    /// The keyword of its statement. Paths are a stored format, so their keywords never change.
+    pub(crate) fn keyword(&self) -> &str {
+        self.last_words().next().unwrap_or_default()
+    }
+
+    pub(crate) fn last_words(&self) -> impl Iterator<Item = &str> {
+        self.parts().next_back().unwrap_or_default().split(' ')
     }
 
     /// Whether it is, or belongs to, what settles an act.
@@ -71,10 +88,9 @@ impl StepPath {
         self.parts().any(|part| part == SETTLING)
     }
 
-    /// Whether its statement is a `run` or a `probe`. Paths are a stored format, so their keywords never change.
+    /// Whether its statement is a `run` or a `probe`.
     pub(crate) fn is_command(&self) -> bool {
-        let last = self.parts().next_back().unwrap_or_default();
-        matches!(last.split(' ').next(), Some("run" | "probe"))
+        matches!(self.keyword(), "run" | "probe")
     }
 
     /// Whether it is, or belongs to, an `undo` or `finally`.

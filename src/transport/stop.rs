@@ -1,17 +1,63 @@
-use std::cell::Cell;
+use std::cell::{Cell, OnceCell, RefCell};
+use std::fmt;
+use std::path::PathBuf;
+use std::time::{Duration, SystemTime};
 
 use tokio::sync::Notify;
 
+use super::Terminal;
+
+/// When a run parks between two hosts.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Parking {
+    /// `--stop-after`
+    pub after_hosts: Option<usize>,
+    /// `--until`, and how the operator reads that time.
+    pub until: Option<(SystemTime, String)>,
+    /// `quorate pause` writes its reason into this file.
+    pub pause_file: Option<PathBuf>,
+}
+
+impl Parking {
+    /// Who has asked for a pause, and why.
+    pub fn pause(&self) -> Option<String> {
+        std::fs::read_to_string(self.pause_file.as_ref()?).ok()
+    }
+
+    pub fn time_left(&self) -> Option<Duration> {
+        let (until, _) = self.until.as_ref()?;
+        Some(until.duration_since(SystemTime::now()).unwrap_or_default())
+    }
+}
+
 /// What somebody has asked of a run from outside: to begin nothing more, and to end what only waits.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub struct StopRequest {
     is_made: Cell<bool>,
     /// How much waits that may be ended.
     waiting: Cell<usize>,
     waits_end: Notify,
+    pub(crate) parking: RefCell<Parking>,
+    /// Whether the run has parked between two hosts.
+    pub(crate) has_parked: Cell<bool>,
+    pub(crate) terminal: OnceCell<Terminal>,
+}
+
+impl fmt::Debug for StopRequest {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter
+            .debug_struct("StopRequest")
+            .field("is_made", &self.is_made)
+            .finish_non_exhaustive()
+    }
 }
 
 impl StopRequest {
+    /// Whether the terminal was closed or SIGTERM has come, so that nobody reads what the run leaves stopped.
+    pub(crate) fn is_unattended(&self) -> bool {
+        self.terminal.get().is_some_and(Terminal::has_gone)
+    }
+
     /// Whether the run shall end after the nodes in hand.
     pub fn is_made(&self) -> bool {
         self.is_made.get()

@@ -117,7 +117,7 @@ impl Place {
     }
 }
 
-pub struct Told(Output);
+pub struct Told(pub Output);
 
 impl Told {
     #[track_caller]
@@ -137,12 +137,12 @@ impl Told {
     }
 
     #[track_caller]
-    fn lacks(&self, words: &str) -> &Told {
+    pub fn lacks(&self, words: &str) -> &Told {
         assert!(!self.text().contains(words), "`{words}` is in\n{}", self.text());
         self
     }
 
-    fn text(&self) -> String {
+    pub fn text(&self) -> String {
         let (out, errors) = (&self.0.stdout, &self.0.stderr);
         format!(
             "{}{}",
@@ -412,7 +412,7 @@ fn what_an_undo_took_back_is_begun_anew_only_when_somebody_says_so() {
     assert_eq!(place.read("log"), "one\nundone\n");
     place.run(&["resume", "--answer", "anew-1=yes"]).ends(0);
     assert_eq!(place.read("log"), "one\nundone\none\n");
-    place.run(&["show"]).ends(0).says("started again after its undo");
+    place.run(&["show"]).ends(0).says("started again after an undo");
 }
 
 #[test]
@@ -442,8 +442,7 @@ fn an_act_is_not_done_again_while_it_may_still_be_running() {
 
 #[test]
 fn a_run_whose_own_undo_has_run_is_not_taken_up() {
-    let place =
-        Place::new("finally < locally < run \"echo gone >> log\" > >\non a < run \"test -e fine\" >\n");
+    let place = Place::new("undo < locally < run \"echo gone >> log\" > >\non a < run \"test -e fine\" >\n");
     place.run(&["run", "a.runbook", "-i", "hosts.ini"]).ends(1);
     let name = place.name();
     place
@@ -791,4 +790,13 @@ fn resume_repeats_no_kind_of_step_of_the_second_release() {
 fn resume_replays_steps_that_had_fewer_checks() {
     let added = resume_second_release("fewer_checks", 0).1;
     assert_eq!(added, "restart web\nrestart networking\n");
+}
+
+#[test]
+fn resume_follows_an_edit_that_the_second_release_accepted() {
+    let (place, added) = resume_second_release("edited", 0);
+    assert_eq!(
+        (place.read("log").as_str(), added.as_str()),
+        ("old-a\nold-b\nnew-a\nnew-b\nend\n", "end\n")
+    );
 }

@@ -15,6 +15,7 @@ mod golden;
 mod golden_check;
 mod golden_run;
 mod installation;
+mod interruptions;
 mod inventories;
 mod journal;
 mod layers;

@@ -115,7 +115,17 @@ fn edited_step_never_runs_behind_a_finished_start() {
             .replace("echo old-$node >>log", "sh work new $node"),
     );
     place
-        .run(&["resume", "--accept-changes", "--answer", "stop-again=yes"])
+        .run(&["resume", "--accept-changes"])
+        .ends(8)
+        .says("match no step");
+    place
+        .run(&[
+            "resume",
+            "--accept-changes",
+            "--yes",
+            "--answer",
+            "stop-again=yes",
+        ])
         .ends(9)
         .says("the edit");
     assert_eq!(place.read("log"), "old-a\nold-b\n");
@@ -180,7 +190,7 @@ fn edits_neither_repeat_nor_skip_a_step() {
             place.write("a.runbook", &written(text));
             place.write(&format!("go-{edit}"), "");
             place
-                .run(&["resume", "--accept-changes"])
+                .run(&["resume", "--accept-changes", "--answer", "anew-edit=yes"])
                 .ends(i32::from(edit + 1 < texts.len()));
         }
         assert_eq!(

@@ -144,9 +144,8 @@ fn no_connection_outlives_a_run_that_was_broken_off() {
                 .status();
             assert!(sent.expect("kill is there").success());
             if signal == "-TERM" {
-                let mut line = String::new();
-                said.read_line(&mut line).expect("it is text");
-                assert!(line.starts_with("stopping after the current step"), "{line}");
+                let mut lines = (&mut said).lines().map_while(Result::ok);
+                assert!(lines.any(|line| line.starts_with("stopping after the current step")));
             }
         }
         let status = child.wait().expect("it ends");

@@ -29,6 +29,9 @@ pub(in crate::cli) struct InitFlags {
 pub(in crate::cli) struct StatusFlags {
     #[command(flatten)]
     pub cluster: ClusterFlags,
+    /// Take a run that nobody will continue off the list of unfinished runs.
+    #[arg(long, value_name = "RUN")]
+    pub forget: Option<String>,
     #[command(flatten)]
     pub output: OutputFlags,
     #[command(flatten)]

@@ -1,8 +1,9 @@
 use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 
-use super::shared::{LockFlags, OutputFlags, ReportFlags, SshFlags};
+use super::shared::{LockFlags, OutputFlags, ReportFlags, SshFlags, WindowFlags, read_reason, read_timeout};
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct ResumeFlags {
@@ -20,6 +21,14 @@ pub(in crate::cli) struct ResumeFlags {
     /// Record that a step was done by hand or is to be skipped, and why; runs nothing. May be repeated.
     #[arg(long, num_args = 4, value_names = ["done|skip", "STEP", "NODE", "WHY"])]
     pub mark: Vec<String>,
+    /// Leave these hosts out for the rest of the run; budgets still count them. May be repeated.
+    #[arg(long, value_name = "HOSTS", conflicts_with = "mark")]
+    pub skip: Vec<String>,
+    /// Show what would be checked, skipped and run; measure everything and change nothing.
+    #[arg(long, conflicts_with_all = ["mark", "from"])]
+    pub dry_run: bool,
+    #[command(flatten)]
+    pub window: WindowFlags,
     /// The inventory, if it has moved.
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Option<PathBuf>,
@@ -41,6 +50,25 @@ pub(in crate::cli) struct ResumeFlags {
     pub ssh: SshFlags,
     #[command(flatten)]
     pub lock: LockFlags,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct PauseFlags {
+    /// The run's name or a part of it; by default the only run that is going on.
+    pub run: Option<String>,
+    /// Why; the run prints it, and `quorate status` shows it.
+    #[arg(long, value_name = "WHY", value_parser = read_reason)]
+    pub reason: Option<String>,
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct ArchiveFlags {
+    /// Take the runs that began longer ago than this, such as 90d.
+    #[arg(long, value_name = "DURATION", value_parser = read_timeout)]
+    pub older_than: Duration,
+    /// Count the runs, and move none.
+    #[arg(long)]
+    pub dry_run: bool,
 }
 
 #[derive(Debug, Args)]

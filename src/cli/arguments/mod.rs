@@ -14,11 +14,15 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 
 pub(super) use copy::{CopyFlags, FetchFlags};
 pub(super) use installation::{InitFlags, StatusFlags};
-pub(super) use journal::{ExportFlags, HistoryFlags, ResumeFlags, ShowFlags, ShowFormat, WatchFlags};
+pub(super) use journal::{
+    ArchiveFlags, ExportFlags, HistoryFlags, PauseFlags, ResumeFlags, ShowFlags, ShowFormat, WatchFlags,
+};
 pub(super) use library::{CompletionFlags, ManFlags, ModulesFlags, NewFlags, RunbooksFlags};
 pub(super) use on::OnFlags;
 pub(super) use rehearse::RehearseFlags;
-pub(super) use shared::{ClusterFlags, Format, LockFlags, OutputFlags, ReportFlags, RunbookFlags, SshFlags};
+pub(super) use shared::{
+    ClusterFlags, Format, LockFlags, OutputFlags, ReportFlags, RunbookFlags, SshFlags, WindowFlags,
+};
 use shared::{read_reason, read_timeout};
 
 const EXAMPLES: &str = "\
@@ -29,7 +33,7 @@ Examples:
 
 Exit codes: 0 done, 1 a step failed, 2 usage, 3 the script has errors, 4 a guard refused,
 5 a node could not be reached, 6 an outcome is unknown, 7 the cluster is locked, 8 declined,
-9 parked at a manual step, 130 interrupted.";
+9 parked, 130 interrupted.";
 
 const GUARDS: &str = "\
 Guards: quorate checks budgets and guards before each stop, restart, reboot, package upgrade, and
@@ -83,7 +87,7 @@ pub(super) enum Command {
     /// Look at hosts, changing nothing, and write their inventory.
     #[command(after_help = "Example: quorate init 'db[1-3]' --name shop")]
     Init(InitFlags),
-    /// Show each system's health, the hosts that can be taken down, and the lock.
+    /// Show each system's health, the hosts that can be taken down, unfinished runs, and the lock.
     #[command(
         after_help = "Exit codes: 0 healthy, 4 not healthy or a wrong setting, 5 a host is unreachable.\n\nExample: quorate status --sim=etcd_member_down"
     )]
@@ -117,12 +121,18 @@ pub(super) enum Command {
         after_help = "Examples:\n  quorate resume                              the newest run that can be resumed\n  quorate resume update-nodes --mark done \"run \\\"yum -y update\\\"\" node2 \"done by hand\"\n  quorate resume --from run.json -i cluster.toml"
     )]
     Resume(ResumeFlags),
+    /// Park a run after its current hosts, from another terminal.
+    #[command(after_help = "Example: quorate pause --reason 'the batch job starts early'")]
+    Pause(PauseFlags),
     /// Export a run to a file, for `quorate resume --from FILE` on another machine.
     #[command(after_help = "Example: quorate export update-nodes -o run.json")]
     Export(ExportFlags),
     /// List past runs, newest first.
     #[command(after_help = "Example: quorate history --cluster pcs1 -n 10")]
     History(HistoryFlags),
+    /// Move old finished runs out of the journal, into a journal of their own.
+    #[command(after_help = "Example: quorate archive --older-than 90d")]
+    Archive(ArchiveFlags),
     /// Show a run: its plan, what happened, and what remains.
     #[command(after_help = "Example: quorate show update-nodes --format html > run.html")]
     Show(ShowFlags),
@@ -227,6 +237,8 @@ pub(super) struct RunFlags {
     /// Measure everything and change nothing.
     #[arg(long)]
     pub dry_run: bool,
+    #[command(flatten)]
+    pub window: WindowFlags,
     #[command(flatten)]
     pub report: ReportFlags,
     #[command(flatten)]

@@ -1,12 +1,13 @@
 //! Flags that several subcommands take.
 
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use clap::{Args, ValueEnum};
 
-use crate::driver::{ConnectionOptions, LockOptions};
+use crate::driver::{ConnectionOptions, LockOptions, read_until};
 use crate::project::{InventoryChoice, Project, ProjectError};
+use crate::transport::Parking;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(in crate::cli) enum Format {
@@ -135,6 +136,30 @@ impl LockFlags {
             reason: self.reason.clone(),
             take_over: self.take_over.clone(),
             degraded: self.degraded_lock.clone(),
+        }
+    }
+}
+
+/// For a run that must fit into a maintenance window.
+#[derive(Debug, Clone, Default, Args)]
+pub(in crate::cli) struct WindowFlags {
+    /// Park between two hosts after this many; `quorate resume` continues.
+    #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..))]
+    pub stop_after: Option<u32>,
+    /// Park rather than start a host that, by the times so far, would end after this local time.
+    #[arg(long, value_name = "HH:MM", value_parser = read_until)]
+    pub until: Option<(SystemTime, String)>,
+    /// Start each line of the report with the time in UTC, for logs.
+    #[arg(long)]
+    pub timestamps: bool,
+}
+
+impl WindowFlags {
+    pub fn parking(&self) -> Parking {
+        Parking {
+            after_hosts: self.stop_after.map(|count| count as usize),
+            until: self.until.clone(),
+            pause_file: None,
         }
     }
 }

@@ -353,16 +353,7 @@ impl Shells {
         let Shells::Real { inventory, config } = self else {
             return None;
         };
-        let known = inventory.node(node.as_str());
-        if known.is_some_and(|node| node.login.is_local) {
-            return Some(vec!["sh".to_owned()]);
-        }
-        let mut words = vec!["ssh".to_owned(), "-t".to_owned()];
-        if let Some(config) = config {
-            words.extend(["-F".to_owned(), config.clone()]);
-        }
-        words.extend(crate::transport::ssh_words(node, known));
-        Some(words)
+        Some(crate::transport::shell_command(inventory, config.as_ref(), node))
     }
 
     /// Carries out a command in the shell of a simulated node, and gives what it prints.

@@ -66,9 +66,14 @@ impl HistoryRow {
             state: account.state.clone(),
         };
         let mut all = NodeSet::default();
+        let mut shift = 0;
         for (_, entry) in &account.entries {
             // Of a run that broke off more is known than what was told of.
-            row.took_ms = row.took_ms.max(entry.at_ms().unwrap_or_default());
+            if let Entry::Resumed(resumption) = entry {
+                // A resume sets the run's clock back to the last step that it keeps.
+                shift = row.took_ms.saturating_sub(resumption.at_ms);
+            }
+            row.took_ms = row.took_ms.max(entry.at_ms().map_or(0, |at| at + shift));
             let Entry::Happened(record) = entry else { continue };
             match &record.what {
                 EventKind::RunStarted {

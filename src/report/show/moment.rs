@@ -64,10 +64,13 @@ impl<'a> Replay<'a> {
         };
         let mut at = Duration::ZERO;
         let mut is_open = true;
+        // A resume sets the run's clock back to the last step that it keeps. The report continues where it was.
+        let mut shift = Duration::ZERO;
         for (_, entry) in &account.entries {
             let told = match entry {
                 Entry::Happened(record) => {
-                    let event = replay.read(record);
+                    let mut event = replay.read(record);
+                    event.at = (event.at + shift).max(clock.at);
                     at = event.at;
                     is_open = !matches!(event.what, EventKind::RunEnded { .. });
                     ReplayEvent::Event(Box::new(event))
@@ -79,7 +82,9 @@ impl<'a> Replay<'a> {
                     if let Some(texts) = &resumption.texts {
                         add_texts(&mut replay.sources, texts);
                     }
-                    at = Duration::from_millis(resumption.at_ms);
+                    let resumed_at = Duration::from_millis(resumption.at_ms);
+                    at = replay.took().max(resumed_at);
+                    shift = at.saturating_sub(resumed_at);
                     clock = WallClock {
                         when: When::read(&resumption.when),
                         at,

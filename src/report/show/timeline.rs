@@ -304,7 +304,7 @@ fn describe_moment(moment: &Moment, is_unfinished: bool) -> Option<TimelineEntry
         ReplayEvent::Resumed(resumption) => {
             let accepted = match resumption.accepted {
                 Some(_) => "the changes were accepted",
-                None => "nothing had changed",
+                None => "the same runbook and inventory",
             };
             let what = format!("resumed by {}@{}", resumption.who, resumption.host);
             TimelineEntry::of(None, what, accepted, Tone::Notable)

@@ -1,5 +1,6 @@
 //! Reaches the person who runs quorate.
 
+pub(super) mod decision;
 pub(super) mod notify;
 pub(super) mod person;
 pub(super) mod secrets;

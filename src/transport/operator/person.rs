@@ -6,6 +6,7 @@ use async_trait::async_trait;
 use serde_json::json;
 
 use super::terminal::Typed;
+use crate::inventory::NodeName;
 use crate::messages;
 use crate::transport::{Answer, Decision, Failure, Notifier, Person, Question, QuestionKind, Terminal};
 
@@ -85,20 +86,7 @@ impl Person for InTurn {
 pub type QuestionListener = Rc<dyn Fn(Option<&str>)>;
 
 /// A question that somebody else hears of, as long as it is open.
-struct OpenQuestion<'l>(Option<&'l QuestionListener>);
-
-impl<'l> OpenQuestion<'l> {
-    fn tell(listener: Option<&'l QuestionListener>, question: &Question) -> OpenQuestion<'l> {
-        if let Some(listener) = listener {
-            let place = question
-                .node
-                .as_ref()
-                .map_or_else(String::new, |node| format!("{node}: "));
-            listener(Some(&format!("{place}{}", question.text)));
-        }
-        OpenQuestion(listener)
-    }
-}
+pub(super) struct OpenQuestion<'l>(Option<&'l QuestionListener>);
 
 impl Drop for OpenQuestion<'_> {
     fn drop(&mut self) {
@@ -122,6 +110,21 @@ pub struct TerminalPerson {
     pub resumes: bool,
 }
 
+impl TerminalPerson {
+    /// Shows those who are not at the terminal that the run waits for an answer.
+    pub(super) fn announce(&self, name: &str, text: &str, node: Option<&NodeName>) -> OpenQuestion<'_> {
+        if let Some(notifier) = &self.notifier {
+            let node = node.map(ToString::to_string);
+            notifier.send("waiting", json!({"question": name, "text": text, "node": node}));
+        }
+        if let Some(listener) = &self.listener {
+            let place = node.map_or_else(String::new, |node| format!("{node}: "));
+            listener(Some(&format!("{place}{text}")));
+        }
+        OpenQuestion(self.listener.as_ref())
+    }
+}
+
 #[async_trait(?Send)]
 impl Person for TerminalPerson {
     async fn ask(&self, question: &Question) -> Answer {
@@ -129,14 +132,7 @@ impl Person for TerminalPerson {
             return Answer::Nobody;
         }
         let _turn = self.terminal.take().await;
-        if let Some(notifier) = &self.notifier {
-            let node = question.node.as_ref().map(ToString::to_string);
-            notifier.send(
-                "waiting",
-                json!({"question": question.name, "text": question.text, "node": node}),
-            );
-        }
-        let _open = OpenQuestion::tell(self.listener.as_ref(), question);
+        let _open = self.announce(&question.name, &question.text, question.node.as_ref());
         // Somebody is there, and did not say yes.
         let (last, counts_as) = match question.kind {
             QuestionKind::Manual | QuestionKind::Unsettled => (Answer::Park, "later"),

@@ -1,6 +1,6 @@
 use std::cell::{Cell, RefCell};
 use std::future::Future;
-use std::io::{self, BufRead, Write};
+use std::io::{self, BufRead, IsTerminal, Write};
 use std::rc::Rc;
 
 use futures_util::future::{Either, select};
@@ -93,6 +93,10 @@ impl Terminal {
         self.shared.gone.notify_waiters();
     }
 
+    pub(crate) fn has_gone(&self) -> bool {
+        self.shared.has_gone.get()
+    }
+
     /// Waits until nobody sits there any more.
     pub async fn gone(&self) {
         let gone = self.shared.gone.notified();
@@ -117,11 +121,22 @@ impl Terminal {
         let mut reading = known.unwrap_or_else(|| runtime.spawn_blocking(read_line));
         let stopped = std::pin::pin!(select_first(self.shared.interrupted.notified(), self.gone()));
         match select(&mut reading, stopped).await {
-            Either::Left((line, _)) => line.ok().flatten().map_or(Typed::End, Typed::Line),
+            Either::Left((Ok(Some(line)), _)) => Typed::Line(line),
+            Either::Left(_) => {
+                // A closed terminal ends the input before its SIGHUP arrives.
+                if !io::stdin().is_terminal() {
+                    self.leave();
+                }
+                Typed::End
+            }
             Either::Right(_) => {
                 // Nobody can be called away from standard input: the next question gets that line.
                 *self.shared.pending.borrow_mut() = Some(reading);
-                Typed::Interrupted
+                if self.has_gone() {
+                    Typed::End
+                } else {
+                    Typed::Interrupted
+                }
             }
         }
     }

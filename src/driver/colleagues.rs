@@ -1,0 +1,322 @@
+//! Shows a run to colleagues on other machines, and shows it their work.
+
+use std::cell::{Cell, RefCell};
+use std::time::Duration;
+
+use futures_util::future::join;
+use tokio::sync::Notify;
+
+use super::calendar::write_ago;
+use super::journal_folder::write_now;
+use crate::diagnostic::Span;
+use crate::inventory::NodeSet;
+use crate::journal::{
+    Entry, Event, EventKind, FanOut, Opening, Recorder, RunFailure, RunFailureKind, StepResult,
+};
+use crate::lock::{DONE, Notice, NoticeBoard, Notices, RUNNING};
+use crate::report::neutralise_text;
+use crate::run::Ending;
+use crate::transport::{Answer, Person, Question, QuestionKind, StepPath, Terminal, name_user};
+
+/// How many unfinished runs a new run names.
+const MOST_NAMED: usize = 3;
+/// How many notices of finished runs stay on the nodes.
+const MOST_FINISHED: usize = 30;
+/// How long any notice stays.
+const KEPT_FOR: Duration = Duration::from_secs(90 * 24 * 3600);
+
+/// The notice of a run, which follows its progress.
+pub(super) struct Announcement<'a> {
+    board: NoticeBoard<'a>,
+    others: Notices,
+    notice: RefCell<Notice>,
+    /// `quorate on` and `copy` are no jobs that somebody else would continue.
+    is_runbook: bool,
+    /// When the run last recorded anything before this resume; `None` for a new run.
+    stopped_at: Option<String>,
+    has_changed: Cell<bool>,
+    is_outdated: Cell<bool>,
+    has_ended: Cell<bool>,
+    news: Notify,
+}
+
+impl<'a> Announcement<'a> {
+    pub async fn open(
+        board: NoticeBoard<'a>,
+        opening: &Opening,
+        entries: &[Entry],
+        reason: Option<&String>,
+    ) -> Announcement<'a> {
+        let arguments = opening
+            .given
+            .iter()
+            .map(|(name, value)| format!("{name}={value}\n"));
+        let file = opening.script.rsplit('/').next().unwrap_or_default();
+        let notice = Notice {
+            run: opening.run.clone(),
+            runbook: if opening.title.is_empty() {
+                file
+            } else {
+                &opening.title
+            }
+            .to_owned(),
+            // Everybody on a node can read the notice, and a value may be private.
+            arguments: crate::journal::fingerprint(&arguments.collect::<String>()),
+            limit: opening.limit.clone().unwrap_or_default(),
+            owner: name_user(),
+            reason: reason.or(opening.reason.as_ref()).cloned().unwrap_or_default(),
+            state: RUNNING.to_owned(),
+            ..Notice::default()
+        };
+        Announcement {
+            others: board.read().await,
+            board,
+            notice: RefCell::new(notice),
+            is_runbook: opening.script != "-",
+            stopped_at: stopped_at(opening, entries),
+            has_changed: Cell::new(false),
+            is_outdated: Cell::new(false),
+            has_ended: Cell::new(false),
+            news: Notify::new(),
+        }
+    }
+
+    /// Names unfinished work, and for a resume the runs since its interruption. Fails unless it may continue after them.
+    pub async fn review(&self, terminal: &Terminal, person: Option<&dyn Person>) -> Result<(), RunFailure> {
+        let own = self.notice.borrow().clone();
+        let since = self
+            .stopped_at
+            .as_ref()
+            .map(|at| self.others.after(&own.run, at))
+            .unwrap_or_default();
+        let open = self
+            .others
+            .unfinished()
+            .into_iter()
+            .filter(|it| it.run != own.run && !since.contains(it));
+        for notice in open.take(MOST_NAMED) {
+            // Without the lock, which a dry run does not take, the other run may be alive.
+            let state = if notice.state == RUNNING && person.is_some() {
+                "broken off"
+            } else {
+                &notice.state
+            };
+            let notice = Notice {
+                state: state.to_owned(),
+                ..notice.clone()
+            };
+            terminal.tell(&neutralise_text(&format!(
+                "note: unfinished on this cluster: {}",
+                notice.describe()
+            )));
+        }
+        for notice in &since {
+            terminal.tell(&neutralise_text(&format!(
+                "note: has worked here since this run stopped: {}",
+                notice.describe()
+            )));
+        }
+        let rival = since
+            .iter()
+            .find(|it| self.is_runbook && it.runbook == own.runbook && it.arguments == own.arguments);
+        let (Some(rival), Some(person)) = (rival, person) else {
+            return Ok(());
+        };
+        let found = format!(
+            "{} has run {} here since this run stopped, and this run would repeat that work",
+            rival.owner, own.runbook
+        );
+        let question = Question {
+            // `--yes` is meant for the questions of the runbook.
+            kind: QuestionKind::Irreversible,
+            name: "anew-others".to_owned(),
+            text: neutralise_text(&format!("{found}. Continue anyway?")),
+            node: None,
+            rehearsed_as: None,
+            path: StepPath::default(),
+        };
+        if person.ask(&question).await == Answer::Yes {
+            return Ok(());
+        }
+        Err(RunFailure {
+            kind: RunFailureKind::Parked,
+            message: format!("{found}; nothing was started"),
+            help: Some(format!(
+                "if the work is done, leave this run; otherwise resume with --answer {}=yes, and --skip the hosts that are done",
+                question.name
+            )),
+            at: Span::default(),
+            node: None,
+        })
+    }
+
+    /// Keeps the notice up to date while the run works, and posts its end.
+    pub async fn accompany<E>(&self, run: impl Future<Output = Result<Ending, E>>) -> Result<Ending, E> {
+        let run = async {
+            let ended = run.await;
+            self.has_ended.set(true);
+            self.news.notify_one();
+            ended
+        };
+        let follow = async {
+            while !self.has_ended.get() {
+                match self.is_outdated.take() && self.is_runbook {
+                    true => self.post(&[]).await,
+                    false => self.news.notified().await,
+                }
+            }
+        };
+        let (ended, ()) = join(run, follow).await;
+        // A resume that changes nothing must not hide the runs that have worked since.
+        let is_over = self.stopped_at.is_some() && ended.as_ref().is_ok_and(|it| it.failure.is_none());
+        if let (true, Ok(ending)) = (self.has_changed.get() || is_over, &ended) {
+            self.post_end(ending).await;
+        }
+        ended
+    }
+
+    async fn post_end(&self, ending: &Ending) {
+        let failure = ending
+            .failure
+            .as_ref()
+            .filter(|it| self.is_runbook || it.kind == RunFailureKind::Parked);
+        let own = {
+            let mut notice = self.notice.borrow_mut();
+            failure
+                .map_or(DONE, |it| it.kind.word())
+                .clone_into(&mut notice.state);
+            // The message of a failed step quotes its command and output, which may be private.
+            notice.cause = match failure {
+                Some(failure) if failure.at == Span::default() => failure.message.clone(),
+                failure => failure
+                    .and_then(|it| it.node.as_ref())
+                    .map(|node| format!("it stopped on {node}"))
+                    .unwrap_or_default(),
+            };
+            notice.clone()
+        };
+        let (oldest, latest) = (write_ago(KEPT_FOR), self.others.latest());
+        let kept: Vec<&String> = latest
+            .iter()
+            .filter(|it| !it.is_open())
+            .take(MOST_FINISHED)
+            .map(|it| &it.run)
+            .collect();
+        let obsolete = self.others.all().filter(|it| match it.is_open() {
+            true => it.updated < oldest || it.run == own.run,
+            // Its notice keeps an earlier run from showing as unfinished, or from repeating its work.
+            false => {
+                !kept.contains(&&it.run) && !latest.iter().any(|open| open.is_open() && it.replaces(open))
+            }
+        });
+        self.post(&Vec::from_iter(obsolete.map(|it| it.file.as_str())))
+            .await;
+    }
+
+    async fn post(&self, obsolete: &[&str]) {
+        let notice = Notice {
+            updated: write_now(),
+            ..self.notice.borrow().clone()
+        };
+        self.board.post(&notice, obsolete).await;
+    }
+
+    fn outdate(&self) {
+        self.is_outdated.set(self.has_changed.get());
+        self.news.notify_one();
+    }
+}
+
+/// When the run last worked, by the clock of its machine.
+fn stopped_at(opening: &Opening, entries: &[Entry]) -> Option<String> {
+    let resumed = entries.iter().rposition(|it| matches!(it, Entry::Resumed(_)))?;
+    let sent = entries[..resumed].iter().rev().find_map(|entry| match entry {
+        Entry::Sent(sent) => std::time::UNIX_EPOCH
+            .checked_add(Duration::from_secs(sent.left_at))?
+            .elapsed()
+            .ok(),
+        _ => None,
+    });
+    Some(sent.map_or_else(|| opening.when.clone(), write_ago))
+}
+
+/// Passes events on, and keeps the progress in the notice.
+pub(super) struct Announcing<'r, 'a> {
+    inner: &'r mut dyn Recorder,
+    announcement: &'r Announcement<'a>,
+    /// The latest block of several hosts.
+    block: Option<(StepPath, NodeSet)>,
+    finished: NodeSet,
+    at_work: usize,
+}
+
+impl<'r, 'a> Announcing<'r, 'a> {
+    pub fn new(inner: &'r mut dyn Recorder, announcement: &'r Announcement<'a>) -> Self {
+        Announcing {
+            inner,
+            announcement,
+            block: None,
+            finished: NodeSet::default(),
+            at_work: 0,
+        }
+    }
+
+    fn follow(&mut self, event: &Event) {
+        let is_in_block = |path: &StepPath| {
+            self.block
+                .as_ref()
+                .is_some_and(|(block, _)| path.parent() == *block)
+        };
+        match &event.what {
+            EventKind::NodesChosen {
+                place, nodes, mode, ..
+            } if place.node.is_none() && *mode != FanOut::Any && !place.path.is_cleanup() => {
+                if nodes.len() == 1 && self.block.as_ref().is_some_and(|(_, hosts)| hosts.len() > 1) {
+                    return;
+                }
+                (self.block, self.finished) = (Some((place.path.clone(), nodes.clone())), NodeSet::default());
+            }
+            EventKind::NodeStarted { path, .. } if is_in_block(path) => return self.at_work += 1,
+            EventKind::NodeEnded {
+                path, node, result, ..
+            } if is_in_block(path) && *result != StepResult::NotReached => {
+                self.at_work = self.at_work.saturating_sub(1);
+                if *result == StepResult::Done {
+                    self.finished.insert(node.clone());
+                }
+            }
+            EventKind::RunEnded { .. } => {}
+            _ => return,
+        }
+        // Hosts that work side by side share one update.
+        if let (0, Some((_, hosts))) = (self.at_work, &self.block) {
+            let mut notice = self.announcement.notice.borrow_mut();
+            (notice.hosts, notice.finished) = (hosts.to_string(), self.finished.to_string());
+            self.announcement.outdate();
+        }
+    }
+}
+
+impl Recorder for Announcing<'_, '_> {
+    fn record(&mut self, event: &Event) {
+        self.follow(event);
+        let is_change = match &event.what {
+            EventKind::StepStarted { place, .. } => place.path.keyword() != "probe",
+            EventKind::Answered { place, .. } => place.path.keyword() == "manual",
+            _ => false,
+        };
+        if is_change && !self.announcement.has_changed.replace(true) {
+            self.announcement.outdate();
+        }
+        self.inner.record(event);
+    }
+
+    fn recall(&mut self, event: &Event) {
+        self.follow(event);
+        self.inner.recall(event);
+    }
+
+    fn pass(&mut self, at: Duration) {
+        self.inner.pass(at);
+    }
+}

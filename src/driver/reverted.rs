@@ -1,0 +1,112 @@
+//! Finds the steps that a `finally` of the whole runbook has reverted, so that a resume can repeat them.
+
+use std::collections::HashSet;
+use std::mem::discriminant;
+
+use super::Interrupted;
+use crate::plan::{Plan, Step, StepKind, StepNames, describe_step, identify_step, steps_within};
+use crate::transport::StepPath;
+
+/// A `finally` that has run after the failure.
+pub(crate) struct Reverted {
+    pub finally: String,
+    /// The steps that it belongs to, with their words.
+    pub set_up: Vec<(StepPath, String)>,
+}
+
+impl Interrupted {
+    pub(crate) fn reverted_steps(&self, plan: &Plan, names: &StepNames) -> Vec<Reverted> {
+        let found = self.reverted.iter().filter_map(|path| {
+            let (steps, index) = locate(&plan.steps, &Vec::from_iter(path.parts()), names)?;
+            let paths: Vec<StepPath> = names
+                .of_block(steps)
+                .iter()
+                .map(|name| path.parent().child(name))
+                .collect();
+            let is_done = |at: &usize| {
+                !self.past().is_unfinished(&paths[*at])
+                    && self.past().changes().any(|(it, _)| it.is_in(&paths[*at]))
+            };
+            let set_up = find_set_up(steps, index).into_iter().filter(is_done);
+            Some(Reverted {
+                finally: describe_changes(&steps[index]),
+                set_up: set_up
+                    .map(|at| (paths[at].clone(), describe_changes(&steps[at])))
+                    .collect(),
+            })
+        });
+        found.collect()
+    }
+}
+
+/// The block that has the step with this path, and its place there. Parts that name a turn or an attempt are skipped.
+fn locate<'p>(steps: &'p [Step], parts: &[&str], names: &StepNames) -> Option<(&'p [Step], usize)> {
+    let (first, rest) = parts.split_first()?;
+    match names
+        .of_block(steps)
+        .iter()
+        .position(|name| name.replace('\n', " ") == *first)
+    {
+        Some(index) if rest.is_empty() => Some((steps, index)),
+        Some(index) => steps[index]
+            .kind
+            .bodies()
+            .into_iter()
+            .find_map(|body| locate(body, rest, names)),
+        None => locate(steps, rest, names),
+    }
+}
+
+/// The changes directly before a `finally` that work on the same hosts in the same mode, or else the one after it.
+///
+/// Steps that take a service down never count: the resume compares services itself.
+fn find_set_up(steps: &[Step], finally: usize) -> Vec<usize> {
+    let targets = |step: &Step| -> HashSet<_> {
+        let blocks = steps_within(std::slice::from_ref(step)).filter(|it| it.acts());
+        let targets = blocks.filter_map(|it| match &it.kind {
+            StepKind::On(on) => Some((identify_step(&it.kind), Some(discriminant(&on.mode)))),
+            StepKind::Locally(_) => Some((identify_step(&it.kind), None)),
+            _ => None,
+        });
+        targets.collect()
+    };
+    let is_plain = |it: &Step| {
+        !it.acts()
+            || !matches!(
+                it.kind,
+                StepKind::Service(_)
+                    | StepKind::Reboot(_)
+                    | StepKind::Losing(..)
+                    | StepKind::Leave(..)
+                    | StepKind::Outage { .. }
+                    | StepKind::Let { .. }
+            )
+    };
+    let belongs = |at: &usize| {
+        steps_within(&steps[*at..=*at]).all(is_plain)
+            && !targets(&steps[*at]).is_disjoint(&targets(&steps[finally]))
+    };
+    let changes = |at: &usize| steps[*at].acts() && !matches!(steps[*at].kind, StepKind::Confirm { .. });
+    let is_cleanup = |at: &usize| matches!(steps[*at].kind, StepKind::Finally(_) | StepKind::Undo(..));
+    let mut before: Vec<usize> = (0..finally)
+        .rev()
+        .filter(changes)
+        .take_while(|at| !is_cleanup(at) && belongs(at))
+        .collect();
+    before.reverse();
+    match before.is_empty() {
+        true => (finally + 1..steps.len())
+            .filter(changes)
+            .find(|at| !is_cleanup(at))
+            .filter(belongs)
+            .into_iter()
+            .collect(),
+        false => before,
+    }
+}
+
+fn describe_changes(step: &Step) -> String {
+    let changes =
+        steps_within(std::slice::from_ref(step)).filter(|it| it.acts() && it.kind.bodies().is_empty());
+    Vec::from_iter(changes.map(|it| describe_step(&it.kind))).join("; ")
+}

@@ -1,0 +1,100 @@
+//! What a run has left behind, as its events show it. A replay does not reach this for steps that it will try again.
+
+use std::collections::BTreeSet;
+
+use foldhash::{HashMap, HashSet};
+
+use super::{DebtKind, EventKind, Record};
+use crate::inventory::NodeName;
+use crate::transport::StepPath;
+
+/// The path of a mark that leaves a whole host out. It is a part of the journal's format.
+pub(crate) const WHOLE_HOST: &str = "every step";
+
+/// A service, by its name without instances, on a node.
+type Member = (String, NodeName);
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Aftermath {
+    /// What the run has stopped, or may have stopped, and has not seen running since.
+    pub stopped: BTreeSet<Member>,
+    /// What counts as down, until `after start` holds.
+    pub away: BTreeSet<Member>,
+    /// What counts as down although no change has been sent to its node since.
+    leaving: HashMap<NodeName, Vec<String>>,
+    /// What a failed stop or restart may have left stopped, at any time.
+    pub ever_doubted: BTreeSet<Member>,
+    /// The guards that have held at any time.
+    pub held: HashSet<StepPath>,
+    /// The `on` statements, and their bodies on nodes, whose start is recorded.
+    pub begun: HashSet<StepPath>,
+    /// Steps that start again because an `undo` or `finally` has reverted them.
+    pub begun_anew: HashSet<StepPath>,
+    /// The hosts of `resume --skip`, each with the bodies that had ended by then.
+    pub left_out: HashMap<NodeName, HashSet<StepPath>>,
+}
+
+impl Aftermath {
+    pub(super) fn take(&mut self, record: &Record) {
+        match (&record.what, &record.debt) {
+            (EventKind::Branch { place, .. }, Some(debt))
+                if matches!(debt.kind, DebtKind::Stopped | DebtKind::MaybeStopped) =>
+            {
+                let Some(node) = &place.node else { return };
+                let service = debt.what.split(' ').next().unwrap_or_default();
+                let member = (service.to_owned(), node.clone());
+                if debt.is_settled {
+                    self.stopped.remove(&member);
+                    return;
+                }
+                if debt.kind == DebtKind::MaybeStopped {
+                    self.ever_doubted.insert(member.clone());
+                }
+                self.stopped.insert(member);
+            }
+            (EventKind::TokenTaken { service, node, .. }, _) => self
+                .leaving
+                .entry(node.clone())
+                .or_default()
+                .push(service.clone()),
+            (EventKind::TokenReturned { service, node }, _) => {
+                self.away.remove(&(service.clone(), node.clone()));
+                self.leaving
+                    .entry(node.clone())
+                    .or_default()
+                    .retain(|it| it != service);
+            }
+            (
+                EventKind::Asked {
+                    place,
+                    holds: Some(true),
+                    ..
+                }
+                | EventKind::Waited {
+                    place, came: true, ..
+                },
+                _,
+            ) => _ = self.held.insert(place.path.clone()),
+            (EventKind::NodesChosen { place, .. }, _) => _ = self.begun.insert(place.path.clone()),
+            (EventKind::NodeStarted { path, .. }, _) => _ = self.begun.insert(path.clone()),
+            _ => {}
+        }
+    }
+
+    pub(super) fn take_change(&mut self, node: &str) {
+        if let Some((node, services)) = self.leaving.remove_entry(&NodeName::from(node)) {
+            self.away
+                .extend(services.into_iter().map(|it| (it, node.clone())));
+        }
+    }
+
+    /// The services that the run has taken down and not brought back.
+    pub fn down(&self) -> impl Iterator<Item = &Member> {
+        self.stopped.union(&self.away)
+    }
+
+    /// Whether `resume --skip` applies to the body of an `on`.
+    pub fn leaves_out(&self, node: &NodeName, body: &StepPath) -> bool {
+        self.left_out.get(node).is_some_and(|ended| !ended.contains(body))
+    }
+}

@@ -1,0 +1,70 @@
+//! Which `undo` and `finally` blocks of a run have reverted its work.
+
+use foldhash::{HashSet, HashSetExt};
+
+use super::row::What;
+use super::run_history::RunHistory;
+use crate::transport::StepPath;
+
+/// Blocks whose undo or finally has run, so that what they did may be gone.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct TakenBack {
+    /// Whether that is the runbook itself.
+    pub whole: bool,
+    /// The bodies on nodes.
+    pub bodies: Vec<StepPath>,
+}
+
+impl RunHistory {
+    /// The blocks whose undo or finally has run to its end after something went wrong.
+    pub fn taken_back(&self) -> TakenBack {
+        let mut found = TakenBack::default();
+        let mut ended: HashSet<StepPath> = HashSet::new();
+        for row in self.rows() {
+            match row.what {
+                What::BodyEnded(false) if !self.is_over(&row.path) => {
+                    ended.insert(row.path.clone());
+                }
+                What::BodyEnded(_) | What::BodyBegan => {
+                    ended.remove(&row.path);
+                }
+                _ => {}
+            }
+        }
+        for row in self
+            .rows()
+            .iter()
+            .filter(|row| matches!(row.what, What::CleaningUp { .. }))
+        {
+            let outermost = row.bodies.iter().find(|body| ended.contains(*body)).cloned();
+            match outermost {
+                Some(body) if !found.bodies.contains(&body) => found.bodies.push(body),
+                Some(_) => {}
+                None if row.bodies.iter().any(|body| self.is_over(body)) => {}
+                None => {
+                    found.whole |= self.exit_code().is_some_and(|code| code != 0)
+                        && row.path.body() == StepPath::default()
+                }
+            }
+        }
+        found
+    }
+
+    /// The `undo` and `finally` blocks outside any node that the failure at the end of the run has brought about.
+    pub(crate) fn last_cleanups(&self) -> Vec<StepPath> {
+        if self.exit_code().is_none_or(|code| code == 0) {
+            return Vec::new();
+        }
+        let rows = self.rows().iter().rev();
+        rows.take_while(|row| row.path.is_cleanup() || !row.what.is_deed())
+            .filter(|row| {
+                row.bodies.is_empty()
+                    && row.what
+                        == What::CleaningUp {
+                            is_after_failure: true,
+                        }
+            })
+            .map(|row| row.path.clone())
+            .collect()
+    }
+}

@@ -1,0 +1,62 @@
+//! Steps that the journal lacks although it has later ones: an edit has added them, or a `finally` has reverted them.
+
+use super::cleanup::Cleanups;
+use super::execution_context::{ExecutionContext, StepOutcome};
+use super::executor::Executor;
+use crate::journal::EventKind;
+use crate::plan::{Step, StepKind, describe_step};
+use crate::transport::StepPath;
+use crate::value::Value;
+
+impl Executor<'_> {
+    /// Skips a step that was added to the runbook after its host had finished; returns whether it did.
+    pub(super) fn skip_on_finished_host(&self, context: &ExecutionContext, step: &Step) -> bool {
+        // Later steps may need the value of a `let`.
+        let is_skipped = self.past.as_ref().is_some_and(|past| {
+            past.step_names.is_added(step)
+                && !matches!(step.kind, StepKind::Let { .. })
+                && past.is_on_finished_host(&context.path)
+        });
+        if is_skipped {
+            self.record(EventKind::PassedOver {
+                place: context.place(),
+                what: describe_step(&step.kind),
+                why: "this host had finished before the edit".to_owned(),
+            });
+        }
+        is_skipped
+    }
+
+    /// Runs an inserted step without ending the replay. Finished hosts would otherwise meet their guards and waits again.
+    pub(super) async fn execute_or_insert(
+        &self,
+        context: &mut ExecutionContext,
+        step: &Step,
+        cleanups: &Cleanups,
+    ) -> StepOutcome {
+        let inserted = self.replay.zip(self.past.as_ref()).filter(|(replay, past)| {
+            (past.step_names.is_added(step) || past.aftermath.begun_anew.contains(&context.path))
+                && !replay.is_live()
+                && !replay.is_inserting()
+                && context.is_alone()
+                && replay.has_changes_left(&StepPath::default())
+        });
+        let Some((replay, past)) = inserted else {
+            return self.cached_or_execute(context, step, cleanups).await;
+        };
+        let open = past.open_acts();
+        if !open.is_empty() {
+            // This walk only settles unknown outcomes, and must reach them.
+            let is_needed = matches!(step.kind, StepKind::Let { .. })
+                || open.iter().any(|it| it.path.is_in(&context.path));
+            return match is_needed {
+                true => self.step(context, step, cleanups).await,
+                false => Ok(Value::text("")),
+            };
+        }
+        replay.begin_insertion();
+        let value = self.step(context, step, cleanups).await?;
+        replay.end_insertion(self.now());
+        Ok(value)
+    }
+}

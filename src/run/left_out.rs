@@ -1,0 +1,81 @@
+//! Hosts that the operator leaves out with `resume --skip`, or skips after a failure. Budgets still count them.
+
+use super::execution_context::{ExecutionContext, Interrupt};
+use super::executor::Executor;
+use crate::evaluate::ExecutionTarget;
+use crate::inventory::NodeName;
+use crate::journal::RunFailureKind;
+use crate::plan::{Step, StepKind};
+
+pub(super) const LEFT_OUT: &str = "left out by --skip";
+
+impl Executor<'_> {
+    pub(super) fn is_left_out_host(&self, node: &NodeName) -> bool {
+        self.past
+            .as_ref()
+            .is_some_and(|past| past.aftermath.left_out.contains_key(node))
+    }
+
+    /// Ends the block of such a host once the journal has no more changes of it.
+    ///
+    /// It ends as parked, because nothing catches that and no `undo` or `finally` runs after it.
+    pub(super) fn leave_out(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
+        let Some((body, replay)) = context.left_out.as_ref().zip(self.replay) else {
+            return Ok(());
+        };
+        match replay.has_changes_left(body) {
+            true => Ok(()),
+            false => Err(context.fail(RunFailureKind::Parked, LEFT_OUT)),
+        }
+    }
+
+    /// Whether a step is an `undo` or `finally` that the summary must list, because its host had begun.
+    pub(super) fn is_owed_by_begun_host(&self, context: &ExecutionContext, step: &Step) -> bool {
+        let has_begun = |body| {
+            self.past
+                .as_ref()
+                .is_some_and(|past| past.aftermath.begun.contains(body))
+        };
+        matches!(step.kind, StepKind::Undo(..) | StepKind::Finally(_))
+            && context.left_out.as_ref().is_some_and(has_begun)
+    }
+
+    /// Stops counting the services of a skipped host as down if somebody has brought them back.
+    pub(super) async fn release_skipped(&self, context: &ExecutionContext, node: &NodeName) {
+        let mut there = context.catching();
+        // Outside the body, which is over, so that a resume measures this again until a change relies on it.
+        there.path = context.path.parent().child(&format!("skipped {node}"));
+        there.frame.place = ExecutionTarget::Node(node.clone());
+        self.stop_relying(None, node);
+        self.state.borrow_mut().started.retain(|(_, at)| at != node);
+        for role in self.roles_of(node) {
+            if self.tokens_of(&role).contains(node)
+                && matches!(self.status(&there, node, &role).await, Ok(Some(true)))
+            {
+                self.take_token(&there, node, &role);
+                // If it fails, the member keeps its token.
+                let _ = self.after_start(&there, &role).await;
+            }
+        }
+    }
+
+    /// Counts the services that do not run on these hosts as down.
+    pub(super) async fn count_left_out(&self, context: &ExecutionContext) {
+        for node in self.past.iter().flat_map(|past| past.aftermath.left_out.keys()) {
+            let there = Self::comparing(context, node, context.as_root);
+            for role in self
+                .roles_of(node)
+                .iter()
+                .filter(|it| it.service.members.is_none())
+            {
+                if !self
+                    .measure_unit(&there, node, role)
+                    .await
+                    .is_ok_and(|it| it.serves())
+                {
+                    self.count_as_down(&there, node, role);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! Walks the block of an `on` on one node.
+
+use std::rc::Rc;
+
+use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
+use super::executor::Executor;
+use super::left_out::LEFT_OUT;
+use crate::evaluate::ExecutionTarget;
+use crate::inventory::NodeName;
+use crate::journal::{EventKind, StepResult};
+use crate::plan::{OnStep, Step};
+use crate::value::Value;
+
+impl Executor<'_> {
+    pub(super) async fn on_node(
+        &self,
+        context: &ExecutionContext,
+        on: &OnStep,
+        node: NodeName,
+    ) -> (StepResult, StepOutcome) {
+        let mut inner = context.clone();
+        inner.path = context.path.on(node.as_str());
+        let there = inner.clone();
+        if let Some(value) = self.take_cached(&mut inner) {
+            return (StepResult::Done, Ok(value));
+        }
+        let open = self.open_step(&inner);
+        let path = inner.path.clone();
+        self.record(EventKind::NodeStarted {
+            step: context.step,
+            node: node.clone(),
+            path: path.clone(),
+        });
+        let mut bodies = (*context.bodies).clone();
+        {
+            let mut state = self.state.borrow_mut();
+            state.next_body += 1;
+            bodies.push(state.next_body);
+        }
+        inner.bodies = Rc::new(bodies);
+        inner.frame.place = ExecutionTarget::Node(node.clone());
+        if let Some(name) = &on.each {
+            inner = inner.with(name, Value::Node(node.clone()));
+        }
+        inner.is_changing_host |= on.body.iter().any(Step::acts);
+        let is_outermost = context.node().is_none() && !on.any;
+        let is_left_out = is_outermost
+            && self
+                .past
+                .as_ref()
+                .is_some_and(|past| past.aftermath.leaves_out(&node, &path));
+        let (began, skipped) = (self.now(), inner.clone());
+        inner.left_out = is_left_out.then(|| path.clone()).or(inner.left_out);
+        let mut outcome = self.scoped(inner, &on.body).await;
+        if is_left_out && outcome.is_err() {
+            outcome = Err(Interrupt::GivenUp(LEFT_OUT.to_owned()));
+        }
+        match &outcome {
+            Ok(_) => self.count_end(
+                context,
+                &node,
+                Some(self.now().saturating_sub(began.max(self.io.clock.resumed_at()))),
+            ),
+            Err(Interrupt::Skipped(_)) => self.count_end(context, &node, None),
+            Err(Interrupt::RunFailure(failure)) if self.is_cut_short(failure) => {}
+            Err(Interrupt::RunFailure(_)) => self.given_up.borrow_mut().insert(node.clone()),
+            Err(Interrupt::GivenUp(_)) => {
+                self.given_up.borrow_mut().insert(node.clone());
+                if self.is_runbook {
+                    Box::pin(self.release_skipped(&skipped, &node)).await;
+                }
+            }
+        }
+        let (result, outcome) = match outcome {
+            Ok(value) => (StepResult::Done, Ok(value)),
+            Err(Interrupt::Skipped(why) | Interrupt::GivenUp(why)) => {
+                (StepResult::Skipped(why), Ok(Value::unknown("skipped")))
+            }
+            Err(Interrupt::RunFailure(mut failure)) => {
+                failure.node.get_or_insert_with(|| node.clone());
+                (
+                    StepResult::RunFailure((*failure).clone()),
+                    Err(Interrupt::RunFailure(failure)),
+                )
+            }
+        };
+        self.record(EventKind::NodeEnded {
+            step: context.step,
+            node,
+            path,
+            result: result.clone(),
+        });
+        if let (StepResult::Done, Ok(value), Some(open)) = (&result, &outcome, open) {
+            self.close_step(open, &there, value);
+        }
+        (result, outcome)
+    }
+}

@@ -1,0 +1,369 @@
+//! Checks the guards that a runbook opens with again before a resume changes anything, unless the run itself has
+//! made them false.
+
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+
+use futures_util::stream::{self, StreamExt};
+
+use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
+use super::executor::Executor;
+use super::require::{name_of, refusal};
+use super::resumed::Difference;
+use super::state_comparison::{OWN_WORK, OpeningGuard};
+use crate::check::ServiceDefinition;
+use crate::diagnostic::Spanned;
+use crate::guard::Verdict;
+use crate::inventory::NodeName;
+use crate::journal::{EventKind, RunFailureKind};
+use crate::library::UnitState;
+use crate::plan::{ServiceTarget, StepKind, describe_test, steps_within};
+use crate::syntax::Test;
+use crate::transport::StepPath;
+
+/// The path of the note that a guard was already false when the run stopped. It is a part of the journal's format.
+const FALSE_AT_THE_END: &str = "false when the run stopped";
+
+/// A guard as it was measured.
+struct Measurement {
+    verdict: Verdict,
+    /// Whether it needed a probe. Without one, only the run can have changed it.
+    has_probed: bool,
+    /// The facts that it has read, as `module.name`.
+    facts: Vec<String>,
+}
+
+impl Executor<'_> {
+    pub(super) fn remember_guard(&self, context: &ExecutionContext, test: &Spanned<Test>) {
+        let mut state = self.state.borrow_mut();
+        if self.past.is_some()
+            && !state.has_changed
+            && !(context.is_changing_host || context.is_caught || context.is_hook)
+        {
+            let (context, test, is_replayed) = (context.clone(), test.clone(), self.is_replaying());
+            Rc::make_mut(&mut state.opening_guards).push(OpeningGuard {
+                context,
+                test,
+                is_replayed,
+            });
+        }
+    }
+
+    pub(super) async fn compare_opening_guards(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
+        let is_first = !self.comparison.has_measured_guards.replace(true);
+        let postponed = &self.comparison.postponed_guards;
+        if !is_first && (postponed.borrow().is_empty() || !self.has_moved_on(context)) {
+            return Ok(());
+        }
+        let (again, mut doubtful) = (postponed.take(), Vec::new());
+        let is_wanted =
+            |guard: &OpeningGuard| guard.is_replayed && (is_first || again.contains(&guard.context.path));
+        for (guard, there, measured) in self.measure_guards(is_wanted).await {
+            let (what, verdict) = (describe_test(&guard.test.node), &measured.verdict);
+            if verdict.holds() {
+                let (place, holds, reason) = (there.place(), Some(true), verdict.reason.clone());
+                self.record(EventKind::Asked {
+                    place,
+                    what,
+                    holds,
+                    reason,
+                    shown_only: false,
+                });
+                continue;
+            }
+            // Its own service may hide that another member has failed, so the guard must hold before the next host.
+            let down = self
+                .explain_by_own_service(&guard, &measured)
+                .filter(|_| is_first);
+            postponed
+                .borrow_mut()
+                .extend(down.as_ref().map(|_| guard.context.path.clone()));
+            let noted = || self.explain_by_note(&guard).filter(|_| is_first);
+            if let Some(why) = down
+                .or_else(noted)
+                .or_else(|| self.explain_by_progress(context, &measured))
+            {
+                self.record(EventKind::PassedOver {
+                    place: there.place(),
+                    what: excused(&what),
+                    why,
+                });
+                continue;
+            }
+            let found = format!(
+                "the run began with this guard, and now {}",
+                refusal(&what, verdict)
+            );
+            let (place, holds, reason) = (there.place(), verdict.truth.known(), verdict.reason.clone());
+            self.record(EventKind::Asked {
+                place,
+                what,
+                holds,
+                reason,
+                shown_only: false,
+            });
+            doubtful.push((guard, there, found));
+        }
+        for (guard, there, found) in doubtful {
+            let difference = Difference {
+                found,
+                finding: &name_of(&guard.test.node),
+                name: OWN_WORK,
+                question: "Is this run's own work the only cause, so that it may continue?",
+                effect: "if this run's own work is the only cause",
+            };
+            self.ask_about(&there, difference).await?;
+        }
+        Ok(())
+    }
+
+    /// Records which opening guards the run leaves false, so that a resume does not blame somebody else.
+    ///
+    /// After a failure with every service up, whatever broke the step may have broken the guard, too.
+    pub(super) async fn note_false_guards(&self, outcome: &StepOutcome) {
+        let Err(Interrupt::RunFailure(failure)) = outcome else {
+            return;
+        };
+        let is_own = match failure.kind {
+            RunFailureKind::Parked | RunFailureKind::Interrupted | RunFailureKind::Declined => true,
+            RunFailureKind::Locked => false,
+            _ => !self.state.borrow().stopped.in_order().is_empty(),
+        };
+        let comparison = &self.comparison;
+        let is_stored = self.past.as_ref().is_some_and(|past| past.is_stored);
+        if !(is_own && is_stored && comparison.has_changed.get())
+            || comparison.difference.borrow().is_some()
+            || self.is_dry_run()
+        {
+            return;
+        }
+        let is_checked = |guard: &OpeningGuard| !guard.is_replayed || comparison.has_measured_guards.get();
+        for (guard, _, measured) in self.measure_guards(is_checked).await {
+            if !measured.verdict.holds() {
+                let what = describe_test(&guard.test.node);
+                self.record(EventKind::Note {
+                    place: guard.context.further(FALSE_AT_THE_END).place(),
+                    text: format!(
+                        "`{what}` no longer holds; a resume will count that as this run's own work"
+                    ),
+                });
+            }
+        }
+    }
+
+    /// Whether a guard that held before a failed stop or restart is false now because that service is down.
+    pub(super) async fn excuse_guard(&self, context: &ExecutionContext, test: &Spanned<Test>) -> bool {
+        let Some(past) = self
+            .past
+            .as_ref()
+            .filter(|it| it.aftermath.held.contains(&context.path))
+        else {
+            return false;
+        };
+        // The journal keeps these probes, so that a later resume takes the same way.
+        let there = context.further("its own work");
+        for target in self.failed_stops(&there).await {
+            if past.is_resumed()
+                && self.is_about(
+                    &there,
+                    test,
+                    &self.measure_guard(&there, test).await,
+                    &target.service,
+                )
+            {
+                let (what, why) = (
+                    excused(&describe_test(&test.node)),
+                    format!("this run has left {} down", target.name()),
+                );
+                self.record(EventKind::PassedOver {
+                    place: there.place(),
+                    what,
+                    why,
+                });
+                return true;
+            }
+        }
+        false
+    }
+
+    /// The services that are down after a failed stop or restart which the walk has yet to reach.
+    pub(super) async fn failed_stops(&self, context: &ExecutionContext) -> Vec<ServiceTarget> {
+        let mut down = Vec::new();
+        for (name, node) in self.past.iter().flat_map(|past| &past.aftermath.ever_doubted) {
+            for service in self
+                .plan
+                .program
+                .all_services()
+                .into_iter()
+                .filter(|it| it.name == *name)
+            {
+                let target = ServiceTarget::of(service.clone(), &[]);
+                let mut there = context.clone();
+                there.frame.place = crate::evaluate::ExecutionTarget::Node(node.clone());
+                let is_reached = self.state.borrow().stopped.has_any_of(&target, node);
+                if !is_reached
+                    && matches!(
+                        self.measure_unit(&there, node, &target).await,
+                        Ok(UnitState::Stopped | UnitState::Changing)
+                    )
+                {
+                    down.push(target);
+                }
+            }
+        }
+        down
+    }
+
+    async fn measure_guards(
+        &self,
+        is_wanted: impl Fn(&OpeningGuard) -> bool,
+    ) -> Vec<(OpeningGuard, ExecutionContext, Measurement)> {
+        let guards = Rc::clone(&self.state.borrow().opening_guards);
+        let measured = stream::iter(guards.iter().filter(|it| is_wanted(it))).map(async |guard| {
+            let mut there = guard.context.clone();
+            (there.path, there.is_kept) = (there.path.comparing(), false);
+            // The member that the next step takes down has its token already, and must not count as down.
+            there.bodies = Rc::new(self.state.borrow().tokens.iter().map(|it| it.holder).collect());
+            let measured = self.measure_guard(&there, &guard.test).await;
+            (guard.clone(), there, measured)
+        });
+        let mut measured: Vec<_> = measured.buffered(self.fan_out()).collect().await;
+        measured.retain(|(.., it)| it.has_probed);
+        measured
+    }
+
+    async fn measure_guard(&self, context: &ExecutionContext, test: &Spanned<Test>) -> Measurement {
+        let (rounds, facts) = (Cell::new(0), RefCell::new(Vec::new()));
+        let judged = self.measured(context, |evaluator, frame| {
+            rounds.set(rounds.get() + 1);
+            let verdict = evaluator.judge(frame, test);
+            let keys = evaluator.measured.facts().into_iter();
+            facts.replace(
+                keys.filter_map(|(key, _)| Some(key.split_once('(')?.0.to_owned()))
+                    .collect(),
+            );
+            verdict
+        });
+        let verdict = judged
+            .await
+            .unwrap_or_else(|interrupt| Verdict::unknown(super::settle::describe_halt(&interrupt)));
+        Measurement {
+            verdict,
+            has_probed: rounds.get() > 1,
+            facts: facts.take(),
+        }
+    }
+
+    fn explain_by_own_service(&self, guard: &OpeningGuard, measured: &Measurement) -> Option<String> {
+        // The journal has no debt yet for a stop whose outcome this resume has settled.
+        let stopped = self.state.borrow().stopped.in_order().into_iter();
+        let stopped = stopped.map(|it| (it.target.service.name.clone(), it.node));
+        let (name, node) = self
+            .past
+            .as_ref()?
+            .aftermath
+            .down()
+            .cloned()
+            .chain(stopped)
+            .find(|(name, _)| {
+                let mut services = self.plan.program.all_services().into_iter();
+                services
+                    .any(|it| it.name == *name && self.is_about(&guard.context, &guard.test, measured, it))
+            })?;
+        Some(format!("this run has {name} down on {node}"))
+    }
+
+    fn explain_by_note(&self, guard: &OpeningGuard) -> Option<String> {
+        let noted = guard.context.further(FALSE_AT_THE_END).place();
+        let count = self.past.as_ref()?.count_told(&(noted.path, noted.node));
+        (count > 0).then(|| "it was already so when the run stopped".to_owned())
+    }
+
+    /// The guards of the standard modules describe a cluster at rest. `context` is the next change.
+    fn explain_by_progress(&self, context: &ExecutionContext, measured: &Measurement) -> Option<String> {
+        let is_standard = |fact: &String| {
+            fact.split_once('.')
+                .is_some_and(|(module, _)| self.plan.program.is_standard(module))
+        };
+        let is_about_a_system = !measured.facts.is_empty() && measured.facts.iter().all(is_standard);
+        (is_about_a_system && !self.is_between_hosts(context))
+            .then(|| "this run is in the middle of its work".to_owned())
+    }
+
+    /// Whether the next change is the first on a host of the run's only block, and the run owes nothing.
+    fn is_between_hosts(&self, context: &ExecutionContext) -> bool {
+        let (Some(past), Some(body)) = (&self.past, context.path.bodies().next()) else {
+            return false;
+        };
+        let block = body.parent();
+        let owes = self
+            .state
+            .borrow()
+            .owed
+            .iter()
+            .any(|it| !it.place.path.is_in(&body));
+        !owes
+            && self.has_all_back(&body)
+            && past
+                .changes()
+                .all(|(path, _)| path.is_in(&block) && !path.is_in(&body))
+    }
+
+    /// Whether the hosts that the interruption had left down are back, and the same block has come to another host.
+    fn has_moved_on(&self, context: &ExecutionContext) -> bool {
+        let (Some(past), Some(body)) = (&self.past, context.path.bodies().next()) else {
+            return false;
+        };
+        let is_sibling = |node: &NodeName| {
+            body.node() != Some(node.as_str())
+                && past.aftermath.begun.contains(&body.parent().on(node.as_str()))
+        };
+        past.aftermath.down().all(|(_, node)| is_sibling(node)) && self.has_all_back(&body)
+    }
+
+    /// Whether the run has nothing down, except what this body is about to take down.
+    fn has_all_back(&self, body: &StepPath) -> bool {
+        let state = self.state.borrow();
+        let is_own = |node: &NodeName| body.node() == Some(node.as_str());
+        let mut down = self.past.iter().flat_map(|past| past.aftermath.down());
+        state.stopped.in_order().is_empty()
+            && state.tokens.iter().all(|it| is_own(&it.node))
+            && !down.any(|(_, node)| is_own(node))
+    }
+
+    /// Whether a guard judges the health of a service.
+    fn is_about(
+        &self,
+        context: &ExecutionContext,
+        test: &Spanned<Test>,
+        measured: &Measurement,
+        service: &ServiceDefinition,
+    ) -> bool {
+        let program = &self.plan.program;
+        let members = service
+            .members
+            .as_ref()
+            .and_then(|it| program.fact(&service.module, &it.fact));
+        if members.is_some_and(|fact| measured.facts.contains(&format!("{}.{}", fact.module, fact.name))) {
+            return true;
+        }
+        let guard_of = |module: &str, test: &Test| match test {
+            Test::Guard(call) => program
+                .guard(module, &call.name.node)
+                .map(|it| (&it.module, &it.name)),
+            Test::Condition(_) => None,
+        };
+        let Some((module, name)) = guard_of(&context.frame.module, &test.node) else {
+            return false;
+        };
+        let hooks = self.plan.hooks.get(&crate::plan::service_key(service));
+        let is_awaited = hooks.into_iter().flat_map(|it| steps_within(&it.after_start)).any(|step| {
+            matches!(&step.kind, StepKind::Require(test, _) | StepKind::Wait { test, .. } if guard_of(&service.module, &test.node) == Some((module, name)))
+        });
+        is_awaited || (*module == service.module && (name == "healthy" || program.is_standard(module)))
+    }
+}
+
+fn excused(guard: &str) -> String {
+    format!("{guard} no longer holds, and the resume continues")
+}

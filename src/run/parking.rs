@@ -1,0 +1,126 @@
+//! Parks a run between two hosts: `quorate pause`, `--stop-after` and `--until`.
+
+use std::time::Duration;
+
+use super::execution_context::ExecutionContext;
+use super::executor::Executor;
+use crate::diagnostic::Span;
+use crate::inventory::NodeName;
+use crate::journal::{RunFailure, RunFailureKind};
+use crate::plan::{OnStep, Step, StepKind, steps_within};
+use crate::syntax::{Mode, NodeExpression, ServiceAction};
+use crate::transport::StepPath;
+use crate::value::write_duration;
+
+impl Executor<'_> {
+    /// Whether a run may park before the hosts of this block. Set-up and clean-up around a rollout are not split.
+    pub(super) fn is_rollout(&self, context: &ExecutionContext, on: &OnStep) -> bool {
+        let is_outermost = context.node().is_none() && context.outage.is_none() && !context.is_cleanup;
+        // An inserted step does not know yet which services the later ones have stopped.
+        let is_inserted = self.replay.is_some_and(|it| it.is_inserting());
+        if !self.is_runbook || is_inserted || !is_outermost || on.any || !on.body.iter().any(Step::acts) {
+            return false;
+        }
+        let mut blocks = steps_within(&self.plan.steps).filter_map(|step| match &step.kind {
+            StepKind::On(other) => Some(other),
+            _ => None,
+        });
+        self.rolls(on) || !blocks.any(|other| self.rolls(other))
+    }
+
+    fn rolls(&self, on: &OnStep) -> bool {
+        let takes_down = steps_within(&on.body).any(|step| match &step.kind {
+            StepKind::Service(call) => {
+                matches!(call.action.node, ServiceAction::Stop | ServiceAction::Restart)
+            }
+            StepKind::Reboot(_) | StepKind::Losing(..) => true,
+            _ => false,
+        });
+        let is_one_node =
+            matches!(&on.nodes.node, NodeExpression::Name(name) if self.plan.inventory.node(name).is_some());
+        !on.any
+            && on.body.iter().any(Step::acts)
+            && (takes_down || !(is_one_node || matches!(on.mode, Mode::InParallel)))
+    }
+
+    /// Whether the journal shows a body as finished, or its host is left out.
+    fn needs_no_work(&self, node: &NodeName, body: &StepPath) -> bool {
+        self.is_left_out_host(node) || self.past.as_ref().is_some_and(|past| past.is_over(body))
+    }
+
+    /// Why the next host must not start.
+    pub(super) fn reason_to_park(&self, context: &ExecutionContext, node: &NodeName) -> Option<String> {
+        let body = context.path.on(node.as_str());
+        if !context.is_rollout || self.needs_no_work(node, &body) {
+            return None;
+        }
+        let parking = self.options.stop_requested.parking.borrow();
+        let hosts = parking
+            .after_hosts
+            .filter(|most| self.pace.started.get() >= *most);
+        let reason = parking
+            .pause()
+            .or_else(|| Some(format!("--stop-after {} is reached", hosts?)))
+            .or_else(|| {
+                let spent = match self.is_replaying() {
+                    true => Duration::ZERO,
+                    false => self
+                        .now()
+                        .saturating_sub(self.began.max(self.io.clock.resumed_at())),
+                };
+                let left = parking.time_left()?.min(self.pace.allowed?.saturating_sub(spent));
+                let (until, longest) = (&parking.until.as_ref()?.1, self.pace.longest.get());
+                let took = write_duration(Duration::from_secs(longest.as_secs() + 1));
+                match left.is_zero() {
+                    true => Some(format!("--until {until} is reached")),
+                    false => (longest > left).then(|| {
+                        format!("a host has taken up to {took}, so the next would end after {until}")
+                    }),
+                }
+            })?;
+        // A host that was interrupted is finished first.
+        let mut down = self.past.iter().flat_map(|past| past.aftermath.down());
+        let is_begun =
+            down.any(|(_, at)| at == node) || self.replay.is_some_and(|it| it.has_changes_left(&body));
+        (!is_begun).then_some(reason)
+    }
+
+    /// Whether everything runs that the runbook has stopped and would start again.
+    pub(super) fn may_park(&self) -> bool {
+        let (stopped, given_up) = (self.state.borrow().stopped.in_order(), self.given_up.borrow());
+        stopped
+            .iter()
+            .all(|it| it.is_meant || given_up.contains(&it.node))
+    }
+
+    pub(super) async fn park(&self, context: &ExecutionContext, next: &NodeName, reason: &str) -> RunFailure {
+        if let Some(replay) = self.replay {
+            replay.go_live(&context.path).await;
+        }
+        self.options.stop_requested.has_parked.set(true);
+        RunFailure {
+            kind: RunFailureKind::Parked,
+            message: format!("parked before {next}: {reason}"),
+            help: None,
+            at: Span::default(),
+            node: None,
+        }
+    }
+
+    pub(super) fn count_start(&self, context: &ExecutionContext, node: &NodeName) {
+        let is_new = context.is_rollout && !self.needs_no_work(node, &context.path.on(node.as_str()));
+        self.pace
+            .started
+            .set(self.pace.started.get() + usize::from(is_new));
+    }
+
+    /// `took` is `None` for a host that the runbook has skipped: it does not count.
+    pub(super) fn count_end(&self, context: &ExecutionContext, node: &NodeName, took: Option<Duration>) {
+        match took {
+            _ if !context.is_rollout => {}
+            Some(took) => self.pace.longest.set(self.pace.longest.get().max(took)),
+            None if self.needs_no_work(node, &context.path.on(node.as_str())) => {}
+            None => self.pace.started.set(self.pace.started.get().saturating_sub(1)),
+        }
+    }
+}

@@ -1,0 +1,261 @@
+//! Finds the services that are not as the run has left them, and restores them if a person agrees.
+
+use std::rc::Rc;
+
+use futures_util::stream::{self, StreamExt};
+
+use super::execution_context::{ExecutionContext, Interrupt};
+use super::executor::Executor;
+use super::resumed::{Consent, Difference};
+use super::settle::CompletionCheck;
+use super::state_comparison::{OUT_OF_ORDER, START_AGAIN, STATE_DIFFERS, STOP_AGAIN};
+use super::stopped::StoppedService;
+use crate::inventory::NodeName;
+use crate::journal::{EventKind, Progress};
+use crate::library::UnitState;
+use crate::plan::ServiceTarget;
+use crate::syntax::ServiceAction;
+use crate::transport::StepPath;
+
+impl Executor<'_> {
+    /// Measures the services that the run has started, except the one that the next step starts anyway.
+    pub(super) async fn compare_running(
+        &self,
+        context: &ExecutionContext,
+        starts: Option<&ServiceTarget>,
+    ) -> Result<(), Interrupt> {
+        // Before an inserted step, the walk has yet to learn what later steps have stopped.
+        if self.replay.is_some_and(|it| it.is_inserting())
+            || self.comparison.has_measured_running.replace(true)
+        {
+            return Ok(());
+        }
+        self.count_left_out(context).await;
+        let relied_on = Rc::clone(&self.state.borrow().relied_on);
+        let wanted = relied_on.iter().filter(|((node, _), (target, _))| {
+            let is_next =
+                context.node() == Some(node) && starts.is_some_and(|it| it.full_key() == target.full_key());
+            !is_next && !self.is_left_out_host(node) && self.group_of(&target.service).contains(node)
+        });
+        let measured = stream::iter(wanted).map(async |((node, _), (target, as_root))| {
+            let there = Self::comparing(context, node, *as_root);
+            (
+                self.unit_state(&there, node, target).await.ok(),
+                there,
+                node,
+                target,
+            )
+        });
+        let mut stopped = Vec::new();
+        for (state, there, node, target) in measured.buffered(self.fan_out()).collect::<Vec<_>>().await {
+            let text = match state {
+                Some(UnitState::Stopped) => format!(
+                    "{} is stopped on {node}, although this run has started it",
+                    target.name()
+                ),
+                Some(state) if state.serves() => continue,
+                _ => format!(
+                    "{} is not known to run on {node}, although this run has started it",
+                    target.name()
+                ),
+            };
+            self.record(EventKind::Note {
+                place: there.place(),
+                text: text.clone(),
+            });
+            match state {
+                Some(UnitState::Stopped) => stopped.push((there, node, target, text)),
+                _ => self.count_as_down(&there, node, target),
+            }
+        }
+        for (there, node, target, found) in stopped {
+            self.restore_start(&there, node, target, found).await?;
+        }
+        Ok(())
+    }
+
+    async fn restore_start(
+        &self,
+        there: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+        found: String,
+    ) -> Result<(), Interrupt> {
+        // The run has not seen it come up, as after a bad configuration: the start is its own unfinished work.
+        let step = there.path.parent();
+        let is_awaited = there.is_hook && step.node() == Some(node.as_str());
+        let has_held = self
+            .past
+            .as_ref()
+            .is_some_and(|past| past.aftermath.held.contains(&step));
+        let is_unfinished = self.has_left_down(target, node) || (is_awaited && !has_held);
+        if !is_unfinished {
+            let difference = Difference {
+                found,
+                finding: STATE_DIFFERS,
+                name: START_AGAIN,
+                question: "Start it again and continue?",
+                effect: "to start it",
+            };
+            if self.ask_about(there, difference).await? == Consent::Overridden {
+                self.count_as_down(there, node, target);
+                return Ok(());
+            }
+        }
+        self.ask_needs(there, node, target).await?;
+        // Or the run would take it for a service that it has found stopped, and may leave so.
+        self.record_state(target, node, true);
+        self.send_service_command(there, target, ServiceAction::Start)
+            .await?;
+        // A run that holds the token is about to check `after start` itself.
+        match is_awaited || self.tokens_of(target).contains(node) || there.outage.is_some() {
+            true => Ok(()),
+            false => self.after_start(there, target).await,
+        }
+    }
+
+    /// A budget without `members` sees only what this run counts as down.
+    pub(super) fn count_as_down(&self, there: &ExecutionContext, node: &NodeName, target: &ServiceTarget) {
+        if target.service.members.is_none() && !self.tokens_of(target).contains(node) {
+            self.take_token(there, node, target);
+            self.comparison.has_added_tokens.set(true);
+        }
+    }
+
+    /// The budgets for the next change were checked before the comparison.
+    pub(super) async fn count_added_tokens(
+        &self,
+        context: &ExecutionContext,
+        effect: Option<&CompletionCheck>,
+    ) -> Result<(), Interrupt> {
+        let is_start = matches!(effect, Some(CompletionCheck::Service(_, true)));
+        let applies = self.comparison.has_added_tokens.get() && context.outage.is_none() && !is_start;
+        let Some(node) = context.node().filter(|_| applies) else {
+            return Ok(());
+        };
+        for role in self.roles_of(node) {
+            let is_down =
+                self.state.borrow().stopped.has_any_of(&role, node) || self.has_left_down(&role, node);
+            if self.tokens_of(&role).contains(node) && !is_down {
+                let refused = self
+                    .ask_budget(&Self::comparing(context, node, context.as_root), node, &role)
+                    .await;
+                refused.inspect_err(|_| self.return_token(node, &role))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// An inserted step was written for the time before the later steps stopped a service on its host.
+    pub(super) async fn compare_inserted_step(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
+        let (Some(past), Some(node)) = (&self.past, context.node()) else {
+            return Ok(());
+        };
+        let is_repeated = past.aftermath.begun_anew.iter().any(|it| context.path.is_in(it));
+        let takes_down = |path: &StepPath| ["stop", "restart", "leave"].contains(&path.keyword());
+        let was_down = past
+            .changes()
+            .any(|(path, at)| at.is_some_and(|it| it == node.as_str()) && takes_down(path))
+            || past.aftermath.down().any(|(_, at)| at == node);
+        if is_repeated || !was_down || self.comparison.out_of_order.borrow().contains(node) {
+            return Ok(());
+        }
+        let there = Self::comparing(context, node, context.as_root);
+        let mut stopped = Vec::new();
+        for service in self.plan.program.all_services() {
+            let target = ServiceTarget::of(service.clone(), &[]);
+            let is_named = past.aftermath.down().any(|(name, _)| *name == service.name)
+                || past.changes().any(|(path, _)| {
+                    takes_down(path)
+                        && path
+                            .last_words()
+                            .any(|it| it.rsplit('.').next() == Some(&service.name))
+                });
+            let is_expected = self
+                .state
+                .borrow()
+                .stopped
+                .in_order()
+                .iter()
+                .any(|it| it.node == *node && it.target.is_same_service(&target));
+            if is_named
+                && !is_expected
+                && self.group_of(service).contains(node)
+                && !self
+                    .measure_unit(&there, node, &target)
+                    .await
+                    .is_ok_and(|it| it.serves())
+            {
+                stopped.push(service.name.as_str());
+            }
+        }
+        if stopped.is_empty() {
+            return Ok(());
+        }
+        let service = stopped.join(", ");
+        let difference = Difference {
+            found: format!(
+                "the edit puts this step before the stop of {service}, and this run has already stopped it on {node}"
+            ),
+            finding: STATE_DIFFERS,
+            name: OUT_OF_ORDER,
+            question: "Run the step anyway?",
+            effect: "if the step does not need the service",
+        };
+        self.ask_about(&Self::comparing(context, node, context.as_root), difference)
+            .await?;
+        self.comparison.out_of_order.borrow_mut().insert(node.clone());
+        Ok(())
+    }
+
+    pub(super) fn next_stopped(&self) -> Option<StoppedService> {
+        let settled = self.comparison.settled.borrow();
+        let mut stopped = self.state.borrow().stopped.in_order().into_iter();
+        stopped.find(|it| {
+            it.is_sure
+                && !self.is_left_out_host(&it.node)
+                && !settled.contains(&(it.node.clone(), it.target.full_key()))
+        })
+    }
+
+    pub(super) async fn restore_stop(
+        &self,
+        context: &ExecutionContext,
+        one: &StoppedService,
+        progress: Progress,
+    ) -> Result<(), Interrupt> {
+        let (name, node) = (&one.name, &one.node);
+        let there = Self::comparing(context, node, one.as_root);
+        // A host may be switched off for the work.
+        let state = self.measure_unit(&there, node, &one.target).await;
+        if !matches!(
+            state,
+            Ok(UnitState::Running | UnitState::Crashed | UnitState::Changing)
+        ) {
+            return Ok(());
+        }
+        let found = format!("{name} runs on {node}, although this run has stopped it");
+        if progress == Progress::Behind {
+            let help = format!(
+                "the edit puts a step before others that are done here; restore the former text, or start a new run; --override {STATE_DIFFERS}=\"why\" continues while it runs"
+            );
+            return self.refuse(&there, STATE_DIFFERS, found, Some(help));
+        }
+        let difference = Difference {
+            found,
+            finding: STATE_DIFFERS,
+            name: STOP_AGAIN,
+            question: "Work that was done on its files may be out of date. Stop it again and continue?",
+            effect: "to stop it under its guards, as the next step expects",
+        };
+        self.record_state(&one.target, node, true);
+        if self.ask_about(&there, difference).await? == Consent::Overridden {
+            return Ok(());
+        }
+        self.stop(&there, node, vec![one.target.clone()]).await?;
+        if one.is_meant {
+            self.note_left(&one.target, node);
+        }
+        Ok(())
+    }
+}

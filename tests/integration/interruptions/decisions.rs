@@ -1,0 +1,102 @@
+//! What a person decides about a host that has failed.
+
+use super::{Cluster, OFFLINE};
+use crate::pty::Terminal;
+
+fn answer(terminal: &mut Terminal, count: usize, word: &str) {
+    terminal.until("the choices", |screen| {
+        screen.matches("undo, stop?").count() == count
+    });
+    terminal.press(&format!("{word}\r"));
+}
+
+#[test]
+fn retry_after_a_repair_in_the_shell_is_replayed_by_a_resume() {
+    let cluster = Cluster::new(OFFLINE);
+    cluster.write("fail-offline-a", "");
+    let mut terminal = cluster.at_terminal("run a.runbook --stop-after 2");
+    answer(&mut terminal, 1, "retry");
+    answer(&mut terminal, 2, "shell");
+    terminal.until("the shell", |screen| screen.contains("`exit` comes back"));
+    terminal.press("rm fail-offline-a; exit\r");
+    answer(&mut terminal, 3, "retry");
+    assert_eq!(terminal.end().0, Some(9));
+    cluster.quorate("resume").ends(0);
+    cluster.has_done("work-a work-b work-c");
+}
+
+#[test]
+fn retry_measures_the_services_again() {
+    let cluster = Cluster::new(OFFLINE);
+    cluster.write("fail-offline-a", "");
+    let mut terminal = cluster.at_terminal("run a.runbook");
+    terminal.until("the choices", |screen| screen.contains("undo, stop?"));
+    cluster.remove("fail-offline-a");
+    cluster.remove("stopped-a");
+    terminal.press("retry\r");
+    terminal.until("the difference", |screen| {
+        screen.contains("type the name of the cluster")
+    });
+    terminal.press("no\r");
+    assert_eq!(terminal.end().0, Some(9));
+    cluster.has_done("");
+}
+
+#[test]
+fn skipped_host_stays_skipped_in_a_resume() {
+    let cluster = Cluster::new(r#"on web serially < run "sh ctl online $node x" >"#);
+    cluster.write("fail-online-a", "");
+    let mut terminal = cluster.at_terminal("run a.runbook --stop-after 2");
+    answer(&mut terminal, 1, "skip");
+    assert_eq!(terminal.end().0, Some(9));
+    cluster.remove("fail-online-a");
+    cluster.quorate("resume").ends(0);
+    cluster.has_done("x-b x-c");
+}
+
+#[test]
+fn undo_and_stop_differ_in_the_undo() {
+    for (word, is_stopped) in [("undo", false), ("stop", true)] {
+        let cluster = Cluster::new(&OFFLINE.replace("stop kv", "stop kv; undo < start kv >"));
+        cluster.write("fail-offline-a", "");
+        let mut terminal = cluster.at_terminal("run a.runbook");
+        answer(&mut terminal, 1, word);
+        assert_eq!((terminal.end().0, cluster.is_stopped("a")), (Some(1), is_stopped));
+    }
+}
+
+#[test]
+fn yes_asks_nothing_at_a_failure() {
+    let cluster = Cluster::new(OFFLINE);
+    cluster.write("fail-offline-a", "");
+    assert_eq!(cluster.at_terminal("run a.runbook --yes").end().0, Some(1));
+}
+
+#[test]
+fn budgets_count_a_host_that_is_left_out() {
+    for service in ["kv", "cache"] {
+        let cluster = Cluster::failed(&OFFLINE.replace("kv", service), "offline", "b");
+        cluster.quorate("resume --skip nobody").ends(2).says("nobody");
+        cluster.quorate("resume --skip b").ends(4).says("may lose 1 node");
+        cluster.has_done("work-a");
+        cluster.remove("stopped-b");
+        cluster.quorate("resume").ends(0).says("skipped");
+        cluster.has_done("work-a work-c");
+
+        let cluster = Cluster::new(&OFFLINE.replace("kv", service));
+        cluster.quorate("run a.runbook --stop-after 1").ends(9);
+        cluster.write("stopped-c", "");
+        cluster.quorate("resume --skip c").says("may lose 1 node");
+        cluster.has_done("work-a");
+    }
+}
+
+#[test]
+fn host_that_is_left_out_gets_neither_undo_nor_finally() {
+    let runbook = r#"on web serially < finally < run "sh ctl online $node end" >; run "sh ctl online $node x" done when (no) >"#;
+    let cluster = Cluster::new(runbook);
+    cluster.write("crash-at", "before 3");
+    cluster.run_with_pid("");
+    cluster.quorate("resume --skip b").ends(0).says("owed");
+    cluster.has_done("x-a end-a x-c end-c");
+}
