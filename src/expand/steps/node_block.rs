@@ -16,8 +16,8 @@ const MOST_COPIES: usize = 64;
 
 /// The options of an `on`, as words of the script.
 struct Options {
-    /// The facts of `last` with their expressions, the one that outranks the others first.
-    last: Vec<(usize, String)>,
+    /// The facts of `last` with their expressions, and whether their order is strict. The one that outranks the others is first.
+    last: Vec<(usize, String, bool)>,
     /// All nodes of the block, if a limit must not break their order.
     ordered: Option<String>,
     tolerating: String,
@@ -186,7 +186,8 @@ impl Expander<'_> {
                         let code = it.argument(function, &context.scope, &written, &Type::Nodes)?;
                         Ok(format!("unknown_value({code}, {})", awk_string(&fact.node)))
                     })?;
-                    options.last.insert(0, (question, fact.node.clone()));
+                    let is_strict = self.plan.has_strict_order(&context.scope.module, fact, on);
+                    options.last.insert(0, (question, fact.node.clone(), is_strict));
                 }
                 OnOption::Tolerating(count) => {
                     let word = self.number_word(context, count, &Type::Int)?;
@@ -338,13 +339,14 @@ impl Expander<'_> {
         let turn = self.turn(context, on, gives)?;
         let mut lines = vec!["last_nodes=''".to_owned()];
         let mut next = String::new();
-        for (rank, (question, fact)) in options.last.iter().enumerate() {
+        for (rank, (question, fact, is_strict)) in options.last.iter().enumerate() {
             let read = if rank == 0 {
                 "read_last"
             } else {
                 "read_further_last"
             };
-            next.push_str(&format!("{read} {question} {fact} && "));
+            let strict = if *is_strict { " strict" } else { "" };
+            next.push_str(&format!("{read} {question} {fact}{strict} && "));
             if let Some(all) = &options.ordered {
                 next.push_str(&format!("limit_keeps_order {fact} {all} && "));
             }

@@ -344,7 +344,18 @@ impl Expander<'_> {
         one: &Use,
         function: &str,
     ) -> Result<Vec<String>, ExpandError> {
-        let commands = self.commands(context, one, "status")?;
+        self.call_with_commands(context, one, function, "status")
+    }
+
+    /// Lines that call a function with a service and its commands for an action.
+    fn call_with_commands(
+        &mut self,
+        context: &CodegenContext,
+        one: &Use,
+        function: &str,
+        action: &str,
+    ) -> Result<Vec<String>, ExpandError> {
+        let commands = self.commands(context, one, action)?;
         let mut all = commands.before;
         all.extend(self.name_instances(one));
         match commands.around {
@@ -462,7 +473,11 @@ impl Expander<'_> {
         let mut section = vec![self.enter(uses), vec![format!("take_away {}", names_of(uses))]];
         for one in uses {
             let mut lines = self.act(context, one, "stop")?;
-            lines.extend(self.about_state(context, one, "has_stopped")?);
+            let stopped = self.about_state(context, one, "has_stopped")?;
+            lines.extend(all_of(vec![
+                stopped,
+                self.call_with_commands(context, one, "owe_start", "start")?,
+            ]));
             section.push(block(&format!("if is_due {}; then", one.name), lines, "fi"));
         }
         let mut lines = block("{", all_of(section), "}");

@@ -64,7 +64,7 @@ impl Expander<'_> {
                 .iter()
                 .map(|test| ("installed", test, action.word())),
         );
-        if action == ServiceAction::Restart {
+        if action != ServiceAction::Start {
             needed.push((
                 "start",
                 self.plan.program.service_command(service, "start"),

@@ -13,6 +13,54 @@ list_stopped() {
     printf '%s\n' "$node@$stopped_count" >>"$stopped_in/order"
 }
 
+# Records the commands that start the service which `has_stopped` has just listed. An outage stays as it is.
+owe_start() {
+    if [ -n "$outage" ] || was_found_stopped "$1"; then return 0; fi
+    shift
+    printf '%s\n' "$as_root" "$@" >"$work/start.$node@$stopped_count"
+}
+
+# Whether a closed terminal, SIGTERM or `within` ends the script although none of its work went wrong.
+is_cut_short() {
+    case $kind in
+    interrupted | declined) [ -e "$work/unattended" ] ;;
+    failed) [ -e "$work/timed_out.$trouble_node" ] ;;
+    *) return 1 ;;
+    esac
+}
+
+# Then starts what the script has stopped, newest first. Each start runs in a subshell, which keeps the first error.
+bring_back() {
+    is_cut_short && [ -e "$work/stopped/order" ] || return 0
+    newest_first=''
+    while read -r file; do newest_first="$file $newest_first"; done <"$work/stopped/order"
+    for file in $newest_first; do
+        if [ -s "$work/stopped/$file" ] && [ -e "$work/start.$file" ] && [ ! -e "$work/given_up.${file%@*}" ]; then
+            (start_again "$file" || say "  $node: $trouble" >&2)
+        fi
+    done
+}
+
+start_again() {
+    {
+        IFS= read -r service
+        IFS= read -r node
+        IFS= read -r instance
+        IFS= read -r stopped_name
+    } <"$work/stopped/$1"
+    kind='' cleaning=yes deadline=''
+    if ! has_role "$service" || may_stay_stopped "$work/stopped"; then return 0; fi
+    say "  $node: @brought_back($stopped_name)"
+    {
+        IFS= read -r as_root
+        while IFS= read -r start_command; do
+            acting_for=$service
+            act "$node" "$start_command" </dev/null || return 1
+        done
+    } <"$work/start.$1"
+    [ -n "$instance" ] || { bind "of_$service" L && has_started "$service"; }
+}
+
 # Removes a service from the list of stopped services in a directory.
 take_off() {
     for file in "$1/$node"@*; do
@@ -89,6 +137,7 @@ was_found_stopped() {
 
 # Final check: every service that the script stopped must be running, unless `leave ... stopped` exempts it.
 end_stops() {
+    bring_back # if owe_start
     if close_block; then
         find_stopped "$work/stopped"
         if [ -n "$still" ]; then

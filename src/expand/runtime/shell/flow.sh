@@ -40,8 +40,9 @@ is_well() {
 time_is_left() {
     [ -n "$deadline" ] || return 0
     now
-    [ "$now" -lt "$deadline" ] ||
-        halt failed "@time_is_over()"
+    [ "$now" -ge "$deadline" ] || return 0
+    : >"$work/timed_out.$node"
+    halt failed "@time_is_over()"
 }
 
 # Sets $now to the seconds since 1970.
@@ -159,6 +160,7 @@ catches_failure() {
     case $kind in
     failed | refused | unreachable)
         say "  caught by $1: $trouble"
+        rm -f "$work/timed_out.$trouble_node" # if begin_within
         kind=''
         return 0
         ;;

@@ -117,7 +117,7 @@ read_further_last() {
     nodes_left
     without_nodes "$nodes" "$deferred"
     [ -n "$nodes" ] || deferred=''
-    read_last "$1" "$2" || return 1
+    read_last "$@" || return 1
     echo "$last_nodes" >"$on/last.$1"
     last_nodes="$deferred $last_nodes"
     nodes_left
@@ -200,6 +200,7 @@ node_ended() {
     *)
         say "  $node: $kind: $trouble" >&2
         trouble_node=${trouble_node:-$node}
+        is_cut_short || : >"$work/given_up.$node" # if owe_start
         add_trouble "$node"
         ;;
     esac
@@ -414,6 +415,7 @@ same_domain() {
 }
 
 # Refreshes $last_nodes, the nodes that must come last. Retries for one minute if they cannot be determined.
+# With `strict` as the third argument, fails if one of them is already done.
 read_last() {
     nodes_left
     if [ -z "$nodes" ] || is_closed; then return 0; fi
@@ -436,7 +438,7 @@ read_last() {
     for name in $last_nodes; do
         if [ -e "$on/value.$name" ]; then early="$early $name"; fi
     done
-    if [ -n "$early" ]; then
+    if [ -n "$early" ] && [ -n "${3-}" ] && ! override_of leader-done; then
         fold_nodes "$nodes"
         order_help="@change_last($folded, $2)"
         fold_nodes "$early"

@@ -265,6 +265,7 @@ wait_until() {
             reason=$waited_for
         fi
         if [ "$now" -ge "$wait_end" ] || [ -n "$blind$broken" ]; then
+            if [ "$now" -ge "${deadline:-$((now + 1))}" ]; then : >"$work/timed_out.$node"; fi # if begin_within
             in_words "$((now - began))"
             if [ -n "$broken" ]; then
                 halt failed "@gave_up_waiting($2, $words, $reason)"

@@ -39,7 +39,9 @@ stop_next() {
     is_due "$1" || return 0
     send_for_service "$@"
     command_of "$1" status
-    has_stopped "$1" "$service_command" || end_section 1
+    has_stopped "$1" "$service_command" || end_section 1 || return 1
+    command_of "$1" start
+    owe_start "$1" "$service_command"
 }
 
 # Waits until the cluster has noticed the stops.

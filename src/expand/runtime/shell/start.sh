@@ -51,19 +51,22 @@ run_shielded() {
     runner=$!
     keep_lock </dev/null >/dev/null 2>&1 3<&- & # with the lock
     keeper=$! # with the lock
-    trap 'if [ -e "$work/stopping" ]; then
-            kill -KILL "$runner"
-            mv "$work" "$work.ended"
-            # Report only after the rename, when no further command can start.
-            printf "%s\n" "stopped at once; the outcome of the current step is unknown" >&2
-            exit 6
-        fi
-        : >"$work/stopping"
-        printf "%s\n" "@press_again()" >&2' INT TERM HUP
+    requests=0
+    trap 'requests=$((requests + 1)); : >"$work/stopping"' INT
+    trap 'requests=$((requests + 1)); : >"$work/unattended"; : >"$work/stopping"' TERM
+    # The kernel and the shell each send a SIGHUP, so it is never a second request.
+    trap ': >"$work/unattended"; : >"$work/stopping"' HUP
     while :; do
         wait "$runner"
         ended_with=$?
+        if [ "$requests" -gt 1 ] && kill -KILL "$runner" 2>/dev/null; then
+            mv "$work" "$work.ended"
+            # Report only after the rename, when no further command can start.
+            printf '%s\n' "stopped at once; the outcome of the current step is unknown" >&2
+            exit 6
+        fi
         kill -0 "$runner" 2>/dev/null || break
+        printf '%s\n' "@press_again()" >&2
     done
     if [ "$ended_with" -gt 130 ]; then
         printf '%s\n' "this script was ended from outside; the outcome of the current step is unknown" >&2
