@@ -71,9 +71,16 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     {
         return Ok(Exit::Run(8));
     }
-    let Some(anew) = confirmations.ask_for_anew(&interrupted, (&plan, &step_names), &left_out)? else {
+    let Some(mut anew) = confirmations.ask_for_anew(&interrupted, (&plan, &step_names), &left_out)? else {
         return Ok(Exit::Run(8));
     };
+    // An edit may be the way out.
+    if changes.told.is_empty() {
+        let Some(stuck) = confirmations.ask_for_stuck(&interrupted, &left_out, &anew)? else {
+            return Ok(Exit::Run(8));
+        };
+        anew.extend(stuck);
+    }
     let opening = interrupted.opening();
     let options = RunOptions {
         limit: prepared.limit,

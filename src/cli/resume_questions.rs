@@ -76,7 +76,7 @@ pub(super) fn list_edited_steps(interrupted: &Interrupted, plan: &Plan, names: &
     !added.is_empty() && !unmatched.is_empty()
 }
 
-/// Puts the questions that `--yes` answers.
+/// Puts questions before the run continues.
 pub(super) struct Confirmations<'c> {
     pub project: &'c Project,
     pub answers: &'c Answers,
@@ -85,8 +85,40 @@ pub(super) struct Confirmations<'c> {
 
 impl Confirmations<'_> {
     pub fn ask(&self, name: &str, text: &str) -> Result<bool, Stop> {
+        self.ask_as(QuestionKind::Confirm, name, text)
+    }
+
+    /// The blocks that can only continue from their first step; `None` if somebody objects.
+    pub fn ask_for_stuck(
+        &self,
+        interrupted: &Interrupted,
+        left_out: &NodeSet,
+        anew: &[StepPath],
+    ) -> Result<Option<Vec<StepPath>>, Stop> {
+        let mut stuck = interrupted.stuck_blocks();
+        stuck.retain(|body| {
+            !anew.contains(body) && !body.node().is_some_and(|it| left_out.contains(&it.into()))
+        });
+        for block in &stuck {
+            let text = format!(
+                "`{block}` has made changes since the cause of its failure, so a resume fails there again. --skip leaves the host out. Start the block again, and repeat all its steps?"
+            );
+            // Nothing was undone, so `--yes` is not enough.
+            if !self.ask_as(QuestionKind::Irreversible, "anew-failed", &text)? {
+                return Ok(None);
+            }
+        }
+        Ok(Some(stuck))
+    }
+
+    fn ask_as(&self, kind: QuestionKind, name: &str, text: &str) -> Result<bool, Stop> {
+        let or_yes = if kind == QuestionKind::Confirm {
+            " or --yes"
+        } else {
+            ""
+        };
         let question = Question {
-            kind: QuestionKind::Confirm,
+            kind,
             name: name.to_owned(),
             text: neutralise_text(text),
             node: None,
@@ -100,7 +132,7 @@ impl Confirmations<'_> {
         let is_wanted = ask_person(self.project, self.answers, &question)?;
         if !is_wanted {
             say(&format!(
-                "nothing was started: {}\nanswer at a terminal, or pass --answer {name}=yes or --yes\n",
+                "nothing was started: {}\nanswer at a terminal, or pass --answer {name}=yes{or_yes}\n",
                 question.text
             ));
         }

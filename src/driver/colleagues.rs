@@ -34,6 +34,12 @@ pub(super) struct Announcement<'a> {
     is_runbook: bool,
     /// When the run last recorded anything before this resume; `None` for a new run.
     stopped_at: Option<String>,
+    /// The hosts of the latest block of several, and those that have finished it.
+    hosts: RefCell<NodeSet>,
+    finished: RefCell<NodeSet>,
+    /// How many changes the run has sent, and whether a copy of it may have continued elsewhere.
+    changes: Cell<usize>,
+    was_exported: bool,
     has_changed: Cell<bool>,
     is_outdated: Cell<bool>,
     has_ended: Cell<bool>,
@@ -74,6 +80,10 @@ impl<'a> Announcement<'a> {
             notice: RefCell::new(notice),
             is_runbook: opening.script != "-",
             stopped_at: stopped_at(opening, entries),
+            hosts: RefCell::default(),
+            finished: RefCell::default(),
+            changes: Cell::new(entries.iter().filter(|it| matches!(it, Entry::Sent(_))).count()),
+            was_exported: entries.iter().any(|it| matches!(it, Entry::HandedOver(_))),
             has_changed: Cell::new(false),
             is_outdated: Cell::new(false),
             has_ended: Cell::new(false),
@@ -119,17 +129,41 @@ impl<'a> Announcement<'a> {
         let rival = since
             .iter()
             .find(|it| self.is_runbook && it.runbook == own.runbook && it.arguments == own.arguments);
-        let (Some(rival), Some(person)) = (rival, person) else {
+        let is_ahead = |it: &&Notice| {
+            it.run == own.run
+                && it
+                    .changes
+                    .parse()
+                    .is_ok_and(|count: usize| count > self.changes.get())
+        };
+        let (name, found) = match (
+            self.others.all().filter(|_| self.was_exported).find(is_ahead),
+            rival,
+        ) {
+            (Some(copy), _) => (
+                "anew-exported",
+                format!("a copy of this run has continued elsewhere ({})", copy.describe()),
+            ),
+            (_, Some(rival)) => (
+                "anew-others",
+                format!(
+                    "{} has run {} here since this run stopped",
+                    rival.owner, own.runbook
+                ),
+            ),
+            _ => return Ok(()),
+        };
+        let found = format!("{found}, and this run would repeat that work");
+        let Some(person) = person else {
+            terminal.tell(&neutralise_text(&format!(
+                "the resume would ask ({name}): {found}"
+            )));
             return Ok(());
         };
-        let found = format!(
-            "{} has run {} here since this run stopped, and this run would repeat that work",
-            rival.owner, own.runbook
-        );
         let question = Question {
             // `--yes` is meant for the questions of the runbook.
             kind: QuestionKind::Irreversible,
-            name: "anew-others".to_owned(),
+            name: name.to_owned(),
             text: neutralise_text(&format!("{found}. Continue anyway?")),
             node: None,
             rehearsed_as: None,
@@ -186,13 +220,11 @@ impl<'a> Announcement<'a> {
                 .map_or(DONE, |it| it.kind.word())
                 .clone_into(&mut notice.state);
             // The message of a failed step quotes its command and output, which may be private.
-            notice.cause = match failure {
-                Some(failure) if failure.at == Span::default() => failure.message.clone(),
-                failure => failure
-                    .and_then(|it| it.node.as_ref())
-                    .map(|node| format!("it stopped on {node}"))
-                    .unwrap_or_default(),
-            };
+            match failure {
+                Some(failure) if failure.at == Span::default() => notice.cause.clone_from(&failure.message),
+                Some(_) => {}
+                None => notice.cause.clear(),
+            }
             notice.clone()
         };
         let (oldest, latest) = (write_ago(KEPT_FOR), self.others.latest());
@@ -216,6 +248,9 @@ impl<'a> Announcement<'a> {
     async fn post(&self, obsolete: &[&str]) {
         let notice = Notice {
             updated: write_now(),
+            changes: self.changes.get().to_string(),
+            hosts: self.hosts.borrow().to_string(),
+            finished: self.finished.borrow().to_string(),
             ..self.notice.borrow().clone()
         };
         self.board.post(&notice, obsolete).await;
@@ -244,9 +279,7 @@ fn stopped_at(opening: &Opening, entries: &[Entry]) -> Option<String> {
 pub(super) struct Announcing<'r, 'a> {
     inner: &'r mut dyn Recorder,
     announcement: &'r Announcement<'a>,
-    /// The latest block of several hosts.
-    block: Option<(StepPath, NodeSet)>,
-    finished: NodeSet,
+    block: Option<StepPath>,
     at_work: usize,
 }
 
@@ -256,25 +289,23 @@ impl<'r, 'a> Announcing<'r, 'a> {
             inner,
             announcement,
             block: None,
-            finished: NodeSet::default(),
             at_work: 0,
         }
     }
 
     fn follow(&mut self, event: &Event) {
-        let is_in_block = |path: &StepPath| {
-            self.block
-                .as_ref()
-                .is_some_and(|(block, _)| path.parent() == *block)
-        };
+        let (hosts, finished) = (&self.announcement.hosts, &self.announcement.finished);
+        let is_in_block = |path: &StepPath| self.block.as_ref() == Some(&path.parent());
         match &event.what {
             EventKind::NodesChosen {
                 place, nodes, mode, ..
             } if place.node.is_none() && *mode != FanOut::Any && !place.path.is_cleanup() => {
-                if nodes.len() == 1 && self.block.as_ref().is_some_and(|(_, hosts)| hosts.len() > 1) {
+                if nodes.len() == 1 && hosts.borrow().len() > 1 {
                     return;
                 }
-                (self.block, self.finished) = (Some((place.path.clone(), nodes.clone())), NodeSet::default());
+                self.block = Some(place.path.clone());
+                hosts.replace(nodes.clone());
+                finished.take();
             }
             EventKind::NodeStarted { path, .. } if is_in_block(path) => return self.at_work += 1,
             EventKind::NodeEnded {
@@ -282,16 +313,15 @@ impl<'r, 'a> Announcing<'r, 'a> {
             } if is_in_block(path) && *result != StepResult::NotReached => {
                 self.at_work = self.at_work.saturating_sub(1);
                 if *result == StepResult::Done {
-                    self.finished.insert(node.clone());
+                    finished.borrow_mut().insert(node.clone());
+                } else if let StepResult::RunFailure(_) = result {
+                    self.announcement.notice.borrow_mut().cause = format!("it stopped on {node}");
                 }
             }
-            EventKind::RunEnded { .. } => {}
             _ => return,
         }
         // Hosts that work side by side share one update.
-        if let (0, Some((_, hosts))) = (self.at_work, &self.block) {
-            let mut notice = self.announcement.notice.borrow_mut();
-            (notice.hosts, notice.finished) = (hosts.to_string(), self.finished.to_string());
+        if self.at_work == 0 {
             self.announcement.outdate();
         }
     }
@@ -305,6 +335,10 @@ impl Recorder for Announcing<'_, '_> {
             EventKind::Answered { place, .. } => place.path.keyword() == "manual",
             _ => false,
         };
+        let is_sent = is_change && matches!(event.what, EventKind::StepStarted { .. });
+        self.announcement
+            .changes
+            .update(|count| count + usize::from(is_sent));
         if is_change && !self.announcement.has_changed.replace(true) {
             self.announcement.outdate();
         }

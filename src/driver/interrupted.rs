@@ -7,8 +7,8 @@ use super::{JournaledRun, LivenessLock};
 use crate::diagnostic::Problems;
 use crate::inventory::{NodeSet, matches_stored};
 use crate::journal::{
-    Account, BegunAnew, Entry, HandedOver, Journal, Marked, Opening, Resumption, RunHistory, TakenBack,
-    WHOLE_HOST,
+    Account, BegunAnew, Entry, EventKind, HandedOver, Journal, Marked, Opening, Resumption, RunHistory,
+    StepResult, TakenBack, WHOLE_HOST,
 };
 use crate::library::{RUNBOOKS, Shipped};
 use crate::project::standard::StandardModule;
@@ -170,6 +170,27 @@ impl Interrupted {
     /// Blocks on nodes whose undo has run: they are begun anew, or the run is not taken up.
     pub fn taken_back(&self) -> TakenBack {
         self.past.taken_back()
+    }
+
+    /// The blocks whose failure the last resume has only replayed, so that the next one would fail in the same way.
+    pub(crate) fn stuck_blocks(&self) -> Vec<StepPath> {
+        let mut blocks = Vec::new();
+        for (_, entry) in self.account.entries.iter().rev() {
+            match entry {
+                Entry::Resumed(_) if self.past.exit_code() == Some(1) => return blocks,
+                Entry::Happened(record) => match &record.what {
+                    EventKind::NodeEnded {
+                        path,
+                        result: StepResult::RunFailure(_),
+                        ..
+                    } if path.bodies().count() == 1 => blocks.push(path.clone()),
+                    _ => {}
+                },
+                Entry::HandedOver(_) => {}
+                _ => break,
+            }
+        }
+        Vec::new()
     }
 
     /// Opens the runbook once more: its file, or what was kept of it where there is none.

@@ -100,7 +100,11 @@ impl Account {
             RunState::Ended { exit_code: 0, .. } => false,
             RunState::Ended { .. } => !self.was_locked_out(),
         };
-        is_open && !self.opening.is_session
+        let is_undone = || {
+            let past = RunHistory::read(self.entries.iter().map(|(_, entry)| entry));
+            past.last_cleanups().iter().any(|it| it.keyword() == "undo")
+        };
+        is_open && !self.opening.is_session && !is_undone()
     }
 
     /// Whether it found the cluster locked, and so never began.

@@ -26,6 +26,8 @@ pub(crate) struct Aftermath {
     pub ever_doubted: BTreeSet<Member>,
     /// The guards that have held at any time.
     pub held: HashSet<StepPath>,
+    /// The steps before which a person has overridden a comparison.
+    pub overridden: Vec<StepPath>,
     /// The `on` statements, and their bodies on nodes, whose start is recorded.
     pub begun: HashSet<StepPath>,
     /// Steps that start again because an `undo` or `finally` has reverted them.
@@ -75,6 +77,9 @@ impl Aftermath {
                 },
                 _,
             ) => _ = self.held.insert(place.path.clone()),
+            (EventKind::Overridden { place, .. }, _) if StepPath::is_repair(place.path.as_str()) => {
+                self.overridden.push(place.path.parent())
+            }
             (EventKind::NodesChosen { place, .. }, _) => _ = self.begun.insert(place.path.clone()),
             (EventKind::NodeStarted { path, .. }, _) => _ = self.begun.insert(path.clone()),
             _ => {}

@@ -230,6 +230,15 @@ impl Replay {
         left.iter().any(|row| row.is_weighty() && row.path.is_in(path))
     }
 
+    /// Whether the journal has a `stop` on this node that the walk has not reached.
+    pub fn has_stop_left(&self, node: &NodeName) -> bool {
+        let is_stop = |row: &Row| row.is_weighty() && row.path.keyword() == "stop";
+        self.left
+            .borrow()
+            .iter()
+            .any(|row| is_stop(row) && row.node().is_some_and(|it| it == node.as_str()))
+    }
+
     /// The recorded decision about a failure that the walk has just replayed.
     pub async fn decision(&self, path: &StepPath, node: Option<&NodeName>) -> Option<Decision> {
         let key = OperationKey::of(path, node, WHAT_NOW);
@@ -402,6 +411,12 @@ impl Replay {
                 result: StepResult::Done | StepResult::Skipped(_),
                 ..
             } => !self.past.has_ended_well(path),
+            // The last step of an `undo` was settled, or the failure lies wholly in the journal.
+            EventKind::NodeEnded {
+                path,
+                result: StepResult::RunFailure(_),
+                ..
+            } => !self.past.has_end(path) && self.is_exhausted(),
             EventKind::Owes {
                 place,
                 debt,

@@ -164,6 +164,13 @@ impl RunHistory {
         self.over.contains(body)
     }
 
+    pub(super) fn has_end(&self, body: &StepPath) -> bool {
+        self.rows
+            .iter()
+            .rev()
+            .any(|row| matches!(row.what, What::BodyEnded(_)) && row.path == *body)
+    }
+
     /// Whether a host has begun a body of this step and not finished it.
     pub(crate) fn is_unfinished(&self, step: &StepPath) -> bool {
         let mut bodies = self.rows.iter().filter(|row| row.what == What::BodyBegan);
@@ -552,5 +559,6 @@ impl RunHistory {
     pub(super) fn is_finished(&self, path: &StepPath, node: Option<&str>) -> bool {
         let mut marks = self.marks.iter();
         marks.any(|mark| path.is_in(&mark.path) && mark.node.as_deref() == node)
+            && !StepPath::is_repair(path.as_str())
     }
 }

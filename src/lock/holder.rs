@@ -2,7 +2,7 @@ use std::fmt::Write;
 use std::time::Duration;
 
 /// The longest that one thing is written, in letters: all of it must fit into one command.
-const LONGEST: usize = 200;
+pub(super) const LONGEST: usize = 200;
 
 /// What holds a lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

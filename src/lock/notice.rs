@@ -8,7 +8,7 @@ use futures_util::future::join_all;
 use serde::Serialize;
 
 use super::held::seat_limit;
-use super::holder::plain;
+use super::holder::{LONGEST, plain};
 use crate::inventory::{Inventory, NodeName};
 use crate::library::LOCK_MARK;
 use crate::transport::{Purpose, Request, Transport};
@@ -50,12 +50,15 @@ pub(crate) struct Notice {
     pub hosts: String,
     pub finished: String,
     pub updated: String,
+    /// How many changes it has sent. A copy of the run that has sent fewer is behind.
+    #[serde(skip)]
+    pub changes: String,
     #[serde(skip)]
     pub file: String,
 }
 
 impl Notice {
-    fn fields(&mut self) -> [(&'static str, &mut String); 11] {
+    fn fields(&mut self) -> [(&'static str, &mut String); 12] {
         [
             ("run", &mut self.run),
             ("runbook", &mut self.runbook),
@@ -68,6 +71,7 @@ impl Notice {
             ("hosts", &mut self.hosts),
             ("finished", &mut self.finished),
             ("updated", &mut self.updated),
+            ("changes", &mut self.changes),
         ]
     }
 
@@ -79,6 +83,10 @@ impl Notice {
             .into_iter()
             .filter(|(_, value)| !value.is_empty())
         {
+            // A list of hosts that is cut must not pass for a whole one.
+            if value.chars().count() > LONGEST {
+                *value = value.chars().take(LONGEST - 1).chain(['…']).collect();
+            }
             // Writing to a String cannot fail.
             let _ = writeln!(text, "{name}: {}", plain(value));
         }

@@ -3,8 +3,10 @@
 use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, StepOutcome};
 use super::executor::Executor;
+use crate::inventory::NodeName;
 use crate::journal::EventKind;
-use crate::plan::{Step, StepKind, describe_step};
+use crate::plan::{ServiceTarget, Step, StepKind, describe_step};
+use crate::syntax::ServiceAction;
 use crate::transport::StepPath;
 use crate::value::Value;
 
@@ -25,6 +27,44 @@ impl Executor<'_> {
             });
         }
         is_skipped
+    }
+
+    /// The services that the run has stopped by a step which an edit has removed, or which the walk has yet to reach.
+    pub(super) async fn unmatched_stops(
+        &self,
+        context: &ExecutionContext,
+    ) -> Vec<(ExecutionContext, NodeName, ServiceTarget)> {
+        let mut found = Vec::new();
+        for (name, node) in self.past.iter().flat_map(|past| &past.aftermath.stopped) {
+            if !self.replay.is_some_and(|it| it.has_stop_left(node)) {
+                continue;
+            }
+            let there = Self::comparing(context, node, context.as_root);
+            for service in self
+                .plan
+                .program
+                .all_services()
+                .into_iter()
+                .filter(|it| it.name == *name)
+            {
+                let target = ServiceTarget::of(service.clone(), &[]);
+                if !self
+                    .measure_unit(&there, node, &target)
+                    .await
+                    .is_ok_and(|it| it.serves())
+                {
+                    found.push((there.clone(), node.clone(), target));
+                }
+            }
+        }
+        found
+    }
+
+    /// They are still the run's to start, so its summary lists them, and it does not end well.
+    pub(super) async fn adopt_unmatched_stops(&self, context: &ExecutionContext) {
+        for (there, node, target) in self.unmatched_stops(context).await {
+            self.owe_start(&target, &node, (&there, ServiceAction::Stop), true);
+        }
     }
 
     /// Runs an inserted step without ending the replay. Finished hosts would otherwise meet their guards and waits again.

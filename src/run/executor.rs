@@ -65,7 +65,7 @@ pub(super) async fn run_executor(executor: Executor<'_>, session: &SessionState)
     });
     let ended = executor.whole(session).await;
     // The end is news even if the journal has answered every step.
-    if let Some(replay) = executor.replay.filter(|it| !it.is_live() && it.is_exhausted()) {
+    if let Some(replay) = executor.replay.filter(|it| !it.is_live()) {
         replay.go_live(&StepPath::default()).await;
     }
     let failure = match ended {
@@ -173,6 +173,7 @@ impl Executor<'_> {
         let outcome = self.steps(&mut context, &self.plan.steps, &cleanups).await;
         session.keep(&self.plan.steps, &context.frame.scope, &outcome);
         let outcome = self.clean_up(outcome, cleanups).await;
+        Box::pin(self.adopt_unmatched_stops(&context)).await;
         Box::pin(self.bring_back(&context, &outcome)).await;
         Box::pin(self.note_false_guards(&outcome)).await;
         let value = self.ask_left_stopped(&context, outcome).await?;

@@ -128,7 +128,7 @@ impl RunOutcome {
                     acts.join("; ")
                 );
                 let help =
-                    "settle a step of unknown outcome with `--mark`; otherwise resume with the old runbook and inventory, or after an upgrade of quorate with --accept-changes"
+                    "settle a step of unknown outcome with `--mark`; otherwise resume with the old runbook and inventory, or with --accept-changes if those steps no longer matter"
                         .to_owned();
                 (RunFailureKind::Unknown, message, help)
             }

@@ -31,6 +31,9 @@ impl Executor<'_> {
             return Ok(());
         }
         self.count_left_out(context).await;
+        for (there, node, target) in self.unmatched_stops(context).await {
+            self.count_as_down(&there, &node, &target);
+        }
         let relied_on = Rc::clone(&self.state.borrow().relied_on);
         let wanted = relied_on.iter().filter(|((node, _), (target, _))| {
             let is_next =
@@ -208,6 +211,29 @@ impl Executor<'_> {
         Ok(())
     }
 
+    /// Whether this is the `after stop` of a service that runs by an override, so that the cluster will never notice a stop.
+    pub(super) fn awaits_stop_in_vain(&self, context: &ExecutionContext) -> bool {
+        let Some((replay, past)) = self
+            .replay
+            .zip(self.past.as_ref())
+            .filter(|_| context.awaits_stop)
+        else {
+            return false;
+        };
+        match replay.is_live() {
+            true => context
+                .node()
+                .is_some_and(|node| self.comparison.left_running.borrow().contains(node)),
+            false => {
+                past.aftermath
+                    .overridden
+                    .iter()
+                    .any(|it| it.parent() == context.path.parent())
+                    && replay.has_changes_left(&context.path.body())
+            }
+        }
+    }
+
     pub(super) fn next_stopped(&self) -> Option<StoppedService> {
         let settled = self.comparison.settled.borrow();
         let mut stopped = self.state.borrow().stopped.in_order().into_iter();
@@ -249,7 +275,17 @@ impl Executor<'_> {
             effect: "to stop it under its guards, as the next step expects",
         };
         self.record_state(&one.target, node, true);
-        if self.ask_about(&there, difference).await? == Consent::Overridden {
+        let consent = self.ask_about(&there, difference).await;
+        if consent.is_err() {
+            // The summary must not list others as stopped that run, too.
+            let others = self.state.borrow().stopped.in_order();
+            for other in others {
+                let there = Self::comparing(context, &other.node, other.as_root);
+                let _ = self.status(&there, &other.node, &other.target).await;
+            }
+        }
+        if consent? == Consent::Overridden {
+            self.comparison.left_running.borrow_mut().insert(node.clone());
             return Ok(());
         }
         self.stop(&there, node, vec![one.target.clone()]).await?;

@@ -45,6 +45,8 @@ pub(super) struct StateComparison {
     pub has_added_tokens: Cell<bool>,
     /// Stopped services that need no look: they were measured, or the runbook itself may have started them.
     pub settled: RefCell<HashSet<(NodeName, String)>>,
+    /// The hosts on which a stopped service runs, by an override.
+    pub left_running: RefCell<NodeSet>,
     /// The hosts on which a step may run before others that are done.
     pub out_of_order: RefCell<NodeSet>,
     /// Whether this process has made a change, not only replayed one.

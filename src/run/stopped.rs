@@ -187,6 +187,7 @@ impl Executor<'_> {
     ) {
         self.stop_relying(Some(target), node);
         self.state.borrow_mut().is_after_manual = false;
+        self.comparison.left_running.borrow_mut().remove(node);
         self.comparison
             .settled
             .borrow_mut()

@@ -53,6 +53,9 @@ impl Executor<'_> {
         };
         let what = describe_test(&test.node);
         self.compare_before_check(context).await?;
+        if self.awaits_stop_in_vain(context) {
+            return Ok(Value::text(""));
+        }
         let mut began = self.now();
         let mut window = Holding::default();
         let (mut last_said, mut said_at) = (None, began);

@@ -152,6 +152,16 @@ impl Told {
     }
 }
 
+/// Removes what runs on a cluster of this machine have left for colleagues.
+pub fn remove_notices(cluster: &str) {
+    let notices = format!("quorate-run-{cluster}@");
+    for file in fs::read_dir("/var/tmp").into_iter().flatten().flatten() {
+        if file.file_name().to_string_lossy().starts_with(&notices) {
+            let _ = fs::remove_file(file.path());
+        }
+    }
+}
+
 fn kill(child: &mut Child) {
     child.kill().expect("it is ours");
     child.wait().expect("it is ours");
@@ -449,6 +459,7 @@ fn a_run_whose_own_undo_has_run_is_not_taken_up() {
         .run(&["resume", &name])
         .ends(2)
         .says("undid its changes at the");
+    place.run(&["show"]).ends(0).lacks("quorate resume");
 }
 
 #[test]
@@ -690,6 +701,8 @@ fn a_session_is_shown_and_not_taken_up() {
 
 /// A folder with what the first release has written: a run that failed, its export, and its inventory.
 fn first_release() -> Place {
+    // Each test continues the same run, as if nobody had before.
+    remove_notices("stored");
     stored_run("first_release")
 }
 

@@ -107,3 +107,26 @@ fn archive_moves_finished_runs_and_both_journals_verify() {
         .ends(1)
         .says("a run before it is missing");
 }
+
+#[test]
+fn second_copy_of_an_exported_run_does_not_repeat_the_first() {
+    let cluster = Cluster::new(OFFLINE);
+    cluster.quorate("run a.runbook --stop-after 1").ends(9);
+    cluster.quorate("export -o run.json").ends(0);
+    for (flags, code) in [(" --stop-after 1", 9), ("", 0)] {
+        cluster
+            .elsewhere(&format!(
+                "resume{}{flags}",
+                if code == 9 { " --from run.json" } else { "" }
+            ))
+            .ends(code);
+        let mut third = cluster.command(&["resume", "--from", "run.json", "--yes"]);
+        let third = third
+            .env("QUORATE_JOURNAL", cluster.path(&format!("third-{code}")))
+            .output();
+        crate::journal::Told(third.expect("it runs"))
+            .ends(9)
+            .says("anew-exported");
+    }
+    cluster.has_done("work-a work-b work-c");
+}

@@ -290,3 +290,71 @@ fn marked_step_gets_no_check_mark() {
     cluster.quorate("resume").ends(0).lacks("✓ run sh ctl offline b");
     cluster.has_done("work-a work-c");
 }
+
+#[test]
+fn service_whose_stop_was_edited_away_is_not_forgotten() {
+    let cluster = Cluster::failed(OFFLINE, "offline", "b");
+    cluster.edit(r#"on web serially < run "sh ctl other $node" >"#);
+    cluster
+        .quorate("resume --accept-changes --yes")
+        .ends(9)
+        .says("kv on b: not started again");
+    cluster
+        .quorate("resume --answer out-of-order=yes")
+        .ends(1)
+        .says("left services stopped: kv on b");
+    cluster.remove("stopped-b");
+    cluster.quorate("resume").ends(0).says("done on");
+    cluster.quorate("resume").ends(2).says("nothing to resume");
+}
+
+#[test]
+fn override_continues_past_the_wait_for_the_stop() {
+    let cluster = Cluster::failed(OFFLINE, "offline", "b");
+    cluster.remove("stopped-b");
+    cluster
+        .quorate("resume --override state-differs=safe --stop-after 1")
+        .ends(9)
+        .says("parked before c");
+    cluster.quorate("resume").ends(0);
+    assert_eq!(cluster.read("harm"), "work on live b\n");
+}
+
+#[test]
+fn mark_on_a_stop_does_not_answer_for_its_repair() {
+    let cluster = Cluster::failed(OFFLINE, "stop", "b");
+    cluster
+        .run(&["resume", "--mark", "done", "stop kv", "b", "by hand"])
+        .ends(0);
+    cluster.quorate("resume").ends(9).says("kv runs on b");
+    cluster.quorate("resume --answer stop-again=yes").ends(0);
+    cluster.has_done("work-a work-b work-c");
+}
+
+#[test]
+fn failure_that_only_replays_is_no_dead_end() {
+    let work = r#"run "sh ctl online $node work""#;
+    let cluster = Cluster::failed(
+        &format!(r#"on web serially < try < {work} > else < run "sh ctl alert $node"; fail "bad" > >"#),
+        "online",
+        "b",
+    );
+    cluster.quorate("resume --yes").ends(1);
+    cluster
+        .quorate("resume --yes")
+        .ends(8)
+        .says("--answer anew-failed=yes");
+    cluster.quorate("resume --answer anew-failed=yes").ends(0);
+    cluster.has_done("work-a work-b work-c");
+
+    let cluster = Cluster::new(&format!(
+        r#"on web serially < undo < run "sh ctl restore $node" done when up $node >; {work} >"#
+    ));
+    cluster.write("fail-online-b", "");
+    cluster.write("crash-at", "after 3");
+    cluster.run_with_pid("");
+    cluster.remove("fail-online-b");
+    cluster.quorate("resume --yes").ends(1);
+    cluster.quorate("resume --yes").ends(0);
+    cluster.has_done("work-a work-b work-c");
+}

@@ -10,7 +10,7 @@ use std::ops::Deref;
 use std::process::{Command, Output};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use crate::journal::{Place, Told};
+use crate::journal::{Place, Told, remove_notices};
 use crate::pty::Terminal;
 use crate::support::root;
 
@@ -31,12 +31,7 @@ impl Deref for Cluster {
 /// A later test process may get the same id, and so the same cluster names.
 impl Drop for Cluster {
     fn drop(&mut self) {
-        let notices = format!("quorate-run-{}@", self.name());
-        for file in std::fs::read_dir("/var/tmp").into_iter().flatten().flatten() {
-            if file.file_name().to_string_lossy().starts_with(&notices) {
-                let _ = std::fs::remove_file(file.path());
-            }
-        }
+        remove_notices(&self.name());
     }
 }
 
