@@ -2,6 +2,7 @@
 
 use foldhash::{HashSet, HashSetExt};
 
+use super::RunFailureKind;
 use super::row::What;
 use super::run_history::RunHistory;
 use crate::transport::StepPath;
@@ -52,7 +53,11 @@ impl RunHistory {
 
     /// The `undo` and `finally` blocks outside any node that the failure at the end of the run has brought about.
     pub(crate) fn last_cleanups(&self) -> Vec<StepPath> {
-        if self.exit_code().is_none_or(|code| code == 0) {
+        // A parked run runs none, so its latest ones belong to a failure that was caught.
+        if self
+            .exit_code()
+            .is_none_or(|code| code == 0 || code == RunFailureKind::Parked.exit_code())
+        {
             return Vec::new();
         }
         let rows = self.rows().iter().rev();

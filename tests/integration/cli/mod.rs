@@ -201,8 +201,13 @@ fn interrupt(place: &Place, signal: &str, times: usize) -> Told {
             .status()
             .expect("kill is there");
         assert!(sent.success());
-        if time == 0 {
-            err.read_line(&mut said).expect("text");
+        // A note about an earlier run of this test may come first.
+        while time == 0 && !said.contains("stopping after") {
+            assert_ne!(
+                err.read_line(&mut said).expect("text"),
+                0,
+                "it ended early: {said}"
+            );
         }
     }
     place.write("go", "");
