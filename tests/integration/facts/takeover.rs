@@ -8,7 +8,7 @@ use quorate::inventory::{Node, NodeName};
 use super::{Asked, asked_of};
 use crate::support::{Finish, data, program};
 
-fn cluster(module: &'static str, group: &str, numbers: &[u8]) -> Asked {
+pub(super) fn cluster(module: &'static str, group: &str, numbers: &[u8]) -> Asked {
     let names = numbers.iter().map(|number| NodeName::from(format!("n{number}")));
     let groups = BTreeMap::from([(group.to_owned(), names.clone().collect())]);
     asked_of(module, names.map(Node::new).collect(), groups)
