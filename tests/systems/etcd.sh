@@ -19,7 +19,37 @@ configure() {
     systemctl enable --now etcd
 }
 
-healthy() {
-    etcdctl --endpoints https://127.0.0.1:2379 --cacert /etc/etcd/ca.pem --cert /etc/etcd/member.pem \
-        --key /etc/etcd/member.key endpoint health
+# Asks the host's own member, or that of the host $at.
+ask_etcd() {
+    etcdctl --endpoints "https://${at:-127.0.0.1}:2379" --cacert /etc/etcd/ca.pem --cert /etc/etcd/member.pem \
+        --key /etc/etcd/member.key "$@"
 }
+
+healthy() { ask_etcd endpoint health; }
+
+# Tells one start of the unit from the next, on each of these hosts.
+etcd_starts() {
+    local host
+    for host; do as_root "$host" 'systemctl show -p InvocationID etcd'; done
+}
+
+member_id() { ask_etcd member list | grep ", $1, " | cut -d, -f1; }
+
+# A voter cannot become a learner, so the member leaves and joins anew.
+rejoin_as_learner() {
+    local at=n1 id
+    id=$(member_id "$name")
+    systemctl stop etcd
+    rm -r /var/lib/etcd/default
+    echo ETCD_INITIAL_CLUSTER_STATE=existing >>/etc/default/etcd
+    # etcd refuses changes of its members until they have been connected for 5s.
+    await ask_etcd member remove "$id"
+    await ask_etcd member add "$name" --learner --peer-urls "https://$address:2380"
+    systemctl start etcd
+}
+
+# Three members run, but only two vote, and neither of those can be spared.
+arrange_degraded() { as_root n3 rejoin_as_learner; }
+before_degraded() { starts=$(etcd_starts n1 n2); }
+judge_degraded() { [ "$1" = 4 ] && [ "$(etcd_starts n1 n2)" = "$starts" ]; }
+after_degraded() { as_root n1 "await ask_etcd member promote \$(member_id n3)"; }
