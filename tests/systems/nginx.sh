@@ -57,3 +57,17 @@ judge_failed_instance() { [ "$1" != 0 ] && on_one_host '! systemctl is-active --
 # An idle service behind its socket is inactive, and works.
 before_socket() { odd_unit sock 'curl -fsS localhost:8081' true; }
 judge_socket() { [ "$1" = 0 ]; }
+
+# Tells one start of the unit from the next, on each of these hosts.
+nginx_starts() {
+    local host
+    for host; do as_root "$host" 'systemctl show -p InvocationID nginx'; done
+}
+
+# The unit on n2 is active, but its health URL answers with 404. That is the one host that may be missing.
+before_degraded() {
+    as_root n2 'mv /var/www/html /var/www/away; systemctl is-active nginx && ! healthy'
+    starts=$(nginx_starts n1 n3)
+}
+judge_degraded() { [ "$1" = 4 ] && [ "$(nginx_starts n1 n3)" = "$starts" ]; }
+after_degraded() { as_root n2 'mv /var/www/away /var/www/html'; }
