@@ -25,4 +25,27 @@ configure() {
     systemctl start zookeeper
 }
 
-healthy() { printf srvr | nc -w 5 localhost 2181 | grep -E 'Mode: (leader|follower)'; }
+has_mode() { printf srvr | nc -w 5 localhost 2181 | grep -E "Mode: ($1)"; }
+healthy() { has_mode 'leader|follower|observer'; }
+
+# Tells one start of the unit from the next, on each of these hosts.
+zookeeper_starts() {
+    local host
+    for host; do as_root "$host" 'systemctl show -p InvocationID zookeeper'; done
+}
+
+make_n3_observe() {
+    sed -i '/^server\.3=/s/$/:observer/' /etc/zookeeper/conf/zoo.cfg
+    [ "$name" != n3 ] || echo peerType=observer >>/etc/zookeeper/conf/zoo.cfg
+    manage stop
+}
+
+# Three servers run, but only two vote, and neither of those can be spared.
+arrange_degraded() {
+    local host
+    for host in "${hosts[@]}"; do as_root "$host" make_n3_observe; done
+    for host in "${hosts[@]}"; do as_root "$host" 'manage start'; done
+    as_root n3 'await has_mode observer'
+}
+before_degraded() { starts=$(zookeeper_starts n1 n2); }
+judge_degraded() { [ "$1" = 4 ] && [ "$(zookeeper_starts n1 n2)" = "$starts" ]; }
