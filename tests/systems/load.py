@@ -100,6 +100,43 @@ class Etcd:
         self.http.close()
 
 
+class Kubernetes:
+    """Each write is a ConfigMap. It stands for a request to the Deployment `shop`, so that needs a ready replica."""
+
+    def __init__(self, host: str) -> None:
+        self.http = http.client.HTTPSConnection(host, 6443, timeout=ANSWER, context=TLS)
+
+    def ask(self, method: str, path: str, body: str | None = None) -> bytes:
+        self.http.request(method, f"/api/v1/namespaces/default/{path}", body, {"Content-Type": "application/json"})
+        answer = self.http.getresponse()
+        text = answer.read()
+        # After a conflict, an earlier attempt has made the ConfigMap.
+        if answer.status not in (200, 201, 409):
+            raise Refused(text)
+        return text
+
+    def has_ready_replica(self) -> bool:
+        """Asks the pods, as the Deployment's own count stands still while no controller manager leads."""
+        return any(
+            condition["type"] == "Ready" and condition["status"] == "True"
+            for pod in json.loads(self.ask("GET", "pods?labelSelector=app%3Dshop"))["items"]
+            if "deletionTimestamp" not in pod["metadata"]
+            for condition in pod["status"].get("conditions", [])
+        )
+
+    def write(self, number: int) -> None:
+        if not self.has_ready_replica():
+            raise Refused("no replica is ready")
+        self.ask("POST", "configmaps", json.dumps({"metadata": {"name": str(number), "labels": {"app": "shop"}}}))
+
+    def read(self) -> set[int]:
+        found = json.loads(self.ask("GET", "configmaps?labelSelector=app%3Dshop"))["items"]
+        return {int(item["metadata"]["name"]) for item in found}
+
+    def close(self) -> None:
+        self.http.close()
+
+
 class OpenSearch:
     """Each write is a document with its number as id, in an index that the set-up has made."""
 
@@ -497,6 +534,7 @@ SYSTEMS = {
     "classic-rabbitmq": ClassicRabbitMQ,
     "etcd": Etcd,
     "galera": Galera,
+    "kubernetes": Kubernetes,
     "nginx": Nginx,
     "open-redis": OpenRedis,
     "opensearch": OpenSearch,
