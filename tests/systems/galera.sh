@@ -45,3 +45,40 @@ start() { manage start; }
 healthy() {
     [ "$(mariadb -NBe 'SHOW GLOBAL STATUS' | grep -cEx 'wsrep_(cluster_size.3|local_state_comment.Synced)')" = 2 ]
 }
+
+# Tells one start of the unit from the next: galera_start HOST UNIT
+galera_start() { as_root "$1" "systemctl show -p InvocationID $2"; }
+
+reject_queries() { mariadb -e "SET GLOBAL wsrep_reject_queries = $1"; }
+
+# n2 reports Synced and votes, but serves no client.
+before_degraded() {
+    as_root n2 'reject_queries ALL; healthy'
+    starts=$(galera_start n1 mariadb && galera_start n3 mariadb)
+}
+judge_degraded() { [ "$1" = 4 ] && [ "$(galera_start n1 mariadb && galera_start n3 mariadb)" = "$starts" ]; }
+after_degraded() { as_root n2 'reject_queries NONE'; }
+
+become_arbitrator() {
+    manage stop
+    printf '%s\n' 'GALERA_NODES="n1:4567 n2:4567"' GALERA_GROUP=web >/etc/default/garb
+    systemctl start garb
+}
+
+# n3 votes but has no data, so each of the two servers can be spared in turn.
+arrange_arbitrator() {
+    as_root n3 become_arbitrator
+    as_root n1 await_health
+    hosts=(n1 n2)
+    sed -i.whole 's/^galera_nodes = .*/galera_nodes = "n1 n2"/' "$BED/cluster.toml"
+}
+before_arbitrator() { first=$(galera_start n1 mariadb) second=$(galera_start n2 mariadb) arbitrator=$(galera_start n3 garb); }
+judge_arbitrator() {
+    [ "$1" = 0 ] && [ "$(galera_start n1 mariadb)" != "$first" ] && [ "$(galera_start n2 mariadb)" != "$second" ] &&
+        [ "$(galera_start n3 garb)" = "$arbitrator" ]
+}
+after_arbitrator() {
+    mv "$BED/cluster.toml.whole" "$BED/cluster.toml"
+    hosts=(n1 n2 n3)
+    as_root n3 'systemctl stop garb'
+}
