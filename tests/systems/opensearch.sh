@@ -42,3 +42,32 @@ add_index() {
 }
 
 healthy() { curl -fsS -m 10 'localhost:9200/_cat/health?h=status,node.total' | grep 'green 3'; }
+
+# Tells one start of the unit on this host from the next.
+opensearch_start() { as_root "$1" 'systemctl show -p InvocationID opensearch'; }
+
+ask_cluster() { curl -fsS -m 60 "localhost:9200/_cluster/$1" "${@:2}"; }
+
+hold_data_only() {
+    echo 'node.roles: [data]' >>/etc/opensearch/opensearch.yml
+    manage restart
+}
+
+# Every shard has a copy on another host, but only n1 can be master.
+arrange_degraded() {
+    local host
+    # The two must give up their votes first, or n1 would be left without a majority.
+    as_root n1 "ask_cluster 'voting_config_exclusions?node_names=n2,n3' -X POST"
+    for host in n2 n3; do as_root "$host" 'hold_data_only; await_health'; done
+    as_root n1 "ask_cluster 'voting_config_exclusions?wait_for_removal=false' -X DELETE"
+}
+before_degraded() { start=$(opensearch_start n1); }
+judge_degraded() { [ "$1" = 4 ] && [ "$(opensearch_start n1)" = "$start" ]; }
+
+allow_allocation() { ask_cluster settings -X PUT --json '{"transient": {"cluster.routing.allocation.enable": "all"}}'; }
+cluster_settings() { as_root n1 "ask_cluster 'settings?flat_settings=true'"; }
+
+# The value is the default and restricts nothing. But it outranks a persistent one, and it is the operator's.
+arrange_transient() { as_root n1 allow_allocation; }
+before_transient() { start=$(opensearch_start n1) found=$(cluster_settings); }
+judge_transient() { [ "$1" = 0 ] && [ "$(opensearch_start n1)" != "$start" ] && [ "$(cluster_settings)" = "$found" ]; }
