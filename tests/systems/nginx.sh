@@ -66,7 +66,7 @@ nginx_starts() {
 
 # The unit on n2 is active, but its health URL answers with 404. That is the one host that may be missing.
 before_degraded() {
-    as_root n2 'mv /var/www/html /var/www/away; systemctl is-active nginx && ! healthy'
+    as_root n2 'mv /var/www/html /var/www/away; systemctl is-active nginx && ! healthy 2>&1'
     starts=$(nginx_starts n1 n3)
 }
 judge_degraded() { [ "$1" = 4 ] && [ "$(nginx_starts n1 n3)" = "$starts" ]; }
