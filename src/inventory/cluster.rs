@@ -173,8 +173,13 @@ impl Inventory {
     /// Gives a group another name, which no group has yet.
     pub fn name_again(&mut self, name: &str, group: &str) {
         if let Some(set) = self.group(group).cloned() {
-            self.groups.entry(name.to_owned()).or_insert(set);
+            self.add_group(name, set);
         }
+    }
+
+    /// Adds a group, unless one has that name.
+    pub(crate) fn add_group(&mut self, name: &str, nodes: NodeSet) {
+        self.groups.entry(name.to_owned()).or_insert(nodes);
     }
 
     /// The nodes that `@name` means in a written set: a group's, with `*` those of all nodes, and with

@@ -21,16 +21,28 @@ const AWK: &str = include_str!("awk/template.awk");
 pub(super) static MATCH: Filter = Filter {
     name: NAME,
     says: "Finds a template such as `{up: int} of {all: int}` in a text and gives a row for each match; \
-           `{word}` is one word, `{text: string}` goes on to what follows it or to the end of the line.",
-    parameters: &[FilterParameter {
-        name: "template",
-        kind: ParameterKind::Value(Type::String),
-        required: true,
-        positional: true,
-    }],
+           `{word}` is one word, `{text: string}` goes on to what follows it or to the end of the line. \
+           With `strict=yes` each line gives one row, which is unknown unless the line begins with the template.",
+    parameters: &[
+        FilterParameter {
+            name: "template",
+            kind: ParameterKind::Value(Type::String),
+            required: true,
+            positional: true,
+        },
+        FilterParameter {
+            name: "strict",
+            kind: ParameterKind::Value(Type::Bool),
+            required: false,
+            positional: false,
+        },
+    ],
     gives: |given, arguments| match (given, arguments.text(0)) {
         (Type::String, Some(template)) => {
             let template = read_template(template)?;
+            if !arguments.named("strict").is_some_and(Value::is_unknown) {
+                is_strict(arguments)?;
+            }
             Ok(Type::Table(template.columns.to_vec()))
         }
         (Type::String, None) => Ok(Type::Any),
@@ -50,6 +62,14 @@ pub(super) static MATCH: Filter = Filter {
             "healthy void",
         ),
         (r#""" | match "{n: int}" or none | count"#, "0"),
+        (
+            r#""a 1\n\n b 2 more\nno c 3" | match "{name} {n: int}" strict=yes | count"#,
+            "3",
+        ),
+        (
+            r#""a 1\n\n b 2 more\nno c 3" | match "{name} {n: int}" strict=yes | known | get name"#,
+            "a b",
+        ),
     ],
     apply: Apply::Pure(find_matches),
     shell: AWK,
@@ -97,12 +117,23 @@ fn find_matches(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
     let written = arguments.text(0).unwrap_or_default();
     let bad = |why| FilterError::BadArgument { filter: NAME, why };
     let template = read_template(written).map_err(bad)?;
-    let rows: Vec<Row> = template
-        .regex()
-        .map_err(bad)?
-        .captures_iter(&text)
-        .map(|found| read_match(&template, &found, &text))
-        .collect();
+    let regex = template.regex().map_err(bad)?;
+    let rows: Vec<Row> = if is_strict(arguments).map_err(bad)? {
+        let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
+        lines
+            .map(|line| match regex.captures(line) {
+                Some(found) if found.get(0).is_some_and(|all| all.start() == 0) => {
+                    read_match(&template, &found, line)
+                }
+                _ => unknown_row(&template, line),
+            })
+            .collect()
+    } else {
+        let matches = regex.captures_iter(&text);
+        matches
+            .map(|found| read_match(&template, &found, &text))
+            .collect()
+    };
     if rows.is_empty() {
         let what = messages::nothing_like(&show_line(written));
         accept_none(NAME, what, &text, arguments.or_none, || keep_lines_first(NAME))?;
@@ -112,6 +143,23 @@ fn find_matches(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
         rows,
         ..Table::default()
     })))
+}
+
+fn is_strict(arguments: &FilterArguments) -> Result<bool, String> {
+    // A bare word among a filter's arguments arrives as text.
+    match arguments.named("strict").map(Value::to_string).as_deref() {
+        None | Some("no") => Ok(false),
+        Some("yes") => Ok(true),
+        Some(_) => Err(messages::strict_is_yes_or_no().to_owned()),
+    }
+}
+
+fn unknown_row(template: &Template, line: &str) -> Row {
+    let cell = Value::unknown(messages::unexpected_line(&show_line(line)));
+    Row {
+        columns: template.columns.clone(),
+        cells: template.columns.iter().map(|_| cell.clone()).collect(),
+    }
 }
 
 fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {

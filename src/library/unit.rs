@@ -18,6 +18,8 @@ pub(crate) enum UnitState {
     Stopped,
     /// It does not run now, but its socket starts it for the next client.
     OnDemand,
+    /// Its instances run, except those that had already failed before quorate last stopped or restarted it.
+    Degraded,
     /// It is starting or stopping, or waits for its turn in a boot.
     Changing,
     /// The unit or container, or the program that manages it, does not exist.
@@ -39,6 +41,7 @@ impl UnitState {
             150 => UnitState::OnDemand,
             151 => UnitState::Changing,
             153 => UnitState::Crashed,
+            154 => UnitState::Degraded,
             _ => UnitState::Unknown,
         }
     }
@@ -55,7 +58,7 @@ impl UnitState {
     pub fn serves(self) -> bool {
         matches!(
             self,
-            UnitState::Running | UnitState::Crashed | UnitState::OnDemand
+            UnitState::Running | UnitState::Crashed | UnitState::OnDemand | UnitState::Degraded
         )
     }
 }

@@ -37,6 +37,8 @@ messages! {
     nothing_like(template) = "nothing like `{template}`";
     no_line_with(separator) = "no line with `{separator}`";
     part_of_longer(text) = "`{text}` is a part of something longer in the text";
+    unexpected_line(line) = "the line `{line}` does not have the expected form";
+    strict_is_yes_or_no() = "takes strict=yes or strict=no";
     unnamed_field(field) = "has a field {field} without a good name";
     repeated_field(field) = "has two fields called `{field}` in its template";
     joined_fields(field) = "needs some text after the field `{field}`";

@@ -81,6 +81,8 @@ pub struct SetLedger {
     started: NodeSet,
     /// Nodes of which a person has said since what became of the act in hand.
     told: NodeSet,
+    /// Whether any node would do, and no service was taken away there.
+    pub(super) runs_client: bool,
 }
 
 impl SetLedger {
@@ -274,7 +276,13 @@ impl Ledger {
                 states: BTreeMap::new(),
                 started: NodeSet::default(),
                 told: NodeSet::default(),
+                runs_client: *mode == FanOut::Any,
             }),
+            EventKind::TokenTaken { node, .. } => {
+                let sets = self.sets.iter_mut();
+                sets.filter(|set| set.state(node) == NodeState::Unknown)
+                    .for_each(|set| set.runs_client = false);
+            }
             EventKind::NodeStarted { step, node, .. } => {
                 if let Some(set) = self.open_set(*step, node) {
                     set.started.insert(node.clone());

@@ -57,6 +57,7 @@ fn headline(ledger: &Ledger, paint: Paint) -> String {
         true => format!("{name} {}", paint.notable("(SIMULATED)")),
         false => name,
     };
+    let clients = client_hosts(ledger);
     let ending = match (ledger.exit_code, &ledger.failure) {
         (None, _) => paint.bad("broke off"),
         (Some(0), _) if ledger.dry_run => {
@@ -70,7 +71,7 @@ fn headline(ledger: &Ledger, paint: Paint) -> String {
                 ledger.held_back
             ))
         }
-        (Some(0), _) => match ledger.done_on() {
+        (Some(0), _) => match ledger.done_on().difference(&clients) {
             nodes if nodes.is_empty() && ledger.is_all_left_out() => {
                 paint.notable("done on no node (--limit leaves all of them out)")
             }
@@ -91,11 +92,24 @@ fn headline(ledger: &Ledger, paint: Paint) -> String {
     } else {
         format!(", {}", ledger.runbook)
     };
+    let aside = match ledger.exit_code == Some(0) && !ledger.dry_run && !clients.is_empty() {
+        true => format!("; {clients} only ran a client"),
+        false => String::new(),
+    };
     format!(
-        "{}{title}: {ending} after {}",
+        "{}{title}: {ending} after {}{aside}",
         paint.strong(&cluster),
         write_length(ledger.took)
     )
+}
+
+/// The nodes that were only used by `on any`, to send a command to the cluster.
+fn client_hosts(ledger: &Ledger) -> NodeSet {
+    let sets = ledger.sets.iter().filter(|set| !set.runs_client);
+    let states = sets.flat_map(SetLedger::by_state);
+    states
+        .filter(|(state, _)| *state == NodeState::Done)
+        .fold(ledger.done_on(), |rest, (_, nodes)| rest.difference(&nodes))
 }
 
 fn kind_word(kind: RunFailureKind) -> &'static str {

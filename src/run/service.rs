@@ -50,6 +50,7 @@ impl Executor<'_> {
                         UnitState::Running | UnitState::Crashed => "running",
                         UnitState::Stopped => "stopped",
                         UnitState::OnDemand => "on demand",
+                        UnitState::Degraded => "degraded",
                         UnitState::Changing => messages::changing_state(),
                         UnitState::Missing | UnitState::Unknown => "unknown",
                     };

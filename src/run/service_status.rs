@@ -48,6 +48,7 @@ impl Executor<'_> {
             _ if one == other => one,
             (UnitState::Changing, _) | (_, UnitState::Changing) => UnitState::Changing,
             _ if one.runs() == Some(true) && other.runs() == Some(true) => UnitState::Crashed,
+            (UnitState::Degraded, rest) | (rest, UnitState::Degraded) if rest.serves() => UnitState::Degraded,
             _ if one.serves() && other.serves() => UnitState::OnDemand,
             _ => UnitState::Unknown,
         });

@@ -206,15 +206,16 @@ impl Models {
     }
 
     /// What a command prints by its model, which may change the cluster; one that cannot be told fails, and
-    /// says why.
-    pub fn answer(&self, shell: &Shell, asked: &Asked<'_>) -> Outcome {
+    /// says why. The model's own commands read `input`.
+    pub fn answer(&self, shell: &Shell, asked: &Asked<'_>, input: String) -> Outcome {
         if shell.asked.contains(&asked.number) {
             return fail("the model of this command asks for itself");
         }
         let node = NodeName::from(shell.world.borrow().hosts[shell.host].name.as_str());
         let groups = Groups::default();
         let (around, number) = (shell.clone(), asked.number);
-        let measured = Measured::answered_by(move |ask| ask_at_once(&around, number, ask), &self.memo);
+        let measured =
+            Measured::answered_by(move |ask| ask_at_once(&around, number, ask, &input), &self.memo);
         let context = Context {
             program: &self.program,
             inventory: &self.inventory,
@@ -235,12 +236,12 @@ impl Models {
 }
 
 /// The truth about a node: the answer to a probe that takes no time.
-fn ask_at_once(shell: &Shell, model: usize, ask: &Ask) -> Reply {
+fn ask_at_once(shell: &Shell, model: usize, ask: &Ask, input: &str) -> Reply {
     let node = ask.node.as_ref().map_or("localhost", NodeName::as_str);
     let Some(there) = shell.inside(model, node) else {
         return Reply::Silent("the node does not answer".to_owned());
     };
-    let ran = there.run(ask.command.as_str(), "").now_or_never();
+    let ran = there.run(ask.command.as_str(), input).now_or_never();
     match ran {
         Some(Ok(outcome)) => Reply::Ran {
             status: outcome.status,

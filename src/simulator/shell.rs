@@ -313,7 +313,7 @@ impl Shell {
         }
         if let Some((models, asked)) = model {
             self.wait(MODEL_TIME).await?;
-            return Ok(models.answer(self, &asked));
+            return Ok(models.answer(self, &asked, input));
         }
         let words = self
             .find_managed(&text, true)

@@ -14,7 +14,7 @@ use quorate::evaluate::{Context, ExecutionTarget, Frame, Groups, Measured, Reply
 use quorate::inventory::{Inventory, Node, NodeName, NodeSet};
 use quorate::library::{MODULES, list_module};
 use quorate::project::{InventoryChoice, Project};
-use quorate::syntax::{Expression, Statement, Test, parse_script};
+use quorate::syntax::{Expression, Statement, parse_script};
 use quorate::value::Truth;
 
 use crate::support::{assert_golden, data};
@@ -23,6 +23,7 @@ mod ceph;
 mod galera;
 mod installed;
 mod takeover;
+mod verdicts;
 
 const FACTS: [&str; 11] = [
     "health",
@@ -116,10 +117,7 @@ impl Asked {
         let Some(Statement::Require { test, .. }) = script.statements.first().map(|first| &first.node) else {
             panic!("{written} cannot be read");
         };
-        let Test::Guard(call) = &test.node else {
-            panic!("{written} is no guard");
-        };
-        match self.settle(answer, |context, frame| context.guard(frame, call)) {
+        match self.settle(answer, |context, frame| context.judge(frame, test)) {
             Ok(verdict) if verdict.holds() => "holds".to_owned(),
             Ok(verdict) if verdict.truth == Truth::No => format!("refuses: {}", verdict.reason),
             Ok(verdict) => format!("cannot be measured: {}", verdict.reason),

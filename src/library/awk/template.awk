@@ -1,25 +1,46 @@
 # Finds a template such as `{up: int} of {all: int}` in a text and returns a row for each match.
-function filter_match(value, template, or_none,    text, why, at, end, count, piece, table, row) {
+function filter_match(value, template, strict, or_none,    why, table) {
     if (failed(value)) return value
     if (failed(template)) return template
+    if (failed(strict)) return strict
     if (value !~ /^t/) return not_taken("match", "text", value)
     if (is_unknown(template)) return template
+    if (is_unknown(strict)) return strict
     why = read_template(argument_text(template))
     if (why != "") return "!f`match` " why
-    match_text = substr(value, 2)
-    table = table_under(template_header)
+    if (strict !~ /^([bt](yes|no))?$/) return "!f`match` " @strict_is_yes_or_no()
+    table = table_under(template_header) (strict ~ /yes/ ? rows_of_lines(substr(value, 2)) : rows_of_matches(substr(value, 2)))
+    if (row_count(table)) return table
+    why = nothing_found("match", @nothing_like(show_line(argument_text(template))), substr(value, 2), or_none, keep_lines_first("match"))
+    return why == "" ? table : why
+}
+
+# One row for each match, wherever it begins.
+function rows_of_matches(text,    at, end, rows) {
+    match_text = text
     for (at = 1; (at = next_start(at)) > 0; at = end > at ? end : at + 1) {
         end = match_pieces(1, at)
-        if (!end) continue
-        row = ""
-        count = 0
-        for (piece = 1; piece <= piece_count; piece++)
-            if (piece in field_name) row = row (count++ ? "\037" : "") esc(read_field_value(piece))
-        table = table "\036" row
+        if (end) rows = rows "\036" matched_row("")
     }
-    if (row_count(table)) return table
-    why = nothing_found("match", @nothing_like(show_line(argument_text(template))), match_text, or_none, keep_lines_first("match"))
-    return why == "" ? table : why
+    return rows
+}
+
+# One row for each line that is not blank; it is unknown unless the line begins with the template.
+function rows_of_lines(text,    lines, count, at, rows) {
+    count = text_lines(text, lines)
+    for (at = 1; at <= count; at++) {
+        match_text = trim(lines[at])
+        if (match_text == "") continue
+        rows = rows "\036" matched_row(match_pieces(1, 1) ? "" : "?" @unexpected_line(show_line(match_text)))
+    }
+    return rows
+}
+
+# The cells of the last match, or `instead` in each of them.
+function matched_row(instead,    count, piece, row) {
+    for (piece = 1; piece <= piece_count; piece++)
+        if (piece in field_name) row = row (count++ ? "\037" : "") esc(instead != "" ? instead : read_field_value(piece))
+    return row
 }
 
 # The next place where a match may begin, 0 when there is none.

@@ -40,14 +40,43 @@ manage() {
         units="$units${name:+ $name}"
     done
     # systemd forgets a stopped instance, so a stop notes what the next start must bring back.
-    notes=/run/quorate-units
-    [ -w /run ] || notes=$HOME/.quorate-units
+    notes=/run/quorate-units lasting=/var/lib/quorate-units
+    [ -w /run ] || notes=$HOME/.quorate-units lasting=$HOME/.quorate-units
     note=$notes/$(echo $names | tr '/ ' __)
+    failed_note=$lasting/${note##*/}.failed
+    case $pattern:$action in yes:stop | yes:restart) note_failed || return ;; esac
+    # The instances that must work. The others had failed before, and their state decides nothing.
+    sound=$units failed=''
+    if [ -n "$pattern" ] && [ -s "$failed_note" ]; then
+        failed=$(cat "$failed_note") sound=''
+        for unit in $units; do
+            case "$failed " in *" $unit "*) ;; *) sound="$sound $unit" ;; esac
+        done
+    fi
     case $action in
     status) unit_status "$@" ;;
     stop) unit_stop "$@" ;;
     start | restart) unit_start "$@" ;;
     *) send "$@" ;;
+    esac
+}
+
+sound_ones_run() {
+    [ -n "$failed" ] && [ -n "$sound" ] || return 1
+    for unit in $sound; do [ "$(property ActiveState "$unit")" = active ] || return 1; done
+}
+
+# Notes the instances that have failed beside running ones, such as the OSD of a dead disk. The note outlasts a reboot.
+# After an unfinished stop or start it stays as it is, since quorate itself may have broken an instance.
+note_failed() {
+    [ ! -e "$note" ] || return 0
+    failed='' running=''
+    for unit in $units; do
+        case $(property ActiveState "$unit") in failed) failed="$failed $unit" ;; active) running=yes ;; esac
+    done
+    case $running:$failed in
+    yes:?*) mkdir -p "$lasting" && echo "$failed" >"$failed_note" ;;
+    yes:) rm -f "$failed_note" ;;
     esac
 }
 
@@ -60,15 +89,18 @@ unit_status() {
         echo "no unit matches$names" >&2
         return 4
     fi
+    is_degraded=''
+    if [ $status -eq 3 ] && sound_ones_run; then status=0 is_degraded=yes; fi
     # One instance that was started by hand must not hide those that are still stopped.
     for unit in $(cat "$note" 2>/dev/null); do
         [ $status -ne 0 ] || [ "$(property ActiveState "$unit")" = active ] || return 152
     done
-    for unit in $units; do
+    for unit in $sound; do
         case $status:$(property NRestarts "$unit") in
         0:[1-9]*) [ $(($(cut -d. -f1 /proc/uptime) - $(property ActiveEnterTimestampMonotonic "$unit") / 1000000)) -ge 120 ] || return 153 ;;
         esac
     done
+    [ -z "$is_degraded" ] || return 154
     case $status in [123]) ;; *) return $status ;; esac
     for unit in $units; do
         case $(property ActiveState "$unit"):$(property Job "$unit") in
@@ -120,7 +152,9 @@ unit_start() {
         send "$@"
     fi
     status=$? cause=''
+    if [ $status -eq 1 ] && sound_ones_run; then status=0; fi
     [ $status -ne 0 ] || { rm -f "$note"; return 0; }
+    [ -z "$pattern" ] || { mkdir -p "$notes" && : >>"$note"; }
     # systemctl only points to the log, so print the unit's own last words.
     for unit in $units; do
         result=$(property Result "$unit")

@@ -22,10 +22,10 @@ fn galera_shows_a_refused_login_with_its_host() {
 }
 
 #[test]
-fn galera_suspects_an_arbitrator_behind_an_extra_member() {
+fn galera_asks_for_the_host_of_an_extra_member() {
     let healthy = include_str!("../../data/samples/galera/10.11/healthy.txt");
     let found = cluster("galera", 2).guard("healthy", &|_| healthy.to_owned());
-    assert!(found.contains("arbitrator"), "{found}");
+    assert!(found.contains("add the missing hosts"), "{found}");
 }
 
 #[test]

@@ -62,6 +62,7 @@ state_of() {
         1 | 2 | 3) one_state=stopped ;;
         150) one_state='on demand' ;;
         151) one_state=changing ;;
+        154) one_state=degraded ;;
         unreachable | unknown)
             halt unreachable "@unknown_state($node, $why)"
             return 1
@@ -71,6 +72,7 @@ state_of() {
         case $state:$one_state in
         none:* | "$one_state":*) state=$one_state ;;
         *changing*) state=changing ;;
+        running:degraded | on*:degraded | degraded:running | degraded:on*) state=degraded ;;
         running:on* | on*:running) state='on demand' ;;
         *) state='' ;;
         esac
@@ -80,14 +82,14 @@ state_of() {
     esac
 }
 
-# The same, but waits while the service is starting. One that starts on demand counts as running.
+# The same, but waits while the service is starting. One that starts on demand, or is degraded, counts as running.
 settled_state_of() {
     about_unit "$1"
     now
     starting_since=$now
     while state_of "$@" || return 1; do
         case $state:$unit_options in
-        running:* | on*) state=running && return 0 ;;
+        running:* | on* | degraded:*) state=running && return 0 ;;
         changing:*) start_patience=${unit_options%%,*} ;;
         *container) start_patience=60 ;;
         *) return 0 ;;
