@@ -34,6 +34,7 @@ mod resume;
 mod shell_values;
 mod show;
 mod sources;
+mod storage_layout;
 #[path = "../support/mod.rs"]
 mod support;
 mod terminal;
