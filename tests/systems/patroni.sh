@@ -67,7 +67,7 @@ ask_patroni() { patronictl -c /etc/patroni/config.yml "$@"; }
 healthy() {
     ask_postgres "SELECT 'streaming' FROM pg_stat_replication HAVING count(*) = 2
         UNION SELECT status FROM pg_stat_wal_receiver" | grep -x streaming &&
-        [ "$(ask_patroni list | grep -c running)" = 3 ]
+        [ "$(ask_patroni list | grep -cE 'running|streaming')" = 3 ]
 }
 
 own_restart() { ask_patroni restart shop "$name" --force; }
