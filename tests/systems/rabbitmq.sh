@@ -25,10 +25,12 @@ configure() {
     echo secret >/var/lib/rabbitmq/.erlang.cookie
     chown rabbitmq: /var/lib/rabbitmq/.erlang.cookie
     chmod 400 /var/lib/rabbitmq/.erlang.cookie
-    # Servers that start at the same moment can each form a cluster of their own.
-    [ "$name" = n1 ] || await bash -c ': </dev/tcp/n1/5671'
+    await_turn
     systemctl enable --now rabbitmq-server
 }
+
+# Servers that start at the same moment can each form a cluster of their own.
+await_turn() { [ "$name" = n1 ] || await bash -c ': </dev/tcp/n1/5671'; }
 
 healthy() { rabbitmqctl await_online_nodes 3 --timeout 10; }
 
