@@ -41,10 +41,11 @@ manage() {
     done
     # systemd forgets a stopped instance, so a stop notes what the next start must bring back.
     notes=/run/quorate-units lasting=/var/lib/quorate-units
-    [ -w /run ] || notes=$HOME/.quorate-units lasting=$HOME/.quorate-units
+    [ -w /run ] || notes=$HOME/.quorate-units
+    [ -w /var/lib ] || lasting=$HOME/.quorate-units
     note=$notes/$(echo $names | tr '/ ' __)
     failed_note=$lasting/${note##*/}.failed
-    case $pattern:$action in yes:stop | yes:restart) note_failed || return ;; esac
+    case $pattern:$action in yes:stop | yes:restart) note_failed ;; esac
     # The instances that must work. The others had failed before, and their state decides nothing.
     sound=$units failed=''
     if [ -n "$pattern" ] && [ -s "$failed_note" ]; then
