@@ -43,8 +43,8 @@ rejoin_as_learner() {
     rm -r /var/lib/etcd/default
     echo ETCD_INITIAL_CLUSTER_STATE=existing >>/etc/default/etcd
     # etcd refuses changes of its members until they have been connected for 5s.
-    await ask_etcd member remove "$id"
-    await ask_etcd member add "$name" --learner --peer-urls "https://$address:2380"
+    await ask_etcd member remove "$id" 2>&1
+    await ask_etcd member add "$name" --learner --peer-urls "https://$address:2380" 2>&1
     systemctl start etcd
 }
 
@@ -52,4 +52,4 @@ rejoin_as_learner() {
 arrange_degraded() { as_root n3 rejoin_as_learner; }
 before_degraded() { starts=$(etcd_starts n1 n2); }
 judge_degraded() { [ "$1" = 4 ] && [ "$(etcd_starts n1 n2)" = "$starts" ]; }
-after_degraded() { as_root n1 "await ask_etcd member promote \$(member_id n3)"; }
+after_degraded() { as_root n1 "await ask_etcd member promote \$(member_id n3) 2>&1"; }
