@@ -81,3 +81,64 @@ own_restart() {
     done
     return 1
 }
+
+# Ceph's tools tell of success on standard error, which would break up the table of results.
+prepare_n2() { as_root n2 "$1" 2>&1 || fail "$1 failed on n2:"$'\n'"$(tail "$BED/case.log")"; }
+
+boot_of_n2() { as_root n2 'cat /proc/sys/kernel/random/boot_id'; }
+aim_at_n2() { runbook=ceph-reboot-host settings=(target=n2) boot=$(boot_of_n2); }
+
+has_active_mds() { ceph mds stat | grep up:active; }
+
+add_file_system() {
+    # So few placement groups keep the total within what `healthy` expects.
+    ceph osd pool create names 2
+    ceph osd pool create contents 2
+    ceph fs new shop names contents
+    install -d -o ceph -g ceph "/var/lib/ceph/mds/ceph-$name"
+    ceph auth get-or-create "mds.$name" mon 'allow profile mds' mgr 'allow profile mds' osd 'allow rwx' mds allow \
+        >"/var/lib/ceph/mds/ceph-$name/keyring"
+    systemctl enable --now ceph-mds.target "ceph-mds@$name"
+    await has_active_mds
+    await healthy
+}
+
+# The OSDs and monitors can spare n2, but its metadata server has no standby.
+arrange_degraded() { prepare_n2 add_file_system; }
+before_degraded() { aim_at_n2; }
+judge_degraded() { [ "$1" = 4 ] && [ "$(boot_of_n2)" = "$boot" ]; }
+
+is_up() { ceph osd dump | grep "^osd\.$1 up"; }
+
+add_dead_osd() {
+    # The hosts have the ids before this one.
+    local id=${#hosts[@]}
+    add_osd
+    await is_up "$id"
+    ceph osd out "$id"
+    systemctl stop "ceph-osd@$id"
+    rm -r "/var/lib/ceph/osd/ceph-$id"
+    # systemd gives up after three starts, and by itself would wait 10s between them.
+    until systemctl is-failed "ceph-osd@$id"; do systemctl restart "ceph-osd@$id" || true; done
+    # The pauses between recovered objects would make up half of the run.
+    ceph config set osd osd_recovery_sleep_hdd 0
+    await healthy
+}
+
+# A shutdown stops this unit before it stops the OSD, so the count tells whether the OSD was stopped earlier.
+count_osds_at_shutdown() {
+    systemd-run --remain-after-exit -p "After=ceph-osd@$(osd_id).service" \
+        -p 'ExecStop=-/bin/sh -c "pgrep -cx ceph-osd >/root/osds-at-shutdown"' true
+}
+
+has_noout() { ceph osd dump -f json | grep -oF "\"crush_node_flags\":{\"$name\":[\"noout\"]}"; }
+
+# One OSD of n2 is out and can never start again. It must neither block the reboot nor hide the OSD that runs.
+# The flag is the operator's, so it must outlast the run.
+arrange_dead_disk() { prepare_n2 'add_dead_osd; ceph osd set-group noout n2; count_osds_at_shutdown'; }
+before_dead_disk() { aim_at_n2; }
+judge_dead_disk() {
+    [ "$1" = 0 ] && [ "$(boot_of_n2)" != "$boot" ] &&
+        as_root n2 "grep -x 0 /root/osds-at-shutdown && is_up \$(osd_id) && has_noout"
+}
+after_dead_disk() { as_root n1 'ceph osd unset-group noout n2'; }
