@@ -22,6 +22,7 @@ use crate::support::{assert_golden, data};
 mod ceph;
 mod galera;
 mod installed;
+mod kubernetes;
 mod takeover;
 mod verdicts;
 
@@ -63,6 +64,7 @@ struct Asked {
     project: Project,
     inventory: Inventory,
     module: &'static str,
+    place: ExecutionTarget,
 }
 
 impl Asked {
@@ -82,7 +84,7 @@ impl Asked {
                 masks: &[],
                 measured: &measured,
             };
-            match judge(&context, &Frame::fresh(self.module, ExecutionTarget::Nowhere)) {
+            match judge(&context, &Frame::fresh(self.module, self.place.clone())) {
                 Ok(value) => return Ok(value),
                 Err(Stop::Fail(error)) => return Err(error.to_string()),
                 Err(Stop::Need(asks)) => {
@@ -157,6 +159,7 @@ fn facts_read_every_sample() {
         project,
         inventory: inventory(),
         module: "pstorage",
+        place: ExecutionTarget::Nowhere,
     };
     let samples = samples(&data("samples"));
     assert!(samples.len() >= 10, "only {} samples", samples.len());
@@ -190,6 +193,7 @@ fn members_of_etcd_are_told_by_what_it_prints() {
         project,
         inventory: inventory.expect("the names differ"),
         module: "etcd",
+        place: ExecutionTarget::Nowhere,
     };
     let samples = samples(&data("samples/etcd"));
     assert!(samples.len() >= 12, "only {} samples", samples.len());
@@ -406,6 +410,7 @@ fn asked_of(module: &'static str, nodes: Vec<Node>, groups: BTreeMap<String, Nod
         project,
         inventory: inventory.expect("the names differ"),
         module,
+        place: ExecutionTarget::Nowhere,
     }
 }
 

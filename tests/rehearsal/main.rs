@@ -369,7 +369,7 @@ fn replay_aftermath() -> Result<(), String> {
     let plan = project
         .plan(&BTreeMap::from(settings))
         .map_err(|error| error.to_string())?;
-    let schedule: Schedule = "32:rack-cut,61:declines"
+    let schedule: Schedule = "33:rack-cut,62:declines"
         .parse()
         .map_err(|error: ScheduleError| error.to_string())?;
     let (findings, _) = project

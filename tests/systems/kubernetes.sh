@@ -71,3 +71,11 @@ before_degraded() {
 }
 judge_degraded() { [ "$1" = 4 ] && [ "$(boot_ids)" = "$boots" ]; }
 after_degraded() { as_root n3 'systemctl start etcd'; }
+
+# To quorate, n1 is the only host of the control plane, and n2 a worker. Both must reboot, and n3 must not.
+arrange_single_control() {
+    sed -i -e 's/^k8s_control = .*/k8s_control = "n1"/' -e '/^\[systems.kubernetes\]/a api-may-pause = true' "$BED/cluster.toml"
+    settings=('targets=n[1-2]')
+    boots=$(boot_ids)
+}
+judge_single_control() { [ "$1" = 0 ] && [ "$(boot_ids | grep -Fx "$boots")" = "$(tail -n 1 <<<"$boots")" ]; }

@@ -46,9 +46,10 @@ manage() {
     note=$notes/$(echo $names | tr '/ ' __)
     failed_note=$lasting/${note##*/}.failed
     case $pattern:$action in yes:stop | yes:restart) note_failed ;; esac
-    # The instances that must work. The others had failed before, and their state decides nothing.
+    # The instances that must work. The others had failed before, and their state decides nothing. The note expires after a
+    # day, since they may have been repaired.
     sound=$units failed=''
-    if [ -n "$pattern" ] && [ -s "$failed_note" ]; then
+    if [ -n "$pattern" ] && [ -s "$failed_note" ] && [ -n "$(find "$failed_note" -mmin -1440)" ]; then
         failed=$(cat "$failed_note") sound=''
         for unit in $units; do
             case "$failed " in *" $unit "*) ;; *) sound="$sound $unit" ;; esac

@@ -2,10 +2,11 @@
 //!
 //! `== TITLE` begins a case, on the hosts n1 to n3 unless it ends in `(2 hosts)`. After `$ WORDS` comes the output of
 //! commands with these words; the first section that fits counts, and other commands print nothing.
-//! `? GUARD => TEXT` gives the beginning of the verdict.
+//! `? GUARD => TEXT` gives the beginning of the verdict on n1.
 
 use std::collections::BTreeMap;
 
+use quorate::evaluate::ExecutionTarget;
 use quorate::inventory::{Node, NodeName, NodeSet};
 use quorate::library::MODULES;
 
@@ -30,7 +31,10 @@ fn cluster(module: &str, hosts: u8) -> Asked {
     let all: NodeSet = nodes.iter().map(|node| node.name.clone()).collect();
     let heads = module.text.lines().filter_map(|line| line.strip_prefix("group "));
     let groups = heads.filter_map(|head| Some((head.split_once(' ')?.0.to_owned(), all.clone())));
-    asked_of(module.name, nodes, groups.collect())
+    Asked {
+        place: ExecutionTarget::Node(NodeName::from("n1")),
+        ..asked_of(module.name, nodes, groups.collect())
+    }
 }
 
 #[test]
