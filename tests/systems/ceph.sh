@@ -82,7 +82,7 @@ own_restart() {
     return 1
 }
 
-# Ceph's tools tell of success on standard error, which would break up the table of results.
+# Ceph's tools report success on standard error, which would break up the table of results.
 prepare_n2() { as_root n2 "$1" 2>&1 || fail "$1 failed on n2:"$'\n'"$(tail "$BED/case.log")"; }
 
 boot_of_n2() { as_root n2 'cat /proc/sys/kernel/random/boot_id'; }

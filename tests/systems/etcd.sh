@@ -35,7 +35,7 @@ etcd_starts() {
 
 member_id() { ask_etcd member list | grep ", $1, " | cut -d, -f1; }
 
-# A voter cannot become a learner, so the member leaves and joins anew.
+# A voter cannot become a learner, so the member leaves and joins again.
 rejoin_as_learner() {
     local at=n1 id
     id=$(member_id "$name")
