@@ -52,19 +52,13 @@ run_shielded() {
     keep_lock </dev/null >/dev/null 2>&1 3<&- & # with the lock
     keeper=$! # with the lock
     requests=0
-    trap 'requests=$((requests + 1)); : >"$work/stopping"' INT
-    trap 'requests=$((requests + 1)); : >"$work/unattended"; : >"$work/stopping"' TERM
+    trap 'request_stop' INT
+    trap ': >"$work/unattended"; request_stop' TERM
     # The kernel and the shell each send a SIGHUP, so it is never a second request.
     trap ': >"$work/unattended"; : >"$work/stopping"' HUP
     while :; do
         wait "$runner"
         ended_with=$?
-        if [ "$requests" -gt 1 ] && kill -KILL "$runner" 2>/dev/null; then
-            mv "$work" "$work.ended"
-            # Report only after the rename, when no further command can start.
-            printf '%s\n' "stopped at once; the outcome of the current step is unknown" >&2
-            exit 6
-        fi
         kill -0 "$runner" 2>/dev/null || break
         printf '%s\n' "@press_again()" >&2
     done
@@ -74,6 +68,19 @@ run_shielded() {
     fi
     end_work # with the lock
     exit "$ended_with"
+}
+
+# The trap itself acts on the second signal: one that arrives between two calls of `wait` interrupts neither.
+request_stop() {
+    requests=$((requests + 1))
+    : >"$work/stopping"
+    if [ "$requests" -gt 1 ] && kill -KILL "$runner" 2>/dev/null; then
+        trap '' INT TERM HUP
+        mv "$work" "$work.ended"
+        # Report only after the rename, when no further command can start.
+        printf '%s\n' "stopped at once; the outcome of the current step is unknown" >&2
+        exit 6
+    fi
 }
 
 # Exits if a second signal has removed the work directory, so that no worker starts anything new.
