@@ -10,7 +10,7 @@ use super::listed_words::listed_words;
 use super::program::ParameterDefinition;
 use crate::diagnostic::{Span, Spanned, nearest};
 use crate::messages;
-use crate::syntax::{Arguments, Expression, GuardCall, KEYWORDS, VerbCall};
+use crate::syntax::{Arguments, Expression, GuardCall, KEYWORDS, TAKE_OUT, VerbCall};
 use crate::value::Type;
 
 /// What else a call may be given by name, beside its parameters.
@@ -279,9 +279,31 @@ impl Checker<'_, '_> {
         None
     }
 
+    /// The named arguments of a statement about services.
+    pub(super) fn service_options(&mut self, what: &str, arguments: &Arguments, may_take_out: bool) {
+        let options = [("limit", Type::Duration), (TAKE_OUT, Type::Bool)];
+        let options = &options[..=usize::from(may_take_out)];
+        self.named_arguments(what, &arguments.named, options);
+        // The plan has the modules' steps or lacks them, so the value must be known before the run.
+        if let Some((_, value)) = arguments.named.iter().find(|(name, _)| name.node == TAKE_OUT)
+            && matches!(
+                value.node,
+                Expression::Variable(_) | Expression::Group(_) | Expression::Text(_)
+            )
+        {
+            let help = Some("write the statement twice, in an `if` and its `else`".to_owned());
+            self.wrong_type(
+                "`take-out`",
+                "a plain `yes` or `no`",
+                &Type::Any,
+                value.span,
+                help,
+            );
+        }
+    }
+
     /// Services and, after each, the arguments that tell its instances apart.
     pub(super) fn services_given(&mut self, arguments: &Arguments, what: &str, at: Span) {
-        self.named_arguments(what, &arguments.named, &[("limit", Type::Duration)]);
         if arguments.positional.is_empty() {
             self.findings.push(TypeError::MissingArgument {
                 what: what.to_owned(),

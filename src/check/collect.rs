@@ -86,6 +86,7 @@ pub(super) fn collect_declarations(
     }
     collect_module(main, true, &mut declared, findings);
     super::services::resolve_shares(&mut declared, inventory);
+    super::leaving::gather_held_packages(&mut declared);
     declared.visibility = Arc::new(Visibility::new(modules, main, inventory));
     for visibility in [
         &mut declared.facts.visibility,

@@ -16,6 +16,7 @@ mod error;
 mod findings;
 mod fit;
 mod idle;
+mod leaving;
 mod listed_words;
 mod model;
 mod names;
@@ -42,6 +43,7 @@ pub use error::{
     CheckError, CommandError, EffectError, NameError, NodeError, SafetyError, ServiceError, TypeError,
     UseError,
 };
+pub(crate) use leaving::{HOST_VERBS, ON_HAND_OVER, ON_LEAVE, READY_TO_LEAVE};
 pub use model::{CommandPattern, ModelDefinition};
 pub use program::{
     Constant, FactDefinition, GuardDefinition, Members, Membership, Module, Need, ParameterDefinition,

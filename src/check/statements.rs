@@ -40,11 +40,12 @@ impl Checker<'_, '_> {
             Statement::Service(call) => {
                 let word = format!("`{}`", call.action.node.word());
                 self.act_on_node(&word, at);
+                self.service_options(&word, &call.arguments, call.action.node == ServiceAction::Restart);
                 self.services_given(&call.arguments, &word, at);
             }
             Statement::Reboot(arguments) => {
                 self.act_on_node("`reboot`", at);
-                self.named_arguments("`reboot`", &arguments.named, &[("limit", Type::Duration)]);
+                self.service_options("`reboot`", arguments, true);
                 if let Some(extra) = arguments.positional.first() {
                     self.findings.push(TypeError::TooManyArguments {
                         what: "`reboot`".to_owned(),
@@ -56,11 +57,15 @@ impl Checker<'_, '_> {
             }
             Statement::Losing { services, body } => {
                 self.act_on_node("`losing`", at);
-                self.services_given(services, "`losing`", at);
+                self.service_options("`losing`", services, true);
+                if !services.names_whole_host() {
+                    self.services_given(services, "`losing`", at);
+                }
                 self.block_of("losing", body, at);
             }
             Statement::Leave { services, why } => {
                 self.act_on_node("`leave`", at);
+                self.service_options("`leave`", services, false);
                 self.services_given(services, "`leave`", at);
                 self.text(why, "the reason");
             }
@@ -346,6 +351,7 @@ impl Checker<'_, '_> {
     fn mode(&mut self, mode: &Spanned<Mode>) {
         match &mode.node {
             Mode::Serially | Mode::InParallel => {}
+            mode if mode.follows_budgets() => {}
             Mode::InBatches(sizes) => {
                 for size in sizes {
                     let kind = self.infer(size);

@@ -133,6 +133,7 @@ fn describe_on(on: &On) -> String {
         Mode::Serially => " serially".to_owned(),
         Mode::InParallel => " in parallel".to_owned(),
         Mode::InBatches(sizes) => format!(" in batches of {}", join(sizes, " ")),
+        Mode::By(words) if mode.node.follows_budgets() => format!(" {words}"),
         Mode::By(domain) => format!(" by {domain}"),
     });
     let options = on.options.iter().map(|option| match &option.node {

@@ -4,6 +4,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::syntax::AS_BUDGETS_ALLOW;
+
 /// How the nodes of an `on` are taken.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
@@ -27,6 +29,7 @@ impl fmt::Display for FanOut {
             FanOut::Serially => out.write_str("serially"),
             FanOut::InParallel => out.write_str("in parallel"),
             FanOut::InBatches => out.write_str("in batches"),
+            FanOut::By(words) if words == AS_BUDGETS_ALLOW => out.write_str(words),
             FanOut::By(variable) => write!(out, "by {variable}"),
         }
     }

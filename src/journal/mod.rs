@@ -30,6 +30,7 @@ mod row;
 mod run_history;
 mod store;
 mod taken_back;
+mod turns;
 mod verify;
 mod written;
 
@@ -61,5 +62,6 @@ pub(crate) use row::{RETRY, SKIP, WHAT_NOW};
 pub use run_history::{OpenAct, RunHistory};
 pub use store::{Journal, RunJournal, is_shared, share_file};
 pub use taken_back::TakenBack;
+pub(crate) use turns::HostTurn;
 pub use verify::{SealState, Verification, verify_folder};
 pub use written::WrittenSpan;

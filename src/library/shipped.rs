@@ -22,7 +22,7 @@ macro_rules! shipped {
 
 /// The runbooks of `scripts/`.
 pub const RUNBOOKS: &[Shipped] = shipped!("scripts", ".runbook",
-    "update-nodes" "take-node-down" "replace-cs-disk" "replace-ssd" "redeploy-cluster" "network-maintenance"
+    "patch-nodes" "reboot-nodes" "update-nodes" "take-node-down" "replace-cs-disk" "replace-ssd" "redeploy-cluster" "network-maintenance"
     "etcd-rolling-restart" "ceph-restart-osds" "ceph-restart-mons" "ceph-reboot-host" "ceph-replace-osd"
     "ceph-upgrade" "elasticsearch-rolling-restart" "elasticsearch-upgrade" "galera-rolling-restart"
     "galera-cold-start" "kubernetes-reboot-nodes" "patroni-rolling-restart" "patroni-switchover" "patroni-upgrade"
@@ -30,14 +30,14 @@ pub const RUNBOOKS: &[Shipped] = shipped!("scripts", ".runbook",
     "rabbitmq-rolling-restart" "zookeeper-rolling-restart" "kafka-rolling-restart");
 
 /// The standard modules.
-pub const MODULES: &[Shipped] = shipped!("stdlib", ".runbook", "base" "ceph" "elasticsearch" "etcd" "files" "galera"
-    "kafka" "kubernetes" "patroni" "pstorage" "rabbitmq" "redis" "systemd" "zookeeper");
+pub const MODULES: &[Shipped] = shipped!("stdlib", ".runbook", "alertmanager" "base" "ceph" "elasticsearch" "etcd" "files"
+    "galera" "haproxy" "kafka" "kubernetes" "packages" "patroni" "pstorage" "rabbitmq" "redis" "systemd" "zookeeper");
 
 /// Simulated clusters in a state that is worth trying a runbook on.
 pub const CLUSTERS: &[Shipped] = shipped!("stdlib/clusters", ".toml",
     "one_mds_down" "two_mds_down" "node_off" "updates_wait" "dead_disk" "disk_dies" "failed_disk" "failed_ssd"
     "with_ssd" "with_cache" "held_mount" "lag" "etcd" "etcd_member_down" "ceph" "elasticsearch" "galera" "galera_down" "kubernetes" "patroni"
-    "redis" "systemd" "rabbitmq" "zookeeper" "kafka");
+    "redis" "systemd" "rabbitmq" "zookeeper" "kafka" "haproxy" "alertmanager" "packages");
 
 impl Shipped {
     /// The one called so, with or without the ending of its file.

@@ -3,6 +3,7 @@ use std::sync::Arc;
 
 use super::PlanError;
 use super::step::{Hooks, OnStep, Plan, Step, StepId, StepKind};
+use super::take_out::TakenOut;
 use crate::check::{ParameterDefinition, Program};
 use crate::diagnostic::{Span, Spanned, nearest};
 use crate::evaluate::{Context, ExecutionTarget, Frame, Groups, Measured};
@@ -73,6 +74,10 @@ pub fn lay_out_plan(
 ) -> Result<Plan, PlanError> {
     let mut builder = Builder {
         program: &program,
+        inventory: &inventory,
+        arguments: &arguments,
+        taken_out: TakenOut::default(),
+        stopped: Vec::new(),
         next: 0,
         names: BTreeMap::new(),
         done_when: None,
@@ -83,6 +88,7 @@ pub fn lay_out_plan(
     let steps = builder.steps(&module, &program.body)?;
     // Hooks are numbered after the script's own steps: they are asked many times, or never.
     let step_count = builder.next;
+    builder.taken_out = TakenOut::never();
     let mut hooks = HashMap::new();
     for service in program.all_services() {
         let laid = Hooks {
@@ -212,8 +218,13 @@ fn unknown_service(program: &Program, value: &Value) -> Option<String> {
     }
 }
 
-struct Builder<'a> {
-    program: &'a Program,
+pub(super) struct Builder<'a> {
+    pub program: &'a Program,
+    pub inventory: &'a Inventory,
+    pub arguments: &'a [(String, Value)],
+    pub taken_out: TakenOut,
+    /// The services that the script has stopped above and not started since, as they are written.
+    pub stopped: Vec<String>,
     next: u32,
     /// How many questions of each kind there are so far: `confirm-1`, `manual-1`, `outage-1`.
     names: BTreeMap<&'static str, u32>,
@@ -224,27 +235,41 @@ struct Builder<'a> {
 }
 
 impl Builder<'_> {
-    fn steps(&mut self, module: &str, block: &Block) -> Result<Vec<Step>, PlanError> {
+    pub fn steps(&mut self, module: &str, block: &[Spanned<Statement>]) -> Result<Vec<Step>, PlanError> {
+        self.block(module, block, false)
+    }
+
+    /// `owns_cleanups`: they run at its end, so that its last statements can move into a take-out.
+    fn block(
+        &mut self,
+        module: &str,
+        block: &[Spanned<Statement>],
+        owns_cleanups: bool,
+    ) -> Result<Vec<Step>, PlanError> {
         let mut steps = Vec::new();
         let is_irreversible = |statement| self.is_irreversible(module, statement);
         let last_irreversible = block.iter().rposition(is_irreversible);
         for (index, statement) in block.iter().enumerate() {
-            let id = StepId(self.next);
-            self.next += 1;
+            let (id, span) = (self.next_id(), statement.span);
+            if owns_cleanups && let Some(kind) = self.around_stop(module, &block[index..])? {
+                steps.push(Step { id, span, kind });
+                break;
+            }
             // Whether something that cannot be taken back comes later, here or in what encloses this.
             let outer = self.irreversible_later;
             self.irreversible_later = outer || last_irreversible.is_some_and(|last| last > index);
-            let kind = self.kind(module, &statement.node, statement.span);
+            let kind = self.kind_with_take_out(module, statement);
             self.irreversible_later = outer;
             if let Some(kind) = kind? {
-                steps.push(Step {
-                    id,
-                    span: statement.span,
-                    kind,
-                });
+                steps.push(Step { id, span, kind });
             }
         }
         Ok(steps)
+    }
+
+    pub fn next_id(&mut self) -> StepId {
+        self.next += 1;
+        StepId(self.next - 1)
     }
 
     fn optional(&mut self, module: &str, block: Option<&Block>) -> Result<Vec<Step>, PlanError> {
@@ -257,7 +282,12 @@ impl Builder<'_> {
         name.map_or_else(|| format!("{kind}-{count}"), |name| name.node.clone())
     }
 
-    fn kind(&mut self, module: &str, statement: &Statement, at: Span) -> Result<Option<StepKind>, PlanError> {
+    pub fn kind(
+        &mut self,
+        module: &str,
+        statement: &Statement,
+        at: Span,
+    ) -> Result<Option<StepKind>, PlanError> {
         Ok(Some(match statement {
             // Declarations are in the program; these three mean something only in verbs and guards.
             Statement::Declaration(_)
@@ -274,7 +304,7 @@ impl Builder<'_> {
                 mode: on.mode.as_ref().map_or(Mode::Serially, |mode| mode.node.clone()),
                 options: on.options.clone(),
                 or_none: on.or_none,
-                body: self.steps(module, &on.body)?,
+                body: self.block(module, &on.body, true)?,
             })),
             Statement::Locally(body) => StepKind::Locally(self.steps(module, body)?),
             Statement::Command(call) => StepKind::Command(self.command(call)),
@@ -362,7 +392,7 @@ impl Builder<'_> {
     /// The steps of an `undo` or `finally`. The `done when` of the verb around them does not cover them.
     fn owed(&mut self, module: &str, body: &Block) -> Result<Arc<Vec<Step>>, PlanError> {
         let outer = self.done_when.take();
-        let steps = self.steps(module, body);
+        let steps = self.without_take_out(|it| it.steps(module, body));
         self.done_when = outer;
         Ok(Arc::new(steps?))
     }
@@ -376,7 +406,7 @@ impl Builder<'_> {
         Box::new(call)
     }
 
-    fn verb(&mut self, module: &str, call: &VerbCall, at: Span) -> Result<Option<StepKind>, PlanError> {
+    pub fn verb(&mut self, module: &str, call: &VerbCall, at: Span) -> Result<Option<StepKind>, PlanError> {
         let Some(verb) = self.program.verb(module, &call.name.node).cloned() else {
             return Ok(None);
         };
@@ -394,7 +424,7 @@ impl Builder<'_> {
         };
         self.calls.push(key);
         let outer = std::mem::replace(&mut self.done_when, verb.done_when.clone());
-        let body = self.steps(&verb.module, &verb.body);
+        let body = self.block(&verb.module, &verb.body, !verb.undoes_with_caller);
         self.done_when = outer;
         self.calls.pop();
         Ok(Some(StepKind::Verb {
@@ -441,7 +471,7 @@ impl Builder<'_> {
             Expression::Command(call) => Statement::Command(call.clone()),
             _ => return Ok(None),
         };
-        self.steps(module, &vec![Spanned::new(statement, source.span)])
+        self.steps(module, &[Spanned::new(statement, source.span)])
             .map(Some)
     }
 }

@@ -186,12 +186,13 @@ impl Plan {
     /// and the module of the fact cares about the order of versions.
     pub(crate) fn has_strict_order(&self, module: &str, fact: &Spanned<String>, on: &OnStep) -> bool {
         let fact = self.program.fact(module, &fact.node);
-        let cares = fact.is_some_and(|it| {
-            self.program
-                .guard(&it.module, "upgrade-in-order")
-                .is_some_and(|guard| guard.module == it.module)
-        });
-        cares && self.changes_node(&on.body)
+        fact.is_some_and(|it| self.cares_about_order(&it.module)) && self.changes_node(&on.body)
+    }
+
+    /// Whether the members of a module's system must get a new version before its leader does.
+    pub(crate) fn cares_about_order(&self, module: &str) -> bool {
+        let guard = self.program.guard(module, "upgrade-in-order");
+        guard.is_some_and(|guard| guard.module == module)
     }
 
     fn changes_node(&self, steps: &[Step]) -> bool {

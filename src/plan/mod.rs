@@ -14,6 +14,7 @@ mod preview;
 pub(crate) mod resolve;
 mod service_target;
 mod step;
+mod take_out;
 
 pub use build::{build_outline, build_plan, lay_out_plan};
 pub use error::PlanError;
@@ -28,3 +29,4 @@ pub use preview::{
 pub use service_target::{ServiceTarget, service_key};
 pub(crate) use step::steps_within;
 pub use step::{Acting, Hooks, OnStep, Plan, SHORTEST_SECRET, Step, StepId, StepKind};
+pub(crate) use take_out::is_take_out;

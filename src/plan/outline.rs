@@ -13,10 +13,12 @@ pub fn describe_step(kind: &StepKind) -> String {
                 Mode::Serially => "serially".to_owned(),
                 Mode::InParallel => "in parallel".to_owned(),
                 Mode::InBatches(_) => "in batches".to_owned(),
+                Mode::By(words) if on.mode.follows_budgets() => words.clone(),
                 Mode::By(domain) => format!("by {domain}"),
             };
             format!("on nodes {mode}")
         }
+        StepKind::Losing(services, _) if super::is_take_out(services) => "take the host out".to_owned(),
         StepKind::Command(call) => match find_title(&call.command.node) {
             Some(title) => format!("{} {title}", if call.acts { "run" } else { "probe" }),
             None => identify_step(kind),
@@ -83,6 +85,7 @@ pub fn identify_step(kind: &StepKind) -> String {
         }
         StepKind::Service(call) => format!("{} {}", call.action.node.word(), words(&call.arguments)),
         StepKind::Reboot(_) => "reboot".to_owned(),
+        StepKind::Losing(services, _) if super::is_take_out(services) => "take out".to_owned(),
         StepKind::Losing(services, _) => format!("losing {}", words(services)),
         StepKind::Leave(services, _) => format!("leave {} stopped", words(services)),
         StepKind::Manual { text, .. } => format!("manual {}", describe(&text.node)),

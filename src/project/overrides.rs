@@ -17,6 +17,8 @@ const RUN_FINDINGS: &[&str] = &[
     crate::run::CRASH_LOOP,
     crate::run::STATE_DIFFERS,
     crate::run::LEADER_DONE,
+    crate::run::LEADER_FIRST,
+    crate::run::MEMBER_DOWN,
     INSTALLATION,
     crate::plan::LIMIT_ORDER,
     crate::plan::LIMIT_SKIPS_STEP,

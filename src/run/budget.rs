@@ -134,6 +134,13 @@ impl Executor<'_> {
         }
     }
 
+    /// The fact that lists the members of a service, as `module.name`.
+    pub(super) fn members_fact(&self, target: &ServiceTarget) -> Option<String> {
+        let members = target.service.members.as_ref()?;
+        let known = self.plan.program.fact(&target.service.module, &members.fact);
+        Some(known.map_or_else(String::new, |fact| format!("{}.{}", fact.module, fact.name)))
+    }
+
     /// The members whose tokens this run holds.
     pub(super) fn tokens_of(&self, target: &ServiceTarget) -> NodeSet {
         let key = target.key();
@@ -288,7 +295,7 @@ impl Executor<'_> {
         }))
     }
 
-    fn budget_message(
+    pub(super) fn budget_message(
         &self,
         budget: &Budget,
         node: &NodeName,

@@ -265,15 +265,26 @@ pub(super) fn why_not_stop(
             ),
         }));
     }
+    let refusing = find_refusing_guard(evaluator, &target, node, &|_| false)?;
+    Ok(refusing.map(|(_, verdict)| verdict.reason))
+}
+
+/// The first guard of `before stop` that does not hold on a node and is not waived.
+pub(super) fn find_refusing_guard<'s>(
+    evaluator: &Context<'_>,
+    target: &'s ServiceTarget,
+    node: NodeName,
+    is_waived: &dyn Fn(&Test) -> bool,
+) -> Result<Option<(&'s Test, Verdict)>, Stop> {
     let mut frame = target.frame(&ExecutionTarget::Node(node), "stop");
-    for statement in &service.before_stop {
+    for statement in &target.service.before_stop {
         if let Statement::Let { name, value } = &statement.node {
             frame = frame.with(&name.node, evaluator.evaluate(&frame, value)?);
         }
         if let Statement::Require { test, .. } | Statement::Wait { test, .. } = &statement.node {
             let verdict = evaluator.judge(&frame, test)?;
-            if !verdict.holds() {
-                return Ok(Some(verdict.reason));
+            if !verdict.holds() && !is_waived(&test.node) {
+                return Ok(Some((&test.node, verdict)));
             }
         }
     }

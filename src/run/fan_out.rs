@@ -22,29 +22,28 @@ const PASS_EVERY: Duration = Duration::from_secs(1);
 
 /// The options of an `on`, evaluated.
 #[derive(Default)]
-struct Options {
+pub(super) struct Options {
     /// Nodes that the limit leaves out although the order of `last` needs them.
-    skipped: NodeSet,
-    tolerating: usize,
-    width: Option<usize>,
+    pub skipped: NodeSet,
+    pub tolerating: usize,
+    pub width: Option<usize>,
     /// Whether a failure on one node does not stop the others.
     tries_all: bool,
 }
 
 /// How the nodes of an `on` have fared so far.
 #[derive(Default)]
-struct Tally {
-    begun: NodeSet,
-    done: NodeSet,
-    values: Vec<(NodeName, Value)>,
-    failures: Vec<RunFailure>,
-    /// Whether the order or batch sizes could not be determined. Such a failure belongs to no node, so it is never
-    /// tolerated.
-    has_no_order: bool,
+pub(super) struct Tally {
+    pub begun: NodeSet,
+    pub done: NodeSet,
+    pub values: Vec<(NodeName, Value)>,
+    pub failures: Vec<RunFailure>,
+    /// Whether a failure belongs to no single node, as when the order could not be determined. It is never tolerated.
+    pub has_common_failure: bool,
 }
 
 impl Tally {
-    fn add(&mut self, node: NodeName, result: StepResult, outcome: StepOutcome) {
+    pub fn add(&mut self, node: NodeName, result: StepResult, outcome: StepOutcome) {
         match result {
             StepResult::RunFailure(failure) => self.failures.push(failure),
             StepResult::Done | StepResult::Skipped(_) | StepResult::NotReached => {
@@ -56,7 +55,7 @@ impl Tally {
     }
 
     /// Whether no further node may begin.
-    fn is_closed(&self, options: &Options) -> bool {
+    pub fn is_closed(&self, options: &Options) -> bool {
         match options.tries_all {
             true => self.has_worse(),
             false => self.has_failed(options.tolerating),
@@ -69,7 +68,7 @@ impl Tally {
     }
 
     fn has_worse(&self) -> bool {
-        self.has_no_order || self.failures.iter().any(|failure| !is_tolerable(failure.kind))
+        self.has_common_failure || self.failures.iter().any(|failure| !is_tolerable(failure.kind))
     }
 }
 
@@ -139,10 +138,13 @@ impl Executor<'_> {
             };
         }
         let mut tally = Tally::default();
-        let ordered = self.on_all(&inner, on, &nodes, &options, &mut tally).await;
-        if let Err(Interrupt::RunFailure(failure)) = ordered {
+        if on.mode.follows_budgets() {
+            Box::pin(self.as_budgets_allow(&inner, on, &nodes, &options, &mut tally)).await;
+        } else if let Err(Interrupt::RunFailure(failure)) =
+            self.on_all(&inner, on, &nodes, &options, &mut tally).await
+        {
             tally.failures.push(*failure);
-            tally.has_no_order = true;
+            tally.has_common_failure = true;
         }
         self.close_on(&inner, &nodes, &options, tally).await
     }
@@ -202,7 +204,7 @@ impl Executor<'_> {
         Err(worst.map_or_else(nobody, |worst| Interrupt::RunFailure(Box::new(worst))))
     }
 
-    async fn answers(&self, context: &ExecutionContext, node: &NodeName) -> bool {
+    pub(super) async fn answers(&self, context: &ExecutionContext, node: &NodeName) -> bool {
         let command = CommandLine::from_quoted("true");
         let ask = Ask {
             node: Some(node.clone()),
@@ -401,7 +403,7 @@ impl Executor<'_> {
     }
 
     /// Waits for work on nodes, and meanwhile reports that time passes.
-    async fn passing_time<F: Future>(&self, work: F) -> F::Output {
+    pub(super) async fn passing_time<F: Future>(&self, work: F) -> F::Output {
         let mut work = std::pin::pin!(work);
         if self.plan.inventory.is_simulated {
             return work.await;
@@ -445,7 +447,7 @@ impl Executor<'_> {
         failures.retain(|it| it.kind != RunFailureKind::Parked);
         let tolerated = Tally {
             failures: failures.clone(),
-            has_no_order: tally.has_no_order,
+            has_common_failure: tally.has_common_failure,
             ..Tally::default()
         };
         if !tolerated.has_failed(options.tolerating) {
@@ -464,7 +466,7 @@ impl Executor<'_> {
     }
 }
 
-fn interrupted(context: &ExecutionContext) -> RunFailure {
+pub(super) fn interrupted(context: &ExecutionContext) -> RunFailure {
     RunFailure {
         kind: RunFailureKind::Interrupted,
         message: messages::no_others_started().to_owned(),

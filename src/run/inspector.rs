@@ -21,7 +21,7 @@ use crate::messages;
 use crate::plan::{Plan, ServiceTarget};
 use crate::syntax::{Arguments, Expression, GuardCall, ServiceAction, Statement};
 use crate::transport::{Answers, Clock, Io, Transport};
-use crate::value::{CommandLine, Truth, Type, Value};
+use crate::value::{CommandLine, Truth, Value};
 
 /// Asks questions about a cluster; nothing is recorded.
 pub(crate) struct Inspector<'w>(Executor<'w>);
@@ -143,13 +143,7 @@ impl Inspector<'_> {
             Err(Stop::Fail(error)) => status.report(None, error.to_string()),
             other => drop(needs.take(other)),
         }
-        let mut facts = evaluator.program.all_facts().into_iter();
-        let leader = facts.find(|fact| {
-            fact.module == module
-                && fact.kind == Type::Node
-                && fact.parameters.is_empty()
-                && (fact.name.ends_with("leader") || fact.name.ends_with("master"))
-        });
+        let leader = evaluator.program.leader_fact(module);
         if let Some(Value::Node(node)) =
             leader.and_then(|fact| needs.take(value_of(evaluator, &format!("{module}.{}", fact.name))))
         {

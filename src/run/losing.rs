@@ -2,6 +2,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::act::Act;
+use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::settle::CompletionCheck;
@@ -9,7 +10,7 @@ use crate::evaluate::{Ask, Reply};
 use crate::inventory::NodeName;
 use crate::journal::RunFailureKind;
 use crate::messages;
-use crate::plan::{Hooks, ServiceTarget, Step};
+use crate::plan::{Hooks, ServiceTarget, Step, is_take_out};
 use crate::syntax::{Arguments, CommandCall, ServiceAction};
 use crate::value::{CommandLine, Type, Value};
 
@@ -29,20 +30,32 @@ impl Executor<'_> {
         body: &[Step],
     ) -> StepOutcome {
         let node = self.current_node(context)?.clone();
-        let target = self
-            .service_targets(context, ServiceAction::Stop, services)
-            .await?;
+        let target = match self.plan.implied_services(services) {
+            Some(implied) => {
+                let roles = implied.into_iter().filter(|it| self.group_of(it).contains(&node));
+                roles.map(|it| ServiceTarget::of(it, &[])).collect()
+            }
+            None => {
+                self.service_targets(context, ServiceAction::Stop, services)
+                    .await?
+            }
+        };
         let target = self.present(context, "losing", &node, target).await?;
+        // Like a `reboot`, `losing $node` checks the services of an enclosing `losing` again.
         let target: Vec<ServiceTarget> = target
             .into_iter()
-            .filter(|one| !context.is_losing(one, &node))
+            .filter(|one| services.names_whole_host() || !context.is_losing(one, &node))
             .collect();
         let inner = self.enter_losing(context, &node, &target).await?;
-        let outcome = self.scoped(inner, body).await;
+        let returns = Cleanups::default();
+        let mut outcome = match is_take_out(services) {
+            true => self.sequence(inner, body, &returns).await,
+            false => self.scoped(inner, body).await,
+        };
         if !matches!(outcome, Err(Interrupt::RunFailure(_))) {
-            self.leave_losing(context, &node, target).await?;
+            outcome = self.leave_losing(context, &node, target).await.and(outcome);
         }
-        outcome
+        self.clean_up(outcome, returns).await
     }
 
     /// Checks a service of an enclosing `losing` right before it goes down: another member may have failed since.

@@ -4,6 +4,7 @@
 //! simulated cluster can drive the same walk on virtual time.
 
 mod act;
+mod admission;
 mod attempt;
 mod bring_back;
 mod budget;
@@ -37,6 +38,7 @@ mod question;
 mod require;
 mod restore;
 mod resumed;
+mod scheduler;
 mod service;
 mod service_status;
 mod session_state;
@@ -50,6 +52,7 @@ mod wait;
 
 #[doc(hidden)]
 pub use crate::renamed::run::*;
+pub(crate) use admission::{LEADER_FIRST, MEMBER_DOWN};
 pub use cluster_status::{ClusterStatus, RoleStatus, WatchedGuard, status, survey};
 pub use evaluation_cache::EvaluationCache;
 pub use executor::{run_plan, run_statement};

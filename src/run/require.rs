@@ -178,7 +178,8 @@ impl Executor<'_> {
 /// The name of a guard for `--override`.
 pub(super) fn name_of(test: &Test) -> String {
     match test {
-        Test::Guard(call) => call.name.node.clone(),
+        // An override names a guard without its module.
+        Test::Guard(call) => call.name.node.rsplit('.').next().unwrap_or_default().to_owned(),
         Test::Condition(_) => "condition".to_owned(),
     }
 }

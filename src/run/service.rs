@@ -427,10 +427,7 @@ impl Executor<'_> {
         if !self.options.has_tokens() || target.service.budget.is_none() || self.is_dry_run() {
             return;
         }
-        let fact = target.service.members.as_ref().map(|members| {
-            let known = self.plan.program.fact(&target.service.module, &members.fact);
-            known.map_or_else(String::new, |fact| format!("{}.{}", fact.module, fact.name))
-        });
+        let fact = self.members_fact(target);
         if self
             .state
             .borrow_mut()

@@ -409,7 +409,12 @@ impl Shape {
         let system = self.cluster.system.as_deref();
         let system = system.or(has_storage.then_some("pstorage"));
         let variables = self.variables.clone();
+        // `etcd+patroni` stands for the `[systems]` of an inventory.
+        let several = system.filter(|it| it.contains('+'));
+        let system = system.filter(|_| several.is_none());
         let mut inventory = Inventory::build(name, system, nodes.collect(), groups, variables)?;
+        let names = several.into_iter().flat_map(|it| it.split('+'));
+        inventory.installation.systems = names.map(|it| (it.trim().to_owned(), BTreeMap::new())).collect();
         inventory.is_simulated = true;
         Ok(inventory)
     }

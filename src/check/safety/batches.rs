@@ -35,6 +35,8 @@ impl SafetyAnalysis<'_, '_> {
         });
         let size = match on.mode.as_ref().map(|mode| &mode.node) {
             None | Some(Mode::Serially) => 1,
+            // The run starts only hosts that may be away together.
+            Some(mode) if mode.follows_budgets() => 1,
             Some(Mode::InParallel) => at_once.unwrap_or(all),
             Some(Mode::InBatches(sizes)) => {
                 let sizes = sizes.iter().filter_map(|size| match &size.node {

@@ -17,7 +17,12 @@ impl SafetyAnalysis<'_, '_> {
         state: &mut State,
         flow: &FlowContext,
     ) {
-        let services = self.services(services, flow);
+        let services = match services.names_whole_host() {
+            true => (0..self.roles.len())
+                .filter(|it| self.roles[*it].budget.is_some())
+                .collect(),
+            false => self.services(services, flow),
+        };
         state.is_confirmed = true;
         let at = Span::new(at.start, services_end(at, body));
         let before = state.clone();

@@ -23,6 +23,9 @@ use crate::value::{CommandLine, Privilege, Value};
 /// The fact in which a module describes its installation on a node.
 const DETECTION_FACT: &str = "detected-settings";
 
+/// With the name of a group: a detected line that puts another host into it.
+const OTHER: &str = "other.";
+
 const UNKNOWN_UNIT: &str =
     "a server runs under an unknown unit or container; add its group and `unit` by hand";
 
@@ -55,6 +58,8 @@ struct System {
     secrets: BTreeSet<String>,
     /// The names and addresses of the members that its configuration lists.
     members: BTreeSet<String>,
+    /// Other hosts that it works with, by name or address, each with its group.
+    others: BTreeSet<(String, String)>,
 }
 
 impl Host {
@@ -222,6 +227,11 @@ impl Discovery {
                         .insert(node.clone());
                     system.nodes.insert(node.clone());
                 }
+                _ if key.starts_with(OTHER) => {
+                    system
+                        .others
+                        .insert((value.to_owned(), key[OTHER.len()..].to_owned()));
+                }
                 ("member", _) => drop(system.members.insert(value.to_owned())),
                 ("secret", _) => drop(system.secrets.insert(value.to_owned())),
                 ("alias", _) => drop(host.facts.insert(("name".to_owned(), value.to_owned()))),
@@ -260,6 +270,11 @@ impl Discovery {
             let is_needed = |address: &&str| {
                 let mut systems = self.systems.values().filter(|system| system.nodes.contains(node));
                 systems.any(|system| system.members.is_empty() || system.members.contains(*address))
+                    || self
+                        .systems
+                        .values()
+                        .flat_map(|it| &it.others)
+                        .any(|(name, _)| name == address)
             };
             for name in host.all("name").chain(host.all("address").filter(is_needed)) {
                 owners.entry(name.to_owned()).or_default().insert(node.clone());
@@ -284,12 +299,18 @@ impl Discovery {
                     .or_else(|| owners.get(name)?.first().cloned());
                 is_local || name == "localhost" || node.is_some_and(|node| system.nodes.contains(&node))
             };
-            let others: Vec<&str> = system
-                .members
-                .iter()
-                .map(String::as_str)
-                .filter(|name| !is_known(name))
-                .collect();
+            let members = system.members.iter().map(String::as_str);
+            let mut others: Vec<&str> = members.filter(|name| !is_known(name)).collect();
+            for (name, group) in &system.others {
+                let owner = owners
+                    .get(name)
+                    .filter(|it| it.len() == 1)
+                    .and_then(NodeSet::first);
+                match inventory.find(name).or(owner.cloned()) {
+                    Some(node) => self.groups.entry(group.clone()).or_default().insert(node),
+                    None => others.push(name),
+                }
+            }
             if !others.is_empty() {
                 self.notes.insert(
                     format!(

@@ -1,4 +1,4 @@
-use super::lines::{all_of, block, scope};
+use super::lines::{all_of, block, scope, scope_without_status};
 use super::service::{Instances, Use, names_of};
 use super::word::Word;
 use crate::check::ServiceDefinition;
@@ -6,7 +6,7 @@ use crate::expand::ExpandError;
 use crate::expand::codegen_context::{CodegenContext, Target};
 use crate::expand::expander::Expander;
 use crate::messages;
-use crate::plan::{Step, order_services};
+use crate::plan::{Step, is_take_out, order_services};
 use crate::syntax::{Arguments, CommandCall, ServiceAction, Written};
 use crate::value::Type;
 
@@ -57,15 +57,29 @@ impl Expander<'_> {
         body: &[Step],
         gives: bool,
     ) -> Result<Vec<String>, ExpandError> {
-        let uses = self.uses(context, ServiceAction::Stop, services)?;
-        let (uses, mut all) = self.present(context, "losing", uses)?;
-        let body = scope(body, self.steps(context, body, gives)?);
+        let (uses, mut all) = match self.plan.implied_services(services) {
+            Some(implied) => {
+                let roles = self.roles(|service| implied.iter().any(|it| it.span == service.span));
+                self.roles_here(context, roles)
+            }
+            None => {
+                let uses = self.uses(context, ServiceAction::Stop, services)?;
+                self.present(context, "losing", uses)?
+            }
+        };
+        let lines = self.steps(context, body, gives)?;
         if uses.is_empty() {
-            return Ok(block("{", body, "}"));
+            return Ok(block("{", scope(body, lines), "}"));
         }
-        all.push(vec![format!("only_new {}", names_of(&uses))]);
-        all.extend(self.out_of(context, &uses, body, "runs_again")?);
-        Ok(block("{", all_of(all), "}"))
+        let (inner, outer) = match is_take_out(services) {
+            true => (&[][..], body),
+            false => (body, &[][..]),
+        };
+        if !services.names_whole_host() {
+            all.push(vec![format!("only_new {}", names_of(&uses))]);
+        }
+        all.extend(self.out_of(context, &uses, scope(inner, lines), "runs_again")?);
+        Ok(block("{", scope_without_status(outer, all_of(all)), "}"))
     }
 
     /// Puts the lines of a command inside the guards of the services that it may take down.

@@ -5,6 +5,7 @@ use crate::expand::codegen_context::{CodegenContext, ShellVariable, Target};
 use crate::expand::expander::Expander;
 use crate::expand::guards::encode::awk_string;
 use crate::inventory::{NodeName, NodeSet};
+use crate::messages;
 use crate::plan::{DEFAULT_FAN_OUT, LimitRule, OnStep, Step, batches, forecast};
 use crate::syntax::{Expression, Mode, OnOption};
 use crate::value::{Type, Value};
@@ -46,6 +47,14 @@ impl Expander<'_> {
         on: &OnStep,
         gives: bool,
     ) -> Result<Vec<String>, ExpandError> {
+        if on.mode.follows_budgets() {
+            let serial = OnStep {
+                mode: Mode::Serially,
+                ..on.clone()
+            };
+            let notice = vec![format!("say {} >&2", single(messages::script_is_serial()))];
+            return Ok(all_of(vec![notice, self.on(context, step, &serial, gives)?]));
+        }
         let mut inner = context.clone();
         let mut options = self.options_of(&mut inner, context, on)?;
         let needs_order =

@@ -31,7 +31,7 @@ impl Expander<'_> {
         }
         let is_concurrent = self.is_inside(
             step,
-            |outer| matches!(outer, StepKind::On(on) if on.mode != Mode::Serially),
+            |outer| matches!(outer, StepKind::On(on) if on.mode != Mode::Serially && !on.mode.follows_budgets()),
         );
         let is_caught = self.is_inside(step, |outer| match outer {
             StepKind::On(on) => on

@@ -115,6 +115,9 @@ impl PreviewBuilder<'_> {
                 let sizes: Vec<String> = sizes.iter().map(text).collect();
                 format!("in batches of {}", sizes.join(" "))
             }
+            Mode::By(_) if on.mode.follows_budgets() => {
+                "first one alone, then as many at once as budgets and guards allow".to_owned()
+            }
             Mode::By(variable) => format!("one {variable} after another"),
         };
         let options = on.options.iter().filter_map(|option| match &option.node {

@@ -3,7 +3,7 @@
 use super::{Command, Part, Resolver, Role, Scope};
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
-use crate::plan::{ServiceTarget, Step, order_services};
+use crate::plan::{ServiceTarget, Step, is_take_out, order_services};
 use crate::syntax::{Arguments, CommandCall, Expression, ServiceAction, Template, TemplatePart};
 use crate::value::CommandLine;
 
@@ -177,7 +177,14 @@ impl<'p> Resolver<'p> {
         steps: &'p [Step],
         has_ended: &mut bool,
     ) -> Vec<Part<'p>> {
-        let (mut parts, targets) = match self.targets(scope, ServiceAction::Stop, services) {
+        let targets = match self.plan.implied_services(services) {
+            Some(implied) => {
+                let roles = implied.into_iter().map(|it| ServiceTarget::of(it, &[]));
+                Some(roles.filter(|it| self.is_here(scope, it)).collect())
+            }
+            None => self.targets(scope, ServiceAction::Stop, services),
+        };
+        let (mut parts, targets) = match targets {
             Some(targets) => (self.before_stop(scope, &targets), targets),
             None => (vec![Part::MeasuredServices], Vec::new()),
         };
@@ -185,12 +192,13 @@ impl<'p> Resolver<'p> {
         inner
             .losing
             .extend(targets.iter().map(|one| (one.key(), scope.node().cloned())));
-        parts.push(Part::Body(
-            Role::Main,
-            inner.clone(),
-            self.block(inner, steps, has_ended),
-        ));
+        let mut body = self.block(inner.clone(), steps, has_ended);
+        let work = steps.last().filter(|_| is_take_out(services));
+        let work = work.and_then(|work| body.iter().position(|it| it.step.id == work.id));
+        let returns = work.map(|work| body.split_off(work + 1));
+        parts.push(Part::Body(Role::Main, inner.clone(), body));
         parts.extend(self.after_start(scope, &targets));
+        parts.extend(returns.map(|returns| Part::Body(Role::Main, inner, returns)));
         parts
     }
 

@@ -274,8 +274,39 @@ pub enum Mode {
     InParallel,
     /// `in batches of 1 10% 50%`: the last size repeats.
     InBatches(Vec<Spanned<super::Expression>>),
-    /// `by rack`: the name of the inventory variable that tells failure domains apart.
+    /// `by rack`: the name of the inventory variable that tells failure domains apart. The mode `as budgets allow` has
+    /// these three words in place of a name.
     By(String),
+}
+
+/// No variable can have this name. A variant of its own would break programs that match on [`Mode`].
+pub(crate) const AS_BUDGETS_ALLOW: &str = "as budgets allow";
+
+impl Mode {
+    pub(crate) fn follows_budgets(&self) -> bool {
+        matches!(self, Mode::By(words) if words == AS_BUDGETS_ALLOW)
+    }
+}
+
+/// The option of `restart`, `reboot` and `losing` that turns the modules' steps for a leaving host on or off.
+pub(crate) const TAKE_OUT: &str = "take-out";
+
+impl Arguments {
+    /// Whether these are the arguments of `losing $node`.
+    pub(crate) fn names_whole_host(&self) -> bool {
+        matches!(&self.positional[..], [only] if matches!(&only.node,
+            super::Expression::Variable(it) if it.name.node == "node" && it.fields.is_empty()))
+    }
+
+    /// The value of `take-out=`, if it is a plain `yes` or `no`.
+    pub(crate) fn take_out(&self) -> Option<bool> {
+        let (_, value) = self.named.iter().find(|(name, _)| name.node == TAKE_OUT)?;
+        match &value.node {
+            super::Expression::Word(word) if word == "yes" || word == "no" => Some(word == "yes"),
+            super::Expression::Literal(super::Literal::Bool(is_set)) => Some(*is_set),
+            _ => None,
+        }
+    }
 }
 
 /// What follows the mode of an `on`.

@@ -288,7 +288,7 @@ fn name_of(rule: Rule) -> Option<String> {
         Rule::budget => "`a minority`, `1 node` or `none`",
         Rule::parameter | Rule::parameters => "a parameter, `name: type`",
         Rule::column => "a column, `name: type`",
-        Rule::serially | Rule::in_parallel | Rule::in_batches | Rule::by_domain => {
+        Rule::serially | Rule::in_parallel | Rule::in_batches | Rule::by_domain | Rule::by_budgets => {
             "a mode such as `serially`"
         }
         Rule::option_last | Rule::option_tolerating | Rule::option_at_most | Rule::option_as_root => {

@@ -2,8 +2,8 @@ use super::{Pair, Reader, Rule, first, has, parts};
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::foreign::foreign_statement;
 use crate::syntax::{
-    Block, Expression, Mode, On, OnOption, ServiceAction, ServiceCall, SimpleWord, Statement, SyntaxError,
-    VerbCall, Written,
+    AS_BUDGETS_ALLOW, Block, Expression, Mode, On, OnOption, ServiceAction, ServiceCall, SimpleWord,
+    Statement, SyntaxError, VerbCall, Written,
 };
 
 /// How many `else if` may follow each other.
@@ -307,6 +307,7 @@ impl<'a> Reader<'a> {
                     let variable = parts(part).next().expect("a name follows `by`");
                     mode = Some(Spanned::new(Mode::By(variable.as_str().to_owned()), span));
                 }
+                Rule::by_budgets => mode = Some(Spanned::new(Mode::By(AS_BUDGETS_ALLOW.to_owned()), span)),
                 Rule::option_or_none => or_none = true,
                 Rule::option_as_root => options.push(Spanned::new(OnOption::AsRoot, span)),
                 Rule::option_at_most => options.push(Spanned::new(OnOption::AtMost(self.only(part)), span)),

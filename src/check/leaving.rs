@@ -1,0 +1,81 @@
+//! The names by which a module says how a host leaves and returns, and which packages only its own runbook upgrades.
+
+use std::sync::Arc;
+
+use super::collect::Declared;
+use super::program::{FactDefinition, GuardDefinition, Program, ServiceDefinition, VerbDefinition};
+use crate::syntax::Expression;
+use crate::value::Type;
+
+/// A guard that must hold on a host before anything takes it out.
+pub(crate) const READY_TO_LEAVE: &str = "ready-to-leave";
+/// The verbs for every host, in their order.
+pub(crate) const HOST_VERBS: [&str; 2] = ["on-leave-alerts", ON_LEAVE_POOLS];
+const ON_LEAVE_POOLS: &str = "on-leave-pools";
+/// With the name of a service: a verb that runs after the guards of that service.
+pub(crate) const ON_LEAVE: &str = "on-leave-";
+/// The same before its guards, which may refuse a leader.
+pub(crate) const ON_HAND_OVER: &str = "on-hand-over-";
+
+pub(super) fn is_called_by_name(verb: &str) -> bool {
+    verb.starts_with(ON_LEAVE) || verb.starts_with(ON_HAND_OVER)
+}
+
+/// Adds the items of each module's `own-upgrades` to the list `held-by-systems` of the module `packages`.
+pub(super) fn gather_held_packages(declared: &mut Declared) {
+    let constants = &mut declared.constants.entries;
+    let lists = constants.iter().filter(|it| it.name == "own-upgrades");
+    let items = lists.flat_map(|it| match &it.item.value.node {
+        Expression::List(items) => items.clone(),
+        _ => Vec::new(),
+    });
+    let items: Vec<_> = items.collect();
+    let held = constants
+        .iter_mut()
+        .find(|it| it.module == "packages" && it.name == "held-by-systems");
+    if let Some(Expression::Pipeline { source, .. }) = held.map(|it| &mut it.item.value.node)
+        && let Expression::List(held) = &mut source.node
+    {
+        held.extend(items);
+    }
+}
+
+impl Program {
+    /// A verb of this very module. One whose system only a group's name suggests may not work on these hosts.
+    pub(crate) fn leaving_verb(&self, module: &str, name: &str) -> Option<&Arc<VerbDefinition>> {
+        self.verb(module, name)
+            .filter(|it| it.module == module && !self.suggested.contains(module))
+    }
+
+    /// The verb of a service whose name begins with `prefix`.
+    pub(crate) fn service_verb(
+        &self,
+        service: &ServiceDefinition,
+        prefix: &str,
+    ) -> Option<&Arc<VerbDefinition>> {
+        self.leaving_verb(&service.module, &[prefix, &service.name].concat())
+    }
+
+    /// The `ready-to-leave` guards of all modules.
+    pub(crate) fn leaving_guards(&self) -> Vec<&Arc<GuardDefinition>> {
+        let mut guards = self.all_guards();
+        guards.retain(|it| it.name == READY_TO_LEAVE && !self.suggested.contains(&it.module));
+        guards
+    }
+
+    /// Whether a service stands for a host's place in a pool, which the host gives up whatever takes it out.
+    pub(crate) fn is_pool_membership(&self, service: &ServiceDefinition) -> bool {
+        self.leaving_verb(&service.module, ON_LEAVE_POOLS).is_some()
+            && self.settings.unit(&service.module, &service.name).is_none()
+    }
+
+    /// The fact that names the leader of a module's system.
+    pub(crate) fn leader_fact(&self, module: &str) -> Option<&Arc<FactDefinition>> {
+        self.all_facts().into_iter().find(|fact| {
+            fact.module == module
+                && fact.kind == Type::Node
+                && fact.parameters.is_empty()
+                && (fact.name.ends_with("leader") || fact.name.ends_with("master"))
+        })
+    }
+}

@@ -1,0 +1,343 @@
+//! Which of the waiting hosts may be away together with those at work.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use super::budget::{Counted, count_members};
+use super::cluster_status::{Needs, find_refusing_guard, value_of, verdict_of};
+use super::executor::Executor;
+use super::require::{name_of, refusal};
+use crate::check::ON_HAND_OVER;
+use crate::diagnostic::{Span, Spanned};
+use crate::evaluate::{Context, ExecutionTarget, Frame, Mask, Stop};
+use crate::inventory::{NodeName, NodeSet};
+use crate::plan::{ServiceTarget, describe_test};
+use crate::syntax::{Arguments, GuardCall};
+use crate::value::Value;
+
+/// The name for `--override` that lets a host go although one of its own services is down.
+pub(crate) const MEMBER_DOWN: &str = "member-down";
+/// The same for a leader whose members cannot all go before it.
+pub(crate) const LEADER_FIRST: &str = "leader-first";
+
+/// After so many refusals beside busy hosts of the same kind, the others of that kind wait for the next look. Otherwise
+/// each look would evaluate a full pool's guard for every waiting host.
+const REFUSALS_PER_KIND: usize = 6;
+
+/// The services with a budget that a host runs, by their places in [`Fleet::roles`].
+pub(super) type Kind = Rc<[usize]>;
+
+/// The hosts of an `on`, and what they run.
+pub(super) struct Fleet {
+    pub roles: Vec<(ServiceTarget, NodeSet)>,
+    pub kinds: BTreeMap<NodeName, Kind>,
+}
+
+/// What the choice depends on besides the cluster.
+#[derive(Clone, Default)]
+pub(super) struct Queue {
+    /// The hosts that may be chosen, the most urgent first.
+    pub candidates: Vec<NodeName>,
+    /// All that have not begun.
+    pub waiting: NodeSet,
+    pub busy: NodeSet,
+    /// Hosts that an earlier attempt has begun. Their own services may be down.
+    pub resumed: NodeSet,
+    /// The kinds of which a host has finished well.
+    pub proven: Vec<Kind>,
+    /// How many more may start.
+    pub room: usize,
+}
+
+/// Why a host is not safe now.
+#[derive(Clone)]
+pub(super) struct Obstacle {
+    pub why: String,
+    /// Its name for `--override`.
+    pub name: Option<String>,
+}
+
+#[derive(Default)]
+pub(super) struct Choice {
+    pub chosen: Vec<NodeName>,
+    pub refused: Vec<(NodeName, Obstacle)>,
+}
+
+impl Fleet {
+    pub fn shares_a_service(&self, one: &NodeName, other: &NodeName) -> bool {
+        self.kinds[one]
+            .iter()
+            .any(|role| self.kinds[other].contains(role))
+    }
+
+    /// The first host of all goes alone, and the first of each kind goes without the others of its kind.
+    fn waits_for_canary(&self, queue: &Queue, node: &NodeName, away: &NodeSet) -> bool {
+        let kind = &self.kinds[node];
+        let is_serial = kind.is_empty() || !queue.proven.contains(kind);
+        (queue.proven.is_empty() && !away.is_empty())
+            || (is_serial && away.iter().any(|it| self.kinds[it] == *kind))
+    }
+}
+
+impl Executor<'_> {
+    pub(super) fn fleet_of(&self, nodes: &NodeSet) -> Fleet {
+        let services = self.plan.program.all_services().into_iter();
+        let roles = services.filter(|it| it.budget.is_some());
+        let roles: Vec<_> = roles
+            .map(|it| (ServiceTarget::of(it.clone(), &[]), self.group_of(it)))
+            .collect();
+        let kind_of = |node: &NodeName| {
+            (0..roles.len())
+                .filter(|at| roles[*at].1.contains(node))
+                .collect()
+        };
+        let kinds = nodes.iter().map(|node| (node.clone(), kind_of(node))).collect();
+        Fleet { roles, kinds }
+    }
+
+    /// Takes one candidate after another, and counts each that it chooses as away for the rest.
+    pub(super) fn choose(
+        &self,
+        evaluator: &Context<'_>,
+        fleet: &Fleet,
+        queue: &Queue,
+    ) -> Result<Choice, Stop> {
+        let mut needs = Needs::default();
+        let leaders = self.find_leaders(evaluator, fleet, queue, &mut needs);
+        let leads = |node: &NodeName| leaders.iter().filter(|it| it.as_ref() == Some(node)).count();
+        let mut candidates: Vec<&NodeName> = queue.candidates.iter().collect();
+        candidates.sort_by_cached_key(|node| (!queue.resumed.contains(node), leads(node)));
+        let (mut choice, mut away) = (Choice::default(), queue.busy.clone());
+        let mut refusals: BTreeMap<&Kind, usize> = BTreeMap::new();
+        let mut view = None;
+        for node in candidates {
+            let kind = &fleet.kinds[node];
+            let has_busy_peers = away.iter().any(|other| fleet.shares_a_service(node, other));
+            let waits_for_resumed =
+                !queue.resumed.contains(node) && away.iter().any(|it| queue.resumed.contains(it));
+            if choice.chosen.len() >= queue.room
+                || waits_for_resumed
+                || fleet.waits_for_canary(queue, node, &away)
+                || (has_busy_peers && refusals.get(kind).is_some_and(|it| *it >= REFUSALS_PER_KIND))
+                || (has_busy_peers && !self.fits_budgets(fleet, node, &away))
+            {
+                continue;
+            }
+            let (masks, measured) = &*view.get_or_insert_with(|| {
+                let masks = [evaluator.masks, &self.masks_of(fleet, &away)].concat();
+                (masks, evaluator.measured.apart())
+            });
+            let candidate = Candidate {
+                executor: self,
+                evaluator: &Context {
+                    masks,
+                    measured,
+                    ..*evaluator
+                },
+                fleet,
+                queue,
+                leaders: &leaders,
+                away: &away,
+                node,
+                has_busy_peers,
+            };
+            let obstacle = match candidate.find_obstacle() {
+                Err(Stop::Fail(error)) => Some(Obstacle {
+                    why: error.to_string(),
+                    name: None,
+                }),
+                // Until its probes are answered it counts as chosen, so that few hosts are probed in vain.
+                found => needs.take(found).flatten(),
+            };
+            match obstacle {
+                Some(obstacle) => {
+                    *refusals.entry(kind).or_default() += 1;
+                    choice.refused.push((node.clone(), obstacle));
+                }
+                None => {
+                    choice.chosen.push(node.clone());
+                    away.insert(node.clone());
+                    view = None;
+                }
+            }
+        }
+        needs.end(choice)
+    }
+
+    /// The leader of each role's system, where that matters and is known.
+    fn find_leaders(
+        &self,
+        evaluator: &Context<'_>,
+        fleet: &Fleet,
+        queue: &Queue,
+        needs: &mut Needs,
+    ) -> Vec<Option<NodeName>> {
+        let leaders = fleet.roles.iter().map(|(role, group)| {
+            let fact = self.plan.program.leader_fact(&role.service.module);
+            let fact = fact.filter(|_| queue.waiting.iter().any(|node| group.contains(node)))?;
+            match needs.take(value_of(evaluator, &format!("{}.{}", fact.module, fact.name)))? {
+                Value::Node(node) if group.contains(&node) => Some(node),
+                _ => None,
+            }
+        });
+        leaders.collect()
+    }
+
+    /// Whether the hosts at work leave room for this one. That needs no probe.
+    fn fits_budgets(&self, fleet: &Fleet, node: &NodeName, away: &NodeSet) -> bool {
+        fleet.kinds[node].iter().all(|at| {
+            let (role, group) = &fleet.roles[*at];
+            let counted = Counted {
+                members: group.clone(),
+                down: away.clone(),
+                ..Counted::default()
+            };
+            let mut budget = role.service.budget.iter();
+            !away.iter().any(|it| group.contains(it))
+                || budget.all(|it| self.loss(&it.node, role, &counted, Some(node)).is_allowed())
+        })
+    }
+
+    /// A host at work may go down at any moment, whatever the cluster shows of it now.
+    fn masks_of(&self, fleet: &Fleet, away: &NodeSet) -> Vec<Mask> {
+        let mut masks = Vec::new();
+        for (role, group) in &fleet.roles {
+            let Some(fact) = self.members_fact(role).map(Rc::<str>::from) else {
+                continue;
+            };
+            let members = away.iter().filter(|node| group.contains(node));
+            masks.extend(members.map(|node| Mask {
+                fact: fact.clone(),
+                node: node.clone(),
+            }));
+        }
+        masks
+    }
+}
+
+/// One host that could go next.
+struct Candidate<'a, 'w> {
+    executor: &'a Executor<'w>,
+    evaluator: &'a Context<'a>,
+    fleet: &'a Fleet,
+    queue: &'a Queue,
+    leaders: &'a [Option<NodeName>],
+    away: &'a NodeSet,
+    node: &'a NodeName,
+    has_busy_peers: bool,
+}
+
+impl Candidate<'_, '_> {
+    /// An override lets a host go past a refusal, but never beside one of its peers.
+    fn is_waived(&self, name: &str) -> bool {
+        let mut overrides = self.executor.options.overrides.iter();
+        !self.has_busy_peers
+            && overrides.any(|it| it.name == name && it.node.as_ref().is_none_or(|only| only == self.node))
+    }
+
+    fn obstacle(&self, name: String, why: String) -> Option<Obstacle> {
+        (!self.is_waived(&name)).then_some(Obstacle {
+            why,
+            name: Some(name),
+        })
+    }
+
+    fn find_obstacle(&self) -> Result<Option<Obstacle>, Stop> {
+        let kind = &self.fleet.kinds[self.node];
+        for check in [Self::check_budget, Self::check_order, Self::check_guards] {
+            for at in kind.iter() {
+                if let Some(obstacle) = check(self, *at)? {
+                    return Ok(Some(obstacle));
+                }
+            }
+        }
+        let program = self.evaluator.program;
+        let frame = Frame::fresh(&program.module, ExecutionTarget::Node(self.node.clone()));
+        for guard in program.leaving_guards() {
+            let name = format!("{}.{}", guard.module, guard.name);
+            let call = GuardCall {
+                name: Spanned::new(name.clone(), Span::default()),
+                arguments: Arguments::default(),
+            };
+            let verdict = self.evaluator.guard(&frame, &call)?;
+            if !verdict.holds() && !self.is_waived(&guard.name) {
+                return Ok(self.obstacle(guard.name.clone(), refusal(&name, &verdict)));
+            }
+        }
+        Ok(None)
+    }
+
+    fn check_budget(&self, at: usize) -> Result<Option<Obstacle>, Stop> {
+        let ((role, group), node) = (&self.fleet.roles[at], self.node);
+        let (service, executor) = (&role.service, self.executor);
+        let Some(budget) = &service.budget else {
+            return Ok(None);
+        };
+        let frame = Frame::fresh(&service.module, ExecutionTarget::Nowhere);
+        let mut counted = match &service.members {
+            Some(members) => count_members(self.evaluator, &frame, members, group.clone())?,
+            None => Counted {
+                members: group.clone(),
+                ..Counted::default()
+            },
+        };
+        counted.down.insert_all(&self.away.intersection(group));
+        let loss = executor.loss(&budget.node, role, &counted, Some(node));
+        if !loss.is_allowed() {
+            let why = executor.budget_message(&budget.node, node, role, &loss, &counted);
+            return Ok(self.obstacle(format!("may-lose:{}", service.name), why));
+        }
+        // Somebody may have stopped it on purpose, and a reboot or a package would start it.
+        let is_down = counted.down.contains(node)
+            && !self.queue.resumed.contains(node)
+            && !self.evaluator.program.is_pool_membership(service);
+        let why = format!("its own {} is down", service.name);
+        Ok(self.obstacle(MEMBER_DOWN.to_owned(), why).filter(|_| is_down))
+    }
+
+    /// Where a system cares about the order of versions, its leader waits for the other members.
+    fn check_order(&self, at: usize) -> Result<Option<Obstacle>, Stop> {
+        let is_strict = |at: usize| {
+            self.executor
+                .plan
+                .cares_about_order(&self.fleet.roles[at].0.service.module)
+        };
+        let leads = |at: usize, node: &NodeName| self.leaders[at].as_ref() == Some(node) && is_strict(at);
+        if !leads(at, self.node) || self.queue.resumed.contains(self.node) {
+            return Ok(None);
+        }
+        let (role, group) = &self.fleet.roles[at];
+        // Two leaders must not wait for each other.
+        let waiting = self.queue.waiting.iter();
+        let others = waiting.filter(|other| !(0..self.leaders.len()).any(|at| leads(at, other)));
+        let others: NodeSet = others
+            .chain(self.away.iter())
+            .filter(|it| group.contains(it))
+            .cloned()
+            .collect();
+        let why = format!("it leads {}, so it comes after {others}", role.service.module);
+        Ok(self
+            .obstacle(LEADER_FIRST.to_owned(), why)
+            .filter(|_| !others.is_empty()))
+    }
+
+    fn check_guards(&self, at: usize) -> Result<Option<Obstacle>, Stop> {
+        let (role, evaluator) = (&self.fleet.roles[at].0, self.evaluator);
+        let hands_over = evaluator
+            .program
+            .service_verb(&role.service, ON_HAND_OVER)
+            .is_some();
+        // The guards of a leader hold only after its hand-over, which needs a healthy system.
+        if hands_over && self.leaders[at].as_ref() == Some(self.node) {
+            let name = format!("{}.healthy", role.service.module);
+            let verdict = verdict_of(evaluator, &name)?.filter(|it| !it.holds());
+            return Ok(verdict.and_then(|it| self.obstacle("healthy".to_owned(), refusal(&name, &it))));
+        }
+        let found = find_refusing_guard(evaluator, role, self.node.clone(), &|test| {
+            self.is_waived(&name_of(test))
+        })?;
+        Ok(found.and_then(|(test, verdict)| {
+            self.obstacle(name_of(test), refusal(&describe_test(test), &verdict))
+        }))
+    }
+}

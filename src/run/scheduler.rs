@@ -1,0 +1,455 @@
+//! `on NODES as budgets allow`: starts whichever hosts are safe, and looks again whenever one finishes.
+//!
+//! A resume does not replay these looks. It takes the hosts of the journal in their order, and then measures anew.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use futures_util::future::{LocalBoxFuture, join_all};
+use futures_util::stream::{FuturesUnordered, StreamExt};
+
+use super::admission::{Choice, Fleet, Obstacle, Queue};
+use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
+use super::executor::Executor;
+use super::fan_out::{Options, Tally, interrupted};
+use super::node_order::NodeOrder;
+use crate::evaluate::gather;
+use crate::inventory::{NodeName, NodeSet};
+use crate::journal::{EventKind, HostTurn, RunFailure, RunFailureKind, StepResult};
+use crate::plan::OnStep;
+use crate::transport::StepPath;
+use crate::value::{Value, write_duration};
+
+/// How long hosts wait for a system to recover from the work on one of its members.
+const PATIENCE: Duration = Duration::from_secs(10 * 60);
+/// The pause between two looks at refused hosts while nothing else happens, and while other hosts are at work.
+const LOOK_WHEN_IDLE: Duration = Duration::from_secs(5);
+const LOOK_WHEN_BUSY: Duration = Duration::from_secs(30);
+
+enum Happening {
+    Finished(NodeName, Box<(StepResult, StepOutcome)>),
+    /// A choice, and those of the chosen hosts that do not answer.
+    Looked(Result<(Choice, NodeSet), Interrupt>),
+    /// The journal is replayed, so the cluster can be measured.
+    Live,
+    Tick,
+}
+
+struct Scheduler<'a, 'w> {
+    executor: &'a Executor<'w>,
+    context: &'a ExecutionContext,
+    on: &'a OnStep,
+    options: &'a Options,
+    fleet: &'a Fleet,
+    tally: &'a mut Tally,
+    events: FuturesUnordered<LocalBoxFuture<'a, Happening>>,
+    queue: Queue,
+    /// The hosts that the journal has, in its order, and where those that have started end there.
+    turns: VecDeque<HostTurn>,
+    ends: BTreeMap<NodeName, usize>,
+    /// Why each host was refused, and the number of the look that did so.
+    obstacles: BTreeMap<NodeName, (Obstacle, usize)>,
+    /// Hosts that did not answer. They are tried again after the next pause.
+    silent: NodeSet,
+    /// When a member of each role has finished last.
+    finished_at: Vec<Option<Duration>>,
+    looks: usize,
+    is_looking: bool,
+    is_ticking: bool,
+    /// Whether something has happened since the last look began.
+    is_stale: bool,
+    has_told_wait: bool,
+}
+
+impl Executor<'_> {
+    pub(super) async fn as_budgets_allow(
+        &self,
+        context: &ExecutionContext,
+        on: &OnStep,
+        nodes: &NodeSet,
+        options: &Options,
+        tally: &mut Tally,
+    ) {
+        let fleet = self.fleet_of(nodes);
+        let mut context = context.clone();
+        context.is_concurrent |= nodes.len() > 1;
+        let has_begun = |node: &&NodeName| {
+            let body = context.path.on(node.as_str());
+            self.past
+                .iter()
+                .any(|past| past.aftermath.begun.contains(&body) && !past.is_over(&body))
+        };
+        let turns = self.past.iter().flat_map(|past| past.turns(&context.path));
+        // Outside a replay, a host that is not finished must be safe again before it continues.
+        let turns =
+            turns.filter(|it| nodes.contains(&it.node) && (it.ended.is_some() || self.is_replaying()));
+        let mut scheduler = Scheduler {
+            executor: self,
+            context: &context,
+            on,
+            options,
+            fleet: &fleet,
+            tally,
+            events: FuturesUnordered::new(),
+            queue: Queue {
+                waiting: nodes.clone(),
+                resumed: nodes.iter().filter(has_begun).cloned().collect(),
+                ..Queue::default()
+            },
+            turns: turns.collect(),
+            ends: BTreeMap::new(),
+            obstacles: BTreeMap::new(),
+            silent: NodeSet::default(),
+            finished_at: vec![None; fleet.roles.len()],
+            looks: 0,
+            is_looking: false,
+            is_ticking: false,
+            is_stale: true,
+            has_told_wait: false,
+        };
+        scheduler.run().await;
+        scheduler.show_finished();
+    }
+
+    /// Measures which hosts may start. The path is one that a resume does not replay.
+    async fn look(
+        &self,
+        (context, on): (&ExecutionContext, &OnStep),
+        fleet: &Fleet,
+        mut queue: Queue,
+        (skipped, done): (NodeSet, NodeSet),
+    ) -> Result<(Choice, NodeSet), Interrupt> {
+        let mut there = context.catching();
+        (there.path, there.is_kept) = (context.path.comparing(), false);
+        let left = queue.waiting.union(&queue.busy);
+        let last = self
+            .deferred_nodes(&there, &mut NodeOrder::new(on, skipped), &left, &done)
+            .await?;
+        queue.candidates.retain(|node| !last.contains(node));
+        let choose = self.measured(&there, |evaluator, _| self.choose(evaluator, fleet, &queue));
+        let mut choice = choose.await?;
+        let answers = join_all(choice.chosen.iter().map(|node| self.answers(&there, node))).await;
+        let silent = choice.chosen.iter().zip(answers).filter(|(_, answers)| !answers);
+        let silent: NodeSet = silent.map(|(node, _)| node.clone()).collect();
+        choice.chosen.retain(|node| !silent.contains(node));
+        Ok((choice, silent))
+    }
+}
+
+impl Scheduler<'_, '_> {
+    async fn run(&mut self) {
+        loop {
+            self.start_journaled();
+            let is_idle = self.queue.busy.is_empty() && !self.is_looking;
+            if self.is_open().await {
+                if !self.plan_next_look(is_idle) {
+                    return self.give_up();
+                }
+            } else if self.queue.busy.is_empty() {
+                return;
+            }
+            match self.executor.passing_time(self.events.next()).await {
+                Some(happening) => self.take(happening),
+                None => return,
+            }
+        }
+    }
+
+    /// Whether further hosts may start.
+    async fn is_open(&mut self) -> bool {
+        let (executor, context) = (self.executor, self.context);
+        let next = self
+            .queue
+            .waiting
+            .iter()
+            .min_by_key(|it| !self.queue.resumed.contains(it));
+        let Some(next) = next.filter(|_| self.turns.is_empty() && !self.tally.is_closed(self.options)) else {
+            return false;
+        };
+        if executor.is_stopping(context) {
+            self.tally.failures.push(interrupted(context));
+            return false;
+        }
+        match executor.reason_to_park(context, next) {
+            Some(_) if !self.queue.busy.is_empty() => false,
+            Some(reason) if executor.may_park() => {
+                self.tally
+                    .failures
+                    .push(executor.park(context, next, &reason).await);
+                false
+            }
+            _ => true,
+        }
+    }
+
+    /// Two hosts overlap in a replay only if they did in the run.
+    fn start_journaled(&mut self) {
+        while let Some(turn) = self.turns.front() {
+            let has_ended_before = |node| self.ends.get(node).is_some_and(|end| *end < turn.began);
+            if self.queue.busy.iter().any(has_ended_before) {
+                return;
+            }
+            let node = turn.node.clone();
+            self.ends.extend(turn.ended.map(|end| (node.clone(), end)));
+            self.turns.pop_front();
+            self.start(node);
+        }
+        let waiting = self.queue.waiting.iter();
+        let left_out = waiting.filter(|node| self.executor.is_left_out_host(node));
+        for node in Vec::from_iter(left_out.cloned()) {
+            self.start(node);
+        }
+    }
+
+    fn start(&mut self, node: NodeName) {
+        let (executor, context, on) = (self.executor, self.context, self.on);
+        executor.count_start(context, &node);
+        self.queue.waiting.remove(&node);
+        self.queue.busy.insert(node.clone());
+        self.tally.begun.insert(node.clone());
+        self.has_told_wait = false;
+        let work = async move {
+            let ended = executor.on_node(context, on, node.clone()).await;
+            Happening::Finished(node, Box::new(ended))
+        };
+        self.events.push(work.boxed_local());
+    }
+
+    /// Starts a look or a pause; `false` if neither can help the hosts that are left.
+    fn plan_next_look(&mut self, is_idle: bool) -> bool {
+        let (executor, context) = (self.executor, self.context);
+        if self.is_looking {
+            return true;
+        }
+        if let Some(replay) = executor.replay.filter(|it| !it.is_live()) {
+            // The run went on without these hosts, as after a `try`.
+            if is_idle && replay.has_changes_left(&StepPath::default()) {
+                return false;
+            }
+            if self.events.len() == self.queue.busy.len() {
+                let live = replay.go_live(&context.path).map(|()| Happening::Live);
+                self.events.push(live.boxed_local());
+            }
+            return true;
+        }
+        if self.is_stale {
+            self.begin_look();
+        } else if is_idle && !self.is_patient() {
+            return false;
+        } else if !self.is_ticking
+            && self
+                .queue
+                .waiting
+                .iter()
+                .any(|it| self.obstacles.contains_key(it))
+        {
+            self.is_ticking = true;
+            let pause = if is_idle { LOOK_WHEN_IDLE } else { LOOK_WHEN_BUSY };
+            self.events.push(
+                executor
+                    .io
+                    .clock
+                    .sleep(pause)
+                    .map(|()| Happening::Tick)
+                    .boxed_local(),
+            );
+        }
+        true
+    }
+
+    fn begin_look(&mut self) {
+        let (executor, fleet, place) = (self.executor, self.fleet, (self.context, self.on));
+        let width = match executor.is_dry_run() {
+            true => 1,
+            false => self.options.width.unwrap_or_else(|| executor.fan_out()),
+        };
+        let queue = Queue {
+            candidates: self.by_urgency(),
+            room: width.saturating_sub(self.queue.busy.len()),
+            ..self.queue.clone()
+        };
+        self.is_stale = false;
+        if queue.room > 0 {
+            (self.is_looking, self.looks) = (true, self.looks + 1);
+            let order = (self.options.skipped.clone(), self.tally.done.clone());
+            let look = executor.look(place, fleet, queue, order);
+            self.events.push(look.map(Happening::Looked).boxed_local());
+        }
+    }
+
+    /// The system with the most rounds left decides when the night ends, so its hosts come first. Among equals, a
+    /// host that was refused lets the others try.
+    fn by_urgency(&self) -> Vec<NodeName> {
+        let rounds = self.fleet.roles.iter().map(|(role, group)| {
+            let at_once = role
+                .service
+                .budget
+                .as_ref()
+                .map_or(1, |it| it.node.of(group.len()));
+            self.queue
+                .waiting
+                .intersection(group)
+                .len()
+                .div_ceil(at_once.max(1))
+        });
+        let rounds: Vec<usize> = rounds.collect();
+        let mut nodes = Vec::from_iter(self.queue.waiting.difference(&self.silent).iter().cloned());
+        nodes.sort_by_cached_key(|node| {
+            let mut own = Vec::from_iter(self.fleet.kinds[node].iter().map(|at| rounds[*at]));
+            own.sort_by(|one, other| other.cmp(one));
+            (
+                std::cmp::Reverse(own),
+                self.obstacles.get(node).map(|(_, look)| *look),
+            )
+        });
+        nodes
+    }
+
+    /// Whether a waiting host may still be refused only because a peer has just come back.
+    fn is_patient(&mut self) -> bool {
+        let (executor, now) = (self.executor, self.executor.now());
+        let is_recovering = |at: &usize| self.finished_at[*at].is_some_and(|then| now < then + PATIENCE);
+        let mut waiting = self.queue.waiting.iter().filter(|it| !self.silent.contains(it));
+        let hoping = waiting.find(|node| self.fleet.kinds[*node].iter().any(is_recovering));
+        let has_time = self.context.deadline.is_none_or(|end| now < end);
+        let Some(node) = hoping.filter(|_| has_time && !executor.is_dry_run()) else {
+            return false;
+        };
+        if let (false, Some((obstacle, _))) = (self.has_told_wait, self.obstacles.get(node)) {
+            self.has_told_wait = true;
+            executor.record(EventKind::Note {
+                place: self.context.place(),
+                text: format!(
+                    "waiting up to {} until {node} is safe: {}",
+                    write_duration(PATIENCE),
+                    obstacle.why
+                ),
+            });
+        }
+        true
+    }
+
+    fn take(&mut self, happening: Happening) {
+        match happening {
+            Happening::Finished(node, ended) => {
+                let (kind, (result, outcome)) = (&self.fleet.kinds[&node], *ended);
+                if result == StepResult::Done {
+                    kind.iter()
+                        .for_each(|at| self.finished_at[*at] = Some(self.executor.now()));
+                    if !self.queue.proven.contains(kind) {
+                        self.queue.proven.push(kind.clone());
+                    }
+                }
+                self.queue.busy.remove(&node);
+                self.tally.add(node, result, outcome);
+                self.is_stale = true;
+            }
+            Happening::Looked(Ok((choice, silent))) => self.take_choice(choice, &silent),
+            Happening::Looked(Err(interrupt)) => {
+                (self.is_looking, self.tally.has_common_failure) = (false, true);
+                if let Interrupt::RunFailure(failure) = interrupt {
+                    self.tally.failures.push(*failure);
+                }
+            }
+            Happening::Live => {}
+            Happening::Tick => {
+                (self.is_ticking, self.is_stale, self.silent) = (false, true, NodeSet::default())
+            }
+        }
+    }
+
+    fn take_choice(&mut self, choice: Choice, silent: &NodeSet) {
+        let (executor, context) = (self.executor, self.context);
+        self.is_looking = false;
+        let no_answer = Obstacle {
+            why: "it does not answer".to_owned(),
+            name: None,
+        };
+        let refused = silent.iter().map(|node| (node.clone(), no_answer.clone()));
+        for (node, obstacle) in refused.chain(choice.refused) {
+            self.obstacles.insert(node, (obstacle, self.looks));
+        }
+        // They have taken the room of others.
+        self.is_stale |= !silent.is_empty();
+        self.silent.insert_all(silent);
+        for node in choice.chosen {
+            // A host may have failed, or the time run out, during the look.
+            let parks = executor.reason_to_park(context, &node).is_some()
+                && (executor.may_park() || !self.queue.busy.is_empty());
+            if parks || self.tally.is_closed(self.options) || executor.is_stopping(context) {
+                return;
+            }
+            self.start(node);
+        }
+    }
+
+    /// Reports the hosts that never became safe.
+    fn give_up(&mut self) {
+        let (mut reasons, mut names) = (Vec::<(String, NodeSet)>::new(), Vec::new());
+        for node in self.queue.waiting.iter() {
+            let obstacle = self.obstacles.get(node).map(|(it, _)| it);
+            let why = obstacle.map_or("it comes after the other hosts", |it| &it.why);
+            match reasons.iter_mut().find(|(known, _)| known == why) {
+                Some((_, nodes)) => nodes.insert(node.clone()),
+                None => reasons.push((why.to_owned(), NodeSet::from_iter([node.clone()]))),
+            }
+            names.extend(
+                obstacle
+                    .and_then(|it| it.name.clone())
+                    .filter(|it| !names.contains(it)),
+            );
+        }
+        let lines: Vec<String> = reasons
+            .iter()
+            .map(|(why, nodes)| format!("{nodes}: {why}"))
+            .collect();
+        let overrides = match names.is_empty() {
+            true => String::new(),
+            false => format!(
+                "; to accept a risk, give --override NAME=\"why\" with {}",
+                names.join(" or ")
+            ),
+        };
+        let failure = RunFailure {
+            kind: match self.queue.waiting.is_within(&self.silent) {
+                true => RunFailureKind::Unreachable,
+                false => RunFailureKind::Refused,
+            },
+            message: format!(
+                "it was never safe to take {} down:\n{}",
+                self.queue.waiting,
+                lines.join("\n")
+            ),
+            help: Some(format!("fix the cause and resume the run{overrides}")),
+            at: self.context.span,
+            node: None,
+        };
+        // One message names them all, but `tolerating` counts hosts.
+        self.tally.has_common_failure |=
+            self.tally.failures.len() + self.queue.waiting.len() > self.options.tolerating;
+        self.tally.failures.push(failure);
+    }
+
+    /// A failed `on` has no value, so the script cannot show what the finished hosts have given.
+    fn show_finished(&mut self) {
+        let mut rows = self.tally.values.clone();
+        rows.retain(|(_, value)| matches!(value, Value::Row(_)));
+        let has_parked = self
+            .tally
+            .failures
+            .iter()
+            .any(|it| it.kind == RunFailureKind::Parked);
+        if !rows.is_empty()
+            && (has_parked || self.tally.is_closed(self.options))
+            && !self.executor.is_dry_run()
+        {
+            rows.sort_by(|one, other| one.0.cmp(&other.0));
+            self.executor.record(EventKind::Shown {
+                place: self.context.place(),
+                what: "finished hosts".to_owned(),
+                value: gather(rows).to_string(),
+            });
+        }
+    }
+}
