@@ -417,7 +417,7 @@ impl Checker<'_, '_> {
         };
         match kind {
             Type::Any => Type::Any,
-            Type::Row(columns) => match columns.iter().find(|column| column.name == field.node) {
+            Type::Row(columns) => match Column::find(&columns, &field.node) {
                 Some(column) => column.kind.clone(),
                 None => {
                     let names = || columns.iter().map(|column| column.name.as_str());

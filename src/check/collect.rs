@@ -6,8 +6,8 @@ use super::error::{EffectError, NameError, UseError};
 use super::findings::Findings;
 use super::model::{CommandPattern, ModelDefinition};
 use super::program::{
-    Constant, FactDefinition, GuardDefinition, Membership, Module, ParameterDefinition, ServiceDefinition,
-    VerbDefinition,
+    CLOCK_FACTS, Constant, FactDefinition, GuardDefinition, Membership, Module, ParameterDefinition,
+    ServiceDefinition, VerbDefinition,
 };
 use super::services::{ServiceNotes, collect_service};
 use super::settings::{Settings, is_setting_statement};
@@ -98,9 +98,17 @@ pub(super) fn collect_declarations(
         visibility.clone_from(&declared.visibility);
     }
     declared.constants.hide_new(|_| true);
-    declared
-        .facts
-        .hide_new(|name| inventory.group(name).is_some() || inventory.find(name).is_some());
+    let is_taken = |name: &&str| {
+        inventory.variable_names().any(|known| known == *name)
+            || declared.services.named(name).next().is_some()
+            || modules.iter().chain([main]).any(|module| {
+                declared.group(&module.name, name) != *name || declared.module_needs(&module.name, name)
+            })
+    };
+    let taken: Vec<&str> = CLOCK_FACTS.into_iter().filter(is_taken).collect();
+    declared.facts.hide_new(|name| {
+        inventory.group(name).is_some() || inventory.find(name).is_some() || taken.contains(&name)
+    });
     declared.settings = Settings::collect(modules, &declared, inventory, findings);
     declared.models.sort_by_key(|entry| entry.module != main.name);
     for module in modules.iter().chain([main]) {

@@ -5,7 +5,7 @@ use crate::diagnostic::{Span, Spanned};
 use crate::inventory::OUTSIDE_LIMIT;
 use crate::messages;
 use crate::syntax::{Arguments, Expression};
-use crate::value::Type;
+use crate::value::{Column, Type};
 
 impl Checker<'_, '_> {
     /// Whether `name` is a group, or a fact that may give nodes.
@@ -61,6 +61,14 @@ impl Checker<'_, '_> {
         {
             return item.kind.clone();
         }
+        // Last, so that a column `web` does not capture a group `Web`.
+        for names in self.rows.iter().rev() {
+            if let RowNames::Columns(columns) = names
+                && let Some(column) = Column::find(columns, name)
+            {
+                return column.kind.clone();
+            }
+        }
         if !matches!(declared.facts.find(&self.module, name), Found::Several(_)) {
             self.report_unknown_name(name, at);
         }
@@ -86,7 +94,13 @@ impl Checker<'_, '_> {
             }
         }
         let is_known = || {
-            !matches!(self.declared.facts.find(&self.module, name), Found::Nothing)
+            // Rows whose columns only the run knows may have one called `now` or `age`.
+            let is_fact = match self.declared.facts.find(&self.module, name) {
+                Found::One(index) => !self.declared.facts.entries[index].item.reads_clock(),
+                Found::Several(_) => true,
+                Found::Nothing => false,
+            };
+            is_fact
                 || self
                     .inventory
                     .group(self.declared.group(&self.module, name))

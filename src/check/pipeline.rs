@@ -5,7 +5,7 @@ use super::fit::name_type;
 use crate::diagnostic::Spanned;
 use crate::library::{FilterArguments, ParameterKind, filter_names, find_filter};
 use crate::syntax::{Arguments, Expression, FilterCall, FilterForm, TemplatePart};
-use crate::value::{Type, Value};
+use crate::value::{Column, Type, Value};
 
 impl Checker<'_, '_> {
     /// The type that comes out of `filters`.
@@ -70,7 +70,7 @@ impl Checker<'_, '_> {
         let (Type::Table(columns) | Type::Row(columns)) = kind else {
             return true;
         };
-        if columns.iter().any(|known| known.name == column.node) {
+        if Column::find(columns, &column.node).is_some() {
             return true;
         }
         let names = columns.iter().map(|known| known.name.as_str());

@@ -116,6 +116,16 @@ pub struct FactDefinition {
     pub span: Span,
 }
 
+/// The facts of `base` that read a clock.
+pub(super) const CLOCK_FACTS: [&str; 2] = ["now", "age"];
+
+impl FactDefinition {
+    /// Whether it is `now` or `age` of `base`. Only these are measured on the operator's machine inside `locally`.
+    pub(crate) fn reads_clock(&self) -> bool {
+        self.module == "base" && CLOCK_FACTS.contains(&self.name.as_str())
+    }
+}
+
 /// A guard, checked.
 #[derive(Debug, Clone)]
 pub struct GuardDefinition {
@@ -302,6 +312,12 @@ impl Program {
     /// The fact called `name` as seen from `module`.
     pub fn fact(&self, module: &str, name: &str) -> Option<&Arc<FactDefinition>> {
         look_up(&self.facts, module, name)
+    }
+
+    /// Whether a bare name is a fact. Among rows, `age` without its argument is a column, even a missing one.
+    pub(crate) fn names_fact(&self, module: &str, name: &str, is_among_rows: bool) -> bool {
+        self.fact(module, name)
+            .is_some_and(|fact| !is_among_rows || !fact.reads_clock() || fact.parameters.is_empty())
     }
 
     /// The guard called `name` as seen from `module`.

@@ -180,7 +180,7 @@ impl Context<'_> {
                 return Ok(Value::text(text.as_str()));
             }
         }
-        if self.program.fact(&frame.module, name).is_some() {
+        if self.program.names_fact(&frame.module, name, frame.row.is_some()) {
             return self.fact(frame, name, Vec::new(), at);
         }
         if let Some(nodes) = self
@@ -199,6 +199,10 @@ impl Context<'_> {
             && let Some(item) = frame.scope.get(name)
         {
             return Ok(item.clone());
+        }
+        // Last, so that a column `web` does not capture a group `Web`.
+        if let Some(cell) = frame.row.as_ref().and_then(|row| row.find(name)) {
+            return Ok(cell.clone());
         }
         if frame.subject.is_some() && self.inventory.variable_names().any(|known| known == name) {
             return Ok(Value::unknown(messages::no_node_variable(&"this node", &name)));
@@ -265,7 +269,7 @@ impl Context<'_> {
 
     fn field(&self, value: Value, field: &str, at: Span) -> Result<Value, Stop> {
         match value {
-            Value::Row(row) => row.get(field).cloned().ok_or_else(|| {
+            Value::Row(row) => row.find(field).cloned().ok_or_else(|| {
                 EvaluateError::NoSuchName {
                     kind: "column".into(),
                     name: field.to_owned(),

@@ -25,7 +25,11 @@ impl Context<'_> {
             }
             .into());
         };
-        let node = frame.place.node().map_or("", |node| node.as_str());
+        let node = match &frame.place {
+            ExecutionTarget::Node(node) => node.as_str(),
+            ExecutionTarget::Local if fact.reads_clock() => "@",
+            _ => "",
+        };
         let given = match arguments.is_empty() {
             true => "[]".to_owned(),
             false => format!("{arguments:?}"),
@@ -87,7 +91,7 @@ impl Context<'_> {
         at: Span,
     ) -> Result<Value, Stop> {
         let mut inner = Frame::fresh(&fact.module, frame.place.clone());
-        if matches!(inner.place, ExecutionTarget::Local) {
+        if matches!(inner.place, ExecutionTarget::Local) && !fact.reads_clock() {
             inner.place = ExecutionTarget::Nowhere;
         }
         for (parameter, value) in self.bind_values(&fact.parameters, arguments, at)? {

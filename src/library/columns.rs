@@ -1,3 +1,4 @@
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use super::error::{show_line, show_lines};
@@ -93,15 +94,14 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
     }
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
     let headers = lines.next().unwrap_or_default();
-    let mut names = tell_apart(headers.split_whitespace().map(str::to_lowercase));
+    let names = name_columns(&headers.split_whitespace().collect::<Vec<_>>());
+    let mut columns: Vec<Column> = names.iter().map(|name| Column::new(name, Type::String)).collect();
     let layout = Layout {
         width: names.len(),
         mark,
-        wide: find_wide(&names, arguments.named_text("wide"))?,
+        wide: find_wide(&columns, arguments.named_text("wide"))?,
         last_begins: find_last_of_mixed(headers),
     };
-    let mut columns: Vec<Column> = Vec::with_capacity(names.len() + 1);
-    columns.extend(names.drain(..).map(|name| Column::new(name, Type::String)));
     if let Some(name) = mark_name {
         columns.push(Column::new(name.to_lowercase(), Type::Bool));
     }
@@ -132,10 +132,11 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
 }
 
 /// The place of the wide column; an empty text has no headers, and then no such place either.
-fn find_wide(names: &[String], wide: Option<&str>) -> Result<Option<usize>, FilterError> {
+fn find_wide(columns: &[Column], wide: Option<&str>) -> Result<Option<usize>, FilterError> {
     let Some(wide) = wide else { return Ok(None) };
-    let place = names.iter().position(|name| *name == wide.to_lowercase());
-    if place.is_none() && !names.is_empty() {
+    let place = Column::place(columns, wide);
+    if place.is_none() && !columns.is_empty() {
+        let names: Vec<&str> = columns.iter().map(|column| column.name.as_str()).collect();
         return Err(FilterError::NoColumn {
             filter: NAME,
             column: wide.to_owned(),
@@ -221,8 +222,31 @@ fn take_mark(words: &mut Vec<&str>, mark: &str) -> bool {
     }
 }
 
+/// The names of the columns under these headers.
+pub(super) fn name_columns(headers: &[&str]) -> Vec<String> {
+    let clashes = find_clashes(headers.iter().copied());
+    tell_apart(headers.iter().map(|header| name_column(header, &clashes)))
+}
+
+/// The names that stand in several spellings, in lower case.
+pub(super) fn find_clashes<'n>(names: impl Iterator<Item = &'n str>) -> HashSet<String> {
+    let mut first: HashMap<String, &str> = HashMap::new();
+    let clashing = names.filter(|name| first.entry(name.to_lowercase()).or_insert(name) != name);
+    clashing.map(str::to_lowercase).collect()
+}
+
+/// A header or key in lower case, unless only its letter case tells it from another.
+pub(super) fn name_column(written: &str, clashes: &HashSet<String>) -> String {
+    let lower = written.to_lowercase();
+    if clashes.contains(&lower) {
+        written.to_owned()
+    } else {
+        lower
+    }
+}
+
 /// Gives names that stand twice a number from the second on: `state`, `state-2`.
-pub(super) fn tell_apart(names: impl Iterator<Item = String>) -> Vec<String> {
+fn tell_apart(names: impl Iterator<Item = String>) -> Vec<String> {
     let mut known: Vec<String> = Vec::new();
     for name in names {
         let mut free = name.clone();

@@ -1,6 +1,7 @@
+use std::collections::HashSet;
 use std::sync::Arc;
 
-use super::columns::tell_apart;
+use super::columns::{find_clashes, name_column};
 use super::error::show_lines;
 use super::{Apply, Filter, FilterArguments, FilterError, refuse, refuse_type};
 use crate::value::{Column, Row, Table, Type, Value};
@@ -22,6 +23,7 @@ pub(super) static JSON: Filter = Filter {
     examples: &[
         (r#""{\"Health\": \"up\"}" | json | get health"#, "up"),
         (r#""[{\"id\": 2}, {\"id\": 3}]" | json | get id | sum"#, "5"),
+        (r#""{\"stateStr\": \"up\"}" | json | get stateStr"#, "up"),
         (r#""[1, 2]" | json | max"#, "2"),
     ],
     apply: Apply::Pure(read_json),
@@ -51,28 +53,41 @@ fn convert_json(value: serde_json::Value) -> Value {
         serde_json::Value::String(text) => Value::text(text),
         serde_json::Value::Array(values) => convert_array(values),
         serde_json::Value::Object(fields) => {
-            let names = tell_apart(fields.keys().map(|name| name.to_lowercase()));
-            let cells: Vec<Value> = fields.into_iter().map(|(_, value)| convert_json(value)).collect();
-            let columns = names.into_iter().zip(&cells);
-            Value::Row(Arc::new(Row {
-                columns: Arc::new(
-                    columns
-                        .map(|(name, cell)| Column::new(name, cell.kind()))
-                        .collect(),
-                ),
-                cells,
-            }))
+            let clashes = find_clashes(fields.keys().map(String::as_str));
+            convert_object(fields, &clashes)
         }
     }
 }
 
+fn convert_object(fields: serde_json::Map<String, serde_json::Value>, clashes: &HashSet<String>) -> Value {
+    let (columns, cells) = fields
+        .into_iter()
+        .map(|(key, value)| {
+            let cell = convert_json(value);
+            (Column::new(name_column(&key, clashes), cell.kind()), cell)
+        })
+        .unzip();
+    Value::Row(Arc::new(Row {
+        columns: Arc::new(columns),
+        cells,
+    }))
+}
+
 /// A list; of objects alone, a table with the columns of all of them.
 fn convert_array(values: Vec<serde_json::Value>) -> Value {
-    let are_objects = !values.is_empty() && values.iter().all(serde_json::Value::is_object);
-    let values: Vec<Value> = values.into_iter().map(convert_json).collect();
-    if !are_objects {
-        return Value::list(values);
+    if values.is_empty() || !values.iter().all(serde_json::Value::is_object) {
+        return Value::list(values.into_iter().map(convert_json).collect());
     }
+    // Keys that one object tells apart by their letter case are different columns in all rows.
+    let objects = values.iter().filter_map(serde_json::Value::as_object);
+    let clashes = objects
+        .flat_map(|fields| find_clashes(fields.keys().map(String::as_str)))
+        .collect();
+    let convert = |value| match value {
+        serde_json::Value::Object(fields) => convert_object(fields, &clashes),
+        other => convert_json(other),
+    };
+    let values: Vec<Value> = values.into_iter().map(convert).collect();
     let mut columns: Vec<Column> = Vec::new();
     for value in &values {
         let Value::Row(row) = value else { continue };

@@ -7,6 +7,7 @@
 
 mod columns;
 mod contents;
+mod csv;
 mod daemon;
 mod error;
 mod json;
@@ -20,6 +21,7 @@ mod stdlib;
 mod table;
 mod template;
 mod text;
+mod time;
 mod unit;
 
 use crate::value::{Type, Value};
@@ -144,12 +146,15 @@ impl FilterArguments {
 /// Every filter, in the order of the reference.
 pub static FILTERS: &[&Filter] = &[
     &text::LINES,
+    &text::SPLIT,
     &text::TRIM,
     &text::SECTION,
     &columns::COLUMNS,
+    &csv::CSV,
     &template::MATCH,
     &text::PAIRS,
     &json::JSON,
+    &time::TIMESTAMP,
     &table::WHERE,
     &table::GET,
     &table::EACH,

@@ -115,12 +115,21 @@ fn get_column(value: Value, arguments: &FilterArguments) -> Result<Value, Filter
 /// The same, with `absent` for each row that has no such key. A cell that is there stays as it is, known or not.
 fn get_or(value: Value, name: &str, absent: &Value) -> Result<Value, FilterError> {
     let cell_of = |row: &Row| {
-        let place = row.columns.iter().position(|column| column.name == name);
+        let place = Column::place(&row.columns, name);
         match place.filter(|place| !row.columns[*place].is_absent) {
             Some(place) => cell_at(row, place),
             None => absent.clone(),
         }
     };
+    let columns = match &value {
+        Value::Table(table) => &table.columns[..],
+        Value::Row(row) => &row.columns[..],
+        _ => &[],
+    };
+    // A key that is there in several spellings is not absent.
+    if Column::spellings(columns, name).len() > 1 {
+        column_place("get", columns, name)?;
+    }
     match value {
         Value::Table(table) => Ok(match &table.or_more {
             Some(why) => Value::Unknown(why.clone()),
@@ -184,14 +193,11 @@ pub(super) fn column_place(
     columns: &[Column],
     name: &str,
 ) -> Result<usize, FilterError> {
-    columns
-        .iter()
-        .position(|column| column.name == name)
-        .ok_or_else(|| FilterError::NoColumn {
-            filter,
-            column: name.to_owned(),
-            help: suggest_column(columns, name),
-        })
+    Column::place(columns, name).ok_or_else(|| FilterError::NoColumn {
+        filter,
+        column: name.to_owned(),
+        help: suggest_column(columns, name),
+    })
 }
 
 /// The one column that is not the node's, when there is just one: what each node gave.
@@ -205,7 +211,7 @@ pub(super) fn sole_column(columns: &[Column]) -> Option<&Column> {
 
 /// The type of the column called `name`.
 pub(super) fn column_type(columns: &[Column], name: &str) -> Result<Type, String> {
-    match columns.iter().find(|column| column.name == name) {
+    match Column::find(columns, name) {
         Some(column) => Ok(column.kind.clone()),
         None => Err(format!(
             "finds no column `{name}`; {}",

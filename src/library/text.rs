@@ -30,6 +30,46 @@ pub(super) static LINES: Filter = Filter {
     shell: AWK,
 };
 
+pub(super) static SPLIT: Filter = Filter {
+    name: "split",
+    says: "Cuts a text at each separator into a list; empty items are kept.",
+    parameters: &[FilterParameter {
+        name: "separator",
+        kind: ParameterKind::Value(Type::String),
+        required: true,
+        positional: true,
+    }],
+    gives: |given, arguments| match given {
+        _ if arguments.text(0) == Some("") => Err(messages::empty_separator().to_owned()),
+        Type::String => Ok(Type::List(Box::new(Type::String))),
+        other => refuse_type("text", other),
+    },
+    examples: &[
+        (r#""10.0.0.1" | split "." | last"#, "1"),
+        (r#""a, b, , c, " | split ", " | join "/""#, "a/b//c/"),
+        (r#""" | split "," | count"#, "0"),
+    ],
+    apply: Apply::Pure(split),
+    shell: AWK,
+};
+
+fn split(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError> {
+    let Value::Text(text) = value else {
+        return refuse("split", "text", value);
+    };
+    if let Some(unknown) = arguments.unknown() {
+        return Ok(unknown);
+    }
+    match arguments.text(0).unwrap_or_default() {
+        "" => Err(FilterError::BadArgument {
+            filter: "split",
+            why: messages::empty_separator().to_owned(),
+        }),
+        _ if text.is_empty() => Ok(Value::list(Vec::new())),
+        separator => Ok(Value::list(text.split(separator).map(Value::text).collect())),
+    }
+}
+
 pub(super) static TRIM: Filter = Filter {
     name: "trim",
     says: "Drops the blanks around each line of a text, and blank lines before and after it.",

@@ -10,6 +10,7 @@ messages! {
     table_list_or_nodes() = "a table, a list or nodes";
     list_or_column() = "a list, or a table and a column of it";
     text_or_texts() = "text or a list of texts";
+    text_or_number() = "text or a whole number";
     ordered_values() = "values of one kind that have an order";
     numbers_of_one_kind() = "numbers, durations, sizes or percentages of one kind";
     finds(filter, what) = "`{filter}` finds {what}";
@@ -34,6 +35,11 @@ messages! {
     ask_whether_line_matches(pattern) =
         "ask first whether it is there: if $text matches /{pattern}/ < … > else < \"\" >";
     missing_separator() = "needs a separator, such as pairs \":\"";
+    empty_separator() = "needs a separator that is not empty, such as split \",\"";
+    bad_csv_separator() = "takes one punctuation mark, blank or tab as its separator, such as separator=\";\"";
+    unclosed_quote() = "finds a quote that is never closed";
+    uneven_csv_row(number, cells, headers) = "row {number} of the CSV has {cells} cells under {headers} headers";
+    not_timestamp(text) = "`{text}` is not a time with a zone, such as 2024-05-01T12:00:00Z, or seconds since 1970";
     nothing_like(template) = "nothing like `{template}`";
     no_line_with(separator) = "no line with `{separator}`";
     part_of_longer(text) = "`{text}` is a part of something longer in the text";

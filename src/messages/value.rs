@@ -15,6 +15,7 @@ messages! {
     node_set_example() = "a set of nodes such as node[1-3]";
     nodes_of_inventory() = "a set of nodes of the inventory";
     column_not_in_output(column, header) = "there is no column `{column}` in the output, which has {header}";
+    columns_differ_in_case(column) = "several columns are called `{column}`, in different letter case";
     empty_cell(column) = "the cell under `{column}` is empty";
     unknown_cell(why) = "?: {why}";
     perhaps_more_rows() = "(and perhaps more: some rows could not be read)";

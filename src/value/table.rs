@@ -19,6 +19,47 @@ impl Row {
         let index = self.columns.iter().position(|known| known.name == column)?;
         self.cells.get(index)
     }
+
+    /// The cell that a script means by `column`, in whatever letter case.
+    pub(crate) fn find(&self, column: &str) -> Option<&Value> {
+        self.cells.get(Column::place(&self.columns, column)?)
+    }
+}
+
+impl Column {
+    /// The place of the column that a script means by `name`: the one spelled so, else the only one that differs
+    /// in letter case.
+    pub(crate) fn place(columns: &[Column], name: &str) -> Option<usize> {
+        if let Some(place) = columns.iter().position(|column| column.name == name) {
+            return Some(place);
+        }
+        match Column::spellings(columns, name)[..] {
+            [place] => Some(place),
+            // Earlier releases called the second of `Id` and `id` `id-2`.
+            [] => {
+                let (stem, number) = name.rsplit_once('-')?;
+                let number = number.parse::<usize>().ok().filter(|number| *number > 1)?;
+                Column::spellings(columns, stem).get(number - 1).copied()
+            }
+            _ => None,
+        }
+    }
+
+    /// The column at [`Column::place`].
+    pub(crate) fn find<'c>(columns: &'c [Column], name: &str) -> Option<&'c Column> {
+        columns.get(Column::place(columns, name)?)
+    }
+
+    /// The places of all columns called `name` in any letter case.
+    pub(crate) fn spellings(columns: &[Column], name: &str) -> Vec<usize> {
+        let is_same = |known: &str| match name.is_ascii() {
+            true => known.eq_ignore_ascii_case(name),
+            false => known.to_lowercase() == name.to_lowercase(),
+        };
+        (0..columns.len())
+            .filter(|place| is_same(&columns[*place].name))
+            .collect()
+    }
 }
 
 /// Rows under declared columns.
@@ -54,20 +95,25 @@ impl Table {
     /// cell that is empty or does not convert. Cells that already are of the type pass.
     /// `find_node` looks a node up by name, alias or address.
     pub fn convert(self, columns: &[Column], find_node: &dyn Fn(&str) -> Option<NodeName>) -> Table {
-        let places: Vec<Option<usize>> = columns
-            .iter()
-            .map(|wanted| self.columns.iter().position(|column| column.name == wanted.name))
-            .collect();
+        let find = |wanted: &Column| {
+            // A declared name is in lower case, so it cannot choose among spellings.
+            if Column::spellings(&self.columns, &wanted.name).len() > 1 {
+                return Err(messages::columns_differ_in_case(&wanted.name));
+            }
+            Column::place(&self.columns, &wanted.name)
+                .ok_or_else(|| messages::column_not_in_output(&wanted.name, &self.header()))
+        };
+        let places: Vec<Result<usize, String>> = columns.iter().map(find).collect();
         let declared = Arc::new(columns.to_vec());
-        let found = self.header();
         let convert = |mut row: Row| {
             let cells = places.iter().zip(columns).map(|(place, column)| {
-                match place.and_then(|place| row.cells.get_mut(place)) {
+                match place.as_ref().map(|place| row.cells.get_mut(*place)) {
                     // Two declared columns never share a name, so each cell is taken once.
-                    Some(cell) => {
+                    Ok(Some(cell)) => {
                         convert_cell(std::mem::replace(cell, Value::Bool(false)), column, find_node)
                     }
-                    None => Value::unknown(messages::column_not_in_output(&column.name, &found)),
+                    Ok(None) => Value::unknown(messages::no_such_cell()),
+                    Err(why) => Value::unknown(why.as_str()),
                 }
             });
             Row {
@@ -106,7 +152,7 @@ impl Table {
         let mut read = self.columns.iter().filter(is_read).peekable();
         read.peek().is_some()
             && declared.iter().any(|column| is_read(&column))
-            && !read.any(|column| declared.iter().any(|wanted| wanted.name == column.name))
+            && read.all(|column| Column::spellings(declared, &column.name).is_empty())
     }
 }
 

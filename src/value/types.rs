@@ -50,7 +50,7 @@ pub enum Type {
 /// A column of a table.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Column {
-    /// Its name, lower-cased.
+    /// Its name, lower-cased unless another column differs from it only in letter case.
     pub name: String,
     /// The type of its cells.
     pub kind: Type,

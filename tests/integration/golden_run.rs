@@ -52,3 +52,13 @@ fn compare(folder: &str) {
     }
     assert!(different.is_empty(), "{}", different.join("\n\n"));
 }
+
+#[test]
+fn the_clock_captures_no_group_or_node_variable() {
+    let stem = "tests/data/golden/run/clock_inventory";
+    let line = format!("run {stem}.runbook --sim -i {stem}.toml");
+    let printed = carry_out(&line.split(' ').map(str::to_owned).collect::<Vec<_>>());
+    for wanted in ["note: n1", "│ n1\n", "--- exit 0"] {
+        assert!(printed.contains(wanted), "{printed}");
+    }
+}

@@ -63,7 +63,9 @@ impl Expander<'_> {
         let mut scope = Scope::fresh(&fact.module);
         let names = self.parameters(&mut function, &mut scope, &fact.parameters);
         let (key, value) = (function.local("key"), function.local("value"));
-        function.line("if (place == \"@\") place = \"\"");
+        if !fact.reads_clock() {
+            function.line("if (place == \"@\") place = \"\"");
+        }
         let given: String = names.iter().map(|(name, _)| format!(" SUBSEP {name}")).collect();
         function.line(format!("{key} = \"{name}\" SUBSEP place in_root{given}"));
         function.line(format!("if ({key} in measured) return measured[{key}]"));

@@ -237,7 +237,11 @@ impl Expander<'_> {
     }
 
     fn outer_name(&mut self, scope: &Scope, name: &str) -> Result<Option<String>, ExpandError> {
-        if self.plan.program.fact(&scope.module, name).is_some() {
+        if self
+            .plan
+            .program
+            .names_fact(&scope.module, name, scope.looks_at_rows)
+        {
             return self.fact_call(scope, name, Vec::new()).map(Some);
         }
         let group = self.plan.program.group(&scope.module, name);

@@ -12,11 +12,11 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
         return "!f`columns` " @mark_without_column()
     count = text_lines(substr(value, 2), lines)
     for (at = 1; at <= count && trim(lines[at]) == ""; at++);
-    width = at <= count ? split_words(tolower(lines[at]), names) : 0
-    header = tell_apart(names, width)
+    width = at <= count ? split_words(lines[at], names) : 0
+    header = name_columns(names, width)
     begins = width ? find_last_of_mixed(lines[at]) : 0
     if (is_textual(wide)) {
-        place = column_place(header, tolower(argument_text(wide)))
+        place = find_column(header, argument_text(wide))
         if (!place && width) return no_column("columns", argument_text(wide))
     }
     if (is_textual(mark))
@@ -38,9 +38,16 @@ function find_last_of_mixed(headers) {
     return RSTART - 1
 }
 
-# Builds a header of text columns. Duplicate names are numbered from the second occurrence.
-function tell_apart(names, count,    at, free, number, known, header) {
+# Builds a header of text columns. Names become lower case, unless only their letter case tells them apart.
+# Duplicate names are numbered from the second occurrence.
+function name_columns(names, count,    at, free, number, known, header, spelled, clashing) {
     for (at = 1; at <= count; at++) {
+        free = tolower(names[at])
+        if ((free in spelled) && spelled[free] != (names[at] "")) clashing[free] = 1
+        spelled[free] = names[at] ""
+    }
+    for (at = 1; at <= count; at++) {
+        if (!(tolower(names[at]) in clashing)) names[at] = tolower(names[at])
         free = names[at]
         for (number = 2; free in known; number++) free = names[at] "-" number
         known[free] = 1

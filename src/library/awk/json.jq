@@ -6,13 +6,9 @@ def esc:
   | split("\u001e") | join("\u001br")
   | split("\u001f") | join("\u001bu");
 
-# Gives names that stand twice a number from the second on.
-def tell_apart:
-  reduce .[] as $name ([];
-    . as $known
-    | [$name, (range(2; length + 3) | "\($name)-\(.)")]
-    | map(select(. as $free | $known | index([$free]) | not))
-    | $known + [.[0]]);
+# The keys that an object has in several spellings, in lower case.
+def clashes:
+  keys | map(ascii_downcase) | group_by(.) | map(select(length > 1)[0]);
 
 # Whether digits fit into 64 bits.
 def is_whole:
@@ -38,7 +34,8 @@ def plain(kind; text):
   {kind: kind, shape: kind, text: text};
 
 # A value as its kind and its text; a row also as its columns and cells.
-def convert:
+# Keys become lower case, except for those among `$kept`.
+def convert($kept):
   if type == "null" then plain("*"; "?it is null")
   elif type == "boolean" then plain("b"; if . then "byes" else "bno" end)
   elif type == "string" then plain("t"; "t" + .)
@@ -46,13 +43,15 @@ def convert:
     tostring | if is_whole then plain("i"; "i" + .) else plain("t"; "t" + .) end
   elif type == "object" then
     . as $fields
-    | [keys[] | $fields[.] | convert] as $cells
-    | (keys | map(ascii_downcase) | tell_apart) as $names
+    | [keys[] | $fields[.] | convert(null)] as $cells
+    | ($kept // clashes) as $kept
+    | (keys | map(ascii_downcase as $lower | if any($kept[]; . == $lower) then . else $lower end)) as $names
     | [range($names | length) | {name: $names[.]} + $cells[.]]
     | {kind: "R", shape: shape_of("R"), columns: .,
        text: ("R" + header + "\u001e" + (map(.text | esc) | join("\u001f")))}
   elif length > 0 and all(.[]; type == "object") then
-    map(convert) as $rows
+    (map(clashes[]) | unique) as $kept
+    | map(convert($kept)) as $rows
     | ($rows | map(.columns[]) | all_columns) as $columns
     | [$rows[] | . as $row | [$columns[] | .name as $name
         | (first($row.columns[] | select(.name == $name) | .text)
@@ -60,12 +59,12 @@ def convert:
     | {kind: "T", shape: ($columns | shape_of("T")),
        text: ("T\u001e" + ($columns | header) + join(""))}
   else
-    map(convert)
+    map(convert(null))
     | {kind: ("L" + (.[0].kind // "*")), shape: ("L" + (.[0].shape // "*")),
        text: ("L" + (map("\u001e" + (.text | esc)) | join("")))}
   end;
 
-if length == 1 then .[0] | convert | .text
+if length == 1 then .[0] | convert(null) | .text
 elif length == 0 then error("there is no value in it")
 else error("there is more than one value in it")
 end

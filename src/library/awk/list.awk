@@ -1,5 +1,5 @@
 # Sorts rows by the given columns in turn. A minus sign means descending order.
-function filter_sort(value, keys, or_none,    tag, names, count, at, places, place, list, i) {
+function filter_sort(value, keys, or_none,    tag, names, count, at, places, place) {
     if (failed(value)) return value
     tag = substr(value, 1, 1)
     if (tag == "L") return sort_by_keys(value, value, "1")
@@ -8,14 +8,11 @@ function filter_sort(value, keys, or_none,    tag, names, count, at, places, pla
     count = split(keys, names, "\037")
     if (!count) return "!f`sort` " @unnamed_sort_column()
     for (at = 1; at <= count; at++) {
-        place = column_place(header_of(value), substr(names[at], names[at] ~ /^-/ ? 2 : 1))
+        place = find_column(header_of(value), substr(names[at], names[at] ~ /^-/ ? 2 : 1))
         if (!place) return no_column("sort", substr(names[at], names[at] ~ /^-/ ? 2 : 1))
         places = places (at > 1 ? " " : "") (names[at] ~ /^-/ ? "-" : "") place
     }
-    list = "L"
-    count = row_count(value)
-    for (at = 1; at <= count; at++) list = list_add(list, table_row(value, at))
-    return sort_by_keys(value, list, places)
+    return sort_by_keys(value, list_rows(value), places)
 }
 
 # Sorts a list, or the rows of a table, by the cells at the given indexes.

@@ -6,7 +6,10 @@ function filter_get(value, column, absent, or_none,    tag, place) {
     if (failed(absent) || is_unknown(absent)) return absent
     tag = substr(value, 1, 1)
     if (tag != "T" && tag != "R") return not_taken("get", @table_or_row(), value)
-    place = column_place(header_of(value), argument_text(column))
+    place = find_column(header_of(value), argument_text(column))
+    # A key that is there in several spellings is not absent.
+    if (!place && spelling_place(header_of(value), argument_text(column), 2))
+        return no_column("get", argument_text(column))
     if (absent != "") return get_or(value, tag, place, absent)
     if (is_bare(value)) return "L"
     if (!place) return no_column("get", argument_text(column))

@@ -8,6 +8,25 @@ function filter_lines(value, or_none,    lines, count, at, list) {
     return list
 }
 
+# Cuts a text at each separator into a list. Empty items are kept.
+function filter_split(value, separator, or_none,    mark, text, parts, count, place) {
+    if (failed(value)) return value
+    if (failed(separator)) return separator
+    if (value !~ /^t/) return not_taken("split", "text", value)
+    if (is_unknown(separator)) return separator
+    mark = argument_text(separator)
+    if (mark == "") return "!f`split` " @empty_separator()
+    text = substr(value, 2)
+    if (text == "") return "L"
+    parts[count = 1] = "L"
+    while ((place = index(text, mark)) > 0) {
+        parts[++count] = "t" esc(substr(text, 1, place - 1))
+        text = substr(text, place + length(mark))
+    }
+    parts[++count] = "t" esc(text)
+    return join_parts(parts, 1, count)
+}
+
 # Drops the blanks around each line of a text, and blank lines before and after it.
 function filter_trim(value, or_none,    tag, lines, count, at, found) {
     tag = substr(value, 1, 1)

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 use quorate::expand::{awk_string, encode_value};
 use quorate::library::{Apply, FILTERS, Filter, FilterArguments, ParameterKind, find_filter};
-use quorate::syntax::{Expression, FilterForm};
+use quorate::syntax::{ABSENT, Expression, FilterForm};
 use quorate::value::{Type, Value};
 
 use super::awk::{Case, check_cases};
@@ -235,7 +235,18 @@ fn call() -> impl Strategy<Value = Call> {
     let names: Vec<&str> = pure.map(|filter| filter.name).collect();
     prop::sample::select(names).prop_flat_map(|name| {
         let filter = find_filter(name).expect("it is one of them");
-        let is_of_text = ["lines", "trim", "section", "columns", "match", "pairs"].contains(&filter.name);
+        let is_of_text = [
+            "lines",
+            "split",
+            "trim",
+            "section",
+            "columns",
+            "csv",
+            "match",
+            "pairs",
+            "timestamp",
+        ]
+        .contains(&filter.name);
         let value = match is_of_text {
             true => prop_oneof![12 => output().prop_map(Value::text), 1 => value(), 1 => list()].boxed(),
             false => prop_oneof![6 => table(), 6 => list(), 1 => nodes(), 1 => value()].boxed(),
@@ -303,6 +314,68 @@ fn apply((name, value, arguments): &Call) -> Option<Case> {
 fn filters_give_the_same() {
     let calls = sample(call(), 1_500);
     check_cases(calls.iter().filter_map(apply).collect());
+}
+
+#[test]
+fn csv_gives_the_same() {
+    let text = "\u{feff}?(# )?([aAbé ]{0,2}[,,;^\\\\]|\"[a,\n]{0,2}\"|[,\"\r\u{1f}]|,?\r?\n){0,14}";
+    let separator = prop::sample::select(vec![
+        ",", ",", ",", ";", "^", "\\", " ", "]", "[", "|", "\t", "\"",
+    ]);
+    let cases = sample((text, separator, any::<bool>()), 1_000).into_iter();
+    let cases = cases.filter_map(|(text, separator, or_none)| {
+        let arguments = FilterArguments {
+            named: vec![("separator".to_owned(), Value::text(separator))],
+            or_none,
+            ..FilterArguments::default()
+        };
+        apply(&("csv", Value::text(text), arguments))
+    });
+    check_cases(cases.collect());
+}
+
+#[test]
+fn timestamps_give_the_same() {
+    let text = prop_oneof![
+        8 => "(0000|1900|1969|2000|202[34]|9999)-(0[0-9]|02|1[0-3])-([0-2][0-9]|2[89]|3[01])[Tt ][0-2][0-4]:[0-6]9\
+              (:[0-6][01]([.,][0-9]{0,9})?)? ?(Z|z|UTC|CET||[+-][0-2][0-4](:?[036]0)?)",
+        1 => " ?-?[0-9]{1,13}(\\.[0-9]{0,2})?\n?",
+    ];
+    let call = |text| ("timestamp", Value::text(text), FilterArguments::default());
+    let calls = sample(text, 1_000).into_iter().map(call);
+    check_cases(calls.filter_map(|call| apply(&call)).collect());
+}
+
+#[test]
+fn columns_are_found_in_the_same_letter_case() {
+    let mut cases = Vec::new();
+    let tables = [
+        (
+            "json",
+            r#"[{"Id": 1, "id": 2, "stateStr": "a"}, {"Id": 3}, {"ID": 4}]"#,
+        ),
+        ("json", r#"{"Id": 1, "ID": 2, "statestr": "a"}"#),
+        ("columns", "Id ID STATESTR\n1 2 a"),
+        ("csv", "id,id,stateStr\n1,2,a"),
+    ];
+    for (reader, text) in tables {
+        let Some(Apply::Pure(read)) = find_filter(reader).map(|filter| &filter.apply) else {
+            panic!("{reader} reads text");
+        };
+        cases.extend(apply(&(reader, Value::text(text), FilterArguments::default())));
+        let table = read(Value::text(text), &FilterArguments::default()).expect(text);
+        for name in ["Id", "id", "ID", "iD", "id-2", "id-4", "stateStr", "statestr"] {
+            for absent in [None, Some((ABSENT.to_owned(), Value::Int(0)))] {
+                let arguments = FilterArguments {
+                    positional: vec![Value::text(name)],
+                    named: absent.into_iter().collect(),
+                    ..FilterArguments::default()
+                };
+                cases.extend(apply(&("get", table.clone(), arguments)));
+            }
+        }
+    }
+    check_cases(cases);
 }
 
 /// The words of a list as the numbers that the examples mean by them.

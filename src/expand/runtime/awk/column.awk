@@ -73,7 +73,7 @@ function list_or_column(name, v, column,    tag, place, wanted) {
     wanted = is_textual(column) ? argument_text(column) : sole_column(header_of(v))
     if (!is_textual(column) && wanted == "")
         return "!f`" name "` " @unnamed_column()
-    place = column_place(header_of(v), wanted)
+    place = find_column(header_of(v), wanted)
     if (!place) return no_column(name, wanted)
     return column_cells(v, place)
 }

@@ -38,7 +38,7 @@ function is_foreign(table, declared,    columns, count, at, known, read) {
     count = split(header_of(table), columns, "\037")
     for (at = 1; at <= count; at++) {
         if (column_name(columns[at]) == "node") continue
-        if (column_name(columns[at]) in known) return 0
+        if (tolower(column_name(columns[at])) in known) return 0
         read++
     }
     return read > 0
@@ -47,8 +47,11 @@ function is_foreign(table, declared,    columns, count, at, known, read) {
 # Converts a table to the declared columns, with their order and types.
 function convert_table(table, declared,    columns, width, places, rows, at, place, cells, row, found) {
     width = split(declared, columns, "\037")
-    for (place = 1; place <= width; place++)
-        places[place] = column_place(header_of(table), column_name(columns[place]))
+    for (place = 1; place <= width; place++) {
+        places[place] = find_column(header_of(table), column_name(columns[place]))
+        # A declared name is in lower case, so it cannot choose among spellings.
+        if (spelling_place(header_of(table), column_name(columns[place]), 2)) places[place] = -1
+    }
     found = "T" esc(or_more(table)) "\036" declared
     rows = row_count(table)
     for (at = 1; at <= rows; at++) {
@@ -65,6 +68,7 @@ function convert_table(table, declared,    columns, width, places, rows, at, pla
 function convert_cell(table, cells, place, column,    name, kind, v, tag, text, found) {
     name = column_name(column)
     kind = column_kind(column)
+    if (place < 0) return "?" @columns_differ_in_case(name)
     if (!place)
         return "?" @column_not_in_output(name, column_names(header_of(table), 12))
     v = unesc(cells[place])

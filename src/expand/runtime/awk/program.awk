@@ -56,8 +56,10 @@ function seen(row, name) {
     return node_variable(substr(row, 2), name)
 }
 
-# Like `seen`, for a name with no other meaning: a missing one is unknown or an error.
+# Like `seen`, for a name with no other meaning: a column may differ in letter case, and a missing one
+# is unknown or an error.
 function in_row(row, name,    found) {
+    if (substr(row, 1, 1) == "R" && (found = find_column(header_of(row), name))) return cell_at(row, found)
     found = seen(row, name)
     if (found != "") return found
     if (substr(row, 1, 1) == "n" && has_variable(name)) return "?" @no_node_variable("this node", name)
@@ -65,14 +67,9 @@ function in_row(row, name,    found) {
 }
 
 # The candidates of a `where`, as a list of rows, nodes or items.
-function choices(v,    tag, count, at, list) {
+function choices(v,    tag) {
     tag = substr(v, 1, 1)
-    if (tag == "T") {
-        list = "L"
-        count = row_count(v)
-        for (at = 1; at <= count; at++) list = list_add(list, table_row(v, at))
-        return list
-    }
+    if (tag == "T") return list_rows(v)
     if (tag == "L" || tag == "N") return items(v)
     return "!f" @is_not(show(v), "a table")
 }

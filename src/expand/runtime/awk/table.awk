@@ -29,6 +29,27 @@ function column_place(header, name,    columns, count, at) {
     return 0
 }
 
+# The index of the column that a script means: the one spelled so, else the only one that differs in letter case.
+function find_column(header, name,    place, number) {
+    if ((header, name) in found_place) return found_place[header, name]
+    place = column_place(header, name)
+    if (!place && !spelling_place(header, name, 2)) {
+        place = spelling_place(header, name, 1)
+        # Earlier releases called the second of `Id` and `id` `id-2`.
+        if (!place && match(name, /-[0-9]+$/) && (number = substr(name, RSTART + 1) + 0) > 1)
+            place = spelling_place(header, substr(name, 1, RSTART - 1), number)
+    }
+    return found_place[header, name] = place
+}
+
+# The index of the first, second, ... column with a name in any letter case; 0 if there are fewer.
+function spelling_place(header, name, number,    columns, count, at) {
+    count = split(header, columns, "\037")
+    for (at = 1; at <= count; at++)
+        if (tolower(column_name(columns[at])) == tolower(name) && !--number) return at
+    return 0
+}
+
 # The cells of a row, still encoded.
 function cells_of(row) {
     return index(row, "\036") ? substr(row, index(row, "\036") + 1) : ""
@@ -60,7 +81,7 @@ function row_add(row, name, v,    header) {
 # The cell of a row under a column.
 function cell(row, name,    place) {
     if (failed(row)) return row
-    place = column_place(header_of(row), name)
+    place = find_column(header_of(row), name)
     if (!place) return "!f" @no_such_name("column", name)
     return cell_at(row, place)
 }
@@ -172,7 +193,13 @@ function items(v,    tag, list, count, at, names) {
     }
     if (tag != "T") return list_add(list, v)
     if (or_more(v) != "") return "!f" @not_measured(@number_of_rows(), substr(or_more(v), 2))
-    count = row_count(v)
-    for (at = 1; at <= count; at++) list = list_add(list, table_row(v, at))
-    return list
+    return list_rows(v)
+}
+
+# The known rows of a table, as a list.
+function list_rows(table,    count, at, parts) {
+    count = row_count(table)
+    parts[0] = "L"
+    for (at = 1; at <= count; at++) parts[at] = esc("R" opened_part[2] "\036" opened_part[at + 2])
+    return join_parts(parts, 0, count)
 }

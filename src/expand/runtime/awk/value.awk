@@ -99,6 +99,13 @@ function list_add(list, v) {
     return list "\036" esc(v)
 }
 
+# Joins the parts of a list or table. Joining halves copies far less than appending each part to one long text.
+function join_parts(parts, first, last,    middle) {
+    if (first == last) return parts[first]
+    middle = int((first + last) / 2)
+    return join_parts(parts, first, middle) "\036" join_parts(parts, middle + 1, last)
+}
+
 # How many items a list has.
 function item_count(list) {
     if (substr(list, 1, 1) != "L") return 0

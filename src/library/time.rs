@@ -1,0 +1,61 @@
+use std::sync::LazyLock;
+
+use jiff::civil::DateTime;
+use regex::Regex;
+
+use super::error::show_line;
+use super::{Apply, Filter, refuse, refuse_type};
+use crate::messages;
+use crate::value::{Type, Value};
+
+pub(super) static TIMESTAMP: Filter = Filter {
+    name: "timestamp",
+    says: "Reads a date and time with its zone as seconds since 1970; any other text is unknown.",
+    parameters: &[],
+    gives: |given, _| match given {
+        Type::String | Type::Int => Ok(Type::Int),
+        other => refuse_type(messages::text_or_number(), other),
+    },
+    examples: &[
+        (r#""2024-02-29T12:00:00Z" | timestamp"#, "1709208000"),
+        (r#""2024-02-29 13:30:00.25+01:30" | timestamp"#, "1709208000"),
+        (r#""1709208000" | timestamp"#, "1709208000"),
+    ],
+    apply: Apply::Pure(|value, _| match value {
+        Value::Text(_) | Value::Int(_) => {
+            let text = value.to_string();
+            let text = text.trim_ascii();
+            let unknown = || Value::unknown(messages::not_timestamp(&show_line(text)));
+            Ok(read_timestamp(text).map_or_else(unknown, Value::Int))
+        }
+        other => refuse("timestamp", messages::text_or_number(), other),
+    }),
+    shell: include_str!("awk/time.awk"),
+};
+
+/// At most 11 digits: milliseconds must not pass for a time in the far future, whose age is 0s.
+static SECONDS: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"^([0-9]{1,11})(?:\.[0-9]+)?$").expect("it is a regular expression"));
+
+/// Narrower than what jiff parses, so that the awk form can accept exactly the same.
+static DATE_AND_TIME: LazyLock<Regex> = LazyLock::new(|| {
+    let date = "([0-9]{4})-([0-9]{2})-([0-9]{2})";
+    let time = "([0-9]{2}):([0-9]{2})(?::([0-5][0-9]|60)(?:[.,][0-9]+)?)?";
+    let zone = "(?:[Zz]|UTC|([+-])([01][0-9]|2[0-3])(?::?([0-5][0-9]))?)";
+    Regex::new(&format!("^{date}[Tt ]{time} ?{zone}$")).expect("it is a regular expression")
+});
+
+fn read_timestamp(text: &str) -> Option<i64> {
+    if let Some(found) = SECONDS.captures(text) {
+        return found[1].parse().ok();
+    }
+    let found = DATE_AND_TIME.captures(text)?;
+    let part = |at: usize| found.get(at).map(|part| part.as_str());
+    let number = |at: usize| part(at).and_then(|digits| digits.parse::<i8>().ok()).unwrap_or(0);
+    let year = found[1].parse().ok()?;
+    let minute = DateTime::new(year, number(2), number(3), number(4), number(5), 0, 0).ok()?;
+    let since = minute.duration_since(DateTime::new(1970, 1, 1, 0, 0, 0, 0).ok()?);
+    let offset = i64::from(number(8)) * 3_600 + i64::from(number(9)) * 60;
+    let offset = if part(7) == Some("-") { -offset } else { offset };
+    Some(since.as_secs() + i64::from(number(6)) - offset)
+}
