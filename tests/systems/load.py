@@ -24,7 +24,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-RATE = 20
+RATE = int(os.environ.get("BED_RATE", 20))
 PATIENCE = 5.0
 # A server that does not answer for so long is left for another one.
 ANSWER = 2.0

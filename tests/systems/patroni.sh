@@ -57,7 +57,7 @@ configure() {
 	    - hostssl all all 0.0.0.0/0 scram-sha-256
 	    - hostssl replication all 0.0.0.0/0 scram-sha-256
 	END
-    [ "$name" = n1 ] || await pg_isready --host n1
+    [ "$name" = "${hosts[0]}" ] || await pg_isready --host "${hosts[0]}"
     systemctl enable --now patroni
 }
 
