@@ -7,17 +7,17 @@ use super::program::{FactDefinition, GuardDefinition, Program, ServiceDefinition
 use crate::syntax::Expression;
 use crate::value::Type;
 
-/// A guard that must hold on a host before anything takes it out.
-pub(crate) const READY_TO_LEAVE: &str = "ready-to-leave";
-/// The verbs for every host, in their order.
-pub(crate) const HOST_VERBS: [&str; 2] = ["on-leave-alerts", ON_LEAVE_POOLS];
-const ON_LEAVE_POOLS: &str = "on-leave-pools";
+/// A guard that must hold on a host before `as budgets allow` starts it.
+pub(super) const READY_TO_LEAVE: &str = "ready-to-leave";
+/// The verbs for a host, whichever of its services go down.
+pub(crate) const ON_LEAVE_ALERTS: &str = "on-leave-alerts";
+pub(crate) const ON_LEAVE_POOLS: &str = "on-leave-pools";
 /// With the name of a service: a verb that runs after the guards of that service.
 pub(crate) const ON_LEAVE: &str = "on-leave-";
 /// The same before its guards, which may refuse a leader.
 pub(crate) const ON_HAND_OVER: &str = "on-hand-over-";
 
-pub(super) fn is_called_by_name(verb: &str) -> bool {
+pub(crate) fn is_called_by_name(verb: &str) -> bool {
     verb.starts_with(ON_LEAVE) || verb.starts_with(ON_HAND_OVER)
 }
 
@@ -40,7 +40,26 @@ pub(super) fn gather_held_packages(declared: &mut Declared) {
     }
 }
 
+impl VerbDefinition {
+    /// Its name, and the first sentence of its comment.
+    pub(crate) fn summary(&self) -> String {
+        let doc = self.doc.as_deref().unwrap_or_default().replace('\n', " ");
+        match doc.split(". ").next().map(|it| it.trim_end_matches('.')) {
+            Some(about) if !about.is_empty() => format!("{}: {about}", self.name),
+            _ => self.name.clone(),
+        }
+    }
+}
+
 impl Program {
+    /// Whether a plan shows a module's steps in one line: they call an API, and nobody would type them.
+    pub(crate) fn is_summarised(&self, module: &str) -> bool {
+        self.is_standard(module)
+            && [ON_LEAVE_ALERTS, ON_LEAVE_POOLS]
+                .iter()
+                .any(|it| self.leaving_verb(module, it).is_some())
+    }
+
     /// A verb of this very module. One whose system only a group's name suggests may not work on these hosts.
     pub(crate) fn leaving_verb(&self, module: &str, name: &str) -> Option<&Arc<VerbDefinition>> {
         self.verb(module, name)

@@ -43,7 +43,7 @@ pub use error::{
     CheckError, CommandError, EffectError, NameError, NodeError, SafetyError, ServiceError, TypeError,
     UseError,
 };
-pub(crate) use leaving::{HOST_VERBS, ON_HAND_OVER, ON_LEAVE, READY_TO_LEAVE};
+pub(crate) use leaving::{ON_HAND_OVER, ON_LEAVE, ON_LEAVE_ALERTS, ON_LEAVE_POOLS, is_called_by_name};
 pub use model::{CommandPattern, ModelDefinition};
 pub use program::{
     Constant, FactDefinition, GuardDefinition, Members, Membership, Module, Need, ParameterDefinition,

@@ -17,6 +17,11 @@ pub(crate) struct HostTurn {
 }
 
 impl RunHistory {
+    /// Whether a body has ended for good. A rehearsal's checkpoint knows that only of those that have ended well.
+    pub(crate) fn is_through(&self, body: &StepPath) -> bool {
+        self.is_over(body) || self.has_ended_well(body)
+    }
+
     /// The hosts of a step that are finished or were changed, in the order in which they began.
     pub(crate) fn turns(&self, step: &StepPath) -> Vec<HostTurn> {
         let (mut began, mut ended, mut changed) = (Vec::new(), HashMap::default(), HashSet::default());
@@ -26,7 +31,7 @@ impl RunHistory {
             };
             match &row.what {
                 What::BodyBegan if row.path == *body => began.push((body, row.order)),
-                What::BodyEnded(_) if row.path == *body && self.is_over(body) => {
+                What::BodyEnded(_) if row.path == *body && self.is_through(body) => {
                     _ = ended.insert(body, row.order)
                 }
                 what if what.is_deed() => _ = changed.insert(body),
@@ -36,7 +41,8 @@ impl RunHistory {
         // A host that a resume has chosen again, because nothing had happened there, begins twice.
         let latest: HashMap<_, _> = began.iter().copied().collect();
         let turns = began.iter().filter(|(body, order)| {
-            latest[body] == *order && (ended.contains_key(body) || changed.contains(body))
+            latest[body] == *order
+                && (ended.contains_key(body) || changed.contains(body) || !self.is_pruned())
         });
         let turns = turns.filter_map(|(body, order)| {
             Some(HostTurn {

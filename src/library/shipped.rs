@@ -37,7 +37,7 @@ pub const MODULES: &[Shipped] = shipped!("stdlib", ".runbook", "alertmanager" "b
 pub const CLUSTERS: &[Shipped] = shipped!("stdlib/clusters", ".toml",
     "one_mds_down" "two_mds_down" "node_off" "updates_wait" "dead_disk" "disk_dies" "failed_disk" "failed_ssd"
     "with_ssd" "with_cache" "held_mount" "lag" "etcd" "etcd_member_down" "ceph" "elasticsearch" "galera" "galera_down" "kubernetes" "patroni"
-    "redis" "systemd" "rabbitmq" "zookeeper" "kafka" "haproxy" "alertmanager" "packages");
+    "redis" "systemd" "rabbitmq" "zookeeper" "kafka" "haproxy" "alertmanager" "packages" "shop");
 
 impl Shipped {
     /// The one called so, with or without the ending of its file.

@@ -7,13 +7,14 @@ use std::sync::Arc;
 use super::PlanError;
 use super::build::Builder;
 use super::service_target::service_key;
-use super::step::{Plan, Step, StepKind};
-use crate::check::{HOST_VERBS, ON_HAND_OVER, ON_LEAVE, READY_TO_LEAVE, ServiceDefinition, VerbDefinition};
+use super::step::{Plan, Step, StepId, StepKind};
+use crate::check::{
+    ON_HAND_OVER, ON_LEAVE, ON_LEAVE_ALERTS, ON_LEAVE_POOLS, ServiceDefinition, VerbDefinition,
+};
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::describe;
-use crate::syntax::{
-    Arguments, CompareOperator, Expression, GuardCall, ServiceAction, Statement, Test, Variable, VerbCall,
-};
+use crate::inventory::NodeSet;
+use crate::syntax::{Arguments, CompareOperator, Expression, ServiceAction, Statement, Variable, VerbCall};
 
 /// Marks the `losing` that this file adds. The checker refuses it in a script.
 const MARK: &str = "returns";
@@ -23,7 +24,7 @@ const MARK: &str = "returns";
 pub(super) struct TakenOut {
     /// Inside an outage, a cleanup, a hook or one of these verbs, nothing is added.
     is_off: bool,
-    /// The verbs and guards that were called, as `module.name`.
+    /// The verbs that were called, as `module.name`.
     called: Vec<String>,
 }
 
@@ -226,50 +227,32 @@ impl Builder<'_> {
             is_due
         };
         let (mut kinds, mut lost) = (Vec::new(), Vec::new());
-        for guard in program.leaving_guards() {
-            if is_due(&guard.module, READY_TO_LEAVE) {
-                let call = GuardCall {
-                    name: Spanned::new(format!("{}.{READY_TO_LEAVE}", guard.module), guard.span),
-                    arguments: Arguments::default(),
-                };
-                let kind = StepKind::Require(Spanned::new(Test::Guard(call), guard.span), None);
-                kinds.push((self.next_id(), kind));
-            }
-        }
-        for name in HOST_VERBS {
+        for name in [ON_LEAVE_ALERTS, ON_LEAVE_POOLS] {
             for verb in program.all_verbs() {
                 if program
                     .leaving_verb(&verb.module, name)
                     .is_some_and(|it| Arc::ptr_eq(it, verb))
                     && is_due(&verb.module, name)
                 {
-                    let id = self.next_id();
-                    kinds.extend(self.call(verb, leaving, at)?.map(|kind| (id, kind)));
                     let services = program.all_services().into_iter();
-                    let members =
+                    let pools =
                         services.filter(|it| it.module == verb.module && program.is_pool_membership(it));
-                    lost.extend(members.cloned());
+                    let pools: Vec<_> = pools.filter(|_| name == ON_LEAVE_POOLS).cloned().collect();
+                    let groups = pools.iter().filter_map(|it| inventory.group(&it.group));
+                    let members = groups.fold(NodeSet::default(), NodeSet::with_all);
+                    kinds.extend(self.call(verb, leaving, (!pools.is_empty()).then_some(&members), at)?);
+                    lost.extend(pools);
                 }
             }
         }
         for prefix in [ON_LEAVE, ON_HAND_OVER] {
             for service in &leaving.services {
-                let members = inventory.group(&service.group).filter(|it| !it.is_empty());
+                let members = inventory.group(&service.group);
                 let Some((verb, members)) = program.service_verb(service, prefix).zip(members) else {
                     continue;
                 };
                 if is_due(&verb.module, &verb.name) {
-                    let (id, inner) = (self.next_id(), self.next_id());
-                    let body = self.call(verb, leaving, at)?.map(|kind| Step {
-                        id: inner,
-                        span: at,
-                        kind,
-                    });
-                    let condition = is_one_of(members.to_string(), at);
-                    kinds.push((
-                        id,
-                        StepKind::If(Box::new(condition), Vec::from_iter(body), Vec::new()),
-                    ));
+                    kinds.extend(self.call(verb, leaving, Some(members), at)?);
                 }
             }
         }
@@ -289,12 +272,21 @@ impl Builder<'_> {
         Ok((steps.collect(), lost))
     }
 
+    /// The call of a module's verb, on these nodes or on all.
     fn call(
         &mut self,
         verb: &VerbDefinition,
         leaving: &Leaving,
+        nodes: Option<&NodeSet>,
         at: Span,
-    ) -> Result<Option<StepKind>, PlanError> {
+    ) -> Result<Option<(StepId, StepKind)>, PlanError> {
+        let id = self.next_id();
+        if let Some(nodes) = nodes {
+            let call = self.call(verb, leaving, None, at)?;
+            let body = Vec::from_iter(call.map(|(id, kind)| Step { id, span: at, kind }));
+            let condition = Box::new(is_one_of(nodes.to_string(), at));
+            return Ok((!nodes.is_empty()).then(|| (id, StepKind::If(condition, body, Vec::new()))));
+        }
         let action = Spanned::new(Expression::Word(leaving.action.to_owned()), at);
         let call = VerbCall {
             name: Spanned::new(verb.name.clone(), at),
@@ -303,7 +295,7 @@ impl Builder<'_> {
                 named: Vec::new(),
             },
         };
-        self.verb(&verb.module, &call, at)
+        Ok(self.verb(&verb.module, &call, at)?.map(|kind| (id, kind)))
     }
 }
 

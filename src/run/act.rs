@@ -98,7 +98,7 @@ impl Executor<'_> {
                 self.record(EventKind::HeldBack {
                     place: context.place(),
                     what: describe_step(&step.kind),
-                    command,
+                    command: command.map(|text| CommandLine::from_quoted(text).to_string()),
                 });
                 return Ok(Value::unknown("not run in a dry run"));
             }

@@ -50,11 +50,13 @@ pub(super) struct Queue {
 }
 
 /// Why a host is not safe now.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(super) struct Obstacle {
     pub why: String,
     /// Its name for `--override`.
     pub name: Option<String>,
+    /// Whether a guard got no answer at all.
+    pub is_unmeasured: bool,
 }
 
 #[derive(Default)]
@@ -71,7 +73,7 @@ impl Fleet {
     }
 
     /// The first host of all goes alone, and the first of each kind goes without the others of its kind.
-    fn waits_for_canary(&self, queue: &Queue, node: &NodeName, away: &NodeSet) -> bool {
+    pub fn waits_for_canary(&self, queue: &Queue, node: &NodeName, away: &NodeSet) -> bool {
         let kind = &self.kinds[node];
         let is_serial = kind.is_empty() || !queue.proven.contains(kind);
         (queue.proven.is_empty() && !away.is_empty())
@@ -144,7 +146,7 @@ impl Executor<'_> {
             let obstacle = match candidate.find_obstacle() {
                 Err(Stop::Fail(error)) => Some(Obstacle {
                     why: error.to_string(),
-                    name: None,
+                    ..Obstacle::default()
                 }),
                 // Until its probes are answered it counts as chosen, so that few hosts are probed in vain.
                 found => needs.take(found).flatten(),
@@ -184,7 +186,7 @@ impl Executor<'_> {
     }
 
     /// Whether the hosts at work leave room for this one. That needs no probe.
-    fn fits_budgets(&self, fleet: &Fleet, node: &NodeName, away: &NodeSet) -> bool {
+    pub(super) fn fits_budgets(&self, fleet: &Fleet, node: &NodeName, away: &NodeSet) -> bool {
         fleet.kinds[node].iter().all(|at| {
             let (role, group) = &fleet.roles[*at];
             let counted = Counted {
@@ -239,6 +241,7 @@ impl Candidate<'_, '_> {
         (!self.is_waived(&name)).then_some(Obstacle {
             why,
             name: Some(name),
+            is_unmeasured: false,
         })
     }
 
@@ -261,7 +264,11 @@ impl Candidate<'_, '_> {
             };
             let verdict = self.evaluator.guard(&frame, &call)?;
             if !verdict.holds() && !self.is_waived(&guard.name) {
-                return Ok(self.obstacle(guard.name.clone(), refusal(&name, &verdict)));
+                return Ok(Some(Obstacle {
+                    why: refusal(&name, &verdict),
+                    name: Some(guard.name.clone()),
+                    is_unmeasured: verdict.truth.known().is_none(),
+                }));
             }
         }
         Ok(None)

@@ -65,8 +65,8 @@ impl Executor<'_> {
         node: &NodeName,
         target: &ServiceTarget,
     ) -> Result<(), Interrupt> {
-        let is_down = self.state.borrow().stopped.has_any_of(target, node);
-        let Some(again) = self.added_checks(context, "checked again").filter(|_| !is_down) else {
+        let is_due = !self.state.borrow().stopped.has_any_of(target, node) && !self.has_held_back();
+        let Some(again) = self.added_checks(context, "checked again").filter(|_| is_due) else {
             return Ok(());
         };
         self.ask_budget(&again, node, target).await?;

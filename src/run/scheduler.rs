@@ -3,6 +3,7 @@
 //! A resume does not replay these looks. It takes the hosts of the journal in their order, and then measures anew.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt;
@@ -19,10 +20,14 @@ use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{EventKind, HostTurn, RunFailure, RunFailureKind, StepResult};
 use crate::plan::OnStep;
 use crate::transport::StepPath;
-use crate::value::{Value, write_duration};
+use crate::value::{Column, Row, Type, Value, write_duration};
 
+/// The usual fan-out would hold a large pool back more than its budget does.
+const MOST_AT_ONCE: usize = 256;
 /// How long hosts wait for a system to recover from the work on one of its members.
 const PATIENCE: Duration = Duration::from_secs(10 * 60);
+/// The same after any other host, whose monitoring or balancer may be what they need.
+const SHORT_PATIENCE: Duration = Duration::from_secs(60);
 /// The pause between two looks at refused hosts while nothing else happens, and while other hosts are at work.
 const LOOK_WHEN_IDLE: Duration = Duration::from_secs(5);
 const LOOK_WHEN_BUSY: Duration = Duration::from_secs(30);
@@ -52,8 +57,11 @@ struct Scheduler<'a, 'w> {
     obstacles: BTreeMap<NodeName, (Obstacle, usize)>,
     /// Hosts that did not answer. They are tried again after the next pause.
     silent: NodeSet,
-    /// When a member of each role has finished last.
+    /// When any host, and when a member of each role, has finished last.
+    last_finish: Option<Duration>,
     finished_at: Vec<Option<Duration>>,
+    /// How long each finished host has taken, and when the others began.
+    took: BTreeMap<NodeName, Duration>,
     looks: usize,
     is_looking: bool,
     is_ticking: bool,
@@ -72,13 +80,11 @@ impl Executor<'_> {
         tally: &mut Tally,
     ) {
         let fleet = self.fleet_of(nodes);
-        let mut context = context.clone();
-        context.is_concurrent |= nodes.len() > 1;
         let has_begun = |node: &&NodeName| {
             let body = context.path.on(node.as_str());
             self.past
                 .iter()
-                .any(|past| past.aftermath.begun.contains(&body) && !past.is_over(&body))
+                .any(|past| past.aftermath.begun.contains(&body) && !past.is_through(&body))
         };
         let turns = self.past.iter().flat_map(|past| past.turns(&context.path));
         // Outside a replay, a host that is not finished must be safe again before it continues.
@@ -86,7 +92,7 @@ impl Executor<'_> {
             turns.filter(|it| nodes.contains(&it.node) && (it.ended.is_some() || self.is_replaying()));
         let mut scheduler = Scheduler {
             executor: self,
-            context: &context,
+            context,
             on,
             options,
             fleet: &fleet,
@@ -101,7 +107,9 @@ impl Executor<'_> {
             ends: BTreeMap::new(),
             obstacles: BTreeMap::new(),
             silent: NodeSet::default(),
+            last_finish: None,
             finished_at: vec![None; fleet.roles.len()],
+            took: BTreeMap::new(),
             looks: 0,
             is_looking: false,
             is_ticking: false,
@@ -209,11 +217,24 @@ impl Scheduler<'_, '_> {
         self.queue.busy.insert(node.clone());
         self.tally.begun.insert(node.clone());
         self.has_told_wait = false;
+        self.took.insert(node.clone(), executor.now());
+        let mut context = context.clone();
+        context.is_concurrent |= !self.works_alone(&node);
         let work = async move {
-            let ended = executor.on_node(context, on, node.clone()).await;
+            let ended = executor.on_node(&context, on, node.clone()).await;
             Happening::Finished(node, Box::new(ended))
         };
         self.events.push(work.boxed_local());
+    }
+
+    /// Whether no other host can be at work before this one ends. Then a rehearsal can start runs in the middle of it.
+    fn works_alone(&self, node: &NodeName) -> bool {
+        let (queue, fleet) = (&self.queue, self.fleet);
+        let must_wait = |other: &NodeName| {
+            fleet.waits_for_canary(queue, other, &queue.busy)
+                || !self.executor.fits_budgets(fleet, other, &queue.busy)
+        };
+        queue.busy.len() == 1 && queue.waiting.iter().all(must_wait) && !self.executor.is_left_out_host(node)
     }
 
     /// Starts a look or a pause; `false` if neither can help the hosts that are left.
@@ -260,9 +281,10 @@ impl Scheduler<'_, '_> {
 
     fn begin_look(&mut self) {
         let (executor, fleet, place) = (self.executor, self.fleet, (self.context, self.on));
+        let given = Some(executor.options.fan_out).filter(|it| *it > 0);
         let width = match executor.is_dry_run() {
             true => 1,
-            false => self.options.width.unwrap_or_else(|| executor.fan_out()),
+            false => self.options.width.or(given).unwrap_or(MOST_AT_ONCE),
         };
         let queue = Queue {
             candidates: self.by_urgency(),
@@ -278,8 +300,8 @@ impl Scheduler<'_, '_> {
         }
     }
 
-    /// The system with the most rounds left decides when the night ends, so its hosts come first. Among equals, a
-    /// host that was refused lets the others try.
+    /// The system with the most rounds left decides when the night ends, so its hosts come first, and above all
+    /// those that need room in several systems. Among equals, a host that was refused lets the others try.
     fn by_urgency(&self) -> Vec<NodeName> {
         let rounds = self.fleet.roles.iter().map(|(role, group)| {
             let at_once = role
@@ -296,35 +318,43 @@ impl Scheduler<'_, '_> {
         let rounds: Vec<usize> = rounds.collect();
         let mut nodes = Vec::from_iter(self.queue.waiting.difference(&self.silent).iter().cloned());
         nodes.sort_by_cached_key(|node| {
-            let mut own = Vec::from_iter(self.fleet.kinds[node].iter().map(|at| rounds[*at]));
-            own.sort_by(|one, other| other.cmp(one));
+            let load: usize = self.fleet.kinds[node].iter().map(|at| rounds[*at]).sum();
             (
-                std::cmp::Reverse(own),
+                std::cmp::Reverse(load),
                 self.obstacles.get(node).map(|(_, look)| *look),
             )
         });
         nodes
     }
 
-    /// Whether a waiting host may still be refused only because a peer has just come back.
+    /// Whether a waiting host may be refused only because another has just come back.
     fn is_patient(&mut self) -> bool {
         let (executor, now) = (self.executor, self.executor.now());
-        let is_recovering = |at: &usize| self.finished_at[*at].is_some_and(|then| now < then + PATIENCE);
-        let mut waiting = self.queue.waiting.iter().filter(|it| !self.silent.contains(it));
-        let hoping = waiting.find(|node| self.fleet.kinds[*node].iter().any(is_recovering));
-        let has_time = self.context.deadline.is_none_or(|end| now < end);
-        let Some(node) = hoping.filter(|_| has_time && !executor.is_dry_run()) else {
+        let end_for = |node: &NodeName| {
+            let peers = self.fleet.kinds[node]
+                .iter()
+                .filter_map(|at| Some(self.finished_at[*at]? + PATIENCE));
+            let is_unmeasured = self.obstacles.get(node).is_some_and(|(it, _)| it.is_unmeasured);
+            peers
+                .chain(
+                    self.last_finish
+                        .filter(|_| is_unmeasured)
+                        .map(|then| then + SHORT_PATIENCE),
+                )
+                .max()
+        };
+        let waiting = self.queue.waiting.iter().filter(|it| !self.silent.contains(it));
+        let latest = waiting.filter_map(|node| Some((end_for(node)?, node))).max();
+        let has_time = self.context.deadline.is_none_or(|end| now < end) && !executor.is_dry_run();
+        let Some((end, node)) = latest.filter(|(end, _)| has_time && now < *end) else {
             return false;
         };
         if let (false, Some((obstacle, _))) = (self.has_told_wait, self.obstacles.get(node)) {
             self.has_told_wait = true;
+            let left = write_duration(Duration::from_secs((end - now).as_secs().div_ceil(60) * 60));
             executor.record(EventKind::Note {
                 place: self.context.place(),
-                text: format!(
-                    "waiting up to {} until {node} is safe: {}",
-                    write_duration(PATIENCE),
-                    obstacle.why
-                ),
+                text: format!("waiting up to {left} until {node} is safe: {}", obstacle.why),
             });
         }
         true
@@ -335,12 +365,17 @@ impl Scheduler<'_, '_> {
             Happening::Finished(node, ended) => {
                 let (kind, (result, outcome)) = (&self.fleet.kinds[&node], *ended);
                 if result == StepResult::Done {
+                    self.last_finish = Some(self.executor.now());
                     kind.iter()
                         .for_each(|at| self.finished_at[*at] = Some(self.executor.now()));
                     if !self.queue.proven.contains(kind) {
                         self.queue.proven.push(kind.clone());
                     }
                 }
+                let now = self.executor.now();
+                self.took
+                    .entry(node.clone())
+                    .and_modify(|it| *it = now.saturating_sub(*it));
                 self.queue.busy.remove(&node);
                 self.tally.add(node, result, outcome);
                 self.is_stale = true;
@@ -364,7 +399,7 @@ impl Scheduler<'_, '_> {
         self.is_looking = false;
         let no_answer = Obstacle {
             why: "it does not answer".to_owned(),
-            name: None,
+            ..Obstacle::default()
         };
         let refused = silent.iter().map(|node| (node.clone(), no_answer.clone()));
         for (node, obstacle) in refused.chain(choice.refused) {
@@ -431,19 +466,16 @@ impl Scheduler<'_, '_> {
         self.tally.failures.push(failure);
     }
 
-    /// A failed `on` has no value, so the script cannot show what the finished hosts have given.
-    fn show_finished(&mut self) {
-        let mut rows = self.tally.values.clone();
-        rows.retain(|(_, value)| matches!(value, Value::Row(_)));
-        let has_parked = self
-            .tally
-            .failures
-            .iter()
-            .any(|it| it.kind == RunFailureKind::Parked);
-        if !rows.is_empty()
-            && (has_parked || self.tally.is_closed(self.options))
-            && !self.executor.is_dry_run()
-        {
+    /// Shows the rows that the finished hosts have given, with their times. The script could not: an `on` that fails or
+    /// parks has no value.
+    fn show_finished(&self) {
+        let rows = self.tally.values.iter().filter_map(|(node, value)| {
+            let Value::Row(row) = value else { return None };
+            let time = Value::Duration(Duration::from_secs(self.took.get(node)?.as_secs()));
+            Some((node.clone(), Value::Row(Arc::new(with_time(row, time)))))
+        });
+        let mut rows: Vec<_> = rows.collect();
+        if !rows.is_empty() && !self.executor.is_dry_run() {
             rows.sort_by(|one, other| one.0.cmp(&other.0));
             self.executor.record(EventKind::Shown {
                 place: self.context.place(),
@@ -452,4 +484,13 @@ impl Scheduler<'_, '_> {
             });
         }
     }
+}
+
+fn with_time(row: &Row, time: Value) -> Row {
+    let mut row = row.clone();
+    if row.get("time").is_none() {
+        Arc::make_mut(&mut row.columns).push(Column::new("time", Type::Duration));
+        row.cells.push(time);
+    }
+    row
 }

@@ -3,11 +3,11 @@ use std::sync::Arc;
 use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
-use crate::check::{Membership, VerbDefinition};
+use crate::check::{Membership, VerbDefinition, is_called_by_name};
 use crate::diagnostic::Spanned;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
-use crate::journal::RunFailureKind;
+use crate::journal::{EventKind, RunFailureKind};
 use crate::messages;
 use crate::plan::{ServiceTarget, Step};
 use crate::syntax::{Arguments, Expression};
@@ -24,6 +24,15 @@ impl Executor<'_> {
         (name, body): (&str, &[Step]),
         cleanups: &Cleanups,
     ) -> StepOutcome {
+        // Their steps depend on each other's results, which a dry run lacks.
+        if self.has_held_back() && is_called_by_name(&verb.name) {
+            self.record(EventKind::HeldBack {
+                place: context.place(),
+                what: verb.summary(),
+                command: None,
+            });
+            return Ok(Value::text(""));
+        }
         let bound = self
             .measured(context, |evaluator, frame| {
                 evaluator.bind(frame, &verb.parameters, arguments, context.span)

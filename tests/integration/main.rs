@@ -25,6 +25,8 @@ mod messages;
 mod mistakes;
 mod node_sets;
 mod own_machine;
+mod packages;
+mod patch_night;
 mod plan;
 mod prompt;
 mod pty;

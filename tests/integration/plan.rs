@@ -28,7 +28,7 @@ pub const RUNBOOKS: [&str; 13] = [
 ];
 
 /// Shipped runbooks that choose nodes by what they measure: which ones only the run knows.
-pub const MEASURED: [&str; 15] = [
+pub const MEASURED: [&str; 17] = [
     "ceph-reboot-host --sim=ceph --set target=n1",
     "elasticsearch-rolling-restart --sim=elasticsearch",
     "galera-cold-start --sim=galera_down",
@@ -44,6 +44,8 @@ pub const MEASURED: [&str; 15] = [
     "ceph-upgrade --sim=ceph",
     "elasticsearch-upgrade --sim=elasticsearch",
     "patroni-upgrade --sim=patroni",
+    "patch-nodes --sim=packages",
+    "reboot-nodes --sim=packages",
 ];
 
 /// Runbooks of these tests.

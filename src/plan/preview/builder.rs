@@ -2,6 +2,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
+use super::command::described;
 use super::items::needs;
 use super::{Obstacles, PreviewItem, When};
 use crate::diagnostic::Spanned;
@@ -209,6 +210,7 @@ impl PreviewBuilder<'_> {
     }
 
     fn body(&self, kind: &StepKind, role: &Role, scope: &Scope, body: &[Resolved<'_>]) -> Vec<PreviewItem> {
+        let program = &self.resolver.plan.program;
         let perhaps = |title| block(title, When::Perhaps, self.steps(body));
         let after_failure = |title, items| block(title, When::AfterFailure, items);
         match (kind, role) {
@@ -216,7 +218,14 @@ impl PreviewBuilder<'_> {
             (StepKind::Verb { verb, .. }, _) if verb.module == "files" && verb.name == "copy" => {
                 self.copy(scope)
             }
-            (StepKind::Undo(..) | StepKind::Finally(_), _) if &*scope.frame.module == "files" => Vec::new(),
+            (StepKind::Verb { verb, .. }, _) if program.is_summarised(&verb.module) => {
+                vec![described(verb.summary(), true)]
+            }
+            (StepKind::Undo(..) | StepKind::Finally(_), _)
+                if &*scope.frame.module == "files" || program.is_summarised(&scope.frame.module) =>
+            {
+                Vec::new()
+            }
             (StepKind::Let { .. } | StepKind::Reboot(_), _) | (_, Role::AfterStop)
                 if !body.iter().any(|it| it.step.acts()) =>
             {

@@ -31,8 +31,22 @@ fn item(command: &Command, text: String, knows_input: bool, input: Option<String
     }
 }
 
+/// Work that only a run can do, in words. It counts as a command with a gap, so that nobody pastes a plan without it.
+pub(super) fn described(words: String, changes: bool) -> PreviewItem {
+    PreviewItem::Command {
+        command: format!(": {}", quote(&words)),
+        changes,
+        is_complete: false,
+        input: None,
+        as_root: None,
+    }
+}
+
 impl PreviewBuilder<'_> {
     pub fn command(&self, scope: &Scope, command: &Command, call: &CommandCall) -> PreviewItem {
+        if &*scope.frame.module == "packages" && self.resolver.plan.program.is_standard("packages") {
+            return described(command.line.to_string(), command.acts);
+        }
         let named = |wanted: &str| call.named.iter().find(|(name, _)| name.node == wanted);
         let (text, has_input) = match named("input") {
             Some((_, input)) => self.with_input(scope, command, input),
