@@ -21,6 +21,13 @@ pub(crate) fn is_called_by_name(verb: &str) -> bool {
     verb.starts_with(ON_LEAVE) || verb.starts_with(ON_HAND_OVER)
 }
 
+/// Whether a part of a step's path is the call of a verb that silences or drains a host.
+pub(crate) fn is_host_verb(part: &str) -> bool {
+    part.split(' ')
+        .next()
+        .is_some_and(|name| [ON_LEAVE_ALERTS, ON_LEAVE_POOLS].contains(&name))
+}
+
 /// Adds the items of each module's `own-upgrades` to the list `held-by-systems` of the module `packages`.
 pub(super) fn gather_held_packages(declared: &mut Declared) {
     let constants = &mut declared.constants.entries;

@@ -43,7 +43,9 @@ pub use error::{
     CheckError, CommandError, EffectError, NameError, NodeError, SafetyError, ServiceError, TypeError,
     UseError,
 };
-pub(crate) use leaving::{ON_HAND_OVER, ON_LEAVE, ON_LEAVE_ALERTS, ON_LEAVE_POOLS, is_called_by_name};
+pub(crate) use leaving::{
+    ON_HAND_OVER, ON_LEAVE, ON_LEAVE_ALERTS, ON_LEAVE_POOLS, is_called_by_name, is_host_verb,
+};
 pub use model::{CommandPattern, ModelDefinition};
 pub use program::{
     Constant, FactDefinition, GuardDefinition, Members, Membership, Module, Need, ParameterDefinition,

@@ -22,6 +22,12 @@ pub enum FanOut {
     By(String),
 }
 
+impl FanOut {
+    pub(crate) fn follows_budgets(&self) -> bool {
+        matches!(self, FanOut::By(words) if words == AS_BUDGETS_ALLOW)
+    }
+}
+
 impl fmt::Display for FanOut {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -29,7 +35,7 @@ impl fmt::Display for FanOut {
             FanOut::Serially => out.write_str("serially"),
             FanOut::InParallel => out.write_str("in parallel"),
             FanOut::InBatches => out.write_str("in batches"),
-            FanOut::By(words) if words == AS_BUDGETS_ALLOW => out.write_str(words),
+            FanOut::By(words) if self.follows_budgets() => out.write_str(words),
             FanOut::By(variable) => write!(out, "by {variable}"),
         }
     }

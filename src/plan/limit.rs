@@ -159,6 +159,17 @@ fn takes_own_node_down(steps: &[Step]) -> bool {
     })
 }
 
+impl OnStep {
+    /// Whether its block can take down another node than its own.
+    pub(crate) fn takes_others_down(&self) -> bool {
+        steps_within(&self.body).any(|step| match &step.kind {
+            StepKind::On(inner) => takes_own_node_down(&inner.body),
+            StepKind::Verb { verb, .. } => !verb.memberships.is_empty(),
+            _ => false,
+        })
+    }
+}
+
 impl Plan {
     /// Tells the plan's scripts which nodes a limit leaves out. `excluded` are those left out by name.
     pub(crate) fn set_limit(&mut self, inside: &NodeSet, excluded: &NodeSet) {

@@ -31,6 +31,8 @@ pub(super) type Kind = Rc<[usize]>;
 pub(super) struct Fleet {
     pub roles: Vec<(ServiceTarget, NodeSet)>,
     pub kinds: BTreeMap<NodeName, Kind>,
+    /// The roles that are no part of a kind: they limit all hosts together, and know nothing of what those serve.
+    general: Vec<usize>,
 }
 
 /// What the choice depends on besides the cluster.
@@ -66,6 +68,11 @@ pub(super) struct Choice {
 }
 
 impl Fleet {
+    fn roles_of<'f>(&'f self, node: &'f NodeName) -> impl Iterator<Item = usize> + 'f {
+        let general = self.general.iter().filter(|at| self.roles[**at].1.contains(node));
+        self.kinds[node].iter().chain(general).copied()
+    }
+
     pub fn shares_a_service(&self, one: &NodeName, other: &NodeName) -> bool {
         self.kinds[one]
             .iter()
@@ -88,13 +95,27 @@ impl Executor<'_> {
         let roles: Vec<_> = roles
             .map(|it| (ServiceTarget::of(it.clone(), &[]), self.group_of(it)))
             .collect();
+        // `quorate init` gives every systemd host such a budget. It must not let two unknown databases go at once.
+        let is_general = |at: &usize| {
+            let (service, program) = (&roles[*at].0.service, &self.plan.program);
+            program.is_standard(&service.module)
+                && program.bystanders.contains(&service.module)
+                && service.before_stop.is_empty()
+        };
+        let (general, specific): (Vec<usize>, Vec<usize>) = (0..roles.len()).partition(is_general);
         let kind_of = |node: &NodeName| {
-            (0..roles.len())
+            specific
+                .iter()
+                .copied()
                 .filter(|at| roles[*at].1.contains(node))
                 .collect()
         };
         let kinds = nodes.iter().map(|node| (node.clone(), kind_of(node))).collect();
-        Fleet { roles, kinds }
+        Fleet {
+            roles,
+            kinds,
+            general,
+        }
     }
 
     /// Takes one candidate after another, and counts each that it chooses as away for the rest.
@@ -121,7 +142,7 @@ impl Executor<'_> {
                 || waits_for_resumed
                 || fleet.waits_for_canary(queue, node, &away)
                 || (has_busy_peers && refusals.get(kind).is_some_and(|it| *it >= REFUSALS_PER_KIND))
-                || (has_busy_peers && !self.fits_budgets(fleet, node, &away))
+                || !self.fits_budgets(fleet, node, &away)
             {
                 continue;
             }
@@ -187,8 +208,8 @@ impl Executor<'_> {
 
     /// Whether the hosts at work leave room for this one. That needs no probe.
     pub(super) fn fits_budgets(&self, fleet: &Fleet, node: &NodeName, away: &NodeSet) -> bool {
-        fleet.kinds[node].iter().all(|at| {
-            let (role, group) = &fleet.roles[*at];
+        fleet.roles_of(node).all(|at| {
+            let (role, group) = &fleet.roles[at];
             let counted = Counted {
                 members: group.clone(),
                 down: away.clone(),
@@ -246,10 +267,9 @@ impl Candidate<'_, '_> {
     }
 
     fn find_obstacle(&self) -> Result<Option<Obstacle>, Stop> {
-        let kind = &self.fleet.kinds[self.node];
         for check in [Self::check_budget, Self::check_order, Self::check_guards] {
-            for at in kind.iter() {
-                if let Some(obstacle) = check(self, *at)? {
+            for at in self.fleet.roles_of(self.node) {
+                if let Some(obstacle) = check(self, at)? {
                     return Ok(Some(obstacle));
                 }
             }
@@ -297,6 +317,7 @@ impl Candidate<'_, '_> {
         // Somebody may have stopped it on purpose, and a reboot or a package would start it.
         let is_down = counted.down.contains(node)
             && !self.queue.resumed.contains(node)
+            && !self.fleet.general.contains(&at)
             && !self.evaluator.program.is_pool_membership(service);
         let why = format!("its own {} is down", service.name);
         Ok(self.obstacle(MEMBER_DOWN.to_owned(), why).filter(|_| is_down))

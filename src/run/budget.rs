@@ -72,7 +72,14 @@ impl Executor<'_> {
         target: &ServiceTarget,
         losing: Option<&NodeName>,
     ) -> Result<(Loss, Counted), Interrupt> {
+        let away_before = self.tokens_of(target);
         let mut counted = self.count_members(context, target).await?;
+        if context.is_admitted {
+            // Members that came back during the count were seen down, and others may have gone in their place.
+            counted.down = counted
+                .down
+                .difference(&away_before.difference(&self.tokens_of(target)));
+        }
         let mut loss = self.loss(&budget.node, target, &counted, losing);
         if !loss.is_allowed() && self.give_back_replaced(context, target, &counted).await? {
             // Others may have gone while the guard had to hold.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::Frame;
-use crate::inventory::NodeName;
+use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{RunFailure, RunFailureKind, StepPlace};
 use crate::plan::{ServiceTarget, Step, StepId};
 use crate::transport::StepPath;
@@ -45,6 +45,10 @@ pub(super) struct ExecutionContext {
     pub awaits_stop: bool,
     /// Whether other nodes may be in hand as well.
     pub is_concurrent: bool,
+    /// Hosts that count as silent without a probe. They are at work, and a probe would often wait out its time limit.
+    pub at_work: NodeSet,
+    /// Whether `as budgets allow` has counted this host as away already, and nothing else takes hosts down meanwhile.
+    pub is_admitted: bool,
     /// Whether the run may park before the hosts of the current `on`.
     pub is_rollout: bool,
     /// Whether this is the block of a host on which the runbook changes something.

@@ -1,9 +1,14 @@
+use std::time::Duration;
+
 use super::execution_context::{ExecutionContext, Interrupt, Started};
 use super::executor::Executor;
 use crate::inventory::NodeName;
 use crate::journal::{CaughtBy, EventKind, RunFailureKind};
 use crate::plan::{Hooks, ServiceTarget, Step};
 use crate::value::Value;
+
+const FURTHER_TRIES: usize = 3;
+const TRY_EVERY: Duration = Duration::from_secs(5);
 
 impl Executor<'_> {
     /// Walks a hook: a fresh frame with `$node` and the instance.
@@ -24,6 +29,26 @@ impl Executor<'_> {
             .path
             .child(&format!("hooks of {action} {}", target.name()));
         self.scoped(inner, steps).await.map(|_| ())
+    }
+
+    /// Asks guards of `before stop`. Outside the critical section, a guard can see both a member that has just come back
+    /// and the one that went in its place as down, so it gets further tries.
+    pub(super) async fn ask_guards(
+        &self,
+        context: &ExecutionContext,
+        target: &ServiceTarget,
+        guards: &[Step],
+    ) -> Result<(), Interrupt> {
+        let may_race = context.is_admitted && context.is_concurrent && !guards.iter().any(Step::acts);
+        for _ in 0..if may_race { FURTHER_TRIES } else { 0 } {
+            match self.hook(&context.catching(), target, "stop", guards).await {
+                Err(Interrupt::RunFailure(failure)) if failure.kind == RunFailureKind::Refused => {
+                    self.io.clock.sleep(TRY_EVERY).await;
+                }
+                outcome => return outcome,
+            }
+        }
+        self.hook(context, target, "stop", guards).await
     }
 
     /// A service was stopped: its `after stop` lets the cluster notice, before anything relies on what

@@ -71,7 +71,7 @@ impl Executor<'_> {
         };
         self.ask_budget(&again, node, target).await?;
         let guards = self.hooks(target).into_iter().flat_map(Hooks::rechecks);
-        self.hook(&again, target, "stop", &guards.cloned().collect::<Vec<_>>())
+        self.ask_guards(&again, target, &guards.cloned().collect::<Vec<_>>())
             .await
     }
 

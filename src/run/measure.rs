@@ -187,6 +187,13 @@ impl Executor<'_> {
 
     /// Has one probe answered.
     pub(super) async fn ask(&self, context: &ExecutionContext, ask: &Ask) -> Reply {
+        if ask
+            .node
+            .as_ref()
+            .is_some_and(|node| context.at_work.contains(node))
+        {
+            return Reply::Silent("this run is working on it".to_owned());
+        }
         let request = Request {
             node: ask.node.clone(),
             command: ask.command.clone(),

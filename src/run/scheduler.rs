@@ -130,6 +130,7 @@ impl Executor<'_> {
     ) -> Result<(Choice, NodeSet), Interrupt> {
         let mut there = context.catching();
         (there.path, there.is_kept) = (context.path.comparing(), false);
+        there.at_work = queue.busy.clone();
         let left = queue.waiting.union(&queue.busy);
         let last = self
             .deferred_nodes(&there, &mut NodeOrder::new(on, skipped), &left, &done)
@@ -219,7 +220,9 @@ impl Scheduler<'_, '_> {
         self.has_told_wait = false;
         self.took.insert(node.clone(), executor.now());
         let mut context = context.clone();
-        context.is_concurrent |= !self.works_alone(&node);
+        context.is_admitted = !context.is_concurrent && !on.takes_others_down();
+        // A rehearsal can start runs only in the middle of a host that works alone.
+        context.is_concurrent |= self.queue.busy.len() > 1 || !self.is_full();
         let work = async move {
             let ended = executor.on_node(&context, on, node.clone()).await;
             Happening::Finished(node, Box::new(ended))
@@ -227,20 +230,21 @@ impl Scheduler<'_, '_> {
         self.events.push(work.boxed_local());
     }
 
-    /// Whether no other host can be at work before this one ends. Then a rehearsal can start runs in the middle of it.
-    fn works_alone(&self, node: &NodeName) -> bool {
+    /// Whether no host can start before one ends, whatever the cluster says.
+    fn is_full(&self) -> bool {
         let (queue, fleet) = (&self.queue, self.fleet);
         let must_wait = |other: &NodeName| {
             fleet.waits_for_canary(queue, other, &queue.busy)
                 || !self.executor.fits_budgets(fleet, other, &queue.busy)
         };
-        queue.busy.len() == 1 && queue.waiting.iter().all(must_wait) && !self.executor.is_left_out_host(node)
+        let is_left_out = |other: &NodeName| self.executor.is_left_out_host(other);
+        queue.waiting.iter().all(|it| must_wait(it) && !is_left_out(it))
     }
 
     /// Starts a look or a pause; `false` if neither can help the hosts that are left.
     fn plan_next_look(&mut self, is_idle: bool) -> bool {
         let (executor, context) = (self.executor, self.context);
-        if self.is_looking {
+        if self.is_looking || (!is_idle && self.is_full()) {
             return true;
         }
         if let Some(replay) = executor.replay.filter(|it| !it.is_live()) {

@@ -354,7 +354,7 @@ impl Executor<'_> {
     ) -> Option<MutexGuard<'_, ()>> {
         let is_guarded =
             |one: &ServiceTarget| one.service.budget.is_some() || !one.service.before_stop.is_empty();
-        if context.outage.is_some() || !target.iter().any(is_guarded) {
+        if context.outage.is_some() || context.is_admitted || !target.iter().any(is_guarded) {
             return None;
         }
         Some(unconstrained(self.section.lock()).await)
@@ -411,7 +411,7 @@ impl Executor<'_> {
                     return Err(self.name_other_refusals(context, one, refused).await);
                 }
                 if let Some(hooks) = self.hooks(one) {
-                    self.hook(context, one, "stop", &hooks.before_stop).await?;
+                    self.ask_guards(context, one, &hooks.before_stop).await?;
                 }
             }
             self.ask_dependents(context, node, one, target).await?;

@@ -82,15 +82,17 @@ impl Night {
         all
     }
 
-    /// The length of the block, divided by the least that any order of the same work can take within these budgets.
-    fn ratio_to_bound(&self, budgets: &[(Hosts, usize)]) -> f64 {
-        let (turns, mut took) = (self.turns(), BTreeMap::<String, f64>::new());
-        for (node, starts, at) in &turns {
-            *took.entry(node.clone()).or_default() += *at as f64 * if *starts { -1.0 } else { 1.0 };
+    /// The length of the block, divided by the least that any order of the work can take within these budgets. The work
+    /// is timed in a run of one host at a time, in which no host slows another down.
+    fn ratio_to_bound(&self, serial: &Night, budgets: &[(Hosts, usize)]) -> f64 {
+        let mut took = BTreeMap::<String, f64>::new();
+        for (node, starts, at) in serial.turns() {
+            *took.entry(node).or_default() += at as f64 * if starts { -1.0 } else { 1.0 };
         }
         let bounds = budgets
             .iter()
             .map(|(hosts, at_once)| hosts.iter().map(|it| took[it]).sum::<f64>() / *at_once as f64);
+        let turns = self.turns();
         (turns[turns.len() - 1].2 - turns[0].2) as f64 / bounds.fold(0.0, f64::max)
     }
 
@@ -243,10 +245,10 @@ fn overlapping_systems_of_300_hosts_end_near_their_bound() {
         let _ = writeln!(cluster, "{name}_nodes = \"{}\"", joined(members));
         runbook.push_str(&service(name, &format!("{most} nodes")));
     }
-    let night = Night::of(
-        &cluster,
-        &(runbook + "on all_nodes as budgets allow < reboot >\n"),
-        &[],
+    runbook.push_str("on all_nodes as budgets allow < reboot >\n");
+    let (night, serial) = (
+        Night::of(&cluster, &runbook, &[]),
+        Night::of(&cluster, &runbook, &["--fanout", "1"]),
     );
     assert_eq!(
         (night.code, night.touched().len()),
@@ -254,7 +256,7 @@ fn overlapping_systems_of_300_hosts_end_near_their_bound() {
         "{}",
         night.failure()
     );
-    let ratio = night.ratio_to_bound(&budgets);
+    let ratio = night.ratio_to_bound(&serial, &budgets);
     println!("{ratio:.3} times the bound");
     assert!(ratio <= 1.25, "{ratio}");
 }
@@ -390,5 +392,21 @@ fn an_inventory_without_systems_keeps_its_meaning() {
             .filter(|it| it.contains("switchover"))
             .count();
         assert_eq!((night.code, found), (code, switchovers), "{block}");
+    }
+}
+
+#[test]
+fn hosts_of_unknown_purpose_go_one_at_a_time() {
+    for (system, most) in [("etcd+systemd", 1), ("systemd", 4)] {
+        let cluster = format!(
+            "name = \"any\"\nsystem = \"{system}\"\n[groups]\netcd_nodes = \"db[1-3]\"\nsystemd_nodes = \"x[1-8]\"\n"
+        );
+        let night = Night::of(&cluster, "reboot-nodes", &["--limit", "x[1-8]"]);
+        assert_eq!((night.code, night.touched().len()), (0, 8), "{}", night.failure());
+        assert_eq!(
+            night.overlaps().iter().map(Hosts::len).max(),
+            Some(most),
+            "{system}"
+        );
     }
 }

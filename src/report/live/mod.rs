@@ -1,4 +1,5 @@
 mod draw;
+mod selection;
 #[cfg(test)]
 mod tests;
 
@@ -7,6 +8,7 @@ use std::io::Write;
 use std::rc::Rc;
 use std::time::Duration;
 
+use self::selection::{is_routine, is_time_to_tell, join_streams};
 use super::LiveView;
 use super::difference::{show_differences, take_alike};
 use super::gather::{Gather, Gathered, Mark, ReportLine};
@@ -18,10 +20,6 @@ use crate::diagnostic::SourceMap;
 use crate::inventory::{NodeName, NodeSet, forget_node, name_node};
 use crate::journal::{Event, EventKind, FanOut, NO_STEP, Recorder, StepResult};
 use crate::plan::StepId;
-
-/// The shortest and the longest pause between two reports of a wait that measures nothing new, where the
-/// output is no terminal. The pause grows in between.
-const TELL_EVERY: (Duration, Duration) = (Duration::from_secs(60), Duration::from_secs(600));
 
 /// How the report is drawn.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -292,7 +290,8 @@ impl<'a, W: Write> LiveReport<'a, W> {
         }
         self.sets.push(OpenSet {
             step: place.step,
-            is_serial: *mode == FanOut::Serially || alive.len() <= 1,
+            // Hosts that start at different times have no lines in common.
+            is_serial: *mode == FanOut::Serially || mode.follows_budgets() || alive.len() <= 1,
             is_batched: matches!(mode, FanOut::InBatches | FanOut::By(_)),
             needs_one: *mode == FanOut::Any,
             in_hand: 0,
@@ -519,6 +518,7 @@ impl<W: Write> Recorder for LiveReport<'_, W> {
         }
         let at = event.at;
         match &event.what {
+            what if self.style.detail != Detail::Verbose && !self.is_dry && is_routine(what) => {}
             EventKind::RunStarted { .. } => self.show_start(&event.what),
             EventKind::NodesChosen { .. } => self.show_set(&event.what),
             EventKind::NodeStarted { step, node, .. } => {
@@ -579,20 +579,4 @@ impl<W: Write> Recorder for LiveReport<'_, W> {
             }
         }
     }
-}
-
-/// What a command wrote to both streams, each from the beginning of a line.
-fn join_streams(output: &str, errors: &str) -> String {
-    let between = if output.is_empty() || output.ends_with('\n') {
-        ""
-    } else {
-        "\n"
-    };
-    format!("{output}{between}{errors}")
-}
-
-/// Whether a wait that was last told of at `told` is told of again, with nothing new.
-fn is_time_to_tell(told: Duration, waited: Duration) -> bool {
-    let (often, seldom) = TELL_EVERY;
-    waited >= told + told.clamp(often, seldom)
 }
