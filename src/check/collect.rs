@@ -86,7 +86,7 @@ pub(super) fn collect_declarations(
     }
     collect_module(main, true, &mut declared, findings);
     super::services::resolve_shares(&mut declared, inventory);
-    super::leaving::gather_held_packages(&mut declared);
+    gather_held_packages(&mut declared);
     declared.visibility = Arc::new(Visibility::new(modules, main, inventory));
     for visibility in [
         &mut declared.facts.visibility,
@@ -116,6 +116,25 @@ pub(super) fn collect_declarations(
     }
     declared.bypasses = Bypasses::collect(&declared, &main.name, findings);
     declared
+}
+
+/// Adds the items of each module's `own-upgrades` to the list `held-by-systems` of the module `packages`.
+fn gather_held_packages(declared: &mut Declared) {
+    let constants = &mut declared.constants.entries;
+    let lists = constants.iter().filter(|it| it.name == "own-upgrades");
+    let items = lists.flat_map(|it| match &it.item.value.node {
+        Expression::List(items) => items.clone(),
+        _ => Vec::new(),
+    });
+    let items: Vec<_> = items.collect();
+    let held = constants
+        .iter_mut()
+        .find(|it| it.module == "packages" && it.name == "held-by-systems");
+    if let Some(Expression::Pipeline { source, .. }) = held.map(|it| &mut it.item.value.node)
+        && let Expression::List(held) = &mut source.node
+    {
+        held.extend(items);
+    }
 }
 
 fn collect_module(module: &Module, is_main: bool, declared: &mut Declared, findings: &mut Findings) {

@@ -1,10 +1,8 @@
-//! The names by which a module says how a host leaves and returns, and which packages only its own runbook upgrades.
+//! The names by which a module says how a host leaves and returns.
 
 use std::sync::Arc;
 
-use super::collect::Declared;
 use super::program::{FactDefinition, GuardDefinition, Program, ServiceDefinition, VerbDefinition};
-use crate::syntax::Expression;
 use crate::value::Type;
 
 /// A guard that must hold on a host before `as budgets allow` starts it.
@@ -26,25 +24,6 @@ pub(crate) fn is_host_verb(part: &str) -> bool {
     part.split(' ')
         .next()
         .is_some_and(|name| [ON_LEAVE_ALERTS, ON_LEAVE_POOLS].contains(&name))
-}
-
-/// Adds the items of each module's `own-upgrades` to the list `held-by-systems` of the module `packages`.
-pub(super) fn gather_held_packages(declared: &mut Declared) {
-    let constants = &mut declared.constants.entries;
-    let lists = constants.iter().filter(|it| it.name == "own-upgrades");
-    let items = lists.flat_map(|it| match &it.item.value.node {
-        Expression::List(items) => items.clone(),
-        _ => Vec::new(),
-    });
-    let items: Vec<_> = items.collect();
-    let held = constants
-        .iter_mut()
-        .find(|it| it.module == "packages" && it.name == "held-by-systems");
-    if let Some(Expression::Pipeline { source, .. }) = held.map(|it| &mut it.item.value.node)
-        && let Expression::List(held) = &mut source.node
-    {
-        held.extend(items);
-    }
 }
 
 impl VerbDefinition {

@@ -7,6 +7,7 @@ mod build;
 mod error;
 mod forecast;
 mod identity;
+mod leaving;
 mod limit;
 mod order;
 mod outline;

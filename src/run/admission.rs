@@ -365,7 +365,13 @@ impl Candidate<'_, '_> {
             self.is_waived(&name_of(test))
         })?;
         Ok(found.and_then(|(test, verdict)| {
-            self.obstacle(name_of(test), refusal(&describe_test(test), &verdict))
+            self.obstacle(
+                name_of(test),
+                refusal(
+                    &describe_test(test).replace("$node", self.node.as_str()),
+                    &verdict,
+                ),
+            )
         }))
     }
 }

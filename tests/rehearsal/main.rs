@@ -72,7 +72,9 @@ fn main() {
 }
 
 /// Shipped runbooks for systems with a cluster of their own.
-const SHIPPED: [&str; 6] = [
+const SHIPPED: [&str; 8] = [
+    "patch-nodes",
+    "reboot-nodes",
     "ceph-restart-mons",
     "elasticsearch-rolling-restart",
     "galera-rolling-restart",

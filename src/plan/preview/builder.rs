@@ -2,7 +2,6 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use super::command::described;
 use super::items::needs;
 use super::{Obstacles, PreviewItem, When};
 use crate::diagnostic::Spanned;
@@ -11,7 +10,7 @@ use crate::inventory::NodeSet;
 use crate::plan::resolve::{Part, Resolved, Resolver, Role, Scope};
 use crate::plan::{NodeLimit, Plan, StepKind};
 use crate::syntax::{Arguments, Expression, ServiceAction, SimpleWord};
-use crate::value::{Value, write_duration};
+use crate::value::{Value, quote, write_duration};
 
 /// What is known before a plan begins, besides its parameters.
 #[derive(Default)]
@@ -52,6 +51,17 @@ pub(super) struct PreviewBuilder<'p> {
 
 pub(super) fn remark(text: impl Into<String>) -> PreviewItem {
     PreviewItem::Remark { text: text.into() }
+}
+
+/// Work that only a run can do, in words. It counts as a command with a gap, so that nobody pastes a plan without it.
+pub(super) fn described(words: String, changes: bool) -> PreviewItem {
+    PreviewItem::Command {
+        command: format!(": {}", quote(&words)),
+        changes,
+        is_complete: false,
+        input: None,
+        as_root: None,
+    }
 }
 
 fn block(title: impl Into<String>, when: When, items: Vec<PreviewItem>) -> Vec<PreviewItem> {

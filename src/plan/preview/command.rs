@@ -1,7 +1,7 @@
 //! Commands as a person would type them.
 
 use super::PreviewItem;
-use super::builder::{PreviewBuilder, remark};
+use super::builder::{PreviewBuilder, described, remark};
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::describe;
 use crate::plan::resolve::{Command, Scope};
@@ -28,17 +28,6 @@ fn item(command: &Command, text: String, knows_input: bool, input: Option<String
         is_complete: command.is_complete && knows_input,
         input,
         as_root: command.as_root.then(|| command.line.as_str().to_owned()),
-    }
-}
-
-/// Work that only a run can do, in words. It counts as a command with a gap, so that nobody pastes a plan without it.
-pub(super) fn described(words: String, changes: bool) -> PreviewItem {
-    PreviewItem::Command {
-        command: format!(": {}", quote(&words)),
-        changes,
-        is_complete: false,
-        input: None,
-        as_root: None,
     }
 }
 
