@@ -27,7 +27,7 @@ messages! {
     gave_up_waiting(guard, length, why) = "gave up on `{guard}` after {length}: {why}";
     not_a_count(value) = "{value} is not a count";
 
-    script_is_serial() = "this script takes one host at a time, in the order of their names, and stops at the first that is not safe; `quorate run` takes as many as the budgets allow";
+    script_is_serial() = "this script takes one host at a time, in the order of their names, and stops at the first that a budget or guard refuses; `quorate run` takes as many as the budgets allow";
     none_answers(nodes) = "none of {nodes} answers";
     no_nodes() = "there is no node for this";
     allow_no_nodes() = "write `or none` if an empty set is fine here";

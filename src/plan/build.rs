@@ -223,8 +223,8 @@ pub(super) struct Builder<'a> {
     pub inventory: &'a Inventory,
     pub arguments: &'a [(String, Value)],
     pub taken_out: TakenOut,
-    /// The services that the script has stopped above and not started since, as they are written.
-    pub stopped: Vec<String>,
+    /// The services that the script has stopped above and not started since, after their nodes, all as written.
+    pub stopped: Vec<(String, String)>,
     next: u32,
     /// How many questions of each kind there are so far: `confirm-1`, `manual-1`, `outage-1`.
     names: BTreeMap<&'static str, u32>,

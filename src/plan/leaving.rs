@@ -13,7 +13,7 @@ use crate::check::{
     ON_HAND_OVER, ON_LEAVE, ON_LEAVE_ALERTS, ON_LEAVE_POOLS, ServiceDefinition, VerbDefinition,
 };
 use crate::diagnostic::{Span, Spanned};
-use crate::evaluate::describe;
+use crate::evaluate::{describe, describe_nodes};
 use crate::inventory::NodeSet;
 use crate::syntax::{Arguments, CompareOperator, Expression, ServiceAction, Statement, Variable, VerbCall};
 
@@ -52,8 +52,17 @@ impl Builder<'_> {
             Statement::Losing { services, .. } if services.take_out() == Some(false) => {
                 return self.without_take_out(plain);
             }
-            // Its block is about other hosts.
-            Statement::On(_) => return self.taking_out(TakenOut::default(), plain),
+            Statement::On(on) => {
+                let nodes = describe_nodes(&on.nodes.node);
+                let inner = match nodes == "$node" {
+                    true => self.taken_out.clone(),
+                    false => TakenOut {
+                        nodes,
+                        ..TakenOut::default()
+                    },
+                };
+                return self.taking_out(inner, plain);
+            }
             other => self.leaving(module, other),
         };
         let work = |it: &mut Self| {
@@ -61,7 +70,7 @@ impl Builder<'_> {
             Ok(Vec::from_iter(plain(it)?.map(|kind| Step { id, span: at, kind })))
         };
         match leaving
-            .map(|leaving| self.around(&leaving, at, work))
+            .map(|leaving| self.around(leaving, at, work))
             .transpose()?
         {
             Some(Some(kind)) => Ok(Some(kind)),
@@ -79,9 +88,18 @@ impl Builder<'_> {
         rest: &[Spanned<Statement>],
     ) -> Result<Option<StepKind>, PlanError> {
         let (stopped, at) = (service_words(&rest[0].node, ServiceAction::Stop), rest[0].span);
-        let is_started = |word| {
-            rest.iter()
-                .any(|it| service_words(&it.node, ServiceAction::Start).contains(word))
+        // A `finally` runs after the end of `losing`, which demands a service with steps of its own back.
+        let has_own_steps = |word: &String| {
+            let service = self.program.service(module, word);
+            service.is_some_and(|it| self.program.service_verb(it, ON_LEAVE).is_some())
+        };
+        let is_started = |word: &String| {
+            let starts =
+                |it: &Spanned<Statement>| service_words(&it.node, ServiceAction::Start).contains(word);
+            rest.iter().any(|it| match &it.node {
+                Statement::Finally(body) => body.iter().any(starts) && !has_own_steps(word),
+                _ => starts(it),
+            })
         };
         if self.taken_out.is_off || stopped.is_empty() || !stopped.iter().all(is_started) {
             return Ok(None);
@@ -94,28 +112,45 @@ impl Builder<'_> {
                 .collect(),
             is_requested: false,
         };
-        self.around(&leaving, at, |it| it.steps(module, rest))
+        self.around(leaving, at, |it| it.steps(module, rest))
     }
 
-    /// A host cannot return to its pools while the script keeps a service stopped.
     fn note_stops(&mut self, statement: &Statement) {
         if !self.taken_out.is_off {
-            let started = service_words(statement, ServiceAction::Start);
-            self.stopped.retain(|word| !started.contains(word));
-            self.stopped.extend(service_words(statement, ServiceAction::Stop));
+            let here = |word| (self.taken_out.nodes.clone(), word);
+            let started = Vec::from_iter(
+                service_words(statement, ServiceAction::Start)
+                    .into_iter()
+                    .map(here),
+            );
+            self.stopped.retain(|it| !started.contains(it));
+            self.stopped.extend(
+                service_words(statement, ServiceAction::Stop)
+                    .into_iter()
+                    .map(here),
+            );
         }
+    }
+
+    /// Whether the script has stopped a service on these hosts. Its own steps would wait in vain for it to return.
+    fn is_stopped(&self, service: &ServiceDefinition) -> bool {
+        let mut stopped = self.stopped.iter();
+        stopped.any(|(nodes, word)| {
+            *nodes == self.taken_out.nodes && (*word == service.name || *word == service_key(service))
+        })
     }
 
     /// The take-out around some steps; `None` if no module has anything to add.
     fn around(
         &mut self,
-        leaving: &Leaving,
+        mut leaving: Leaving,
         at: Span,
         work: impl FnOnce(&mut Self) -> Result<Vec<Step>, PlanError>,
     ) -> Result<Option<StepKind>, PlanError> {
-        if !(leaving.is_requested || self.stopped.is_empty()) {
-            return Ok(None);
-        }
+        leaving
+            .services
+            .retain(|it| leaving.is_requested || !self.is_stopped(it));
+        let leaving = &leaving;
         let mut inner = self.taken_out.clone();
         let (mut body, lost) =
             self.without_take_out(|it| it.leaving_steps(leaving, &mut inner.called, at))?;

@@ -30,4 +30,4 @@ pub use preview::{
 pub use service_target::{ServiceTarget, service_key};
 pub(crate) use step::steps_within;
 pub use step::{Acting, Hooks, OnStep, Plan, SHORTEST_SECRET, Step, StepId, StepKind};
-pub(crate) use take_out::is_take_out;
+pub(crate) use take_out::{is_take_out, leaving_verbs};

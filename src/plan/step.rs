@@ -280,6 +280,10 @@ impl Step {
         None
     }
 
+    pub(crate) fn is_note(&self) -> bool {
+        matches!(self.kind, StepKind::Simple(SimpleWord::Note, _))
+    }
+
     /// Whether it, and all in it, only looks at a node and shows what it sees; no wait and no guard is in it.
     pub fn only_looks(&self) -> bool {
         match &self.kind {

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::service_target::service_key;
-use super::step::Plan;
-use crate::check::ServiceDefinition;
+use super::step::{Plan, Step, StepKind};
+use crate::check::{ServiceDefinition, VerbDefinition, is_called_by_name};
 use crate::syntax::{Arguments, Expression};
 
 /// Marks the `losing` of a take-out. The checker refuses it in a script.
@@ -17,13 +17,15 @@ pub(super) struct TakenOut {
     pub is_off: bool,
     /// The verbs that were called, as `module.name`.
     pub called: Vec<String>,
+    /// The nodes of the innermost `on`, as they are written.
+    pub nodes: String,
 }
 
 impl TakenOut {
     pub fn never() -> TakenOut {
         TakenOut {
             is_off: true,
-            called: Vec::new(),
+            ..TakenOut::default()
         }
     }
 }
@@ -32,6 +34,16 @@ impl TakenOut {
 /// come last.
 pub(crate) fn is_take_out(arguments: &Arguments) -> bool {
     arguments.named.iter().any(|(name, _)| name.node == MARK)
+}
+
+/// The modules' verbs for a leaving host that a take-out with these steps calls itself.
+pub(crate) fn leaving_verbs(steps: &[Step]) -> Vec<&Arc<VerbDefinition>> {
+    let verbs = steps.iter().flat_map(|step| match &step.kind {
+        StepKind::On(_) | StepKind::Losing(..) => Vec::new(),
+        StepKind::Verb { verb, .. } if is_called_by_name(&verb.name) => vec![verb],
+        other => other.bodies().into_iter().flat_map(leaving_verbs).collect(),
+    });
+    verbs.collect()
 }
 
 impl Plan {

@@ -11,7 +11,7 @@ use crate::check::ON_HAND_OVER;
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::{Context, ExecutionTarget, Frame, Mask, Stop};
 use crate::inventory::{NodeName, NodeSet};
-use crate::plan::{ServiceTarget, describe_test};
+use crate::plan::{ServiceTarget, Step, StepKind, describe_test, steps_within};
 use crate::syntax::{Arguments, GuardCall};
 use crate::value::Value;
 
@@ -33,6 +33,8 @@ pub(super) struct Fleet {
     pub kinds: BTreeMap<NodeName, Kind>,
     /// The roles that are no part of a kind: they limit all hosts together, and know nothing of what those serve.
     general: Vec<usize>,
+    /// The roles whose leader hands over in the block.
+    handed_over: Vec<usize>,
 }
 
 /// What the choice depends on besides the cluster.
@@ -89,7 +91,7 @@ impl Fleet {
 }
 
 impl Executor<'_> {
-    pub(super) fn fleet_of(&self, nodes: &NodeSet) -> Fleet {
+    pub(super) fn fleet_of(&self, nodes: &NodeSet, body: &[Step]) -> Fleet {
         let services = self.plan.program.all_services().into_iter();
         let roles = services.filter(|it| it.budget.is_some());
         let roles: Vec<_> = roles
@@ -110,11 +112,20 @@ impl Executor<'_> {
                 .filter(|at| roles[*at].1.contains(node))
                 .collect()
         };
+        let is_handed_over = |at: &usize| {
+            let own = self
+                .plan
+                .program
+                .service_verb(&roles[*at].0.service, ON_HAND_OVER);
+            steps_within(body).any(|it| matches!((&it.kind, own), (StepKind::Verb { verb, .. }, Some(own)) if verb.span == own.span))
+        };
+        let handed_over = (0..roles.len()).filter(is_handed_over).collect();
         let kinds = nodes.iter().map(|node| (node.clone(), kind_of(node))).collect();
         Fleet {
             roles,
             kinds,
             general,
+            handed_over,
         }
     }
 
@@ -267,6 +278,15 @@ impl Candidate<'_, '_> {
     }
 
     fn find_obstacle(&self) -> Result<Option<Obstacle>, Stop> {
+        // A dry run has not brought the interrupted hosts back, as the resume will.
+        let mut finished = self
+            .queue
+            .resumed
+            .iter()
+            .filter(|it| !self.queue.waiting.contains(it));
+        if self.executor.is_dry_run() && finished.any(|it| self.fleet.shares_a_service(it, self.node)) {
+            return Ok(None);
+        }
         for check in [Self::check_budget, Self::check_order, Self::check_guards] {
             for at in self.fleet.roles_of(self.node) {
                 if let Some(obstacle) = check(self, at)? {
@@ -351,12 +371,8 @@ impl Candidate<'_, '_> {
 
     fn check_guards(&self, at: usize) -> Result<Option<Obstacle>, Stop> {
         let (role, evaluator) = (&self.fleet.roles[at].0, self.evaluator);
-        let hands_over = evaluator
-            .program
-            .service_verb(&role.service, ON_HAND_OVER)
-            .is_some();
         // The guards of a leader hold only after its hand-over, which needs a healthy system.
-        if hands_over && self.leaders[at].as_ref() == Some(self.node) {
+        if self.fleet.handed_over.contains(&at) && self.leaders[at].as_ref() == Some(self.node) {
             let name = format!("{}.healthy", role.service.module);
             let verdict = verdict_of(evaluator, &name)?.filter(|it| !it.holds());
             return Ok(verdict.and_then(|it| self.obstacle("healthy".to_owned(), refusal(&name, &it))));

@@ -8,8 +8,7 @@ use crate::journal::{
     BLOCK_ENDED, CaughtBy, Debt, DebtKind, EventKind, OwedCommand, RunFailure, RunFailureKind, StepPlace,
 };
 use crate::messages;
-use crate::plan::{Step, StepKind, describe_step, describe_undo};
-use crate::syntax::SimpleWord;
+use crate::plan::{Step, describe_step, describe_undo};
 use crate::transport::{Answer, Decision, Question, QuestionKind};
 
 /// The undos and finallys of a body, oldest first.
@@ -211,13 +210,7 @@ impl Executor<'_> {
             Some(Decision::Undo) => return true,
             Some(Decision::Stop) => return false,
             // There is nothing to decide about a note.
-            _ if cleanup
-                .steps
-                .iter()
-                .all(|it| matches!(it.kind, StepKind::Simple(SimpleWord::Note, _))) =>
-            {
-                return true;
-            }
+            _ if cleanup.steps.iter().all(Step::is_note) => return true,
             _ => {}
         }
         let failure = why.strip_suffix('.').unwrap_or(why);

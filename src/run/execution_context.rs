@@ -29,6 +29,8 @@ pub(super) struct ExecutionContext {
     pub starts: Option<Rc<RefCell<Vec<Started>>>>,
     /// Services that an enclosing `losing` has taken a node out of, by `module.name` and node.
     pub losing: Rc<BTreeSet<(String, NodeName)>>,
+    /// For each enclosing take-out, outermost first: its node, and where the verbs that it calls are declared.
+    pub taken_out: Rc<Vec<(NodeName, Vec<Span>)>>,
     /// Whether commands run as root.
     pub as_root: bool,
     /// Whether a person has confirmed what cannot be taken back; kept for the whole run.

@@ -10,7 +10,7 @@ use crate::evaluate::{Ask, Reply};
 use crate::inventory::NodeName;
 use crate::journal::RunFailureKind;
 use crate::messages;
-use crate::plan::{Hooks, ServiceTarget, Step, is_take_out};
+use crate::plan::{Hooks, ServiceTarget, Step, is_take_out, leaving_verbs};
 use crate::syntax::{Arguments, CommandCall, ServiceAction};
 use crate::value::{CommandLine, Type, Value};
 
@@ -46,7 +46,11 @@ impl Executor<'_> {
             .into_iter()
             .filter(|one| services.names_whole_host() || !context.is_losing(one, &node))
             .collect();
-        let inner = self.enter_losing(context, &node, &target).await?;
+        let mut inner = self.enter_losing(context, &node, &target).await?;
+        if is_take_out(services) {
+            let verbs = leaving_verbs(body).iter().map(|verb| verb.span).collect();
+            Rc::make_mut(&mut inner.taken_out).push((node.clone(), verbs));
+        }
         let returns = Cleanups::default();
         let mut outcome = match is_take_out(services) {
             true => self.sequence(inner, body, &returns).await,

@@ -79,7 +79,7 @@ impl Executor<'_> {
         options: &Options,
         tally: &mut Tally,
     ) {
-        let fleet = self.fleet_of(nodes);
+        let fleet = self.fleet_of(nodes, &on.body);
         let has_begun = |node: &&NodeName| {
             let body = context.path.on(node.as_str());
             self.past
@@ -372,7 +372,14 @@ impl Scheduler<'_, '_> {
                     self.last_finish = Some(self.executor.now());
                     kind.iter()
                         .for_each(|at| self.finished_at[*at] = Some(self.executor.now()));
-                    if !self.queue.proven.contains(kind) {
+                    // Somebody may have repaired such a host by hand, so it proves nothing.
+                    let body = self.context.path.on(node.as_str());
+                    let mut repeated = self
+                        .executor
+                        .past
+                        .iter()
+                        .flat_map(|past| &past.aftermath.begun_anew);
+                    if !self.queue.proven.contains(kind) && !repeated.any(|it| it.is_in(&body)) {
                         self.queue.proven.push(kind.clone());
                     }
                 }

@@ -24,6 +24,11 @@ impl Executor<'_> {
         (name, body): (&str, &[Step]),
         cleanups: &Cleanups,
     ) -> StepOutcome {
+        // An inner `on` can come back to a host that is out already, and must not return it early.
+        let mut outer = context.taken_out.iter().rev().skip(1);
+        if outer.any(|(node, verbs)| context.node() == Some(node) && verbs.contains(&verb.span)) {
+            return Ok(Value::text(""));
+        }
         // Their steps depend on each other's results, which a dry run lacks.
         if self.has_held_back() && is_called_by_name(&verb.name) {
             self.record(EventKind::HeldBack {

@@ -343,12 +343,16 @@ impl Shape {
         let known = ["mds_nodes", "cs_nodes", "all_nodes"];
         let others = inventory.group_names().filter(|name| !known.contains(name));
         let set_of = |name: &str| inventory.group(name).map(ToString::to_string).unwrap_or_default();
+        let systems = Vec::from_iter(inventory.installation.systems.keys().map(String::as_str));
         let shape = Shape {
             name: None,
             system: None,
             cluster: ClusterShape {
                 name: inventory.name.clone(),
-                system: inventory.system.clone(),
+                system: inventory
+                    .system
+                    .clone()
+                    .or(Some(systems.join("+")).filter(|_| systems.len() > 1)),
                 ..ClusterShape::default()
             },
             nodes: inventory

@@ -361,7 +361,14 @@ fn own_runbooks_get_the_take_out_from_the_inventory() {
         ("losing app < restart app; reboot >", true),
         ("restart app take-out=no", false),
         ("losing $node take-out=no < reboot >", false),
-        ("if yes < stop app >; reboot; start app", false),
+        ("if yes < stop app >; reboot; start app", true),
+        ("stop app; finally < start app >", true),
+        ("if yes < stop app >; start app", false),
+        ("on web2 < stop app >; reboot; on web2 < start app >", true),
+        (
+            "losing $node < on web1 < reboot >; run \"touch /tmp/seen\" >",
+            true,
+        ),
         ("run \"touch /tmp/seen\"", false),
     ];
     for (block, is_taken_out) in cases {
@@ -409,4 +416,14 @@ fn hosts_of_unknown_purpose_go_one_at_a_time() {
             "{system}"
         );
     }
+}
+
+#[test]
+fn a_leader_that_nothing_hands_over_is_not_begun() {
+    let cluster = "name = \"db\"\nsystem = \"patroni\"\n[groups]\npg_nodes = \"n[1-3]\"\n";
+    let night = Night::of(cluster, "on all_nodes as budgets allow < reboot >\n", &[]);
+    assert_eq!(
+        (night.code, night.touched()),
+        (4, vec!["n2".to_owned(), "n3".to_owned()])
+    );
 }

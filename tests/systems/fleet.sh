@@ -164,6 +164,7 @@ repair() {
 reset_balancer() {
     local server silences
     for server in $(pools | awk '/MAINT|DRAIN/ { print $1 }'); do ask_haproxy "set server $server state ready"; done
+    rm -rf /run/quorate-haproxy
     silences=$(ask_alertmanager silence query -q) || return
     echo "$silences" | xargs -r amtool --alertmanager.url=http://localhost:9093 silence expire
 }

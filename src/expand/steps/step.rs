@@ -385,7 +385,9 @@ impl Expander<'_> {
         self.step_functions.insert(place, function(&about, &name, all));
         self.cleanups.push(name.clone());
         let owed = match kind {
-            "undo" => format!("owe {name} {}", single(&describe_undo(body))),
+            "undo" if !body.iter().all(Step::is_note) => {
+                format!("owe {name} {}", single(&describe_undo(body)))
+            }
             _ => format!("owe {name}"),
         };
         let lines = vec![format!("{outage}=$outage"), owed];

@@ -142,11 +142,13 @@ clean_up() {
 
 # Asks the operator whether to run an `undo`. If nobody can be asked, it runs.
 may_undo() {
+    eval "words=\$words_of_$1"
+    # An undo that only prints notes has no words.
+    [ -n "$words" ] || return 0
     name=${1#undo_} outer=$local
     case $1 in
     *_locally) local=@ ;;
     esac
-    eval "words=\$words_of_$1"
     ask "confirm" "undo-${name%%_*}" "@undo_or_not(${trouble%.}, $words)"
     local=$outer
     case $reply in

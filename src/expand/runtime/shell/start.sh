@@ -52,13 +52,15 @@ run_shielded() {
     keep_lock </dev/null >/dev/null 2>&1 3<&- & # with the lock
     keeper=$! # with the lock
     requests=0
-    trap 'request_stop' INT
-    trap ': >"$work/unattended"; request_stop' TERM
+    # A signal that arrives between two calls of `wait` interrupts neither, so the traps check for a second one too.
+    trap 'requests=$((requests + 1)); : >"$work/stopping"; stop_if_asked_twice' INT
+    trap 'requests=$((requests + 1)); : >"$work/unattended"; : >"$work/stopping"; stop_if_asked_twice' TERM
     # The kernel and the shell each send a SIGHUP, so it is never a second request.
     trap ': >"$work/unattended"; : >"$work/stopping"' HUP
     while :; do
         wait "$runner"
         ended_with=$?
+        stop_if_asked_twice
         kill -0 "$runner" 2>/dev/null || break
         printf '%s\n' "@press_again()" >&2
     done
@@ -70,10 +72,7 @@ run_shielded() {
     exit "$ended_with"
 }
 
-# The trap itself acts on the second signal: one that arrives between two calls of `wait` interrupts neither.
-request_stop() {
-    requests=$((requests + 1))
-    : >"$work/stopping"
+stop_if_asked_twice() {
     if [ "$requests" -gt 1 ] && kill -KILL "$runner" 2>/dev/null; then
         trap '' INT TERM HUP
         mv "$work" "$work.ended"
