@@ -1,6 +1,6 @@
 //! `on NODES as budgets allow`: starts whichever hosts are safe, and looks again whenever one finishes.
 //!
-//! A resume does not replay these looks. It takes the hosts of the journal in their order, and then measures anew.
+//! A resume does not replay these looks. It takes the hosts of the journal in their order, and then measures again.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
