@@ -60,12 +60,19 @@ impl Checker<'_, '_> {
             ("input-file", Type::Path),
             ("preview", Type::Command),
             ("canary", Type::Bool),
+            ("only", Type::String),
+            ("origin", Type::String),
+            ("mode", Type::String),
         ];
+        // What only `copy` and `fetch` need is no part of the language.
+        let is_of_files = self.module == "files";
         // What only looks may be asked where no file can be passed on, and needs no preview. A value has no use for
         // output that goes elsewhere.
         let may_be = |(name, _): &(&str, Type)| match *name {
             "input-file" | "preview" | "canary" => call.acts,
-            "as-root" | "output-file" => is_statement,
+            "as-root" => is_statement || is_of_files,
+            "output-file" => is_statement,
+            "only" | "origin" | "mode" => is_of_files,
             _ => true,
         };
         let known: Vec<_> = known.into_iter().filter(may_be).collect();
@@ -181,6 +188,9 @@ impl Checker<'_, '_> {
                 }
             }
         }
+        if self.is_shipped_transfer() {
+            return;
+        }
         let text = self.shell_text(template);
         let from = self.standpoint();
         let findings = judge(&text, purpose, at, &self.declared.bypasses, from);
@@ -190,6 +200,12 @@ impl Checker<'_, '_> {
                 Judged::Files(service, finding) => self.learned.takes_files.push((at, service, finding)),
             }
         }
+    }
+
+    /// Whether this is a command of the shipped module `files`. Its long programs touch only the files that they are given,
+    /// and the tests check them once, so that no run has to read them again.
+    pub(super) fn is_shipped_transfer(&self) -> bool {
+        self.is_built_in && self.module == "files"
     }
 
     fn standpoint(&self) -> Standpoint<'_> {

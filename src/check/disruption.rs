@@ -22,6 +22,12 @@ impl Checker<'_, '_> {
         if is_guarded {
             return;
         }
+        if self.is_shipped_transfer() {
+            self.learned
+                .opacity
+                .insert(at, Some(crate::shell::Opacity::Plain));
+            return;
+        }
         let Expression::Text(template) = &call.command.node else {
             if is_local {
                 return;

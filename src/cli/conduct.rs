@@ -1,5 +1,5 @@
 use std::cell::RefCell;
-use std::io::{self, Stdout};
+use std::io::{self, Write};
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -17,10 +17,12 @@ use crate::journal::{OverriddenFinding, Recorder};
 use crate::plan::Plan;
 use crate::project::{Project, ProjectError};
 use crate::rehearsal::describe_passed_over;
-use crate::report::{Detail, JsonRecorder, LiveReport, LiveView, ReportStyle, RunName};
+use crate::report::{
+    Detail, Direction, ErrorsOnly, JsonRecorder, LiveReport, LiveView, ReportStyle, RunName, TransferReport,
+};
 use crate::run::{Ending, RunOptions};
 use crate::simulator::PassedOver;
-use crate::transport::{Answers, Listener, Notifier, Parking, Screen, Terminal};
+use crate::transport::{Answers, Listener, Notifier, Parking, Passthrough, Screen, Terminal};
 
 /// A runbook that is ready to be carried out.
 pub(super) struct Ready {
@@ -43,7 +45,7 @@ pub(super) struct Ready {
 }
 
 /// What a run prints, and how hosts are reached.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub(super) struct ReportOptions {
     /// How events are told.
     pub format: Format,
@@ -58,6 +60,17 @@ pub(super) struct ReportOptions {
     /// What is said of the maintenance lock.
     pub lock: LockOptions,
     pub window: WindowFlags,
+    pub subject: Subject,
+    pub passthrough: Option<Arc<Passthrough>>,
+}
+
+/// What the report for people is about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Subject {
+    Steps,
+    /// Steps, on standard error: the output of the command has standard output to itself.
+    StepsBesideOutput,
+    Files(Direction),
 }
 
 impl ReportOptions {
@@ -71,6 +84,8 @@ impl ReportOptions {
             connection: ssh.connection(report.verbose),
             lock: lock.wishes(),
             window: WindowFlags::default(),
+            subject: Subject::Steps,
+            passthrough: None,
         }
     }
 
@@ -153,9 +168,14 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
         run: journaled.name(),
         time: write_now(),
     });
-    let output = Output::new(io::stdout(), "the report");
+    let stream: Box<dyn Write> = match report_options.subject {
+        Subject::StepsBesideOutput => Box::new(io::stderr()),
+        Subject::Steps | Subject::Files(_) => Box::new(io::stdout()),
+    };
+    let output = Output::new(stream, "the report");
     let mut report = open_report(report_options, color, &project, output, view, name);
-    let ended = project.run(&plan, &options, &setting, &mut report);
+    let connected = (&setting, report_options.passthrough.clone());
+    let ended = project.run_connected(&plan, &options, connected, &mut report);
     let passed_over = setting.passed_over.take();
     // What it still holds is printed before anything else is said.
     drop(report);
@@ -173,7 +193,9 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
         )
     });
     let ending = ended?;
-    if let Some(failure) = &ending.failure {
+    // A report of files has named the cause, and the user wrote no runbook to point to.
+    let is_of_files = is_human && matches!(report_options.subject, Subject::Files(_));
+    if let Some(failure) = ending.failure.as_ref().filter(|_| !is_of_files) {
         say(&project.render_failure(failure, style));
     }
     tell_passed_over(&passed_over);
@@ -278,13 +300,22 @@ fn open_report<'p>(
     report_options: &ReportOptions,
     color: Color,
     project: &'p Project,
-    output: Output<Stdout>,
+    output: Output<Box<dyn Write>>,
     view: Option<Rc<LiveView>>,
     name: Option<RunName>,
 ) -> Box<dyn Recorder + 'p> {
     let sources = project.sources();
-    match report_options.format {
-        Format::Human if report_options.window.timestamps => Box::new(
+    match (report_options.format, report_options.subject) {
+        (Format::Human, Subject::Files(direction)) => Box::new(TransferReport::new(
+            output,
+            direction,
+            report_options.style(color),
+            view,
+        )),
+        (Format::Human, Subject::StepsBesideOutput) => Box::new(ErrorsOnly(
+            LiveReport::new(output, sources, report_options.style(color), view).at_run(),
+        )),
+        (Format::Human, _) if report_options.window.timestamps => Box::new(
             LiveReport::new(
                 Timestamped::new(output),
                 sources,
@@ -293,10 +324,10 @@ fn open_report<'p>(
             )
             .at_run(),
         ),
-        Format::Human => {
+        (Format::Human, _) => {
             let style = report_options.style(color);
             Box::new(LiveReport::new(output, sources, style, view).at_run())
         }
-        Format::Json => Box::new(JsonRecorder::new(output, sources, name)),
+        (Format::Json, _) => Box::new(JsonRecorder::new(output, sources, name)),
     }
 }

@@ -1,21 +1,39 @@
 //! Files to many nodes and from them, without a runbook of one's own.
 
+use std::collections::HashSet;
 use std::fmt::Write;
 use std::path::Path;
 
-use super::arguments::{Color, CopyFlags, FetchFlags, RunFlags, RunbookFlags};
-use super::conduct::{ReportOptions, carry_out};
+use super::arguments::{
+    Color, CopyFlags, FetchFlags, LockFlags, ReportFlags, RunFlags, RunbookFlags, SshFlags,
+};
+use super::conduct::{ReportOptions, Subject, carry_out};
 use super::exit::{Exit, Stop};
+use super::on::count_nodes;
 use super::run::prepare_opened;
 use super::streams::error_style;
 use crate::inventory::NodeSet;
 use crate::project::{InventoryChoice, read_limit};
+use crate::report::Direction;
 
 /// Copies files and folders to nodes: a run like any other.
 pub(super) fn copy_files(flags: &CopyFlags, color: Color) -> Result<Exit, Stop> {
     let (place, files) = flags.files.split_last().expect("there are two at least");
     let (nodes, target) = split_place(place)?;
-    if files.len() > 1 && !target.ends_with('/') {
+    let mut names = HashSet::new();
+    let mut named = files.iter().filter(|file| Path::new(file).is_file());
+    if let Some(second) = named.find(|file| !names.insert(Path::new(*file).file_name())) {
+        let first = files
+            .iter()
+            .find(|file| Path::new(file).file_name() == Path::new(second).file_name());
+        if first != Some(second) {
+            return Err(Stop::Usage(format!(
+                "{second} would overwrite {} on the nodes: copy them to different folders",
+                first.unwrap_or(second)
+            )));
+        }
+    }
+    if files.len() > 1 && !target.ends_with('/') && target != "~" {
         return Err(Stop::Usage(format!(
             "several files need a folder: end {place} with a /"
         )));
@@ -52,11 +70,8 @@ pub(super) fn copy_files(flags: &CopyFlags, color: Color) -> Result<Exit, Stop> 
         ..RunFlags::default()
     };
     let ready = prepare_opened(&run, (project, problems), error_style(color))?;
-    carry_out(
-        &ReportOptions::of(&flags.report, &flags.ssh, &flags.lock),
-        color,
-        ready,
-    )
+    let options = report_options(Direction::ToNodes, &flags.report, &flags.ssh, &flags.lock);
+    carry_out(&options, color, ready)
 }
 
 /// Fetches files from nodes; nothing is changed there.
@@ -95,16 +110,31 @@ pub(super) fn fetch_files(flags: &FetchFlags, color: Color) -> Result<Exit, Stop
         ..RunFlags::default()
     };
     let ready = prepare_opened(&run, (project, problems), error_style(color))?;
-    carry_out(
-        &ReportOptions::of(&flags.report, &flags.ssh, &flags.lock),
-        color,
-        ready,
-    )
+    let options = report_options(Direction::FromNodes, &flags.report, &flags.ssh, &flags.lock);
+    carry_out(&options, color, ready)
+}
+
+/// Reports files and hosts; `--verbose` shows the steps instead.
+fn report_options(
+    direction: Direction,
+    report: &ReportFlags,
+    ssh: &SshFlags,
+    lock: &LockFlags,
+) -> ReportOptions {
+    let mut options = ReportOptions::of(report, ssh, lock);
+    if !report.verbose {
+        options.subject = Subject::Files(direction);
+    }
+    options
 }
 
 /// The nodes and the path of `web:/etc/`; a set of nodes may have a `:` itself.
 fn split_place(place: &str) -> Result<(&str, &str), Stop> {
-    let colon = place.find(":/").or_else(|| place.rfind(':'));
+    let colon = [":/", ":~", ":."]
+        .iter()
+        .filter_map(|start| place.find(start))
+        .min();
+    let colon = colon.or_else(|| place.rfind(':'));
     let parts = colon.map(|colon| (&place[..colon], &place[colon + 1..]));
     let parts = parts.filter(|(nodes, path)| !nodes.is_empty() && !path.is_empty());
     parts.ok_or_else(|| Stop::Usage(format!("{place}: write NODES:PATH, such as web:/etc/app.conf")))
@@ -122,11 +152,16 @@ fn write_runbook(flags: &CopyFlags, count: usize, nodes: &NodeSet) -> String {
     // Writing to a string cannot fail.
     let _ = write!(
         text,
-        "\nconfirm \"Copy {} to $target on {} nodes, {nodes}?\"\non '{nodes}' in parallel{as_root} <\n",
+        "\nconfirm \"Copy {} to $target on {}?\"\non '{nodes}' in parallel{as_root} <\n",
         names.join(", "),
-        nodes.len()
+        count_nodes(nodes)
     );
-    text.extend(files().map(|file| format!("  copy ${file} to $target owner=$owner mode=$mode\n")));
+    let shown = if flags.show_private {
+        " show-private=yes"
+    } else {
+        ""
+    };
+    text.extend(files().map(|file| format!("  copy ${file} to $target owner=$owner mode=$mode{shown}\n")));
     text.push_str(">\n");
     text
 }

@@ -24,6 +24,7 @@ mod nodes;
 mod on;
 mod parameters;
 mod pause;
+mod pipes;
 mod plan;
 mod prepare;
 mod rehearse;

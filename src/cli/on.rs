@@ -2,21 +2,21 @@
 
 use std::cell::RefCell;
 use std::fmt::Write;
-use std::path::Path;
 
 use super::arguments::{Color, OnFlags, ReportFlags, RunFlags, RunbookFlags};
-use super::conduct::{Ready, ReportOptions, carry_out, tell_passed_over};
+use super::conduct::{Ready, ReportOptions, Subject, carry_out, tell_passed_over};
 use super::exit::{Exit, Stop};
+use super::pipes::Pipes;
 use super::prepare::{PlanRequest, prepare_plan};
 use super::run::prepare_opened;
-use super::streams::{error_style, is_live, print, say};
+use super::streams::{error_style, is_live, say};
 use crate::diagnostic::Problems;
 use crate::driver::Setting;
 use crate::inventory::NodeSet;
 use crate::project::{InventoryChoice, Project, ProjectError, read_limit};
 use crate::report::NodeAnswers;
 use crate::run::RunOptions;
-use crate::transport::{Answers, Terminal};
+use crate::transport::{Answers, PIPED_INPUT, Terminal};
 use crate::value::write_duration;
 
 /// How long a command that only looks may take.
@@ -27,27 +27,23 @@ const PIPES: &str = "check::hidden_status=a person reads the output";
 
 /// Runs a command on nodes: one that only looks asks all at once, one that acts is a run like any other.
 pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> {
-    // What follows the command belongs to it. Nobody expects these to reach the nodes.
-    let misplaced =
-        flags.command.iter().skip(1).find(|word| {
-            matches!(word.as_str(), "--sim" | "--act" | "--as-root") || word.starts_with("--sim=")
-        });
-    if let Some(flag) = misplaced {
+    if let Some(flag) = flags.misplaced_flag() {
         return Err(Stop::Usage(format!(
             "`{flag}` stands after the command and would be a part of it: write it before the nodes; if the command has such a flag, put the whole command in quotes"
         )));
     }
     let mut project = flags.cluster.apply(open_cluster(flags)?);
     let nodes = read_limit(&flags.nodes, project.inventory())?;
-    let problems = project.check_text("on", &write_runbook(flags, &nodes));
+    let pipes = Pipes::open(flags, &nodes, project.is_simulated())?;
+    let problems = project.check_text("on", &write_runbook(flags, &nodes, pipes.has_input()));
     let opened = (project, problems);
     let runbook = RunbookFlags {
         file: "-".into(),
         set: vec![format!("command={}", flags.command.join(" "))],
         ..RunbookFlags::default()
     };
-    if flags.act {
-        return act(flags, runbook, opened, color);
+    if flags.act || flags.dry_run {
+        return act(flags, runbook, opened, &pipes, color);
     }
     let style = error_style(color);
     let request = PlanRequest {
@@ -73,7 +69,7 @@ pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> 
             is_resumed: false,
             again: String::new(),
         };
-        return carry_out(&report_options(flags), color, ready);
+        return carry_out(&report_options(flags, &pipes), color, ready).map(|exit| pipes.judge(exit));
     }
     let setting = Setting {
         answers: Answers::default(),
@@ -95,49 +91,49 @@ pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> 
             say(&format!("\r{count} of {all} nodes"));
         }
     });
-    let ended = project.run(&plan, &options, &setting, &mut answers);
+    let ended = project.run_connected(&plan, &options, (&setting, pipes.passthrough()), &mut answers);
     if is_live {
         say("\r\u{1b}[K");
     }
     tell_passed_over(&setting.passed_over.take());
     let ending = ended?;
-    if let Some(folder) = &flags.output {
-        write_files(
-            folder,
-            answers.outputs().map(|(node, text)| (node.as_str(), text)),
-        )?;
-    }
-    match answers.only_output() {
-        Some(output) => print(output)?,
-        None => print(&answers.write())?,
-    }
-    Ok(Exit::Run(ending.exit_code))
+    pipes.show(&answers)?;
+    Ok(pipes.judge(Exit::Run(ending.exit_code)))
 }
 
 fn act(
     flags: &OnFlags,
     runbook: RunbookFlags,
     opened: (Project, Problems),
+    pipes: &Pipes,
     color: Color,
 ) -> Result<Exit, Stop> {
     let run = RunFlags {
         runbook,
         yes: flags.yes,
+        dry_run: flags.dry_run,
         fanout: flags.fanout,
         ssh: flags.ssh.clone(),
         lock: flags.lock.clone(),
         ..RunFlags::default()
     };
     let ready = prepare_opened(&run, opened, error_style(color))?;
-    carry_out(&report_options(flags), color, ready)
+    let mut options = report_options(flags, pipes);
+    if pipes.is_streaming() {
+        options.subject = Subject::StepsBesideOutput;
+    }
+    carry_out(&options, color, ready).map(|exit| pipes.judge(exit))
 }
 
-fn report_options(flags: &OnFlags) -> ReportOptions {
+fn report_options(flags: &OnFlags, pipes: &Pipes) -> ReportOptions {
     let report = ReportFlags {
         output: flags.format.clone(),
         ..ReportFlags::default()
     };
-    ReportOptions::of(&report, &flags.ssh, &flags.lock)
+    ReportOptions {
+        passthrough: pipes.passthrough(),
+        ..ReportOptions::of(&report, &flags.ssh, &flags.lock)
+    }
 }
 
 /// The cluster that is meant. To look at hosts by their names needs no inventory.
@@ -153,21 +149,25 @@ fn open_cluster(flags: &OnFlags) -> Result<Project, Stop> {
 }
 
 /// The runbook that does it.
-fn write_runbook(flags: &OnFlags, nodes: &NodeSet) -> String {
+fn write_runbook(flags: &OnFlags, nodes: &NodeSet, has_input: bool) -> String {
     let as_root = if flags.as_root { ", as root" } else { "" };
     let limit = flags.timeout.map_or_else(
         || (!flags.act).then(|| LOOK_LIMIT.to_owned()),
         |limit| Some(write_duration(limit)),
     );
     let limit = limit.map_or(String::new(), |limit| format!(" limit={limit}"));
+    let input = match has_input {
+        true => format!(" input-file='{PIPED_INPUT}'"),
+        false => String::new(),
+    };
     let mut text =
         "## One command on a set of nodes.\nrunbook on-nodes\n\nparam command: command\n\n".to_owned();
     // Writing to a string cannot fail.
-    let _ = match flags.act {
+    let _ = match flags.act || flags.dry_run {
         true => write!(
             text,
-            "confirm \"Run `$command` on {} nodes, {nodes}?\"\non '{nodes}' in parallel{as_root} < run $command{limit} >\n",
-            nodes.len()
+            "confirm \"Run `$command` on {}?\"\non '{nodes}' in parallel{as_root} < run $command{limit}{input} >\n",
+            count_nodes(nodes)
         ),
         false => writeln!(
             text,
@@ -177,11 +177,10 @@ fn write_runbook(flags: &OnFlags, nodes: &NodeSet) -> String {
     text
 }
 
-fn write_files<'o>(folder: &Path, outputs: impl Iterator<Item = (&'o str, &'o str)>) -> Result<(), Stop> {
-    let failed = |error: std::io::Error| Stop::Usage(format!("--output {}: {error}", folder.display()));
-    std::fs::create_dir_all(folder).map_err(failed)?;
-    for (node, text) in outputs {
-        std::fs::write(folder.join(node), text).map_err(failed)?;
+/// Nodes in a question: `n1`, or `3 nodes, n[1-3]`.
+pub(super) fn count_nodes(nodes: &NodeSet) -> String {
+    match nodes.len() {
+        1 => nodes.to_string(),
+        count => format!("{count} nodes, {nodes}"),
     }
-    Ok(())
 }

@@ -127,13 +127,16 @@ fn patiently<T>(mut write: impl FnMut() -> io::Result<T>) -> io::Result<T> {
 ///
 /// [`Closed`] when nobody takes it.
 pub(super) fn print(text: &str) -> Result<(), Closed> {
+    print_bytes(text.as_bytes()).map_err(Closed::from)
+}
+
+pub(super) fn print_bytes(mut rest: &[u8]) -> io::Result<()> {
     let mut out = io::stdout().lock();
-    let mut rest = text.as_bytes();
     while !rest.is_empty() {
-        let written = patiently(|| out.write(rest)).map_err(Closed::from)?;
+        let written = patiently(|| out.write(rest))?;
         rest = &rest[written..];
     }
-    patiently(|| out.flush()).map_err(Closed::from)
+    patiently(|| out.flush())
 }
 
 /// Writes what is said about it, to standard error.

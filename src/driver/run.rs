@@ -1,6 +1,7 @@
 //! Starts a run, on real hosts or on the simulated cluster.
 
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::Setting;
@@ -19,8 +20,8 @@ use crate::report::neutralise_text;
 use crate::run::{Ending, JournalOptions, RunOptions, run_journaled, run_plan};
 use crate::simulator::SimulatedCluster;
 use crate::transport::{
-    Answer, Answers, FailureDialog, InTurn, Io, Person, Question, SshTransport, SteadyClock, SystemClock,
-    Terminal, TerminalPerson,
+    Answer, Answers, FailureDialog, InTurn, Io, Passthrough, Person, Question, SshTransport, SteadyClock,
+    SystemClock, Terminal, TerminalPerson,
 };
 
 impl Project {
@@ -34,6 +35,17 @@ impl Project {
         plan: &Plan,
         options: &RunOptions,
         setting: &Setting,
+        recorder: &mut dyn Recorder,
+    ) -> Result<Ending, ProjectError> {
+        self.run_connected(plan, options, (setting, None), recorder)
+    }
+
+    /// The same, with one command connected to the standard streams.
+    pub(crate) fn run_connected(
+        &self,
+        plan: &Plan,
+        options: &RunOptions,
+        (setting, passthrough): (&Setting, Option<Arc<Passthrough>>),
         recorder: &mut dyn Recorder,
     ) -> Result<Ending, ProjectError> {
         let at_terminal = TerminalPerson {
@@ -81,7 +93,7 @@ impl Project {
                 setting.passed_over.replace(cluster.passed_over());
                 Ok(ending)
             }
-            None => self.run_for_real(plan, options, &person, setting, recorder),
+            None => self.run_for_real(plan, options, &person, (setting, passthrough), recorder),
         }
     }
 
@@ -91,7 +103,7 @@ impl Project {
         plan: &Plan,
         options: &RunOptions,
         person: &InTurn,
-        setting: &Setting,
+        (setting, passthrough): (&Setting, Option<Arc<Passthrough>>),
         recorder: &mut dyn Recorder,
     ) -> Result<Ending, ProjectError> {
         let runtime = open_runtime()?;
@@ -101,7 +113,8 @@ impl Project {
         let ssh = setting
             .connection
             .over(&inventory.ssh, terminal, setting.tee(plan));
-        let (transport, clock) = (SshTransport::new(inventory.clone(), ssh), SystemClock::new());
+        let transport = SshTransport::new(inventory.clone(), ssh).with_passthrough(passthrough);
+        let clock = SystemClock::new();
         let steady = SteadyClock::new();
         let lock = setting
             .lock

@@ -14,6 +14,7 @@ messages! {
     check_first(what) = "check {what} before you do anything else";
     ended_with(command, status) = "`{command}` ended with status {status}";
     output_differs(command, pattern) = "the output of `{command}` does not match /{pattern}/";
+    fetched_twice(path, other) = "{path} would overwrite the copy of {other}: fetch them to different folders";
     time_is_over() = "the time limit of `within` is over, so nothing more is started";
 
     brought_back(service) = "the run ends early, so it starts {service} again first";

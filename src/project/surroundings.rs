@@ -15,6 +15,7 @@ use crate::value::{quote, write_duration};
 const PROGRAM_LIMIT: Limit = Limit {
     run: Duration::from_secs(60),
     drain: Duration::from_secs(5),
+    is_patient: false,
 };
 /// Most of what it prints, in bytes.
 const MOST_BYTES: usize = 64 << 20;

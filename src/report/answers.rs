@@ -1,6 +1,12 @@
 //! What many nodes answered to one command: equal answers are shown once.
 
 use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, Write};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use sha2::{Digest, Sha256};
 
 use super::screen::neutralise_text;
 use crate::inventory::{NodeName, NodeSet};
@@ -53,13 +59,48 @@ impl<F: FnMut(usize)> NodeAnswers<F> {
         }
     }
 
+    /// What a single node has to say besides its output: its errors, and how it failed.
+    pub(crate) fn write_errors(&self) -> String {
+        let mut text = String::new();
+        for (node, answer) in &self.answers {
+            text.push_str(&answer.errors);
+            if !text.is_empty() && !text.ends_with('\n') {
+                text.push('\n');
+            }
+            match (&answer.failure, answer.status) {
+                (Some(why), _) => text.push_str(&format!("{node}  {why}\n")),
+                (None, 0) => {}
+                (None, status) => text.push_str(&format!("{node}  status {status}\n")),
+            }
+        }
+        neutralise_text(&text)
+    }
+
     /// All answers for people: first what most nodes say, at the end who failed.
     pub fn write(&self) -> String {
-        let mut groups: BTreeMap<&Answer, NodeSet> = BTreeMap::new();
+        let mut text = Vec::new();
+        // Neither memory nor a missing file can fail.
+        let _ = self.write_whole(&mut text, |_| None);
+        String::from_utf8_lossy(&text).into_owned()
+    }
+
+    /// The same, with the output from the file of each node that has one, at any length and in any encoding.
+    pub(crate) fn write_whole(
+        &self,
+        out: &mut dyn Write,
+        file_of: impl Fn(&NodeName) -> Option<PathBuf>,
+    ) -> io::Result<()> {
+        let file_of = |node: &NodeName| file_of(node).filter(|_| !self.answers[node].output.is_empty());
+        let mut groups: BTreeMap<_, (&Answer, NodeSet)> = BTreeMap::new();
         for (node, answer) in &self.answers {
-            groups.entry(answer).or_default().insert(node.clone());
+            let digest = file_of(node).map(|file| hash_file(&file)).transpose()?;
+            let group = groups.entry((answer, digest));
+            group
+                .or_insert((answer, NodeSet::default()))
+                .1
+                .insert(node.clone());
         }
-        let mut groups: Vec<(&Answer, NodeSet)> = groups.into_iter().collect();
+        let mut groups: Vec<(&Answer, NodeSet)> = groups.into_values().collect();
         groups.sort_by_key(|(answer, nodes)| {
             let is_failed = answer.failure.is_some() || answer.status != 0;
             (
@@ -68,32 +109,72 @@ impl<F: FnMut(usize)> NodeAnswers<F> {
                 nodes.iter().next().cloned(),
             )
         });
-        let mut text = String::new();
         for (answer, nodes) in groups {
-            write_group(&mut text, answer, &nodes);
+            write_heading(out, answer, &nodes)?;
+            match nodes.iter().next().and_then(&file_of) {
+                Some(file) => write_indented(out, BufReader::new(File::open(file)?))?,
+                None => write_indented(out, answer.output.as_bytes())?,
+            }
+            write_indented(out, answer.errors.as_bytes())?;
         }
-        text
+        out.flush()
     }
 }
 
-fn write_group(text: &mut String, answer: &Answer, nodes: &NodeSet) {
-    text.push_str(&nodes.to_string());
+fn hash_file(path: &Path) -> io::Result<Vec<u8>> {
+    let (mut file, mut hash) = (BufReader::new(File::open(path)?), Sha256::new());
+    while let piece @ [_, ..] = file.fill_buf()? {
+        hash.update(piece);
+        let length = piece.len();
+        file.consume(length);
+    }
+    Ok(hash.finalize().to_vec())
+}
+
+fn write_heading(out: &mut dyn Write, answer: &Answer, nodes: &NodeSet) -> io::Result<()> {
+    write!(out, "{nodes}")?;
     if nodes.len() > 1 {
-        text.push_str(&format!("  {} nodes", nodes.len()));
+        write!(out, "  {} nodes", nodes.len())?;
     }
     if let Some(why) = &answer.failure {
-        text.push_str(&format!("  {}\n", neutralise_text(why)));
-        return;
+        return writeln!(out, "  {}", neutralise_text(why));
     }
     if answer.status != 0 {
-        text.push_str(&format!("  status {}", answer.status));
+        write!(out, "  status {}", answer.status)?;
     }
     if answer.output.is_empty() && answer.errors.is_empty() {
-        text.push_str("  (no output)");
+        write!(out, "  (no output)")?;
     }
-    text.push('\n');
-    for line in answer.output.lines().chain(answer.errors.lines()) {
-        text.push_str(&format!("  {}\n", neutralise_text(line)));
+    writeln!(out)
+}
+
+fn write_indented(out: &mut dyn Write, text: impl BufRead) -> io::Result<()> {
+    for line in text.split(b'\n') {
+        let line = line?;
+        out.write_all(b"  ")?;
+        for chunk in line.strip_suffix(b"\r").unwrap_or(&line).utf8_chunks() {
+            out.write_all(neutralise_text(chunk.valid()).as_bytes())?;
+            out.write_all(chunk.invalid())?;
+        }
+        out.write_all(b"\n")?;
+    }
+    Ok(())
+}
+
+/// Shows what commands write to standard error, for a run whose output goes elsewhere.
+pub(crate) struct ErrorsOnly<R>(pub R);
+
+impl<R: Recorder> Recorder for ErrorsOnly<R> {
+    fn pass(&mut self, at: Duration) {
+        self.0.pass(at);
+    }
+
+    fn record(&mut self, event: &Event) {
+        let mut event = event.clone();
+        if let EventKind::StepEnded { output, errors, .. } = &mut event.what {
+            *output = std::mem::take(errors);
+        }
+        self.0.record(&event);
     }
 }
 
@@ -130,8 +211,6 @@ impl<F: FnMut(usize)> Recorder for NodeAnswers<F> {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
     use crate::journal::StepPlace;
 

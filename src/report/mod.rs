@@ -7,6 +7,7 @@
 //! | the lines that a run prints | `wording`, `live` |
 //! | the moving lines at a terminal | `present`, `view` |
 //! | the closing summary | `ledger`, `summary` |
+//! | `quorate on`; `quorate copy` and `fetch` | `answers`; `transfer` |
 //! | `quorate history` | `show/history` |
 //! | `quorate show` | `show/` |
 //! | the JSON lines of a run | `json`, `leaves` |
@@ -26,10 +27,12 @@ mod run_error;
 mod screen;
 mod show;
 mod summary;
+mod transfer;
 mod view;
 mod when;
 mod wording;
 
+pub(crate) use answers::ErrorsOnly;
 pub use answers::NodeAnswers;
 pub use difference::{describe_change, describe_difference};
 pub use json::{JsonRecorder, RunName};
@@ -44,4 +47,5 @@ pub use show::{
     HistoryRow, describe_account, describe_history, write_account, write_history, write_html, write_markdown,
 };
 pub use summary::describe_ledger;
+pub(crate) use transfer::{Direction, TransferReport};
 pub use view::LiveView;

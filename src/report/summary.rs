@@ -112,7 +112,7 @@ fn client_hosts(ledger: &Ledger) -> NodeSet {
         .fold(ledger.done_on(), |rest, (_, nodes)| rest.difference(&nodes))
 }
 
-fn kind_word(kind: RunFailureKind) -> &'static str {
+pub(super) fn kind_word(kind: RunFailureKind) -> &'static str {
     match kind {
         RunFailureKind::Refused => messages::refused_by_guard(),
         RunFailureKind::Locked => messages::cluster_locked(),

@@ -169,7 +169,9 @@ impl Executor<'_> {
         let uses_client = template.parts.iter().any(|part| {
             matches!(&part.node, TemplatePart::Variable(it) if program.settings.own(&context.frame.module, &it.name.node).is_some_and(|it| it.about.is_none()))
         });
-        if !has_values || uses_client || (call.acts && !is_own) {
+        // The values of `copy` and `fetch` are only names of files.
+        let is_transfer = &*context.frame.module == "files" && program.is_standard("files");
+        if !has_values || uses_client || is_transfer || (call.acts && !is_own) {
             return Ok(());
         }
         match program.judge_values(text, call.acts, &self.plan.inventory) {
@@ -211,11 +213,8 @@ impl Executor<'_> {
         if let Some(Value::Secret(secret)) = named("input", Type::Secret).await? {
             act.input = Some(secret.into());
         }
-        if let Some(Value::Path(path)) = named("input-file", Type::Path).await? {
-            act.input = Some(Input::of_file(&path));
-        }
-        if let Some(Value::Path(path)) = named("output-file", Type::Path).await? {
-            act.output_file = Some(Path::new(&*path).into());
+        if call.named.iter().any(|(name, _)| name.node.ends_with("-file")) {
+            Box::pin(self.attach_files(context, call, &mut act)).await?;
         }
         if let Some(Value::Regex(text)) = named("expect", Type::Regex).await? {
             let wrong = |error: regex::Error| context.fail(RunFailureKind::Failed, error.to_string());
@@ -339,7 +338,13 @@ impl Executor<'_> {
 
     /// Shows what an act would change, where that can be shown.
     async fn preview(&self, context: &ExecutionContext, act: &Act, preview: &CommandLine) {
-        if act.input.as_ref().is_some_and(|input| !input.is_small()) {
+        let mut preview = preview.clone();
+        preview.transfer.clone_from(&act.command.transfer);
+        if act
+            .input
+            .as_ref()
+            .is_some_and(|input| !input.is_small_for(&preview))
+        {
             return;
         }
         let shown = Act {
@@ -348,7 +353,7 @@ impl Executor<'_> {
             limit: Some(PROBE_LIMIT),
             // `diff` ends with 1, and a host may lack it.
             ok: (0..256).collect(),
-            ..Act::new(format!("probe {preview}"), preview.clone())
+            ..Act::new(format!("probe {preview}"), preview)
         };
         // The act itself is held back, so that nothing hangs on this.
         let _ = Box::pin(self.carry_out(context, &shown)).await;

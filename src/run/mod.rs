@@ -47,6 +47,7 @@ mod state_comparison;
 mod step_cache;
 mod stopped;
 mod token;
+mod transfer;
 mod verb;
 mod wait;
 

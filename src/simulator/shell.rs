@@ -8,6 +8,7 @@ use std::time::Duration;
 use super::command::{Progress, Task};
 use super::model::Models;
 use super::tools::copies::LOOK;
+use super::tools::transfers::FILES;
 use super::tools::trees::TREE;
 use super::virtual_clock::VirtualClock;
 use super::world::World;
@@ -290,7 +291,7 @@ impl Shell {
         if simple
             .words
             .get(3)
-            .is_some_and(|name| [LOOK, TREE].contains(&&**name))
+            .is_some_and(|name| [FILES, LOOK, TREE].contains(&&**name))
             && simple.words[..2] == ["sh", "-c"]
         {
             return self.run_program(simple.words[3..].to_vec(), input).await;

@@ -1,22 +1,54 @@
 //! Folders on their way: as an archive, which `tar` makes and takes.
 
+use std::ffi::OsStr;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::os::fd::OwnedFd;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::CommandExt;
-use std::path::Path;
+use std::path::{Component, Path};
 use std::process::{Child, Command, Stdio};
 
 use tempfile::TempDir;
 
-/// The archive of a folder, to be read like a file.
-pub(super) fn pack(folder: &Path) -> io::Result<File> {
-    let mut tar = start(Command::new("tar").args(["-cf", "-", "-C"]).arg(folder).arg("."))?;
+/// The archive of a folder, or of some of its entries, to be read like a file.
+pub(super) fn pack(folder: &Path, only: Option<&[Vec<u8>]>) -> io::Result<File> {
+    let mut command = Command::new("tar");
+    command.args(["-cf", "-", "-C"]).arg(folder);
+    let mut names = Vec::new();
+    match only {
+        Some(only) => {
+            command.args(["--null", "--no-recursion", "--no-unquote", "-T", "-"]);
+            // The node has chosen the names, and must not get anything from outside the folder.
+            if let Some(name) = only.iter().find(|name| !is_inside(folder, name)) {
+                let name = String::from_utf8_lossy(name);
+                return Err(io::Error::other(format!("{name} is not in it")));
+            }
+            names = only.join(&0);
+        }
+        None => drop(command.arg(".")),
+    }
+    let mut tar = start(&mut command)?;
     let archive = tar.stdout.take().expect("it is piped");
-    drop(tar.stdin.take());
     // It ends when nobody reads on. Who reads the archive checks what has come.
-    std::thread::spawn(move || tar.wait());
+    std::thread::spawn(move || {
+        let _ = tar.stdin.take().expect("it is piped").write_all(&names);
+        tar.wait()
+    });
     Ok(OwnedFd::from(archive).into())
+}
+
+/// Whether a name that starts with `./` stays in a folder: it has no `..`, and leads through no link.
+fn is_inside(folder: &Path, name: &[u8]) -> bool {
+    let path = Path::new(OsStr::from_bytes(name));
+    let mut passed = path.ancestors().skip(usize::from(!name.ends_with(b"/")));
+    name.starts_with(b"./")
+        && !name.contains(&0)
+        && path.components().all(|part| part != Component::ParentDir)
+        && passed.all(|above| {
+            above.file_name().is_none() || !folder.join(above.components().as_path()).is_symlink()
+        })
 }
 
 /// Starts `tar` in a process group of its own, so that Ctrl-C does not end it before the current step is finished.
@@ -29,14 +61,19 @@ fn start(command: &mut Command) -> io::Result<Child> {
     started.map_err(|error| io::Error::other(format!("`tar` does not start: {error}")))
 }
 
-/// How many bytes the files in a folder have, or a file.
-pub(super) fn measure(path: &Path) -> u64 {
+/// How many bytes a file has, or the files in a folder, or some of them.
+pub(super) fn measure(path: &Path, only: Option<&[Vec<u8>]>) -> u64 {
+    if let Some(only) = only {
+        let files = only.iter().map(|name| path.join(OsStr::from_bytes(name)));
+        let files = files.flat_map(|file| file.symlink_metadata());
+        return files.filter(fs::Metadata::is_file).map(|file| file.len()).sum();
+    }
     match path.read_dir() {
         Ok(entries) => {
             let paths = entries.flatten().map(|entry| entry.path());
             paths
                 .filter(|path| !path.is_symlink())
-                .map(|path| measure(&path))
+                .map(|path| measure(&path, None))
                 .sum()
         }
         Err(_) => path.metadata().map_or(0, |file| file.len()),
@@ -82,6 +119,11 @@ impl Unpacked {
 /// Moves what is in a folder into another one, which exists.
 fn merge(from: &Path, to: &Path) -> io::Result<()> {
     let is_folder = |path: &Path| path.is_dir() && !path.is_symlink();
+    // A folder that has become private on the node must not stay open here.
+    let (new, old) = (from.metadata()?.permissions(), to.metadata()?.permissions());
+    if old.mode() & !new.mode() & 0o077 != 0 {
+        fs::set_permissions(to, PermissionsExt::from_mode(old.mode() & (new.mode() | !0o077)))?;
+    }
     for entry in from.read_dir()? {
         let name = entry?.file_name();
         let (from, to) = (from.join(&name), to.join(&name));
@@ -101,6 +143,25 @@ fn merge(from: &Path, to: &Path) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_node_cannot_ask_for_files_outside_the_folder() {
+        let folder = tempfile::tempdir().expect("a folder");
+        std::os::unix::fs::symlink("/etc", folder.path().join("link")).expect("it is new");
+        for name in ["./link", "./a/b", "./a/", "./"] {
+            assert!(is_inside(folder.path(), name.as_bytes()), "{name}");
+        }
+        for name in [
+            "/etc/passwd",
+            "./../x",
+            "./link/passwd",
+            "./link/",
+            "-C",
+            "./a\0/etc",
+        ] {
+            assert!(!is_inside(folder.path(), name.as_bytes()), "{name}");
+        }
+    }
 
     #[test]
     fn an_archive_cannot_leave_its_folder_by_a_link() {

@@ -3,6 +3,7 @@ use std::sync::Arc;
 use tokio::sync::Notify;
 
 use super::output::OutputFile;
+use super::passthrough::ExactOutput;
 use super::tee::TeedStream;
 
 /// How much of a stream is kept, in bytes.
@@ -20,6 +21,7 @@ pub(super) struct Capture {
     seen: usize,
     stream: TeedStream,
     file: Option<OutputFile>,
+    exact: Option<ExactOutput>,
 }
 
 impl Capture {
@@ -30,12 +32,23 @@ impl Capture {
             seen: 0,
             stream,
             file: None,
+            exact: None,
         }
     }
 
     /// The same for output that goes to a file, all of it and nowhere else.
     pub fn write_into(&mut self, file: OutputFile) {
         self.file = Some(file);
+    }
+
+    /// Also passes every byte on, as it comes.
+    pub fn copy_to(&mut self, exact: Option<ExactOutput>) {
+        self.exact = exact;
+    }
+
+    /// Whether somebody needs the stream to its last byte.
+    pub fn is_exact(&self) -> bool {
+        self.file.is_some() || self.exact.is_some()
     }
 
     /// Puts the file in its place, if there is one.
@@ -45,6 +58,9 @@ impl Capture {
 
     /// Takes what has come.
     pub fn push(&mut self, bytes: &[u8]) {
+        if let Some(exact) = &mut self.exact {
+            exact.push(bytes);
+        }
         if let Some(file) = &mut self.file {
             file.write(bytes);
             return self.stream.tell_size(file.size);
@@ -66,6 +82,7 @@ impl Capture {
 
     /// What was kept, with a note when there was more; bytes that are no UTF-8 are replaced.
     pub fn text(&mut self) -> String {
+        self.exact = None;
         if !self.is_cut() {
             return String::from_utf8_lossy(&self.kept).into_owned();
         }
@@ -121,6 +138,16 @@ impl MarkedCapture {
     /// Puts the file in its place, if there is one.
     pub fn keep_file(&mut self) -> Result<(), String> {
         self.capture.keep_file()
+    }
+
+    /// Also passes every byte of the command on, as it comes.
+    pub fn copy_to(&mut self, exact: Option<ExactOutput>) {
+        self.capture.copy_to(exact);
+    }
+
+    /// Whether somebody needs the stream to its last byte.
+    pub fn is_exact(&self) -> bool {
+        self.capture.is_exact()
     }
 
     /// Waits for a line that ends in `mark` behind the command's output as well.

@@ -1,14 +1,22 @@
+use std::borrow::Cow;
+use std::ffi::OsStr;
 use std::fs::File;
 use std::io::{self, Read, Write};
+use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::sync::Arc;
 
 use tokio::sync::Notify;
 
+use super::Request;
 use super::archive::{measure, pack};
 use super::tee::Tee;
 use crate::inventory::NodeName;
-use crate::value::Secret;
+use crate::value::{CommandLine, Secret, Transfer};
+
+/// Stands for the standard input of `quorate on` in its runbook. No such file can exist, so a resume cannot send the
+/// command with other input.
+pub(crate) const PIPED_INPUT: &str = "/dev/null/standard-input";
 
 /// How much of a file is read at once, in bytes.
 const PIECE: usize = 256 << 10;
@@ -42,26 +50,66 @@ impl Input {
 
     /// Whether a person may want to read it.
     pub fn is_small(&self) -> bool {
-        self.file.as_ref().map_or(0, |path| measure(path)) <= SMALL
+        self.size(None) <= SMALL
     }
 
-    /// Opens it for reading; why that fails, in words.
-    pub(super) fn open(&self) -> Result<Pieces, String> {
+    /// The same for the part that a command gets.
+    pub(crate) fn is_small_for(&self, command: &CommandLine) -> bool {
+        self.size(chosen(command)) <= SMALL
+    }
+
+    fn size(&self, only: Option<&[Vec<u8>]>) -> u64 {
+        self.file.as_ref().map_or(0, |path| measure(&in_home(path), only))
+    }
+
+    /// Opens it for a command; why that fails, in words.
+    pub(super) fn open(&self, command: &CommandLine) -> Result<Pieces, String> {
         let open = |path: &Arc<Path>| {
+            if **path == *Path::new(PIPED_INPUT) {
+                return Err(
+                    "its input came from a pipe, which the journal does not keep: repeat `quorate on`"
+                        .to_owned(),
+                );
+            }
+            let path = &*in_home(path);
             let file = match path.is_dir() {
-                true => pack(path),
+                true => pack(path, chosen(command)),
                 false => File::open(path),
             };
             file.map_err(|error| format!("{} cannot be read: {error}", path.display()))
         };
-        Ok(Pieces {
-            password: None,
-            text: self.text.reveal().as_bytes().to_vec(),
-            file: self.file.as_ref().map(open).transpose()?,
-            follower: None,
-        })
+        let file = self.file.as_ref().map(open).transpose()?;
+        Ok(Pieces::new(
+            self.text.reveal(),
+            file.map(|file| Box::new(file) as Source),
+        ))
     }
 }
+
+/// The entries of a folder that a command is to get, unless it gets all.
+fn chosen(command: &CommandLine) -> Option<&[Vec<u8>]> {
+    match command.transfer.as_deref() {
+        Some(Transfer::Only(names)) => Some(names),
+        _ => None,
+    }
+}
+
+/// Replaces a leading `~/` by the user's home folder.
+pub(super) fn in_home(path: &Path) -> Cow<'_, Path> {
+    let rest = path.as_os_str().as_bytes().strip_prefix(b"~");
+    let rest = rest.filter(|rest| rest.is_empty() || rest.starts_with(b"/"));
+    match (rest, std::env::home_dir()) {
+        (Some(rest), Some(home)) => {
+            let mut whole = home.into_os_string();
+            whole.push(OsStr::from_bytes(rest));
+            Cow::Owned(whole.into())
+        }
+        _ => Cow::Borrowed(path),
+    }
+}
+
+/// What follows the text of an input.
+pub(super) type Source = Box<dyn Read + Send>;
 
 /// An input that is read piece by piece. A file that cannot be read on ends there: who needs all of it
 /// checks what has come.
@@ -70,7 +118,7 @@ pub(super) struct Pieces {
     /// What `sudo` reads first, and whoever tells that the command has begun.
     password: Option<(Vec<u8>, Arc<Notify>)>,
     text: Vec<u8>,
-    file: Option<File>,
+    file: Option<Source>,
     follower: Option<Follower>,
 }
 
@@ -92,13 +140,21 @@ impl Follower {
 }
 
 impl Pieces {
+    pub fn new(text: &str, file: Option<Source>) -> Pieces {
+        Pieces {
+            text: text.as_bytes().to_vec(),
+            file,
+            ..Pieces::default()
+        }
+    }
+
     /// The same, and the terminal shows how much of a file has gone to a node.
-    pub fn followed(self, file: Option<&Path>, tee: &Arc<Tee>, node: Option<&NodeName>) -> Pieces {
-        let follower = file.filter(|_| tee.is_heard()).map(|file| Follower {
+    pub fn followed(self, input: &Input, request: &Request, tee: &Arc<Tee>) -> Pieces {
+        let follower = (input.file.is_some() && tee.is_heard()).then(|| Follower {
             tee: Arc::clone(tee),
-            node: node.cloned(),
+            node: request.node.clone(),
             gone: 0,
-            all: measure(file),
+            all: input.size(chosen(&request.command)),
         });
         Pieces { follower, ..self }
     }
@@ -130,9 +186,16 @@ impl Pieces {
         let mut file = self.file.take()?;
         // A slow disk must not hold up the other nodes.
         let read = tokio::task::spawn_blocking(move || {
-            let mut piece = Vec::with_capacity(PIECE);
-            let read = (&mut file).take(PIECE as u64).read_to_end(&mut piece);
-            read.map(|_| (file, piece))
+            // One read only: a pipe may have nothing more for a long time.
+            let mut piece = vec![0; PIECE];
+            let length = loop {
+                match file.read(&mut piece) {
+                    Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                    read => break read?,
+                }
+            };
+            piece.truncate(length);
+            io::Result::Ok((file, piece))
         });
         let (file, piece) = read.await.ok()?.ok()?;
         self.file = Some(file);

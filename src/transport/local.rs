@@ -10,9 +10,10 @@ use tokio::sync::OnceCell;
 
 use super::capture::{Capture, LEFT_OPEN};
 use super::daemon::{is_relayed, relay_output};
-use super::input::{Input, Pieces};
+use super::input::Pieces;
 use super::output::OutputFile;
-use super::process::{Failure, Group, GroupGuard, lock, run_process};
+use super::passthrough::Ends;
+use super::process::{Failure, Group, GroupGuard, Limit, lock, run_process};
 use super::tee::TeedStream;
 use super::{Outcome, Purpose, Request, Tee, Transport, TransportError};
 use crate::inventory::NodeName;
@@ -82,9 +83,13 @@ impl LocalTransport {
     /// # Errors
     ///
     /// As [`Transport::carry_out`].
-    pub(super) async fn carry_out_here(&self, request: &Request) -> Result<Outcome, TransportError> {
+    pub(super) async fn carry_out_here(
+        &self,
+        request: &Request,
+        ends: Ends,
+    ) -> Result<Outcome, TransportError> {
         let text = self.text_of(request);
-        let input = request.input.as_ref().map(Input::open).transpose();
+        let input = ends.input(request.input.as_ref(), &request.command);
         let not_started = |why| TransportError::Unreachable {
             node: "this machine".to_owned(),
             why,
@@ -95,8 +100,9 @@ impl LocalTransport {
         let guard = GroupGuard(Arc::clone(&group));
         let stream = || Capture::new(TeedStream::new(&self.tee, request.node.as_ref()));
         let mut streams = [stream(), stream()];
+        streams[0].copy_to(ends.output());
         if let Some(path) = &request.output_file {
-            let file = OutputFile::create(path).map_err(not_started)?;
+            let file = OutputFile::create(path, &request.command).map_err(not_started)?;
             streams[0].write_into(file);
         }
         let run = move || run_text(&text, input, streams, limit, &group);
@@ -148,7 +154,7 @@ impl Transport for LocalTransport {
         }
         let is_shared = request.node.is_none() && request.purpose == Purpose::Probe;
         if !is_shared || request.input.is_some() || request.output_file.is_some() {
-            return self.carry_out_here(request).await;
+            return self.carry_out_here(request, Ends::default()).await;
         }
         // Many nodes may want the hash of one large file.
         let asked = Rc::clone(
@@ -157,7 +163,10 @@ impl Transport for LocalTransport {
                 .entry(request.command.clone())
                 .or_default(),
         );
-        let answer = asked.get_or_init(|| self.carry_out_here(request)).await.clone();
+        let answer = asked
+            .get_or_init(|| self.carry_out_here(request, Ends::default()))
+            .await
+            .clone();
         self.asked.borrow_mut().remove(&request.command);
         answer
     }
@@ -171,11 +180,15 @@ fn run_text(
     limit: Duration,
     group: &Group,
 ) -> Result<(Outcome, bool), Failure> {
+    let limit = Limit {
+        is_patient: streams[0].is_exact(),
+        ..limit.into()
+    };
     let streams = streams.map(|it| Arc::new(Mutex::new(it)));
     let sinks = streams
         .clone()
         .map(|it| move |bytes: &[u8]| lock(&it).push(bytes));
-    let ended = run_process(&["sh", "-c", text], input, sinks, limit.into(), group)?;
+    let ended = run_process(&["sh", "-c", text], input, sinks, limit, group)?;
     let [mut output, mut errors] = streams.each_ref().map(|it| lock(it));
     let mut outcome = Outcome::of(ended.status, output.text(), errors.text());
     if outcome.status == 0 {

@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 use tempfile::{Builder, NamedTempFile};
 
 use super::archive::Unpacked;
+use super::input::in_home;
+use crate::value::{CommandLine, Transfer};
 
 /// A file of this machine that takes the output of a command; it is there as a whole or not at all.
 pub(super) struct OutputFile {
@@ -27,7 +29,8 @@ enum Kept {
 
 impl OutputFile {
     /// Begins one, or a folder if a `/` ends the path, and makes the folders above it; why that fails, in words.
-    pub fn create(path: &Path) -> Result<OutputFile, String> {
+    pub fn create(path: &Path, command: &CommandLine) -> Result<OutputFile, String> {
+        let path = &*in_home(path);
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
         let folder = folder.unwrap_or(Path::new("."));
         let begin = || {
@@ -35,8 +38,11 @@ impl OutputFile {
             if path.as_os_str().as_bytes().ends_with(b"/") {
                 return Unpacked::begin(folder).map(Kept::Folder);
             }
-            // The user's own mask decides who reads it.
-            let mode = Permissions::from_mode(0o666);
+            // The user's own mask applies, too.
+            let mode = Permissions::from_mode(match command.transfer.as_deref() {
+                Some(Transfer::Mode(mode)) => *mode,
+                _ => 0o666,
+            });
             Builder::new()
                 .permissions(mode)
                 .tempfile_in(folder)

@@ -2,26 +2,32 @@
 
 use std::io::{self, PipeReader, Read};
 use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 
-use super::input::{Input, Pieces};
-use crate::value::Secret;
+use super::input::Pieces;
 
 pub(crate) struct Limit {
     pub run: Duration,
     /// How long to wait for the rest of the output: a background process may hold the stream open for ever.
     pub drain: Duration,
+    /// Whether the wait continues for as long as output arrives, or is being written to a slow reader.
+    pub is_patient: bool,
 }
 
 impl From<Duration> for Limit {
     fn from(run: Duration) -> Limit {
         let drain = Duration::from_millis(500);
-        Limit { run, drain }
+        Limit {
+            run,
+            drain,
+            is_patient: false,
+        }
     }
 }
 
@@ -106,7 +112,7 @@ pub(super) fn run_process(
     drop(handle);
     Ok(Ended {
         status: status.code().unwrap_or(128 + status.signal().unwrap_or(0)),
-        is_open: readers.map(|it| it.recv_timeout(limit.drain) == Err(RecvTimeoutError::Timeout)),
+        is_open: readers.map(|reader| reader.stays_open(&limit)),
     })
 }
 
@@ -125,22 +131,50 @@ pub(crate) fn capture_process(
             }
         }
     });
-    let input = Input::from(Secret::new(input)).open().ok();
+    let input = Some(Pieces::new(input, None));
     let ended = run_process(words, input, sinks, limit, &Group::default())?;
     Ok((ended, streams.map(|kept| std::mem::take(&mut *lock(&kept)))))
 }
 
-/// Reads a stream in a thread of its own; the channel closes at its end.
-fn read_stream(mut pipe: PipeReader, mut sink: impl FnMut(&[u8]) + Send + 'static) -> Receiver<()> {
+/// A thread that reads a stream.
+struct Reader {
+    /// Closes at the end of the stream.
+    end: Receiver<()>,
+    /// Counts before and after each piece is passed on, so it is odd meanwhile.
+    progress: Arc<AtomicU64>,
+}
+
+impl Reader {
+    fn stays_open(&self, limit: &Limit) -> bool {
+        let began = Instant::now();
+        loop {
+            let before = self.progress.load(Ordering::Relaxed);
+            if self.end.recv_timeout(limit.drain) != Err(RecvTimeoutError::Timeout) {
+                return false;
+            }
+            let is_busy = before % 2 == 1;
+            let has_moved = self.progress.load(Ordering::Relaxed) != before && began.elapsed() < limit.run;
+            if !limit.is_patient || !(is_busy || has_moved) {
+                return true;
+            }
+        }
+    }
+}
+
+fn read_stream(mut pipe: PipeReader, mut sink: impl FnMut(&[u8]) + Send + 'static) -> Reader {
     let (reading, end) = channel();
+    let progress = Arc::new(AtomicU64::new(0));
+    let counter = Arc::clone(&progress);
     std::thread::spawn(move || {
-        let mut buffer = [0; 8192];
+        let mut buffer = vec![0; 64 << 10];
         while let Ok(count @ 1..) = pipe.read(&mut buffer) {
+            counter.fetch_add(1, Ordering::Relaxed);
             sink(&buffer[..count]);
+            counter.fetch_add(1, Ordering::Relaxed);
         }
         drop(reading);
     });
-    end
+    Reader { end, progress }
 }
 
 /// A pipe that gives bytes to whoever reads it, written by a thread that nobody waits for: a

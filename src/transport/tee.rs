@@ -116,7 +116,7 @@ impl Tee {
 
 /// A search for secrets, of which the longest at a place is found. Its memory is that of the texts
 /// alone: a whole file may be one.
-fn build_search(secrets: &[&str]) -> AhoCorasick {
+pub(super) fn build_search(secrets: &[&str]) -> AhoCorasick {
     AhoCorasick::builder()
         .match_kind(MatchKind::LeftmostLongest)
         .kind(Some(AhoCorasickKind::NoncontiguousNFA))

@@ -12,7 +12,7 @@ mod unit;
 mod value;
 
 pub use order::compare_values;
-pub(crate) use quote::{CommandKind, Privilege};
+pub(crate) use quote::{CommandKind, Privilege, Transfer};
 pub use quote::{CommandLine, as_root_anywhere, as_root_text, quote, with_environment};
 pub use secret::Secret;
 pub(crate) use secret::receive_secret;

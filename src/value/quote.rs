@@ -49,6 +49,16 @@ pub struct CommandLine {
     pub(crate) kind: CommandKind,
     /// The services to observe while it runs, as arguments of the observer.
     pub(crate) observed: Option<Arc<str>>,
+    pub(crate) transfer: Option<Arc<Transfer>>,
+}
+
+/// What `copy` and `fetch` ask of the file that a command reads or writes.
+#[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) enum Transfer {
+    /// Only these entries of the folder are sent.
+    Only(Vec<Vec<u8>>),
+    /// The output file gets this mode, less the user's mask.
+    Mode(u32),
 }
 
 /// Whether a command runs as root outside a block `as root`.
@@ -81,6 +91,7 @@ impl CommandLine {
             privilege: Privilege::Login,
             kind: CommandKind::Plain,
             observed: None,
+            transfer: None,
         }
     }
 

@@ -9,7 +9,7 @@ use tempfile::TempDir;
 
 use crate::support::{Finish, program};
 
-const PROGRAMS: &str = "base64 basename cat chmod chown cmp cp cut env find gzip id ln mkdir mv readlink rm \
+const PROGRAMS: &str = "awk base64 cat chmod chown cp cut find grep gzip id ln ls mkdir mv readlink rm sed \
     sha256sum sort stat tar tr xargs";
 
 /// A folder `new`, and a folder `old` with other contents under the same names.
@@ -49,6 +49,7 @@ impl Folders {
     }
 
     fn succeeds(&self, statement: &str) -> bool {
+        let statement = statement.replace("$owner", &nix::unistd::geteuid().to_string());
         self.write("it.runbook", &format!("on n1 < {statement} >\n"), 0o644);
         let path = std::env::var("PATH").expect("there is a PATH");
         let output = program()
@@ -74,6 +75,8 @@ fn success_means_that_the_files_arrived() {
     let cases = [
         ("copy 'new/file' to 'old/file'", "old/file"),
         ("copy 'new/' to 'old'", "old/file old/link"),
+        ("copy 'new/' to 'fresh' owner=$owner", "fresh/file fresh/link"),
+        ("fetch 'new/f*' to 'got'", "got/n1/file"),
         ("fetch 'new/file' to 'got'", "got/n1/file"),
         ("fetch 'new' to 'got'", "got/n1/new/file got/n1/new/link"),
     ];
@@ -93,16 +96,22 @@ fn success_means_that_the_files_arrived() {
 
 #[test]
 fn a_failed_clean_up_does_not_hide_a_failed_copy() {
-    // The temporary name is too long both to write and to remove.
-    let statement = format!("copy 'new/file' to 'old/{}'", "x".repeat(250));
-    assert!(!Folders::new().succeeds(&statement));
+    let folders = Folders::new();
+    for program in ["mv", "rm"] {
+        folders.replace(program, "exit 1");
+    }
+    assert!(!folders.succeeds("copy 'new/file' to 'old/file'"));
 }
 
 #[test]
 fn a_copy_does_not_go_to_a_similar_name() {
     for statement in ["copy 'new/file' to 'old/file '", "copy 'new/' to 'old '"] {
         let folders = Folders::new();
-        assert!(!folders.succeeds(statement), "{statement}");
+        assert!(folders.succeeds(statement), "{statement}");
+        assert!(
+            folders.is_new("old/file ") || folders.is_new("old /file"),
+            "{statement}"
+        );
         assert!(!folders.is_new("old/file"), "{statement}");
     }
 }

@@ -40,3 +40,4 @@ mod storage_layout;
 #[path = "../support/mod.rs"]
 mod support;
 mod terminal;
+mod transfers;

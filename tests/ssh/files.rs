@@ -9,6 +9,8 @@ use std::path::{Path, PathBuf};
 
 use crate::program::run_script;
 use crate::server::Server;
+use crate::support::data;
+use crate::support::transfers::run_case;
 
 fn mode_of(path: &Path) -> u32 {
     let file = path.metadata().expect("it is there");
@@ -257,4 +259,21 @@ fn files_are_fetched_as_they_are() {
     }
     let (code, said) = run_script(&server, "", &script("/no/such/file"), &[]);
     assert_eq!((code, list(&here.join("127.0.0.1")).len()), (1, 0), "{said}");
+}
+
+#[test]
+fn on_behaves_as_ssh_through_sudo() {
+    let server = Server::start("");
+    let config = server.configure("User free");
+    for way in ["", "program = \"openssh\""] {
+        let nodes = format!(
+            "become = true\n[ssh]\nconfig = \"{}\"\n{way}\n[nodes.n1]\naddress = \"127.0.0.1\"\n\
+             [nodes.n2]\naddress = \"127.0.0.2\"",
+            config.display()
+        );
+        for case in ["on_passes_input", "on_passes_output"] {
+            let ran = run_case(&data(format!("transfers/{case}.sh")), &nodes, &[]);
+            ran.unwrap_or_else(|why| panic!("{way}: {why}"));
+        }
+    }
 }

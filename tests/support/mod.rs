@@ -5,6 +5,7 @@
 pub mod corpus;
 pub mod planned;
 pub mod sshd;
+pub mod transfers;
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};

@@ -10,7 +10,7 @@ pub(in crate::cli) struct CopyFlags {
     /// The owner of the copies, such as app or app:web; by default that of the file that is replaced.
     #[arg(long)]
     pub owner: Option<String>,
-    /// The mode of the copies, such as 640; by default that of the file that is replaced. Files in a folder keep theirs.
+    /// The mode of the copies, such as 640 or go-w; by default that of the file that is replaced. Files in a folder keep theirs.
     #[arg(long)]
     pub mode: Option<String>,
     /// Copy as root, by sudo or doas.
@@ -22,6 +22,9 @@ pub(in crate::cli) struct CopyFlags {
     /// Show what would change, with the differences, and change nothing.
     #[arg(long)]
     pub dry_run: bool,
+    /// With --dry-run, also show the differences in files that not everyone can read.
+    #[arg(long, requires = "dry_run")]
+    pub show_private: bool,
     /// Copy to at most this many nodes at once.
     #[arg(short, long, value_name = "COUNT", value_parser = clap::value_parser!(u16).range(1..))]
     pub fanout: Option<u16>,
@@ -37,7 +40,7 @@ pub(in crate::cli) struct CopyFlags {
 
 #[derive(Debug, Default, Args)]
 pub(in crate::cli) struct FetchFlags {
-    /// NODES:PATH of files or folders, and last the folder where they go, each as FOLDER/NODE/NAME.
+    /// NODES:PATH of files, folders or patterns, and last the folder where they go, each as FOLDER/NODE/NAME.
     #[arg(required = true, num_args = 2.., value_names = ["NODES:PATH", "FOLDER"])]
     pub files: Vec<String>,
     /// Read as root, by sudo or doas.

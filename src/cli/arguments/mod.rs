@@ -106,7 +106,7 @@ pub(super) enum Command {
         after_help = "Examples:\n  quorate on web uptime\n  quorate on 'node[1-5]' --as-root 'df -h | tail -n 1'\n  quorate on web --act systemctl reload nginx"
     )]
     On(OnFlags),
-    /// Copy files to many nodes; a file that is there already stays as it is.
+    /// Copy files to many nodes; only files that differ are replaced.
     #[command(
         after_help = "Examples:\n  quorate copy app.conf web:/etc/\n  quorate copy app.conf 'node[1-5]:/etc/app.conf' --as-root --mode 640 --dry-run"
     )]

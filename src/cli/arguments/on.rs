@@ -1,8 +1,9 @@
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use clap::Args;
+use clap::{Args, Command};
 
+use super::RunFlags;
 use super::shared::{ClusterFlags, Format, LockFlags, OutputFlags, SshFlags, read_timeout};
 
 #[derive(Debug, Default, Args)]
@@ -21,6 +22,15 @@ pub(in crate::cli) struct OnFlags {
     /// With --act, do not ask first.
     #[arg(long, requires = "act")]
     pub yes: bool,
+    /// Show what would run where, and send nothing.
+    #[arg(long)]
+    pub dry_run: bool,
+    /// Do not pass standard input to the command.
+    #[arg(short, long)]
+    pub no_input: bool,
+    /// Do not hide the inventory's secrets in redirected output.
+    #[arg(long)]
+    pub show_private: bool,
     /// Ask at most this many nodes at once.
     #[arg(short, long, value_name = "COUNT", value_parser = clap::value_parser!(u16).range(1..))]
     pub fanout: Option<u16>,
@@ -41,6 +51,59 @@ pub(in crate::cli) struct OnFlags {
 }
 
 impl OnFlags {
+    /// The first word behind the command that is meant for quorate, and would reach the nodes instead.
+    pub fn misplaced_flag(&self) -> Option<&str> {
+        let (first, rest) = self.command.split_first()?;
+        let is_quoted = first.contains(|letter: char| letter.is_whitespace() || ";&|<>".contains(letter));
+        let ours = [
+            OnFlags::augment_args(Command::new("on")),
+            RunFlags::augment_args(Command::new("run")),
+        ];
+        let is_ours = |word: &str| {
+            let mut flags = ours.iter().flat_map(Command::get_arguments);
+            match word.strip_prefix("--") {
+                Some(long) => long == "color" || flags.any(|flag| flag.get_long() == Some(long)),
+                None => {
+                    let short = word.strip_prefix('-').and_then(|rest| rest.chars().next());
+                    short.is_some() && flags.any(|flag| flag.get_short() == short)
+                }
+            }
+        };
+        // Many programs have `-i` and `--dry-run` too. Without quotes, only what follows shows whose they are.
+        let is_inventory = |file: &str| {
+            let known = ["toml", "yml", "yaml", "ini", "json"];
+            let file = Path::new(file);
+            file.is_file()
+                && file
+                    .extension()
+                    .is_some_and(|end| known.iter().any(|it| end.eq_ignore_ascii_case(it)))
+        };
+        let misplaced = rest.iter().enumerate().find(|(at, word)| {
+            let (name, value) = word
+                .split_once('=')
+                .map_or((word.as_str(), None), |(a, b)| (a, Some(b)));
+            match name {
+                "--sim" | "--act" | "--as-root" => true,
+                _ if is_quoted => is_ours(name),
+                "--dry-run" => {
+                    self.act
+                        && rest[..*at]
+                            .iter()
+                            .all(|before| before.starts_with("--") && is_ours(before))
+                }
+                "-i" | "--inventory" => {
+                    let is_last = rest[*at..].iter().skip(2).all(|after| is_ours(after));
+                    is_last
+                        && value
+                            .or(rest.get(at + 1).map(String::as_str))
+                            .is_some_and(is_inventory)
+                }
+                _ => false,
+            }
+        });
+        misplaced.map(|(_, word)| word.as_str())
+    }
+
     /// Whether the answers are for people.
     pub fn is_for_people(&self) -> bool {
         self.format.format == Format::Human

@@ -287,10 +287,15 @@ impl Expander<'_> {
                 "as-root" if crate::evaluate::describe(&written.node) != "yes" => {
                     before.push(vec!["as_login".to_owned()]);
                 }
-                "output-file" => {
+                option @ ("output-file" | "origin" | "mode") => {
+                    let function = match option {
+                        "origin" => "claim_output",
+                        "mode" => "limit_output",
+                        _ => "write_file",
+                    };
                     let word = self.said_word(context, written)?;
                     before.extend(word.before);
-                    before.push(vec![format!("write_file {}", word.text)]);
+                    before.push(vec![format!("{function} {}", word.text)]);
                 }
                 _ => {}
             }

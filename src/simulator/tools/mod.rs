@@ -8,4 +8,5 @@ pub(super) mod host;
 pub(super) mod network;
 pub(super) mod packages;
 pub(super) mod services;
+pub(super) mod transfers;
 pub mod trees;

@@ -49,7 +49,7 @@ fn collect(folder: &Path, above: &str, files: &mut Files) -> Option<()> {
     Some(())
 }
 
-fn write_archive(files: &Files) -> String {
+pub(super) fn write_archive(files: &Files) -> String {
     format!("{ARCHIVE}{}", write(files))
 }
 
@@ -73,48 +73,65 @@ fn hash_all(files: &Files) -> String {
 pub(in crate::simulator) fn run(world: &mut World, task: &Task) -> Progress {
     let host = task.host;
     match task.arguments()[..] {
-        [_, "own", path, mode, ..] => tell_own(world, path, mode),
+        [_, "own", path, mode, ..] => match describe_own(world, path, mode) {
+            Ok(words) => print(words.join(" ") + "\n"),
+            Err(why) => complain(1, why),
+        },
         [_, "look", target, file, sum, _, node] => look(world, task, [target, file, sum, node]),
         [_, "put", target, former, ..] => {
-            put(world, host, target, former, read_archived(&task.input));
+            put(world, host, target, former, &task.input);
             quiet(0)
         }
         [_, "back", _, former] => {
             take_back(&mut world.hosts[host], former);
             quiet(0)
         }
-        [_, "differ", target] => {
-            let files = read_archived(&task.input);
-            let differences = files.iter().map(|(name, text)| {
-                let path = format!("{target}/{name}");
-                compare(&world.read_file(host, &path).unwrap_or_default(), text, &path).1
-            });
-            print(differences.collect::<String>())
-        }
+        [_, "differ", target] => print(differences(world, task, target)),
         [_, "send", path] => print(write_archive(&world.hosts[host].files_in(path))),
         _ => Progress::Unknown,
     }
 }
 
-/// Describes a file or folder on the machine that runs the script.
-fn tell_own(world: &World, path: &str, mode: &str) -> Progress {
+/// How the files of an archive differ from those in a folder.
+pub(super) fn differences(world: &World, task: &Task, target: &str) -> String {
+    let files = read_archived(&task.input);
+    let differences = files.iter().map(|(name, text)| {
+        let path = format!("{target}/{name}");
+        compare(
+            &world.read_file(task.host, &path).unwrap_or_default(),
+            text,
+            &path,
+        )
+        .1
+    });
+    differences.collect()
+}
+
+/// The kind, hash, mode and names of a file or folder on the machine that runs the script.
+pub(super) fn describe_own(world: &World, path: &str, mode: &str) -> Result<[String; 4], String> {
     match world.read_own_file(Path::new(path)) {
-        None => complain(1, format!("there is no {path} on this machine")),
-        Some(text) if text.starts_with(ARCHIVE) && !mode.is_empty() => complain(
-            1,
-            format!("{path} is a folder, and its files keep their modes: leave out the mode"),
-        ),
+        None => Err(format!("there is no {path} on this machine")),
+        Some(text) if text.starts_with(ARCHIVE) && !mode.is_empty() => Err(format!(
+            "{path} is a folder, and its files keep their modes: leave out the mode"
+        )),
         Some(text) if text.starts_with(ARCHIVE) => {
             let files = read_archived(&text);
             let names: Vec<&String> = files.keys().collect();
             let names = BASE64.encode(write(&names).as_bytes());
-            print(format!("folder {} - {names}\n", hash_all(&files)))
+            Ok(["folder".to_owned(), hash_all(&files), "-".to_owned(), names])
         }
-        Some(text) => print(format!("file {} 644 -\n", hash(&text))),
+        Some(text) => Ok(["file".to_owned(), hash(&text), "644".to_owned(), "-".to_owned()]),
     }
 }
 
-fn look(world: &World, task: &Task, [target, file, sum, node]: [&str; 4]) -> Progress {
+/// Where a folder goes, and whether it is `new`, the `same` or an `other` one.
+pub(super) fn inspect(
+    world: &World,
+    task: &Task,
+    target: &str,
+    file: &str,
+    sum: &str,
+) -> Result<(String, &'static str), String> {
     let name = file.rsplit('/').next().unwrap_or(file);
     let target = match target.strip_suffix('/') {
         _ if ["", ".", ".."].contains(&name) => target.trim_end_matches('/').to_owned(),
@@ -124,7 +141,7 @@ fn look(world: &World, task: &Task, [target, file, sum, node]: [&str; 4]) -> Pro
             let why = format!(
                 "write {target}/ to copy the folder into it, or {file}/ to copy only what is in the folder"
             );
-            return complain(1, why);
+            return Err(why);
         }
     };
     let names = BASE64.decode(task.input.as_bytes()).unwrap_or_default();
@@ -138,6 +155,14 @@ fn look(world: &World, task: &Task, [target, file, sum, node]: [&str; 4]) -> Pro
         (true, there) if there == sum => "same",
         (true, _) => "other",
     };
+    Ok((target, state))
+}
+
+fn look(world: &World, task: &Task, [target, file, sum, node]: [&str; 4]) -> Progress {
+    let (target, state) = match inspect(world, task, target, file, sum) {
+        Ok(found) => found,
+        Err(why) => return complain(1, why),
+    };
     let at = target.rfind('/').map_or(0, |at| at + 1);
     let mut former = format!("{}.{}.{node}.old", &target[..at], &target[at..]);
     while !world.hosts[task.host].files_in(&former).is_empty() {
@@ -146,7 +171,8 @@ fn look(world: &World, task: &Task, [target, file, sum, node]: [&str; 4]) -> Pro
     print(format!("is {state}\nat {target}\nformer {former}\n"))
 }
 
-fn put(world: &mut World, host: usize, target: &str, former: &str, files: Files) {
+pub(super) fn put(world: &mut World, host: usize, target: &str, former: &str, archive: &str) {
+    let files = read_archived(archive);
     let mut folders = BTreeSet::from([target.to_owned()]);
     for name in files.keys() {
         let ends = name.match_indices('/').map(|(at, _)| &name[..at]);
@@ -167,7 +193,7 @@ fn put(world: &mut World, host: usize, target: &str, former: &str, files: Files)
     node.files.insert(format!("{former}/whole"), kept);
 }
 
-fn take_back(node: &mut Host, former: &str) {
+pub(super) fn take_back(node: &mut Host, former: &str) {
     let kept = node.files.remove(&format!("{former}/whole"));
     let Some(kept) = kept.and_then(|kept| serde_json::from_str::<Former>(&kept).ok()) else {
         return;

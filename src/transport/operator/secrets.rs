@@ -2,10 +2,11 @@ use std::io::IsTerminal;
 
 use async_trait::async_trait;
 
+use crate::transport::standard_input::is_piped;
 use crate::transport::{Secrets, Terminal};
 use crate::value::Secret;
 
-/// The person at the terminal, who types without being seen; nobody when standard input is none.
+/// The person at the terminal, who types without being seen; nobody when there is no terminal.
 pub struct TerminalSecrets {
     /// Where they sit.
     pub terminal: Terminal,
@@ -14,7 +15,8 @@ pub struct TerminalSecrets {
 #[async_trait(?Send)]
 impl Secrets for TerminalSecrets {
     async fn ask(&self, prompt: &str) -> Option<Secret> {
-        if !std::io::stdin().is_terminal() {
+        // As with ssh, the terminal is asked also while the input is a pipe.
+        if !std::io::stdin().is_terminal() && !(is_piped() && std::io::stderr().is_terminal()) {
             return None;
         }
         let _turn = self.terminal.take().await;

@@ -237,9 +237,18 @@ impl Connection {
     ) -> Result<Reply, Lost> {
         let mut until = deadline;
         let mut drained = deadline;
+        let mut is_confirmed = false;
         loop {
             let Ok(message) = timeout_at(until, channel.wait()).await else {
                 match reply.status {
+                    // The status may overtake output. Silence counts only once a round trip shows that nothing is on its way.
+                    Some(_) if reply.output.is_exact() && !is_confirmed => {
+                        if !matches!(timeout_at(deadline, self.handle.send_ping()).await, Ok(Ok(()))) {
+                            return Err(Lost::Late);
+                        }
+                        (is_confirmed, until) = (true, Instant::now() + DRAIN_TIME);
+                        continue;
+                    }
                     // What is left running in the background is nobody's business.
                     Some(_) => return Ok(reply),
                     None => return Err(Lost::Late),
@@ -267,7 +276,7 @@ impl Connection {
                     break;
                 }
                 None => {
-                    if reply.status.is_some() {
+                    if reply.status.is_some() && !reply.output.is_exact() {
                         break;
                     }
                     return Err(Lost::Unknown(self.why_lost().await));
@@ -277,6 +286,12 @@ impl Connection {
             if reply.status.is_some() {
                 if reply.is_complete {
                     break;
+                }
+                if reply.output.is_exact() {
+                    if Instant::now() >= deadline {
+                        return Err(Lost::Late);
+                    }
+                    (is_confirmed, drained) = (false, deadline);
                 }
                 until = (Instant::now() + DRAIN_TIME).min(drained);
             }

@@ -39,6 +39,7 @@ use tokio::sync::OnceCell;
 
 use super::daemon::{is_relayed, relay_output};
 use super::output::OutputFile;
+use super::passthrough::{Ends, Passthrough};
 use super::secret_settings::SecretSettings;
 use super::{Input, LocalTransport, Outcome, Purpose, Request, Secrets, Tee, Transport, TransportError};
 use crate::inventory::{Inventory, Node, NodeName, SshSettings};
@@ -82,6 +83,7 @@ pub struct SshTransport {
     secret_settings: SecretSettings,
     mark: String,
     tee: Arc<Tee>,
+    passthrough: Option<Arc<Passthrough>>,
 }
 
 impl SshTransport {
@@ -99,7 +101,20 @@ impl SshTransport {
             secret_settings: SecretSettings::default(),
             mark: new_mark(),
             tee: options.tee,
+            passthrough: None,
         }
+    }
+
+    /// Connects one command to the standard streams of this process.
+    pub(crate) fn with_passthrough(self, passthrough: Option<Arc<Passthrough>>) -> SshTransport {
+        SshTransport { passthrough, ..self }
+    }
+
+    fn ends(&self, request: &Request) -> Ends {
+        let passthrough = self.passthrough.as_ref();
+        passthrough.map_or_else(Ends::default, |it| {
+            it.ends(request, self.secret_settings.hidden())
+        })
     }
 
     /// Closes all connections.
@@ -403,12 +418,14 @@ impl SshTransport {
         let mut is_second = false;
         loop {
             let link = self.network.open(target, &[]).await.map_err(Lost::NotRun)?;
-            let follow = |input: &Input| {
-                let pieces = input.open()?;
-                Ok(pieces.followed(input.file.as_deref(), &self.tee, request.node.as_ref()))
+            let ends = self.ends(request);
+            let pieces = ends.input(input, &request.command).map_err(Lost::NotRun)?;
+            let mut input = match input {
+                Some(input) => pieces.map(|it| it.followed(input, request, &self.tee)),
+                None => pieces,
             };
-            let mut input = input.map(follow).transpose().map_err(Lost::NotRun)?;
             let mut reply = Reply::new(&self.mark, &self.tee, request.node.as_ref());
+            reply.output.copy_to(ends.output());
             if let Some(password) = password {
                 let pieces = input.unwrap_or_default();
                 input = Some(pieces.behind(password, reply.output.when_begun()));
@@ -417,7 +434,7 @@ impl SshTransport {
             if let Some(path) = &request.output_file {
                 reply
                     .output
-                    .write_into(OutputFile::create(path).map_err(Lost::NotRun)?);
+                    .write_into(OutputFile::create(path, &request.command).map_err(Lost::NotRun)?);
             }
             match link.run(&sent, reply, input, request.limit).await {
                 Err(Lost::Stale(why)) => {
@@ -446,12 +463,14 @@ impl Transport for SshTransport {
         let outcome = if self.is_here(name, node) {
             let completed = self.complete(request, request.command.as_str());
             let (command, input) = completed.map_err(|why| tell(Lost::NotRun(why), name, request.limit))?;
-            let request = Request {
-                command: CommandLine::from_quoted(with_observer(request, command)),
+            let mut command = CommandLine::from_quoted(with_observer(request, command));
+            command.transfer.clone_from(&request.command.transfer);
+            let completed = Request {
+                command,
                 input,
                 ..request.clone()
             };
-            self.local.carry_out_here(&request).await?
+            self.local.carry_out_here(&completed, self.ends(request)).await?
         } else {
             let ended = self.carry_out_there(&aim(name, node), request).await;
             ended.map_err(|lost| tell(lost, name, request.limit))?

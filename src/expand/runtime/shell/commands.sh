@@ -6,7 +6,7 @@ end_settings() {
     stays_login='' # with become
     observer='' # if begin_observed
     input_file='' # if read_file
-    output_file='' # if write_file
+    output_file='' output_mode=666 # if write_file
 }
 
 # Runs a command on a node and checks the result: `ssh NODE [sudo] [--] COMMAND`. `sudo` is only a label; $as_root
@@ -140,11 +140,33 @@ as_login() {
 # Makes the next command read its input from a local file.
 read_file() {
     input_file=$1
+    case $1 in \~ | \~/*) input_file=$HOME${1#?} ;; esac
 }
 
 # Sends the output of the next command to a local file.
 write_file() {
     output_file=$1
+    case $1 in \~/*) output_file=$HOME${1#?} ;; esac
+}
+
+# Gives the output file at most this mode.
+limit_output() {
+    output_mode=$1
+}
+
+# Fails if the output file would overwrite another fetched file than the one at this path of the node.
+claim_output() {
+    set -- "${output_file%/}" "$1"
+    set -- "${1#./}" "$2"
+    : >>"$work/fetched"
+    while IFS= read -r known && IFS= read -r from; do
+        case $1/ in "$known"/*) [ "$from${1#"$known"}" != "$2" ] ;; *) false ;; esac ||
+            case $known in "$1"/*) [ "$2${known#"$1"}" != "$from" ] ;; *) false ;; esac || continue
+        halt failed "@fetched_twice($2, $from)"
+        end_settings
+        return 1
+    done <"$work/fetched"
+    printf '%s\n' "$1" "$2" >>"$work/fetched"
 }
 
 # Saves the output to $output_file if the command succeeded.
@@ -160,10 +182,11 @@ keep_file() {
 # Moves the output into place. For a directory, the output is a tar archive and is extracted.
 put_output() {
     case $output_file in
-    */) tar -xof "$answer.out" -C "$output_file" ;;
+    */) tar -xof "$answer.out" --no-same-permissions -C "$output_file" ;;
     *)
         if [ -d "$output_file" ]; then echo "$output_file: Is a directory" >&2 && return 1; fi
-        mv "$answer.out" "$output_file"
+        chmod "$(printf %o "$(((0$output_mode & 0777 | 0400) & ~0$(umask)))")" "$answer.out" &&
+            mv -f "$answer.out" "$output_file"
         ;;
     esac
 }

@@ -1,0 +1,122 @@
+//! The files that a command reads and writes on this machine.
+
+use std::collections::BTreeMap;
+use std::path::{Component, Path, PathBuf};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use data_encoding::BASE64;
+use percent_encoding::percent_decode;
+
+use super::act::Act;
+use super::execution_context::{ExecutionContext, Interrupt};
+use super::executor::Executor;
+use crate::journal::RunFailureKind;
+use crate::messages;
+use crate::syntax::CommandCall;
+use crate::transport::Input;
+use crate::value::{Transfer, Type, Value};
+
+/// The local paths that `fetch` has written, each with its path on the node.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(super) struct Fetched(BTreeMap<PathBuf, PathBuf>);
+
+impl Fetched {
+    /// Reserves a local path. If another file of the node went there, or into it, returns that file's path.
+    fn claim(&mut self, path: &Path, origin: &Path) -> Result<(), PathBuf> {
+        let path: PathBuf = path.components().filter(|it| *it != Component::CurDir).collect();
+        let above = path.ancestors().filter_map(|it| self.0.get_key_value(it));
+        let below = self.0.range(path.clone()..);
+        let below = below.take_while(|(known, _)| known.starts_with(&path));
+        let agrees = |(known, from): &(&PathBuf, &PathBuf)| match path.strip_prefix(known) {
+            Ok(rest) => from.join(rest) == origin,
+            Err(_) => known
+                .strip_prefix(&path)
+                .is_ok_and(|rest| origin.join(rest) == **from),
+        };
+        if let Some((_, other)) = above.chain(below).find(|it| !agrees(it)) {
+            return Err(other.clone());
+        }
+        self.0.insert(path, origin.to_owned());
+        Ok(())
+    }
+}
+
+impl Executor<'_> {
+    /// Reads `input-file` and `output-file`, and the options that the module `files` adds to them.
+    pub(super) async fn attach_files(
+        &self,
+        context: &ExecutionContext,
+        call: &CommandCall,
+        act: &mut Act,
+    ) -> Result<(), Interrupt> {
+        let named = |name: &'static str, kind: Type| async move {
+            self.measured(context, |evaluator, frame| {
+                evaluator.named(frame, &call.named, name, &kind)
+            })
+            .await
+        };
+        if let Some(Value::Path(path)) = named("input-file", Type::Path).await? {
+            act.input = Some(Input::of_file(&path));
+            if let Some(Value::Text(names)) = named("only", Type::String).await? {
+                act.command.transfer = read_names(&names).map(|names| Arc::new(Transfer::Only(names)));
+            }
+        }
+        let Some(Value::Path(path)) = named("output-file", Type::Path).await? else {
+            return Ok(());
+        };
+        act.output_file = Some(Path::new(&*path).into());
+        if let Some(Value::Text(mode)) = named("mode", Type::String).await? {
+            // What is not known is private.
+            let mode = u32::from_str_radix(&mode, 8).unwrap_or(0o600);
+            act.command.transfer = Some(Arc::new(Transfer::Mode(mode & 0o777 | 0o400)));
+        }
+        if let Some(Value::Text(origin)) = named("origin", Type::String).await? {
+            let claimed = Rc::make_mut(&mut self.state.borrow_mut().fetched)
+                .claim(Path::new(&*path), Path::new(&*origin));
+            claimed.map_err(|other| {
+                let message = messages::fetched_twice(&origin, &other.display());
+                context.fail(RunFailureKind::Failed, message)
+            })?;
+        }
+        Ok(())
+    }
+}
+
+/// Reads lines of percent-encoded names in base64. Anything else, such as `-`, stands for the whole folder.
+fn read_names(encoded: &str) -> Option<Vec<Vec<u8>>> {
+    let lines = BASE64.decode(encoded.as_bytes()).ok()?;
+    let lines = lines.split(|byte| *byte == b'\n').filter(|line| !line.is_empty());
+    Some(lines.map(|line| percent_decode(line).collect()).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fetched_files_do_not_meet() {
+        let mut fetched = Fetched::default();
+        let cases = [
+            ("got/n1/error.log", "/a/error.log", None),
+            ("./got/n1/error.log", "/a/error.log", None),
+            ("got/n1/error.log", "/b/error.log", Some("/a/error.log")),
+            ("got/n2/error.log", "/b/error.log", None),
+            ("got/n1/app/", "/etc/app", None),
+            ("got/n1/app/main.conf", "/etc/app/main.conf", None),
+            (
+                "got/n1/app/main.conf",
+                "/srv/app/main.conf",
+                Some("/etc/app/main.conf"),
+            ),
+            ("got/n1/app/other", "/srv/app/other", Some("/etc/app")),
+            ("got/n1/site/index", "/srv/site/index", None),
+            ("got/n1/site/", "/var/site", Some("/srv/site/index")),
+            ("got/n1/site/", "/srv/site", None),
+        ];
+        for (path, origin, other) in cases {
+            let claimed = fetched.claim(Path::new(path), Path::new(origin));
+            assert_eq!(claimed.err(), other.map(PathBuf::from), "{origin} to {path}");
+        }
+    }
+}

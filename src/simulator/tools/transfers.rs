@@ -1,0 +1,176 @@
+//! The shell programs of the module `files`. `copies` and `trees` also model those of earlier releases, which a
+//! user may have copied into a module.
+
+use std::collections::BTreeSet;
+
+use super::copies::{compare, hash};
+use super::trees;
+use crate::simulator::command::{Progress, Task, complain, print, quiet};
+use crate::simulator::world::World;
+
+/// The name by which the module calls its programs.
+pub(in crate::simulator) const FILES: &str = "quorate-files";
+
+/// Runs one of them. Simulated nodes keep neither owners nor modes.
+pub(in crate::simulator) fn run(world: &mut World, task: &Task) -> Progress {
+    let host = task.host;
+    let arguments = task.arguments();
+    match arguments[1.min(arguments.len())..] {
+        ["own", _, _, path, mode] => match trees::describe_own(world, path, mode) {
+            Ok([kind, sum, mode, names]) => print(format!("{kind} {sum} {mode} - {names}\n")),
+            Err(why) => complain(1, why),
+        },
+        ["look", target, file, sum, _, mode, asked, _, node] => {
+            let target = place_file(target, file);
+            if world.is_directory(host, &target) {
+                return complain(
+                    1,
+                    format!("{target} is a folder: write {target}/ to copy into it"),
+                );
+            }
+            let state = state_of(world, host, &target, sum);
+            let mode = if asked.is_empty() { mode } else { asked };
+            let change = match state {
+                "new" => format!("new file, mode {mode}"),
+                _ => "new content".to_owned(),
+            };
+            let slot = free_slot(world, host, &target, node);
+            print(format!(
+                "{target}\n//is {state} {slot} 644\n//{target}: {change}\n"
+            ))
+        }
+        ["state", target, _, sum, ..] => print(format!("{}\n", state_of(world, host, target, sum))),
+        ["put", _, target, node, slot, _, sum, ..] => {
+            if hash(&task.input) != sum {
+                return complain(1, "what has arrived is not what was sent");
+            }
+            let former = world.read_file(host, target);
+            let files = &mut world.hosts[host].files;
+            if let Some(former) = former {
+                files.entry(backup(target, node, slot)).or_insert(former);
+            }
+            files.insert(target.to_owned(), task.input.clone());
+            quiet(0)
+        }
+        ["back", target, node, slot, state] => {
+            let files = &mut world.hosts[host].files;
+            match files.remove(&backup(target, node, slot)) {
+                Some(former) => files.insert(target.to_owned(), former),
+                None if state == "new" => files.remove(target),
+                None => return complain(1, format!("the backup of {target} is gone")),
+            };
+            quiet(0)
+        }
+        ["tidy", target, node, slot] => {
+            let backup = backup(target, node, slot);
+            world.hosts[host].files.remove(&format!("{backup}/whole"));
+            world.hosts[host].files.remove(&backup);
+            quiet(0)
+        }
+        ["whole", target, node, slot] => {
+            let mark = format!("{}/whole", backup(target, node, slot));
+            quiet(i32::from(world.read_file(host, &mark).is_none()))
+        }
+        ["differ", target, _] => print(trees::differences(world, task, target)),
+        ["differ", target, ..] => {
+            let former = world.read_file(host, target).unwrap_or_default();
+            print(compare(&former, &task.input, target).1)
+        }
+        ["look-in", _, _, target, file, sum, _, node] => match trees::inspect(world, task, target, file, sum)
+        {
+            Ok((target, state)) => {
+                let slot = free_slot(world, host, &target, node);
+                let change = if state == "new" {
+                    "new folder"
+                } else {
+                    "new content"
+                };
+                print(format!(
+                    "{target}\n//is {state} {slot} - -\n//{target}/: {change}\n"
+                ))
+            }
+            Err(why) => complain(1, why),
+        },
+        ["put-in", _, _, _, target, node, slot, ..] => {
+            trees::put(world, host, target, &backup(target, node, slot), &task.input);
+            quiet(0)
+        }
+        ["back-in", _, _, _, target, node, slot] => {
+            trees::take_back(&mut world.hosts[host], &backup(target, node, slot));
+            quiet(0)
+        }
+        ["find", path, how] => find(world, host, path, how == "pattern"),
+        ["send", path] => print(trees::write_archive(&world.hosts[host].files_in(path))),
+        _ => Progress::Unknown,
+    }
+}
+
+fn place_file(target: &str, file: &str) -> String {
+    let name = file.rsplit('/').next().unwrap_or(file);
+    match target {
+        "~" => format!("~/{name}"),
+        _ if target.ends_with('/') => format!("{target}{name}"),
+        _ => target.to_owned(),
+    }
+    .replace("//", "/")
+}
+
+fn state_of(world: &World, host: usize, target: &str, sum: &str) -> &'static str {
+    match world.read_file(host, target) {
+        None => "new",
+        Some(text) if hash(&text) == sum => "same",
+        Some(_) => "other",
+    }
+}
+
+fn backup(target: &str, node: &str, slot: &str) -> String {
+    let at = target.rfind('/').map_or(0, |at| at + 1);
+    format!("{}.{}.{node}.{slot}.old", &target[..at], &target[at..])
+}
+
+fn free_slot(world: &World, host: usize, target: &str, node: &str) -> usize {
+    let is_free = |slot: &usize| {
+        let backup = backup(target, node, &slot.to_string());
+        world.read_file(host, &backup).is_none() && world.hosts[host].files_in(&backup).is_empty()
+    };
+    (0..usize::MAX).find(is_free).unwrap_or_default()
+}
+
+/// Lists what is to be fetched. A pattern matches the files that the simulated node has.
+fn find(world: &World, host: usize, path: &str, is_pattern: bool) -> Progress {
+    let describe = |path: &str, name: &str| {
+        let kind = if world.is_directory(host, path) {
+            "folder"
+        } else {
+            "file"
+        };
+        format!("{name}//is {kind} 644//at {path}//")
+    };
+    let Some(wild) = path.find(['*', '?', '[']).filter(|_| is_pattern) else {
+        let path = path.trim_end_matches('/');
+        return print(describe(path, path.rsplit('/').next().unwrap_or(path)));
+    };
+    let fixed = path[..wild].rfind('/').map_or(0, |at| at + 1);
+    let mut pattern = regex::escape(path);
+    for (wildcard, meaning) in [
+        (r"\*", "[^/]*"),
+        (r"\?", "[^/]"),
+        (r"\[!", "[^"),
+        (r"\[", "["),
+        (r"\]", "]"),
+        (r"\-", "-"),
+    ] {
+        pattern = pattern.replace(wildcard, meaning);
+    }
+    let pattern = regex::Regex::new(&format!("^{pattern}$"));
+    let node = &world.hosts[host];
+    let known: BTreeSet<&String> = node.files.keys().chain(&node.directories).collect();
+    let found = known
+        .into_iter()
+        .filter(|it| pattern.as_ref().is_ok_and(|pattern| pattern.is_match(it)));
+    let found: Vec<String> = found.map(|it| describe(it, &it[fixed..])).collect();
+    match found.is_empty() {
+        true => complain(1, format!("no file matches {path}")),
+        false => print(found.join("//next ")),
+    }
+}

@@ -1,0 +1,222 @@
+//! Connects the command of `quorate on` to the standard streams of this process, byte for byte.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, Write};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
+
+use aho_corasick::AhoCorasick;
+
+use super::Request;
+use super::input::{Input, Pieces};
+use super::process::lock;
+use super::standard_input::StandardInput;
+use super::tee::build_search;
+use crate::inventory::NodeName;
+use crate::value::{CommandLine, Secret};
+
+/// Where the output of each node goes.
+pub(crate) enum Destination {
+    /// To a function, for a single node.
+    Stream(fn(&[u8]) -> io::Result<()>),
+    /// To a file in a folder.
+    Folder(PathBuf),
+}
+
+/// Why the output of a node is not exactly what the command printed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Trouble {
+    SecretHidden,
+    NotWritten(String),
+}
+
+/// One command, and what it is connected to.
+pub(crate) struct Passthrough {
+    command: String,
+    pub input: Option<Arc<StandardInput>>,
+    destination: Option<Destination>,
+    shows_secrets: bool,
+    troubles: Mutex<BTreeMap<NodeName, Trouble>>,
+}
+
+impl Passthrough {
+    pub fn new(
+        command: &str,
+        input: Option<StandardInput>,
+        destination: Option<Destination>,
+        shows_secrets: bool,
+    ) -> Passthrough {
+        Passthrough {
+            command: command.trim().to_owned(),
+            input: input.map(Arc::new),
+            destination,
+            shows_secrets,
+            troubles: Mutex::default(),
+        }
+    }
+
+    /// The file with the output of a node.
+    pub fn file_of(&self, node: &NodeName) -> Option<PathBuf> {
+        match &self.destination {
+            Some(Destination::Folder(folder)) => Some(folder.join(node.as_str())),
+            _ => None,
+        }
+    }
+
+    pub fn troubles(&self) -> BTreeMap<NodeName, Trouble> {
+        lock(&self.troubles).clone()
+    }
+
+    /// The streams of a request. Guards and the lock send commands too, and get none.
+    pub(super) fn ends(self: &Arc<Self>, request: &Request, mut secrets: Vec<Secret>) -> Ends {
+        let is_ours = request.path.is_command() && request.command.as_str().trim() == self.command;
+        let Some(node) = request.node.clone().filter(|_| is_ours) else {
+            return Ends::default();
+        };
+        secrets.extend(request.secrets.iter().cloned());
+        secrets.retain(|secret| !self.shows_secrets && !secret.reveal().is_empty());
+        Ends(Some((Arc::clone(self), node, secrets)))
+    }
+}
+
+/// What one command on one node is connected to.
+#[derive(Default)]
+pub(super) struct Ends(Option<(Arc<Passthrough>, NodeName, Vec<Secret>)>);
+
+impl Ends {
+    /// Opens what the command reads: its own input, or its text followed by standard input.
+    pub fn input(&self, own: Option<&Input>, command: &CommandLine) -> Result<Option<Pieces>, String> {
+        match self
+            .0
+            .as_ref()
+            .and_then(|(passthrough, ..)| passthrough.input.as_ref())
+        {
+            Some(piped) => {
+                let text = own.map_or("", |own| own.text.reveal());
+                Ok(Some(Pieces::new(text, Some(piped.reader()))))
+            }
+            None => own.map(|own| own.open(command)).transpose(),
+        }
+    }
+
+    pub fn output(&self) -> Option<ExactOutput> {
+        let (passthrough, node, secrets) = self.0.as_ref().filter(|it| it.0.destination.is_some())?;
+        Some(ExactOutput {
+            passthrough: Arc::clone(passthrough),
+            node: node.clone(),
+            file: None,
+            redactor: Redactor::new(secrets),
+        })
+    }
+}
+
+/// The output of one command on its way to the [`Destination`].
+pub(super) struct ExactOutput {
+    passthrough: Arc<Passthrough>,
+    node: NodeName,
+    /// Opened with the first byte, so that a node that is not reached keeps its file of an earlier call.
+    file: Option<File>,
+    redactor: Redactor,
+}
+
+impl ExactOutput {
+    pub fn push(&mut self, bytes: &[u8]) {
+        let sure = self.redactor.pass(bytes, false);
+        self.write(&sure);
+    }
+
+    fn write(&mut self, bytes: &[u8]) {
+        let written = match (
+            &self.passthrough.destination,
+            self.passthrough.file_of(&self.node),
+        ) {
+            _ if bytes.is_empty() => Ok(()),
+            (Some(Destination::Stream(write)), _) => write(bytes),
+            (_, Some(path)) => match &mut self.file {
+                Some(file) => file.write_all(bytes),
+                None => File::create(path).and_then(|file| self.file.insert(file).write_all(bytes)),
+            },
+            _ => Ok(()),
+        };
+        if let Err(error) = written {
+            let trouble = Trouble::NotWritten(error.to_string());
+            lock(&self.passthrough.troubles).insert(self.node.clone(), trouble);
+        }
+    }
+}
+
+impl Drop for ExactOutput {
+    fn drop(&mut self) {
+        let rest = self.redactor.pass(&[], true);
+        self.write(&rest);
+        if self.redactor.has_hidden {
+            let mut troubles = lock(&self.passthrough.troubles);
+            troubles.entry(self.node.clone()).or_insert(Trouble::SecretHidden);
+        }
+    }
+}
+
+/// Replaces secrets in a stream, and holds back only what may be the beginning of one.
+struct Redactor {
+    secrets: Vec<Secret>,
+    search: Option<AhoCorasick>,
+    held: Vec<u8>,
+    has_hidden: bool,
+}
+
+impl Redactor {
+    fn new(secrets: &[Secret]) -> Redactor {
+        let texts: Vec<&str> = secrets.iter().map(Secret::reveal).collect();
+        Redactor {
+            secrets: secrets.to_vec(),
+            search: (!texts.is_empty()).then(|| build_search(&texts)),
+            held: Vec::new(),
+            has_hidden: false,
+        }
+    }
+
+    fn pass(&mut self, bytes: &[u8], is_last: bool) -> Vec<u8> {
+        let Some(search) = &self.search else {
+            return bytes.to_vec();
+        };
+        self.held.extend_from_slice(bytes);
+        let held = std::mem::take(&mut self.held);
+        let begins = self.secrets.iter().filter(|_| !is_last).filter_map(|secret| {
+            let secret = secret.reveal().as_bytes();
+            let first = (held.len() + 1).saturating_sub(secret.len());
+            (first..held.len()).find(|at| secret.starts_with(&held[*at..]))
+        });
+        let sure = begins.min().unwrap_or(held.len());
+        let (mut clean, mut from) = (Vec::with_capacity(held.len()), 0);
+        for found in search.find_iter(&held).take_while(|found| found.start() < sure) {
+            clean.extend([&held[from..found.start()], b"***"].concat());
+            (from, self.has_hidden) = (found.end(), true);
+        }
+        let sure = sure.max(from);
+        clean.extend_from_slice(&held[from..sure]);
+        self.held = held[sure..].to_vec();
+        clean
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn secrets_are_hidden_wherever_the_stream_is_cut() {
+        let secrets = [Secret::new("hunter"), Secret::new("hunter2go")];
+        let text = b"a hunter2go, a hunter2, a \xff hunt";
+        for size in 1..text.len() {
+            let mut redactor = Redactor::new(&secrets);
+            let mut clean: Vec<u8> = text
+                .chunks(size)
+                .flat_map(|it| redactor.pass(it, false))
+                .collect();
+            clean.extend(redactor.pass(&[], true));
+            assert_eq!(clean, b"a ***, a ***2, a \xff hunt", "pieces of {size}");
+        }
+        assert_eq!(Redactor::new(&secrets).pass(b"line\n", false), b"line\n");
+    }
+}
