@@ -19,7 +19,11 @@ pub(super) fn write_inventory(flags: &InitFlags) -> Result<Exit, Stop> {
         )));
     }
     let choice = match &flags.inventory {
-        Some(other) if other.extension().is_some_and(|ending| ending == "toml") => {
+        Some(other)
+            if other
+                .extension()
+                .is_some_and(|ending| ending.eq_ignore_ascii_case("toml")) =>
+        {
             return Err(Stop::Usage(
                 "-i takes an inventory of another tool, such as Ansible; the file to write is -o".to_owned(),
             ));

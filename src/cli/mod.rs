@@ -102,7 +102,7 @@ fn carry_out_command_line() -> ExitCode {
         Err(Stop::Reported(exit)) => exit.into(),
         Err(Stop::Closed) => Exit::OutputClosed.into(),
         Err(Stop::Usage(text)) => {
-            streams::say(&format!("error: {text}\n"));
+            streams::say(&format!("error: {}\n", crate::report::neutralise_text(&text)));
             Exit::Usage.into()
         }
         Err(Stop::Project(error)) => {

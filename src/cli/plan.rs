@@ -5,6 +5,7 @@ use super::run::run_script;
 use super::streams::{error_style, print};
 use crate::inventory::Inventory;
 use crate::plan::{PreviewContext, preview_plan, write_commands, write_preview};
+use crate::report::{escape_markdown, neutralise_text, write_fenced};
 
 /// Shows what a runbook will do.
 pub(super) fn show_plan(flags: &PlanFlags, color: Color) -> Result<Exit, Stop> {
@@ -39,16 +40,17 @@ pub(super) fn show_plan(flags: &PlanFlags, color: Color) -> Result<Exit, Stop> {
     }
     let title = plan.program.title.clone();
     let title = title.unwrap_or_else(|| flags.runbook.file.display().to_string());
+    let heading = format!("{title} on {}", count_nodes(inventory)).replace('\n', " ");
     print(&match flags.format {
         PlanFormat::Human => format!(
-            "# {title} on {}. Only a plan: a run stops if a guard, command or wait fails.\n{}",
-            count_nodes(inventory),
+            "# {}. Only a plan: a run stops if a guard, command or wait fails.\n{}",
+            neutralise_text(&heading),
             write_preview(&items)
         ),
         PlanFormat::Markdown => format!(
-            "# Plan: {title} on {}\n\n```sh\n{}```\n",
-            count_nodes(inventory),
-            write_preview(&items)
+            "# Plan: {}\n\n{}",
+            escape_markdown(&heading),
+            write_fenced("sh", &write_preview(&items))
         ),
         PlanFormat::Json => {
             let whole = serde_json::json!({

@@ -8,6 +8,7 @@ mod render;
 mod source_map;
 mod span;
 mod suggest;
+pub(crate) mod text;
 
 #[doc(hidden)]
 pub use crate::renamed::diagnostic::*;

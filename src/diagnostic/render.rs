@@ -1,6 +1,7 @@
 use miette::{GraphicalReportHandler, GraphicalTheme};
 use textwrap::{WordSeparator, WordSplitter};
 
+use super::text::neutralise_text;
 use super::{Problem, Problems, SourceMap};
 
 /// A blank at which no row is broken.
@@ -125,7 +126,7 @@ impl std::fmt::Debug for Located<'_> {
 
 impl std::fmt::Display for Located<'_> {
     fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(out, "{}", self.problem.finding)
+        out.write_str(&neutralise_text(&self.problem.finding.to_string()))
     }
 }
 

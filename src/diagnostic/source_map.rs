@@ -5,6 +5,7 @@ use std::sync::Arc;
 use miette::{MietteError, MietteSpanContents, SourceCode, SourceSpan, SpanContents};
 
 use super::Span;
+use super::text::{is_harmful, neutralise_text};
 
 /// All texts of a project, laid end to end on one number line.
 #[derive(Debug, Default, Clone)]
@@ -161,10 +162,6 @@ impl SourceMap {
 /// A text with `?` for each byte of a control character, or of a sign that turns the direction of
 /// writing: places in it stay the same.
 fn make_harmless(text: &Arc<str>) -> Arc<str> {
-    let is_harmful = |letter: char| {
-        (letter.is_control() && !matches!(letter, '\n' | '\t'))
-            || matches!(letter, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-    };
     let is_plain = |byte| matches!(byte, b' '..=b'~' | b'\n' | b'\t');
     if text.bytes().all(is_plain) || !text.contains(is_harmful) {
         return Arc::clone(text);
@@ -200,7 +197,7 @@ fn cut_out<'a>(file: &'a SourceFile, local: &SourceSpan) -> Box<dyn SpanContents
     let at = (start + file.base as usize, end - start).into();
     let data = &text.as_bytes()[start..end];
     Box::new(MietteSpanContents::new_named(
-        file.name.to_string(),
+        neutralise_text(&file.name),
         data,
         at,
         line,
@@ -236,7 +233,7 @@ impl SourceCode for SourceMap {
         let at: Range<usize> =
             inner.span().offset() + base..inner.span().offset() + base + inner.span().len();
         Ok(Box::new(MietteSpanContents::new_named(
-            file.name.to_string(),
+            neutralise_text(&file.name),
             inner.data(),
             (at.start, at.end - at.start).into(),
             inner.line(),

@@ -330,10 +330,12 @@ pub fn write_export(path: &Path, text: &str) -> Result<(), ProjectError> {
 ///
 /// [`ProjectError`] when the file cannot be read, was altered, or the run went on here in another way.
 pub fn import_run(file: &Path) -> Result<String, ProjectError> {
-    let text = fs::read_to_string(file).map_err(|error| ProjectError::NotRead {
+    let bytes = fs::read(file).map_err(|error| ProjectError::NotRead {
         path: file.display().to_string(),
         why: describe_failure(&error),
     })?;
+    let (_, text) = crate::project::read::decode_file(file.display().to_string(), bytes)?;
+    let text = crate::diagnostic::text::end_lines_with_feeds(text.trim_start_matches('\u{feff}'));
     Ok(Journal::open(&journal_folder()?)?.import(&text)?)
 }
 

@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use super::Project;
 use crate::plan::{Plan, PlanError, build_outline};
-use crate::report::{RunbookPage, render_page, write_page};
+use crate::report::{RunbookPage, neutralise_text, render_page, write_page};
 use crate::syntax::is_page;
 
 impl Project {
@@ -28,7 +28,7 @@ impl Project {
     pub fn write_page(&self, file: &str, plan: &Plan, cluster: &str) -> String {
         let text = self.main_text();
         if is_page(file) {
-            return text.to_owned();
+            return neutralise_text(text);
         }
         let name = file.strip_suffix(".runbook").unwrap_or(file);
         write_page(&RunbookPage {

@@ -64,7 +64,9 @@ pub enum ProjectError {
     #[error("`{path}` is not UTF-8 text: line {line} holds the byte 0x{byte:02x}")]
     #[diagnostic(
         code(project::not_utf8),
-        help("if it is a text, save it as UTF-8: iconv -f latin1 -t utf-8 FILE")
+        help(
+            "quorate reads UTF-8 and UTF-16; convert a text in a Western code page with: iconv -f cp1252 -t utf-8 FILE"
+        )
     )]
     NotUtf8 {
         /// As given.

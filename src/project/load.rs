@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::ProjectError;
 use super::file_verbs::{FILES, wants_files};
-use super::read::read_text;
+use super::read::{in_any_case, read_text};
 use super::standard::StandardModule;
 use crate::check::{Module, Use, UseError, find_uses, is_setting_statement};
 use crate::diagnostic::{Problems, SourceMap, Span, Spanned, nearest};
@@ -251,7 +251,11 @@ impl Loader<'_> {
     fn use_named(&mut self, module: &Spanned<String>, with: BTreeMap<String, String>, folder: &Path) -> Key {
         let Spanned { node: name, span } = module;
         let written = format!("{name}.runbook");
-        let beside = folder.join(&written);
+        // The folder of standard modules is a name only.
+        let beside = match folder == Path::new(STANDARD) {
+            true => folder.join(&written),
+            false => in_any_case(folder.join(&written)),
+        };
         if self.is_own_module(name, &beside, &written) {
             self.use_file(&beside, &written, with, *span);
             return Key::of_file(&beside);

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use super::ProjectError;
 use crate::diagnostic::nearest;
+use crate::diagnostic::text::{NotText, decode_text, end_lines_with_feeds};
 use crate::library::{RUNBOOKS, Shipped};
 use crate::messages;
 
@@ -16,8 +17,19 @@ const MOST_MIB: u64 = 8;
 ///
 /// # Errors
 ///
-/// [`ProjectError`] when there is no such file, it is a folder, too large or not UTF-8.
+/// [`ProjectError`] when there is no such file, it is a folder, too large, or neither UTF-8 nor UTF-16.
 pub fn read_text(path: &Path) -> Result<(String, String), ProjectError> {
+    let (name, text) = read_unchanged(path)?;
+    // Where most lines end with a line feed, a carriage return in a quoted text is data.
+    let lone_returns = text.matches('\r').count() - text.matches("\r\n").count();
+    match lone_returns > text.matches('\n').count() {
+        true => Ok((name, end_lines_with_feeds(&text))),
+        false => Ok((name, text)),
+    }
+}
+
+/// The same with the line ends that the file has.
+pub(super) fn read_unchanged(path: &Path) -> Result<(String, String), ProjectError> {
     let is_stdin = path.as_os_str() == "-";
     let name = if is_stdin {
         "standard input".to_owned()
@@ -36,19 +48,40 @@ pub fn read_text(path: &Path) -> Result<(String, String), ProjectError> {
             most_mib: MOST_MIB,
         });
     }
-    match String::from_utf8(bytes) {
-        Ok(text) => Ok((name, text)),
-        Err(error) => {
-            let at = error.utf8_error().valid_up_to();
-            let bytes = error.as_bytes();
-            let line = bytes[..at].iter().filter(|byte| **byte == b'\n').count() + 1;
-            Err(ProjectError::NotUtf8 {
-                path: name,
-                line,
-                byte: bytes[at],
-            })
-        }
+    decode_file(name, bytes)
+}
+
+/// The text in the bytes of a file, with the file's name.
+pub(crate) fn decode_file(path: String, bytes: Vec<u8>) -> Result<(String, String), ProjectError> {
+    match decode_text(bytes) {
+        Ok(text) => Ok((path, text)),
+        Err(NotText::Utf8 { line, byte }) => Err(ProjectError::NotUtf8 { path, line, byte }),
+        Err(NotText::Broken(encoding)) => Err(ProjectError::NotRead {
+            path,
+            why: format!("it begins as {encoding}, but is cut off or goes on in another encoding"),
+        }),
     }
+}
+
+/// The path, or the file beside it that has the same name with its ending in another letter case.
+pub(super) fn in_any_case(path: PathBuf) -> PathBuf {
+    let ending = path.extension().unwrap_or_default();
+    let is_same = |other: &PathBuf| {
+        other.file_stem() == path.file_stem()
+            && other
+                .extension()
+                .is_some_and(|it| it.eq_ignore_ascii_case(ending))
+    };
+    if path.exists() {
+        return path;
+    }
+    let folder = Path::new(".").join(path.parent().unwrap_or(Path::new("")));
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    let other = entries
+        .map(|entry| path.with_file_name(entry.file_name()))
+        .filter(is_same)
+        .min();
+    other.unwrap_or(path)
 }
 
 /// Reads a runbook: the file at `path`, or else the one of that name that comes with quorate.
@@ -65,11 +98,11 @@ pub(crate) fn find_shipped(path: &Path) -> Option<&'static Shipped> {
 
 /// The file that is meant by `path`, which may leave its ending out.
 pub(crate) fn find_runbook(path: &Path) -> PathBuf {
-    let whole = path.with_added_extension("runbook");
-    match !path.exists() && path.as_os_str() != "-" && whole.is_file() {
-        true => whole,
-        false => path.to_owned(),
-    }
+    let whole = (!path.exists() && path.as_os_str() != "-")
+        .then(|| in_any_case(path.with_added_extension("runbook")));
+    whole
+        .filter(|whole| whole.is_file())
+        .unwrap_or_else(|| path.to_owned())
 }
 
 /// What was read; where there is no such file, or it is a folder, what comes with quorate under that name.

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use super::ProjectError;
 use super::read::{describe_failure, read_text};
+use crate::diagnostic::text::end_lines_with_feeds;
 use crate::inventory::{Found, InventoryError, Surroundings};
 use crate::messages;
 use crate::transport::process::{Failure, Limit, capture_process};
@@ -54,14 +55,18 @@ impl Surroundings for Machine {
 
     fn text(&self, path: &str) -> Result<String, InventoryError> {
         match read_text(Path::new(path)) {
-            Ok((_, text)) => Ok(text),
+            Ok((_, text)) => Ok(end_lines_with_feeds(&text)),
             Err(ProjectError::NotRead { why, .. }) => Err(not_read(path, why, None)),
             Err(ProjectError::NoFile { help, .. }) => {
                 Err(not_read(path, "there is no such file".to_owned(), help))
             }
             Err(ProjectError::NotUtf8 { line, byte, .. }) => {
                 let why = format!("line {line} holds the byte 0x{byte:02x}, which is not UTF-8");
-                Err(not_read(path, why, None))
+                Err(not_read(
+                    path,
+                    why,
+                    Some("save the file as UTF-8 or UTF-16".to_owned()),
+                ))
             }
             Err(other) => Err(not_read(path, other.to_string(), None)),
         }

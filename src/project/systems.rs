@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::load::Implied;
+use super::read::in_any_case;
 use super::{Project, ProjectError};
 use crate::diagnostic::nearest;
 use crate::library::{is_later_module, stdlib, stdlib_names};
@@ -37,7 +38,7 @@ impl Project {
             .inventory_file()
             .and_then(Path::parent)
             .unwrap_or(Path::new(""));
-        let beside = folder.join(format!("{system}.runbook"));
+        let beside = in_any_case(folder.join(format!("{system}.runbook")));
         if is_later_module(system) && beside.is_file() {
             return Ok(Implied::File(beside));
         }

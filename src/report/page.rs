@@ -1,12 +1,14 @@
 //! A runbook as a page for people: what it is for, what it needs, what it does, and what to do when it stops.
 
-use pulldown_cmark::{Event, Options, Parser, html};
+use pulldown_cmark::{Event, Options, Parser, Tag, html};
 
+use super::neutralise_text;
 use super::show::{escape_markdown, wrap_html, write_fenced};
 use crate::check::ParameterDefinition;
 use crate::evaluate::describe;
 use crate::plan::{Obstacles, Plan, PreviewContext, StepKind, explain_plan, write_preview};
 use crate::syntax::{page_code, split_comment};
+use crate::value::quote;
 
 const WHEN_IT_STOPS: &str = "\
 | the run ended because | then |
@@ -36,7 +38,11 @@ pub fn write_page(about: &RunbookPage<'_>) -> String {
     let text = about.text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
     let (comment, code) = split_comment(&text);
     let code = format!("{}\n", code.trim());
-    let page = compose(about, &escape_blocks(&comment.join("\n")), &code);
+    let page = compose(
+        about,
+        &escape_blocks(&neutralise_text(&comment.join("\n"))),
+        &code,
+    );
     if page_code(&page) == code {
         return page;
     }
@@ -51,11 +57,15 @@ fn compose(about: &RunbookPage<'_>, comment: &str, code: &str) -> String {
     let title = escape_markdown(program.title.as_deref().unwrap_or(about.name));
     let settings = program.parameters.iter().filter(|it| it.default.is_none());
     let settings = settings.map(|it| format!(" --set {}={}", it.name, it.name.to_uppercase()));
-    let command = format!("quorate run {}{}", about.name, settings.collect::<String>());
+    let command = format!(
+        "quorate run {}{}",
+        quote(about.name),
+        settings.collect::<String>()
+    );
     let parts = [
         format!("# {title}"),
         comment.to_owned(),
-        write_fenced("sh", &command),
+        write_fenced("sh", &neutralise_text(&command)),
         write_parameters(&program.parameters),
         "This is the runbook:".to_owned(),
         write_fenced("quorate", code),
@@ -75,7 +85,7 @@ fn compose(about: &RunbookPage<'_>, comment: &str, code: &str) -> String {
 
 fn write_parameters(parameters: &[ParameterDefinition]) -> String {
     // A bar would end the cell, also in code.
-    let code = |text: &str| match text.contains(['`', '|']) {
+    let code = |text: &str| match text.contains(['`', '|', '\n']) || neutralise_text(text) != text {
         true => escape_markdown(text),
         false => format!("`{text}`"),
     };
@@ -100,7 +110,12 @@ fn write_parameters(parameters: &[ParameterDefinition]) -> String {
 
 fn write_guards(obstacles: &Obstacles) -> String {
     let rows = obstacles.guards.iter();
-    let rows = rows.map(|(name, about)| format!("* `{name}`: {}\n", escape_blocks(about)));
+    let rows = rows.map(|(name, about)| {
+        format!(
+            "* `{name}`: {}\n",
+            escape_blocks(&neutralise_text(about).replace('\n', " "))
+        )
+    });
     let rows: String = rows.collect();
     match rows.is_empty() {
         true => rows,
@@ -128,12 +143,21 @@ fn write_reasons(obstacles: &Obstacles, plan: &Plan) -> String {
 
 /// Blocks are written `< … >`, which Markdown takes for HTML outside of code.
 pub fn escape_blocks(text: &str) -> String {
-    let parts = text.split('`').enumerate();
-    let parts = parts.map(|(index, part)| match index % 2 {
-        0 => part.replace('<', "\\<"),
-        _ => part.to_owned(),
-    });
-    parts.collect::<Vec<String>>().join("`")
+    // Only Markdown knows which backticks make code. With `<` in place it would find HTML instead.
+    let masked = text.replace('<', "x");
+    let is_code = |event: &Event<'_>| matches!(event, Event::Code(_) | Event::Start(Tag::CodeBlock(_)));
+    let code: Vec<_> = Parser::new(&masked)
+        .into_offset_iter()
+        .filter(|(event, _)| is_code(event))
+        .collect();
+    let mut escaped = String::with_capacity(text.len());
+    for (at, letter) in text.char_indices() {
+        if letter == '<' && !code.iter().any(|(_, range)| range.contains(&at)) {
+            escaped.push('\\');
+        }
+        escaped.push(letter);
+    }
+    escaped
 }
 
 /// Writes a Markdown page as one page of HTML that needs no other file. Marks of HTML in it are text.
@@ -145,7 +169,7 @@ pub fn render_page(title: &str, page: &str) -> String {
     });
     let mut body = String::new();
     html::push_html(&mut body, events);
-    wrap_html(title, &body)
+    wrap_html(title, &neutralise_text(&body))
 }
 
 #[cfg(test)]

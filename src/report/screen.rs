@@ -1,37 +1,6 @@
-use std::fmt::Write as _;
 use std::time::Duration;
 
-/// Makes text from a host harmless for a terminal.
-///
-/// Line ends and tabs stay; every other control character, and the signs that turn the
-/// direction of writing, are shown as visible signs, so that nothing a host prints can move
-/// the cursor, hide a line or type for the operator.
-pub fn neutralise_text(text: &str) -> String {
-    let mut clean = String::with_capacity(text.len());
-    let mut letters = text.chars().peekable();
-    while let Some(letter) = letters.next() {
-        match letter {
-            '\r' if letters.peek() == Some(&'\n') => {}
-            '\n' | '\t' => clean.push(letter),
-            // Unicode has a picture of each: ␛ for the escape.
-            '\0'..='\x1f' => clean.push(char::from_u32(0x2400 + letter as u32).unwrap_or('?')),
-            '\x7f' => clean.push('␡'),
-            '\u{80}'..='\u{9f}'
-            | '\u{61c}'
-            | '\u{200e}'
-            | '\u{200f}'
-            | '\u{2028}'
-            | '\u{2029}'
-            | '\u{202a}'..='\u{202e}'
-            | '\u{2066}'..='\u{2069}' => {
-                // Writing to a String cannot fail.
-                let _ = write!(clean, "\\u{{{:x}}}", letter as u32);
-            }
-            _ => clean.push(letter),
-        }
-    }
-    clean
-}
+pub use crate::diagnostic::text::neutralise_text;
 
 /// A length of time for people: `0.4s`, `12s`, `2m05s`, `1h10m`.
 pub(super) fn write_length(length: Duration) -> String {

@@ -18,6 +18,7 @@ const LANGUAGE: &str = "quorate";
 
 /// Whether a file is a Markdown page, by its name.
 pub fn is_page(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
     name.ends_with(".md") || name.ends_with(".markdown")
 }
 

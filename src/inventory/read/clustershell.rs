@@ -170,7 +170,10 @@ impl Sources {
         ending: &str,
         surroundings: &dyn Surroundings,
     ) -> Result<(), InventoryError> {
-        for name in names.iter().filter(|name| ending_of(name) == ending) {
+        for name in names
+            .iter()
+            .filter(|name| ending_of(name).eq_ignore_ascii_case(ending))
+        {
             let path = join_path(folder, name);
             let text = surroundings.text(&path)?;
             if ending == ".conf" {

@@ -3,6 +3,7 @@ use std::sync::Arc;
 
 use miette::NamedSource;
 
+use crate::diagnostic::text::end_lines_with_feeds;
 use crate::inventory::InventoryError;
 
 /// The files and programs round an inventory, handed in by whoever may touch them.
@@ -56,8 +57,8 @@ impl Source {
             text.drain(..'\u{feff}'.len_utf8());
         }
         // Some spreadsheets end lines as old Macs did.
-        if text.contains('\r') && !text.contains('\n') {
-            text = text.replace('\r', "\n");
+        if text.contains('\r') {
+            text = end_lines_with_feeds(&text);
         }
         Source(Arc::new(NamedSource::new(name, text)))
     }

@@ -1,4 +1,5 @@
 use super::{PreviewItem, When};
+use crate::diagnostic::text::{is_harmful, neutralise_text, spell_for_shell};
 use crate::inventory::{Inventory, NodeName, NodeSet, name_node};
 use crate::value::{as_root_text, quote, with_environment};
 
@@ -11,7 +12,7 @@ pub fn write_preview(items: &[PreviewItem]) -> String {
     write_items(items, Margin::default(), &mut lines);
     lines
         .iter()
-        .map(|line| format!("{}\n", line.trim_end()))
+        .map(|line| format!("{}\n", neutralise_text(line).trim_end()))
         .collect()
 }
 
@@ -31,19 +32,39 @@ impl Margin {
         format!("{}{sign}{}{line}", self.outer, self.blanks)
     }
 
-    fn comment(&self, line: &str) -> String {
-        match self.is_comment {
+    /// Every line of the text is marked, or it would read as a command.
+    fn comment(&self, text: &str) -> String {
+        let lines = text.split('\n').map(|line| match self.is_comment {
             true => self.command(line),
             false => format!("{}# {line}", self.blanks),
-        }
+        });
+        lines.collect::<Vec<String>>().join("\n")
     }
+}
+
+fn comment(text: &str) -> String {
+    Margin::default().comment(&neutralise_text(text))
+}
+
+/// A text as one word that can be copied from a terminal: the shell makes its control characters.
+fn quote_visibly(text: &str) -> String {
+    let quoted = quote(text);
+    let letters = quoted.chars().map(|letter| match is_harmful(letter) {
+        true => format!("'\"{}\"'", spell_for_shell(letter)),
+        false => letter.to_string(),
+    });
+    letters.collect()
 }
 
 fn write_items(items: &[PreviewItem], margin: Margin, lines: &mut Vec<String>) {
     let mut rest = items;
     while let Some((first, others)) = rest.split_first() {
         if let Some((line, count)) = write_loop(rest) {
-            lines.push(margin.command(&line));
+            lines.push(if margin.is_comment {
+                margin.comment(&line)
+            } else {
+                margin.command(&line)
+            });
             rest = &rest[count..];
             continue;
         }
@@ -187,7 +208,10 @@ pub fn write_commands(items: &[PreviewItem], inventory: &Inventory, ssh_config: 
             lines.insert(1, open.to_owned());
         }
     }
-    lines.iter().map(|line| format!("{line}\n")).collect()
+    lines
+        .iter()
+        .map(|line| format!("{}\n", neutralise_text(line)))
+        .collect()
 }
 
 /// A command that reads a file of this machine, or the archive of a folder.
@@ -225,15 +249,18 @@ fn write_here(
                 ..
             } => {
                 let line = match target {
+                    Target::ThisMachine if command.contains(is_harmful) => {
+                        format!("sh -c {}", quote_visibly(command))
+                    }
                     Target::ThisMachine => command.clone(),
                     Target::Node(node) => {
                         let command = hosts.in_environment(node, command, as_root.as_deref());
-                        format!("{} {}", hosts.log_in(node), quote(&command))
+                        format!("{} {}", hosts.log_in(node), quote_visibly(&command))
                     }
                     // Which nodes stands above it.
                     Target::Measured(nodes) => {
                         let node = if nodes.starts_with('$') { nodes } else { "$node" };
-                        format!("ssh {node} {}", quote(command))
+                        format!("ssh {node} {}", quote_visibly(command))
                     }
                 };
                 let line = read_from(line, input.as_ref());
@@ -241,7 +268,7 @@ fn write_here(
                 lines.extend(line.lines().map(|line| format!("{sign}{line}")));
             }
             PreviewItem::Task { text } => lines.extend(task(text).map(|line| format!("# {line}"))),
-            PreviewItem::Heading { text } => lines.push(format!("# == {text}")),
+            PreviewItem::Heading { text } => lines.push(comment(&format!("== {text}"))),
             PreviewItem::Loop { title, turns, .. } => {
                 let begun = lines.len();
                 for turn in turns {
@@ -297,7 +324,10 @@ fn name_lines(title: &str, last: Option<&str>, begun: usize, lines: &mut Vec<Str
         let order = last.map(|fact| {
             format!("# First find out which node {fact} names, and move the lines of that node to the end.")
         });
-        lines.splice(begun..begun, std::iter::once(format!("# {title}:")).chain(order));
+        lines.splice(
+            begun..begun,
+            std::iter::once(comment(&format!("{title}:"))).chain(order),
+        );
     }
 }
 

@@ -43,7 +43,7 @@ fn fence(text: &str) -> String {
 }
 
 /// Puts a text between fences that are longer than any row of backticks in it.
-pub(in crate::report) fn write_fenced(language: &str, text: &str) -> String {
+pub(crate) fn write_fenced(language: &str, text: &str) -> String {
     let mut longest = 2;
     let mut row = 0;
     for letter in text.chars() {
@@ -60,7 +60,7 @@ pub(in crate::report) fn write_fenced(language: &str, text: &str) -> String {
 ///
 /// CommonMark, "Backslash escapes" and "Entity references"; GitHub Flavored Markdown, "Tables":
 /// a cell ends at a bar even within a span of code, so that a bar is written as an entity.
-pub(in crate::report) fn escape_markdown(text: &str) -> String {
+pub(crate) fn escape_markdown(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for letter in neutralise_text(text.trim()).chars() {
         match letter {

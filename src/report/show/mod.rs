@@ -23,7 +23,7 @@ use crate::journal::{Account, RunState};
 pub use history::{HistoryRow, describe_history, write_history};
 pub(super) use html::wrap_html;
 pub use human::describe_account;
-pub(super) use markdown::{escape_markdown, write_fenced};
+pub(crate) use markdown::{escape_markdown, write_fenced};
 
 /// Writes all that was kept of a run as one JSON object, and what it leaves behind.
 pub fn write_account(account: &Account) -> Value {

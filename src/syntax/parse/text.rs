@@ -14,7 +14,10 @@ impl<'a> Reader<'a> {
         let width = if is_triple { TRIPLE.len() } else { 1 };
         let inside = &self.text[from + width..to - width];
         if self.text.as_bytes()[from] == b'\'' {
-            let part = Spanned::new(TemplatePart::Text(inside.to_owned()), self.at(from + 1, to - 1));
+            let part = Spanned::new(
+                TemplatePart::Text(inside.replace("\r\n", "\n")),
+                self.at(from + 1, to - 1),
+            );
             return Template {
                 quoting: Quoting::Single,
                 parts: vec![part],
@@ -30,7 +33,7 @@ impl<'a> Reader<'a> {
                     rest.skip_blanks(margin);
                 }
                 // An editor on Windows has put it there.
-                '\r' if self.is_input && rest.text.starts_with('\n') => {}
+                '\r' if rest.text.starts_with('\n') => {}
                 '\\' => self.escape(&mut rest, at, &mut parts),
                 '$' => match rest.take_variable() {
                     Some((start, name)) => {
@@ -69,6 +72,10 @@ impl<'a> Reader<'a> {
             '0' => '\0',
             '\\' | '"' | '\'' | '$' => letter,
             '\n' => return rest.skip_blanks(usize::MAX),
+            '\r' if rest.text.starts_with('\n') => {
+                rest.skip(1);
+                return rest.skip_blanks(usize::MAX);
+            }
             'u' => match rest.take_code_point() {
                 Some(letter) => letter,
                 None => return self.tell_escape("\\u", at),
@@ -181,7 +188,10 @@ impl<'a> Layout<'a> {
             if let Some((before, last)) = layout.text.rsplit_once('\n')
                 && last.trim().is_empty()
             {
-                layout.text = &layout.text[..before.len() + usize::from(has_ends)];
+                layout.text = match has_ends {
+                    true => &layout.text[..=before.len()],
+                    false => before.strip_suffix('\r').unwrap_or(before),
+                };
             }
         }
         layout
