@@ -33,11 +33,12 @@ fn read_sets(flags: &SetFlags) -> Result<NodeSet, Stop> {
     // Sets without groups need no inventory.
     let names_others = |set: &String| set.contains(['@', '*', '?']);
     let needs_groups = flags.inventory.is_some() || flags.sets.iter().any(names_others);
-    let project = match (&flags.inventory, needs_groups) {
+    let mut project = match (&flags.inventory, needs_groups) {
         (Some(file), _) => Some(Project::new(&InventoryChoice::File(file.clone()))?),
         (None, true) => Some(Project::new(&InventoryChoice::Found)?),
         (None, false) => None,
     };
+    project.iter_mut().for_each(Project::load_cluster);
     let mut all = NodeSet::default();
     for set in &flags.sets {
         let known = |group: &str| project.as_ref()?.inventory().named_set(group);

@@ -110,6 +110,13 @@ impl Vocabulary {
             .collect()
     }
 
+    /// The module of a service and the group of its hosts, also where only the inventory's groups suggest the module.
+    pub(crate) fn home_of(&self, service: &str) -> Option<(&str, &str)> {
+        let services = self.program.all_services();
+        let service = services.into_iter().find(|known| known.name == service)?;
+        Some((&service.module, &service.group))
+    }
+
     /// The filters of pipelines.
     pub fn filters(&self) -> Vec<&str> {
         FILTERS.iter().map(|filter| filter.name).collect()

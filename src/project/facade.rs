@@ -4,9 +4,8 @@ use std::sync::Arc;
 
 use super::load::{Implied, Texts, load_script};
 use super::options::{Chosen, InventoryChoice, choose_inventory};
-use super::other_names::add_other_names;
+use super::other_names::complete_cluster;
 use super::read::read_runbook;
-use super::unguarded::warn_of_unguarded_systems;
 use super::{ProjectError, read};
 use crate::check::{Program, Reading, read_scripts};
 use crate::diagnostic::{Problem, Problems, SourceMap, Span, Style, render_json, render_problem};
@@ -134,6 +133,21 @@ impl Project {
         self.check(name, text, folder, &implied)
     }
 
+    /// Completes the cluster before there is a script, so that a command line can name every group that a script can.
+    pub(crate) fn load_cluster(&mut self) {
+        // A system without a module is reported with the script.
+        let implied = self.implied_modules().unwrap_or_default();
+        let (mut sources, mut problems) = (SourceMap::default(), Problems::new());
+        let (folder, texts) = (Path::new(""), &mut Texts::default());
+        let loaded = load_script("", "", folder, &implied, texts, &mut sources, &mut problems);
+        complete_cluster(
+            &mut self.inventory,
+            &implied,
+            (&loaded.modules, &loaded.script),
+            &mut problems,
+        );
+    }
+
     fn check(&mut self, name: &str, text: &str, folder: &Path, implied: &[Implied]) -> Problems {
         let mut problems = Problems::new();
         self.main = self.sources.end();
@@ -146,18 +160,17 @@ impl Project {
             &mut self.sources,
             &mut problems,
         );
-        if implied.iter().any(|it| matches!(it, Implied::Suggested(_))) {
-            Arc::make_mut(&mut self.inventory)
-                .installation
-                .has_suggested_systems = true;
-        }
-        add_other_names(&mut self.inventory, &loaded.modules);
         let is_readable = !problems.has_errors();
+        complete_cluster(
+            &mut self.inventory,
+            implied,
+            (&loaded.modules, &loaded.script),
+            &mut problems,
+        );
         // These leave the script runnable for somebody who gives a reason.
         if is_page(name) {
             report_unread_blocks(text, loaded.script.base, &mut problems);
         }
-        warn_of_unguarded_systems(&loaded, &self.inventory, &mut problems);
         // What was left out because it cannot be read would be left out of a run, too.
         self.reading = read_scripts(&loaded.modules, &loaded.script, &self.inventory, &mut problems);
         let is_sound = is_readable && self.reading.is_sound();

@@ -1,12 +1,31 @@
 use std::sync::Arc;
 
+use super::load::Implied;
+use super::unguarded::warn_of_unguarded_systems;
 use crate::check::Module;
+use crate::diagnostic::Problems;
 use crate::inventory::{Inventory, NodeSet};
 use crate::syntax::{Declaration, Statement};
 
+/// Completes an inventory with what the loaded modules say of it. Runbooks, the prompt and commands such as `on` all
+/// come through here, so that they see one cluster.
+pub(crate) fn complete_cluster(
+    inventory: &mut Arc<Inventory>,
+    implied: &[Implied],
+    (modules, script): (&[Module], &Module),
+    problems: &mut Problems,
+) {
+    let is_suggested = implied.iter().any(|it| matches!(it, Implied::Suggested(_)));
+    if is_suggested && !inventory.installation.has_suggested_systems {
+        Arc::make_mut(inventory).installation.has_suggested_systems = true;
+    }
+    add_other_names(inventory, modules);
+    warn_of_unguarded_systems(modules, script, inventory, problems);
+}
+
 /// Gives the groups that modules need, and that the inventory calls otherwise, the modules' names: those of widespread
 /// Ansible playbooks stand behind `also`. A group that a script maps by `with` keeps that meaning alone.
-pub(super) fn add_other_names(inventory: &mut Arc<Inventory>, modules: &[Module]) {
+fn add_other_names(inventory: &mut Arc<Inventory>, modules: &[Module]) {
     for module in modules {
         for statement in &module.script.statements {
             let Statement::Declaration(declaration) = &statement.node else {

@@ -1,8 +1,8 @@
 //! Systems that the inventory's group names suggest.
 
 use super::error::UnguardedSystem;
-use super::load::Loaded;
 use super::standard::StandardModule;
+use crate::check::Module;
 use crate::diagnostic::{Problems, Spanned};
 use crate::inventory::{Inventory, NodeSet};
 use crate::library::{stdlib, stdlib_names};
@@ -51,8 +51,13 @@ fn groups_of(module: &str) -> Vec<Vec<String>> {
 }
 
 /// Warns at a script's first `reboot`, which takes down whatever runs on a host.
-pub(super) fn warn_of_unguarded_systems(loaded: &Loaded, inventory: &Inventory, problems: &mut Problems) {
-    let statements = find_all::<Spanned<Statement>>(&loaded.script.script.statements);
+pub(super) fn warn_of_unguarded_systems(
+    modules: &[Module],
+    script: &Module,
+    inventory: &Inventory,
+    problems: &mut Problems,
+) {
+    let statements = find_all::<Spanned<Statement>>(&script.script.statements);
     let Some(reboot) = statements
         .iter()
         .find(|it| matches!(it.node, Statement::Reboot(_)))
@@ -60,12 +65,7 @@ pub(super) fn warn_of_unguarded_systems(loaded: &Loaded, inventory: &Inventory, 
         return;
     };
     for (system, group, nodes) in suggested_systems(inventory).filter(|(system, ..)| has_budget(system)) {
-        if loaded
-            .modules
-            .iter()
-            .chain([&loaded.script])
-            .all(|it| it.name != system)
-        {
+        if modules.iter().chain([script]).all(|it| it.name != system) {
             problems.push(UnguardedSystem {
                 system,
                 group,

@@ -29,6 +29,10 @@ const LONGEST_TEXT: usize = 5;
 /// Statements to begin with.
 const EXAMPLES: &[(&str, &str)] = &[
     (
+        "on NODES df -h | tail",
+        "runs a command that only looks; later ones go there, too",
+    ),
+    (
         "on all_nodes in parallel < probe \"uptime\" >",
         "asks every node, and prints equal output once",
     ),

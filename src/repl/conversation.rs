@@ -11,12 +11,13 @@ use super::keyboard::Keyboard;
 use super::person::PromptPerson;
 use super::prompt::{StateRow, write_prompt};
 use super::session::{Done, Session, SessionEvent, SessionOptions};
+use super::shell_line::Destination;
 use super::speech::say;
 use super::statement_screen::StatementScreen;
 use super::words::runbook_of;
 use crate::diagnostic::Style;
 use crate::driver::{ConnectionOptions, JournaledRun, LockOptions, output_folder};
-use crate::inventory::{NodeName, NodeSet};
+use crate::inventory::NodeSet;
 use crate::project::{Project, ProjectError};
 use crate::report::{Paint, neutralise_text};
 use crate::run::{ClusterStatus, Override, WatchedGuard};
@@ -92,8 +93,8 @@ pub(super) struct Conversation {
     pub poll: Option<Duration>,
     pub watched: Vec<WatchedGuard>,
     pub refusal: Option<Refusal>,
-    /// The node that was spoken of last.
-    pub last_node: Option<NodeName>,
+    /// The nodes that were named last.
+    pub destination: Option<Destination>,
     /// The nodes that the last statement would change.
     pub acted_on: NodeSet,
     /// All nodes that the last statement would change, where the limit leaves out every one.
@@ -167,7 +168,7 @@ pub fn converse(project: Project, manner: PromptOptions) -> Result<(), ProjectEr
         poll: Some(POLL),
         watched: Vec::new(),
         refusal: None,
-        last_node: None,
+        destination: None,
         acted_on: NodeSet::default(),
         all_left_out: None,
         done: Vec::new(),

@@ -20,6 +20,7 @@ use super::command_table::COMMANDS;
 use super::highlight::highlight;
 use super::prompt::StateRow;
 use super::session::{Background, is_unfinished};
+use super::shell_line::{continues, is_shell_line};
 use crate::complete::Vocabulary;
 use crate::complete::word::{complete, file_start};
 
@@ -134,7 +135,8 @@ impl LineEditor {
                 Read::Line(line) => text.push_str(&line),
                 other => break other,
             }
-            if is_for_prompt(&text) || !is_unfinished(&text) {
+            let is_open = |advice: &Advice| continues(&text, &advice.knowledge().vocabulary);
+            if is_for_prompt(&text) || !self.lines.helper().is_some_and(is_open) {
                 break Read::Line(text);
             }
             text.push('\n');
@@ -249,6 +251,9 @@ impl Advice {
             return None;
         }
         let line = text.as_str();
+        if is_shell_line(line, &self.knowledge().vocabulary) {
+            return None;
+        }
         let read = self.knowledge().background.read(line);
         let problem = read.problems.iter().find(|problem| problem.is_error())?;
         // What is wrong at the very end may be only that more is to come.

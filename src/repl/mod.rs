@@ -9,6 +9,7 @@ mod command_table;
 mod conversation;
 mod editor;
 mod highlight;
+mod idle;
 mod keyboard;
 mod outside;
 mod page;
@@ -16,10 +17,12 @@ mod person;
 mod prompt;
 mod runbook;
 pub(crate) mod session;
+mod shell_line;
 mod speech;
 mod statement;
 mod statement_screen;
 mod suggest;
+mod translate;
 mod words;
 
 #[doc(hidden)]

@@ -1,4 +1,4 @@
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::io::stdout;
 use std::rc::Rc;
@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use super::conversation::{Conversation, Refusal};
 use super::editor::Read;
+use super::idle::{NOTHING_TO_DO, WithIdle};
 use super::page::print_paged;
-use super::session::{CheckedLine, Done, JournaledLine, SessionEvent};
+use super::session::{CheckedLine, Done, HIDDEN_STATUS, JournaledLine, SessionEvent};
 use super::speech::{say, write_out};
-use super::suggest::suggest_statement;
 use crate::diagnostic::{SourceMap, Span};
 use crate::driver::write_now;
 use crate::inventory::{NodeSet, name_node};
@@ -18,7 +18,7 @@ use crate::journal::{
     WithOverridden,
 };
 use crate::plan::{Plan, PreviewContext, Step, StepId, preview_plan, write_preview};
-use crate::project::{check_overrides, drop_overridden, read_limit};
+use crate::project::{check_overrides, drop_overridden};
 use crate::rehearsal::describe_passed_over;
 use crate::report::{Detail, LiveReport, LiveView, ReportStyle, neutralise_text};
 use crate::run::{Ending, RunOptions, SessionState};
@@ -27,10 +27,13 @@ use crate::transport::{Answer, Answers, Decision, InTurn, QuestionKind, StepPath
 impl Conversation {
     /// Checks a line, shows what it would change and asks for it, and carries it out.
     pub fn statement(&mut self, text: &str) {
+        if self.move_to(text) {
+            return;
+        }
         let Some((line, dropped)) = self.read(text) else {
             return;
         };
-        self.note_node(text);
+        self.note_nodes(text);
         if !line.declares.is_empty() {
             self.session.declare(&line);
             let titles: Vec<&str> = line.declares.iter().map(|one| one.title.as_str()).collect();
@@ -54,62 +57,20 @@ impl Conversation {
         self.overrides.clear();
     }
 
-    /// Offers the statement that was meant, for the right arrow; whether there is one.
-    fn suggest(&self, text: &str, line: &CheckedLine) -> bool {
-        let first = || {
-            self.session
-                .inventory()
-                .nodes()
-                .next()
-                .map(|node| node.name.clone())
-        };
-        let Some(node) = self.last_node.clone().or_else(first) else {
-            return false;
-        };
-        let (vocabulary, background) = (self.session.vocabulary(), self.session.background());
-        let Some(suggestion) = suggest_statement(text, node.as_str(), &vocabulary, background) else {
-            return false;
-        };
-        if suggestion.starts_with("!quorate resume") && !self.session.is_real() {
-            say!("there is nothing to resume: this cluster is simulated, and keeps no journal");
-            return true;
-        }
-        if let Some(problem) = line.problems.iter().find(|problem| problem.is_error()) {
-            say!(
-                "{}",
-                self.paint.bad(&neutralise_text(&problem.finding.to_string()))
-            );
-        }
-        // Where a change is to be made is for the person to say.
-        let is_guessed = self.last_node.is_none()
-            && !text.contains(node.as_str())
-            && suggestion.starts_with(&format!("on {node} < "))
-            && !suggestion.contains("< probe ");
-        if is_guessed {
-            let pattern = suggestion.replacen(node.as_str(), "NODE", 1);
-            say!("name the node: {}", neutralise_text(&pattern));
-            return true;
-        }
-        let told = format!("did you mean this? The right arrow takes it: {suggestion}");
-        say!("{}", neutralise_text(&told));
-        self.known().suggestion = Some(suggestion);
-        true
-    }
-
-    /// Remembers which node was spoken of.
-    fn note_node(&mut self, text: &str) {
-        let words = text.trim().strip_prefix("on ").map(str::split_whitespace);
-        let nodes = words.and_then(|mut words| read_limit(words.next()?, self.session.inventory()).ok());
-        if let Some(node) = nodes.and_then(|nodes| nodes.iter().next().cloned()) {
-            self.last_node = Some(node);
-        }
-    }
-
     /// Reads and checks a line; none when something is wrong with it, which was told.
     pub fn read(&mut self, text: &str) -> Option<(CheckedLine, Vec<OverriddenFinding>)> {
         let mut line = self.session.background().read(text);
-        if line.problems.has_errors() && self.suggest(text, &line) {
-            return None;
+        if line.problems.has_errors() {
+            match self.translate_look(text) {
+                Some(look) => line = look,
+                None if self.suggest(text, &line) => return None,
+                None => {}
+            }
+        }
+        if line.only_probes {
+            // A look needs no reason for a pipe, so one that is given is no slip of the hand.
+            self.overrides
+                .retain(|it| !HIDDEN_STATUS.ends_with(&format!("::{}", it.name)) && it.name != HIDDEN_STATUS);
         }
         let dropped = match line.program() {
             Some(_) => drop_overridden(&mut line.problems, &self.overrides),
@@ -179,6 +140,7 @@ impl Conversation {
             acted_on: NodeSet::default(),
             acts: false,
             left_out: NodeSet::default(),
+            passed_over: Vec::new(),
         };
         let ending = self.session.preview(plan, &options, &mut report);
         let held: Vec<String> = report
@@ -186,6 +148,11 @@ impl Conversation {
             .iter()
             .map(|(what, nodes)| describe_held(what, nodes))
             .collect();
+        if ending.failure.is_none() && !report.acts {
+            for row in &report.passed_over {
+                say!("  {}", self.paint.notable(&neutralise_text(row)));
+            }
+        }
         let nothing_is_left = !report.acts && !report.left_out.is_empty();
         self.all_left_out = nothing_is_left.then_some(report.left_out);
         self.acted_on = report.acted_on;
@@ -263,8 +230,15 @@ impl Conversation {
             self.screen.open(Rc::clone(view));
         }
         let failed = FailedNodes::default();
+        // Whoever looks wants all the output, and what went to standard error.
+        let detail = match line.only_probes && !line.is_value {
+            true => Detail::Verbose,
+            false => Detail::Usual,
+        };
+        let is_idle = Rc::new(Cell::new(false));
+        let report = WithoutLast(self.report(line.sources(), view, detail));
         let report = WithFailed {
-            inner: WithoutLast(self.report(line.sources(), view, Detail::Usual)),
+            inner: WithIdle::new(report, Rc::clone(&is_idle)),
             failed: Rc::clone(&failed),
         };
         let mut recorder = WithOverridden::new(Box::new(report), dropped);
@@ -290,6 +264,7 @@ impl Conversation {
         let outcome = match &ending.failure {
             Some(failure) => failure.kind.word(),
             None if self.person.has_skipped.get() => "done, except for what was skipped",
+            None if acts && is_idle.get() => NOTHING_TO_DO,
             None => Done::WELL,
         };
         self.keep(line, acts, outcome);
@@ -527,6 +502,8 @@ struct WithHeld<R> {
     acts: bool,
     /// The nodes that the limit leaves out.
     left_out: NodeSet,
+    /// The steps that would be passed over on a node, each with the reason.
+    passed_over: Vec<String>,
 }
 
 /// A guard that holds: of one node by its name.
@@ -554,6 +531,13 @@ impl<R: Recorder> Recorder for WithHeld<R> {
                 place.node.iter().for_each(|node| nodes.insert(node.clone()));
             }
             EventKind::NodesChosen { left_out, .. } => self.left_out.insert_all(left_out),
+            EventKind::PassedOver {
+                place: StepPlace { node: Some(node), .. },
+                what,
+                why,
+            } => self
+                .passed_over
+                .push(format!("{node}: {what} would be skipped: {why}")),
             EventKind::HeldBack { place, .. } => {
                 self.acts = true;
                 place

@@ -1,8 +1,10 @@
 use super::session::Background;
+use super::shell_line::{Destination, is_shell_line, without_following};
 use crate::complete::Vocabulary;
 use crate::diagnostic::nearest;
+use crate::inventory::NodeSet;
 use crate::library::{RUNBOOKS, Shipped};
-use crate::shell::is_harmless_text;
+use crate::shell::only_looks;
 
 /// Commands of quorate that people look for at the prompt, too.
 const SUBCOMMANDS: &[&str] = &["history", "modules", "rehearse", "resume", "runbooks"];
@@ -46,28 +48,27 @@ const COMMANDS: &[&str] = &[
 /// over. Only what checks is suggested.
 pub(super) fn suggest_statement(
     text: &str,
-    node: &str,
+    destination: &Destination,
     vocabulary: &Vocabulary,
     background: &Background,
 ) -> Option<String> {
-    let text = text.trim();
+    let (text, node) = (text.trim(), destination.written.as_str());
     let first = text.split_whitespace().next()?;
-    if text.contains('\n') {
+    let is_for_shell = is_shell_line(text, vocabulary);
+    if text.contains('\n') && !is_for_shell {
         return None;
     }
-    let checks = |candidate: &String| {
-        let line = background.read(candidate);
-        line.program().is_some() && !line.problems.has_errors()
-    };
+    let checks = |candidate: &String| background.accepts(candidate);
+    let one_node = destination.nodes.first()?;
     if vocabulary.explain(first).is_empty() {
         if first == "ssh" {
-            return open_by_ssh(text, node)
+            return open_by_ssh(text, one_node.as_str())
                 .into_iter()
                 .find(|(test, _)| checks(test))
                 .map(|(_, meant)| meant);
         }
-        if INTERACTIVE.contains(&first) {
-            return Some(format!(":shell {node}"));
+        if INTERACTIVE.contains(&first) && !text.contains(" -c ") {
+            return Some(format!(":shell {one_node}"));
         }
         if first == "quorate" {
             return Some(format!("!{text}"));
@@ -82,9 +83,12 @@ pub(super) fn suggest_statement(
             return Some(near.to_owned());
         }
     }
-    let is_command = COMMANDS.contains(&first)
+    let is_command = is_for_shell
+        || COMMANDS.contains(&first)
         || vocabulary.explain(first).is_empty() && vocabulary.nearest(first).is_none() && !text.contains('<');
-    let near = vocabulary.nearest(first).filter(|_| first == text);
+    let near = vocabulary
+        .nearest(first)
+        .filter(|_| first == text && !is_for_shell);
     // A fact of a node.
     let shown = (first == text).then(|| format!("on {node} < show {text} >"));
     let candidates = shown
@@ -93,7 +97,7 @@ pub(super) fn suggest_statement(
         .chain(manage_service(text, node))
         .chain(reorder(text))
         .chain(filter_rows(text, vocabulary))
-        .chain(is_command.then(|| send_to_node(text, node)).into_iter().flatten());
+        .chain(is_command.then(|| send(text, destination)).into_iter().flatten());
     let mut good = candidates.filter(checks);
     good.next()
 }
@@ -116,13 +120,55 @@ fn open_by_ssh(text: &str, node: &str) -> Vec<(String, String)> {
 
 /// `service X stop` and `systemctl stop X`, so that the guards of the service are asked.
 fn manage_service(text: &str, node: &str) -> Option<String> {
-    let words: Vec<&str> = text.split_whitespace().collect();
-    let (action, service) = match words[..] {
-        ["service", service, action] | ["systemctl", action, service] => (action, service),
+    let (action, service) = read_service_order(text)?;
+    Some(format!("on {node} < {action} {service} >"))
+}
+
+/// The action and the service of `restart X`, `service X restart` and `systemctl restart X`.
+fn read_service_order(text: &str) -> Option<(&str, &str)> {
+    let words = text.split_whitespace().skip_while(|word| *word == "sudo");
+    let (action, service) = match words.collect::<Vec<&str>>()[..] {
+        ["service", service, action] | ["systemctl", action, service] | [action, service] => {
+            (action, service)
+        }
         _ => return None,
     };
-    let service = service.strip_suffix(".service").unwrap_or(service);
-    Some(format!("on {node} < {action} {service} >"))
+    let is_order = ["start", "stop", "restart", "status"].contains(&action);
+    is_order.then(|| (action, service.strip_suffix(".service").unwrap_or(service)))
+}
+
+/// A statement about a service that lacks its nodes, or the `use` of its module. Without `named` nodes that all have
+/// the service, it is for the hosts of the service's group.
+pub(super) fn suggest_for_service(
+    text: &str,
+    named: Option<&Destination>,
+    vocabulary: &Vocabulary,
+    background: &Background,
+) -> Option<String> {
+    let (statement, module) = match read_service_order(text) {
+        Some((action, service)) => {
+            let (module, group) = vocabulary.home_of(service)?;
+            let hosts = Destination::read(group, vocabulary.inventory())?;
+            let hosts = match named {
+                Some(named) if named.nodes.difference(&hosts.nodes).is_empty() => named,
+                // Nobody means to stop a service everywhere without saying so.
+                _ if action == "stop" => return None,
+                _ => &hosts,
+            };
+            (format!("on {} < {action} {service} >", hosts.written), module)
+        }
+        None => {
+            let mut words = text.split(|letter: char| letter.is_whitespace() || "<>;".contains(letter));
+            (
+                text.trim().to_owned(),
+                words.find_map(|word| vocabulary.home_of(word))?.0,
+            )
+        }
+    };
+    let with_module = format!("use {module}; {statement}");
+    [statement, with_module]
+        .into_iter()
+        .find(|it| background.accepts(it))
 }
 
 /// `on node3`, which lacks what is to be done there, `on node3 uptime`, and `restart X on node3`.
@@ -179,36 +225,21 @@ fn filter_rows(text: &str, vocabulary: &Vocabulary) -> Vec<String> {
     columns.iter().map(filter).collect()
 }
 
-/// `ls`, `tail -f`: a command for a node, as one that only looks where that is true.
-fn send_to_node(text: &str, node: &str) -> Vec<String> {
-    // `tail -f` never ends, so its output would appear only at the time limit.
-    let text = match text.strip_prefix("tail ") {
-        Some(rest) => {
-            let words = rest
-                .split_whitespace()
-                .filter(|word| !["-f", "-F"].contains(word));
-            format!("tail {}", words.collect::<Vec<&str>>().join(" "))
-        }
-        None => text.to_owned(),
+/// A command for nodes that are named beside it.
+fn send_to_node(text: &str, nodes: &str) -> Vec<String> {
+    let destination = Destination {
+        nodes: NodeSet::default(),
+        written: nodes.to_owned(),
+        folder: None,
     };
-    let text = text.strip_prefix("sudo ").unwrap_or(&text);
-    let quoted = match text.contains(['"', '$', '\\']) && !text.contains('\'') {
-        true => format!("'{text}'"),
-        false => {
-            let escaped = text
-                .replace('\\', "\\\\")
-                .replace('"', "\\\"")
-                .replace('$', "\\$");
-            format!("\"{escaped}\"")
-        }
-    };
-    // What is not known to be harmless is shown first, and asked for.
-    let verbs: &[&str] = match is_harmless_text(text) {
-        true => &["probe", "run"],
-        false => &["run"],
-    };
-    let statement = |verb: &&str| format!("on {node} < {verb} {quoted} >");
-    verbs.iter().map(statement).collect()
+    send(text, &destination)
+}
+
+/// A command as one that only looks, where that is certain. Any other is shown first, and asked for.
+fn send(text: &str, destination: &Destination) -> Vec<String> {
+    let command = without_following(text);
+    let probe = only_looks(&command).then(|| destination.probe(&command));
+    probe.into_iter().chain([destination.run(&command)]).collect()
 }
 
 #[cfg(test)]
@@ -232,8 +263,12 @@ mod tests {
         let cases = [
             // what is typed, what is suggested
             ("ls", Some("on node2 < probe \"ls\" >")),
-            // A pipe may hide a failure: the checker has more to say than that.
-            ("df -h /var | tail -n 1", None),
+            (
+                "df -h /var | tail -n 1",
+                Some("on node2 < probe \"df -h /var | tail -n 1\" >"),
+            ),
+            // In a change, a pipe may hide a failure: the checker has more to say than that.
+            ("ls | xargs rm", None),
             (
                 "tail -f /var/log/messages",
                 Some("on node2 < probe \"tail /var/log/messages\" >"),
@@ -288,8 +323,9 @@ mod tests {
             ("quorate history", Some("!quorate history")),
             ("", None),
         ];
+        let node = Destination::read("node2", session.inventory()).expect("it is a node");
         for (typed, wanted) in cases {
-            let found = suggest_statement(typed, "node2", &session.vocabulary(), session.background());
+            let found = suggest_statement(typed, &node, &session.vocabulary(), session.background());
             assert_eq!(found.as_deref(), wanted, "{typed}");
         }
     }

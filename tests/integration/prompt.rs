@@ -32,6 +32,7 @@ impl Prompt {
     /// Opens a prompt with flags, on a terminal of so many rows and columns.
     fn open(size: (u16, u16), flags: &[&str]) -> Prompt {
         let folder = tempfile::tempdir().expect("a temporary folder");
+        fs::write(folder.path().join("hosts.ini"), local_inventory()).expect("a file in it");
         let mut words = vec!["repl"];
         words.extend(flags);
         let variables = [("NO_COLOR", "1"), ("PAGER", "cat")];
@@ -89,6 +90,14 @@ fn without_times(text: &str) -> String {
     time.replace_all(text, "2026-01-01 00:00:00Z").into_owned()
 }
 
+/// On real nodes, neither are durations, the age of the last look, and the names of the cluster and the session.
+fn without_real_times(text: &str) -> String {
+    let varying =
+        regex::Regex::new(r"(?m)  \d+\.\ds$|^\d+\.\d+\.hosts( .*)?\n|\b\d+\.\d+\.\b|^full record: .*\n")
+            .expect("it is one");
+    varying.replace_all(text, "").into_owned()
+}
+
 /// Holds a conversation: the first line of a transcript is the command, and what stands after
 /// questions is typed. `UPDATE_GOLDEN=1 cargo test --test integration prompt` writes what was seen.
 fn hold(name: &str) -> Prompt {
@@ -120,7 +129,8 @@ fn hold(name: &str) -> Prompt {
     let (code, screen) = prompt.terminal.end();
     assert_eq!(code, Some(0), "{screen}");
     let seen = without_times(&format!("{command}\n{}\n", screen.trim_end()));
-    assert_golden(&path, &seen);
+    let is_real = !command.contains("--sim");
+    assert_golden(&path, &if is_real { without_real_times(&seen) } else { seen });
     prompt
 }
 
@@ -161,6 +171,62 @@ fn what_an_engineer_types_every_day_is_understood() {
 fn a_runbook_finds_the_cluster_as_the_session_has_left_it() {
     let prompt = hold("repair");
     assert!(prompt.terminal.screen().contains("cs 12/12  mds 5/5"));
+}
+
+#[test]
+fn shell_lines_look_at_once_and_changes_wait() {
+    let prompt = hold("looking");
+    assert!(!prompt.has("changed"));
+}
+
+#[test]
+fn a_service_is_found_by_the_group_names_of_ceph_ansible() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let hosts = fs::read_to_string(shape("ceph-ansible.ini")).expect("it is there");
+    let hosts = format!("{hosts}quorate_cluster={}.ceph.hosts\n", std::process::id());
+    fs::write(folder.path().join("hosts.ini"), hosts).expect("a file in it");
+    let own = "module own\ngroup disks also osds\nservice disk <\n  on disks\n  command \"touch $action-$node\"\n>\n";
+    fs::write(folder.path().join("own.runbook"), own).expect("a file in it");
+    let words = ["repl", "-i", "hosts.ini", "--yes"];
+    let terminal = Terminal::start((400, 120), folder.path(), &words, &[("NO_COLOR", "1")]);
+    let mut prompt = Prompt { folder, terminal };
+    prompt.say(":poll off");
+    let screen = prompt.say("restart ceph-osd");
+    assert!(
+        screen.contains("use ceph; on ceph_osd < restart ceph-osd >"),
+        "{screen}"
+    );
+    prompt.say("use own");
+    // The checker cannot know the nodes of a value.
+    prompt.say("let there = mons");
+    let screen = prompt.say("on $there < restart disk >");
+    assert!(
+        screen.contains("nothing to do") && !screen.contains("done"),
+        "{screen}"
+    );
+    prompt.say("on all_nodes < restart disk >");
+    let restarted = ["m1", "o1", "o2"].map(|node| prompt.has(&format!("restart-{node}")));
+    assert_eq!(restarted, [false, true, true], "{}", prompt.terminal.screen());
+    prompt.leave();
+    let (code, told) = run(
+        &["on", "-i", "hosts.ini", "ceph_osd", "echo", "here"],
+        prompt.folder.path(),
+    );
+    assert!(code == Some(0) && told.contains("o[1-2]"), "{told}");
+}
+
+#[test]
+fn a_shell_loop_continues_on_the_next_line() {
+    let mut prompt = open_local((60, 120));
+    prompt.terminal.press("for n in 1 2; do\r");
+    prompt
+        .terminal
+        .until("the mark", |screen| screen.trim_end().ends_with('…'));
+    prompt.terminal.press("echo turn $n; done\r");
+    prompt
+        .terminal
+        .until("what was printed", |screen| screen.contains("│ turn 2"));
+    prompt.leave();
 }
 
 #[test]

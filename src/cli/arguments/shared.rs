@@ -46,8 +46,9 @@ impl ClusterFlags {
         Project::new(&self.choice_or(unnamed)).map(|project| self.apply(project))
     }
 
-    /// Applies `--become`.
+    /// Completes the cluster as a runbook would see it, and applies `--become`.
     pub fn apply(&self, mut project: Project) -> Project {
+        project.load_cluster();
         if self.becomes {
             project.become_root();
         }

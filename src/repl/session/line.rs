@@ -9,15 +9,20 @@ use crate::complete::holds_secret;
 use crate::diagnostic::{Problems, SourceMap, Span, Spanned, Style, render_problem};
 use crate::inventory::Inventory;
 use crate::plan::describe_test;
+use crate::project::complete_cluster;
 use crate::project::load::{Implied, Texts, load_script};
 use crate::run::{SessionState, WatchedGuard};
 use crate::syntax::{
-    Block, Declaration, Expression, GuardCall, Script, Statement, Test, Variable, VerbCall, parse_script,
+    Block, CommandCall, Declaration, Expression, GuardCall, Script, Statement, Test, Variable, VerbCall,
+    find_all, parse_script,
 };
 use crate::value::Type;
 
 /// What a line of a session is called in messages.
 const NAME: &str = "prompt";
+
+/// The finding that `|` or `;` hides a failure. Whoever only looks sees that in the output.
+pub(in crate::repl) const HIDDEN_STATUS: &str = "check::hidden_status";
 
 /// What a line of a session is read and checked against: modules, and what earlier lines have
 /// declared and named.
@@ -50,7 +55,11 @@ pub struct CheckedLine {
     pub written: String,
     /// Whether a secret stands in it, so that it is kept nowhere.
     pub holds_secret: bool,
+    /// Whether it sends probes and does nothing else, so that only a person uses their output.
+    pub(in crate::repl) only_probes: bool,
     pub(super) program: Option<Arc<Program>>,
+    /// The cluster, with the groups that the line's own modules add.
+    pub(super) inventory: Arc<Inventory>,
     sources: SourceMap,
     modules: Arc<Vec<Module>>,
 }
@@ -178,6 +187,12 @@ impl Background {
         self.read_part(NAME, text, Path::new(""), &|_| true)
     }
 
+    /// Whether a line checks.
+    pub(in crate::repl) fn accepts(&self, text: &str) -> bool {
+        let line = self.read(text);
+        line.program().is_some() && !line.problems.has_errors()
+    }
+
     /// Reads and checks what a file declares; its other statements are left alone.
     pub(super) fn read_file(&self, name: &str, text: &str, folder: &Path) -> CheckedLine {
         self.read_part(name, text, folder, &is_for_sessions)
@@ -188,6 +203,7 @@ impl Background {
         self.declared.retain(|known| !line.redeclares(known));
         self.declared.extend(line.declares.iter().cloned());
         if line.has_uses() {
+            self.inventory = Arc::clone(&line.inventory);
             (self.sources, self.modules) = (line.sources.clone(), Arc::clone(&line.modules));
         }
     }
@@ -208,7 +224,9 @@ impl Background {
             is_value: false,
             written: text.to_owned(),
             holds_secret: false,
+            only_probes: false,
             program: None,
+            inventory: Arc::clone(&self.inventory),
             sources: SourceMap::default(),
             modules: Arc::clone(&self.modules),
         };
@@ -239,7 +257,11 @@ impl Background {
         line.passed_over = acts
             .filter(|statement| !matches!(statement.node, Statement::Declaration(_)))
             .count();
+        line.only_probes = only_probes(&script.statements);
         self.check(&mut line, name, folder, is_wanted);
+        if line.only_probes {
+            line.problems.retain(|problem| problem.code() != HIDDEN_STATUS);
+        }
         line
     }
 
@@ -288,6 +310,12 @@ impl Background {
         Arc::make_mut(&mut main.script)
             .statements
             .retain(|statement| statement.span.start >= end || is_wanted(&statement.node));
+        complete_cluster(
+            &mut line.inventory,
+            &self.implied,
+            (&line.modules, &main),
+            &mut line.problems,
+        );
         let known = Names::of(self, &line.modules, &main);
         let all = main.script.statements.iter().enumerate();
         let meant: Vec<(usize, Statement)> = all
@@ -311,7 +339,7 @@ impl Background {
             .filter(|(name, _)| mentions(&line.text, name) || line.text.trim() == name);
         let named: Vec<(String, Type)> = named.cloned().collect();
         let is_readable = !line.problems.has_errors();
-        let program = check_line(&line.modules, &main, &named, &self.inventory, &mut line.problems);
+        let program = check_line(&line.modules, &main, &named, &line.inventory, &mut line.problems);
         // What is carried out is called as it was typed.
         // Advice about earlier lines was given with them.
         line.problems
@@ -323,6 +351,19 @@ impl Background {
         });
         line.problems.sort();
     }
+}
+
+fn only_probes(statements: &Block) -> bool {
+    let is_plain = |statement: &&Spanned<Statement>| {
+        matches!(
+            statement.node,
+            Statement::On(_) | Statement::Locally(_) | Statement::Command(_) | Statement::Value(_)
+        )
+    };
+    let commands = find_all::<CommandCall>(statements);
+    find_all::<Spanned<Statement>>(statements).iter().all(is_plain)
+        && !commands.is_empty()
+        && commands.iter().all(|command| !command.acts)
 }
 
 /// Whether a statement of a file is for a session that loads it.

@@ -19,6 +19,7 @@ use tokio::sync::mpsc::UnboundedReceiver;
 
 pub use declared::Declared;
 pub use io::{JournaledLine, Shells};
+pub(super) use line::HIDDEN_STATUS;
 pub use line::{Background, CheckedLine};
 pub use reading::is_unfinished;
 pub use save::{Done, DoneKind, Saved};
@@ -72,14 +73,7 @@ impl Session {
     ///
     /// [`ProjectError`] when the module of the inventory's system cannot be found, or signals cannot be had.
     pub fn open(mut project: Project, options: SessionOptions) -> Result<Session, ProjectError> {
-        // Loading the modules gives the inventory's groups the names that these use.
-        let mut loaded = Project::on(
-            project.inventory().clone(),
-            project.inventory_file().map(Into::into),
-            None,
-        );
-        loaded.check_text("prompt", "");
-        project.inventory = loaded.inventory;
+        project.load_cluster();
         let inventory = project.inventory().clone();
         let background = Background::new(inventory.clone(), project.implied_modules()?);
         let config = options.connection.config.clone();
@@ -146,6 +140,7 @@ impl Session {
     /// Keeps what a line has declared.
     pub fn declare(&mut self, line: &CheckedLine) {
         self.background.declare(line);
+        self.project.inventory = Arc::clone(&line.inventory);
         self.renew();
     }
 

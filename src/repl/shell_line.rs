@@ -1,0 +1,241 @@
+//! Lines of a shell that are typed at the prompt. Only a line that is no statement is read as one, so every statement
+//! keeps its meaning.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+use super::session::{Background, is_unfinished};
+use crate::complete::Vocabulary;
+use crate::inventory::{Inventory, NodeSet};
+use crate::shell::{is_complete, is_known_program, only_looks};
+
+/// Where commands go that name no nodes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Destination {
+    pub nodes: NodeSet,
+    /// The nodes as a statement writes them.
+    pub written: String,
+    /// The `cd` commands that lead to the current folder.
+    pub folder: Option<String>,
+}
+
+impl Destination {
+    /// The nodes that a word names, if the inventory has all of them.
+    pub fn read(word: &str, inventory: &Inventory) -> Option<Destination> {
+        let word = word.trim_matches(['\'', '"']);
+        let read = inventory
+            .read_set(word, &|group| inventory.named_set(group))
+            .ok()?;
+        let is_name = word.starts_with(|first: char| first.is_ascii_alphabetic())
+            && word
+                .chars()
+                .all(|letter| letter.is_ascii_alphanumeric() || letter == '_')
+            && !["any", "each"].contains(&word);
+        let written = match is_name {
+            true => word.to_owned(),
+            false => format!("'{}'", read.nodes),
+        };
+        (read.strangers.is_empty() && !read.nodes.is_empty()).then_some(Destination {
+            nodes: read.nodes,
+            written,
+            folder: None,
+        })
+    }
+
+    /// A command as it is sent: each one has a shell of its own, which starts in the home folder.
+    pub fn in_folder(&self, command: &str) -> String {
+        match &self.folder {
+            None => command.to_owned(),
+            Some(folder) if command.contains([';', '&', '\n']) || command.contains("||") => {
+                let end = if command.contains(['#', '\n']) { "\n" } else { "" };
+                format!("{folder} && ({command}{end})")
+            }
+            Some(folder) => format!("{folder} && {command}"),
+        }
+    }
+
+    /// Where a `cd` leads from here.
+    pub fn after(&self, cd: &str) -> Destination {
+        let is_absolute = cd == "cd" || cd["cd".len()..].trim_start().starts_with(['/', '~']);
+        let folder = match is_absolute {
+            true => cd.to_owned(),
+            false => self.in_folder(cd),
+        };
+        Destination {
+            folder: Some(folder),
+            ..self.clone()
+        }
+    }
+
+    /// The statement that sends a command as one that only looks.
+    pub fn probe(&self, command: &str) -> String {
+        let mode = if self.nodes.len() > 1 { " in parallel" } else { "" };
+        let command = quote_command(&self.in_folder(command));
+        format!("on {}{mode} < probe {command} >", self.written)
+    }
+
+    /// The statement that sends a command as one that may change something.
+    pub fn run(&self, command: &str) -> String {
+        let command = quote_command(&self.in_folder(command));
+        format!("on {} < run {command} >", self.written)
+    }
+}
+
+/// A line, taken apart as a command and its nodes.
+pub(super) struct ShellLine {
+    /// The nodes that the line itself names.
+    pub destination: Option<Destination>,
+    /// Empty for `on NODES` alone.
+    pub command: String,
+}
+
+impl ShellLine {
+    /// Reads `COMMAND`, `on NODES COMMAND`, `on NODES < COMMAND >` and `ssh NODE COMMAND`.
+    pub fn read(text: &str, inventory: &Inventory) -> Option<ShellLine> {
+        let (first, rest) = split_word(text.trim());
+        let (nodes, command) = split_word(rest);
+        let command = match (first, shlex::split(command).as_deref()) {
+            ("on", _) => {
+                let modes = ["in parallel", "serially"].iter();
+                let body = modes.fold(command, |body, mode| body.strip_prefix(mode).unwrap_or(body));
+                match body.trim_start().strip_prefix('<') {
+                    Some(block) => Some(block.strip_suffix('>')?.trim()).filter(|it| !it.is_empty())?,
+                    None => command,
+                }
+                .to_owned()
+            }
+            ("ssh", Some([quoted])) => quoted.clone(),
+            ("ssh", _) if command.is_empty() => return None,
+            ("ssh", _) => command.to_owned(),
+            _ => {
+                return Some(ShellLine {
+                    destination: None,
+                    command: text.trim().to_owned(),
+                });
+            }
+        };
+        Some(ShellLine {
+            destination: Some(Destination::read(nodes, inventory)?),
+            command,
+        })
+    }
+
+    /// Whether it may be sent at once: it only looks, it ends, and it is clear where it goes.
+    pub fn is_look(&self, inventory: &Inventory) -> bool {
+        let ends_with_nodes = self.command.rsplit_once(" on ");
+        let ends_with_nodes = ends_with_nodes.and_then(|(_, nodes)| Destination::read(nodes, inventory));
+        only_looks(&self.command)
+            && without_following(&self.command) == self.command
+            && (self.destination.is_some() || ends_with_nodes.is_none())
+    }
+
+    /// Whether it is one `cd` and nothing else.
+    pub fn is_cd(&self) -> bool {
+        split_word(&self.command).0 == "cd" && !self.command.contains([';', '&', '|', '#', '\n'])
+    }
+
+    /// Whether it begins as only a command of a shell does.
+    pub fn is_for_shell(&self, vocabulary: &Vocabulary) -> bool {
+        static BLOCK: LazyLock<Regex> = LazyLock::new(|| {
+            pattern(r"^(?:(?:for \w+ in|while|until)\s[^<]*[;\n]\s*do|if\s[^<]*[;\n]\s*then)(?:\s|$)")
+        });
+        let mut words = self
+            .command
+            .split(|letter: char| letter.is_whitespace() || ";|&<>".contains(letter));
+        let first = words.next().unwrap_or_default();
+        let is_program = |word: &str| vocabulary.explain(word).is_empty() && is_known_program(word);
+        // `nvidia-smi | grep MiB`
+        let feeds_program = || {
+            let mut later = self.command.split(['|', ';', '&']).skip(1);
+            first.starts_with(|letter: char| letter.is_ascii_alphabetic())
+                && !first.contains(['.', '(', '['])
+                && vocabulary.explain(first).is_empty()
+                && vocabulary.nearest(first).is_none()
+                && later.any(|part| is_program(split_word(part.trim_start()).0))
+        };
+        BLOCK.is_match(&self.command)
+            || first.starts_with('/')
+            || first.starts_with("./")
+            || is_program(first)
+            || feeds_program()
+            || only_looks(&self.command)
+    }
+}
+
+fn split_word(text: &str) -> (&str, &str) {
+    let (word, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
+    (word, rest.trim_start())
+}
+
+/// Whether a typed text is a command for a shell, and no statement.
+pub(super) fn is_shell_line(text: &str, vocabulary: &Vocabulary) -> bool {
+    ShellLine::read(text, vocabulary.inventory()).is_some_and(|line| line.is_for_shell(vocabulary))
+}
+
+/// Whether a typed text continues on the next line. In `wc -l < FILE` no block begins.
+pub(super) fn continues(text: &str, vocabulary: &Vocabulary) -> bool {
+    let line = ShellLine::read(text, vocabulary.inventory());
+    match line.filter(|line| line.is_for_shell(vocabulary)) {
+        Some(ShellLine { command, .. }) => {
+            let endings = [
+                "\"",
+                "'",
+                "\n)",
+                "\n:",
+                "\n:\ndone",
+                "\n:\nfi",
+                "\n:\nfi\ndone",
+                "\n:\ndone\ndone",
+            ];
+            !is_complete(&command) && endings.iter().any(|end| is_complete(&format!("{command}{end}")))
+        }
+        None => is_unfinished(text),
+    }
+}
+
+/// `tail -f` and `journalctl -f` never end, so their output would appear only at the time limit.
+pub(super) fn without_following(command: &str) -> String {
+    static FOLLOWS: LazyLock<Regex> =
+        LazyLock::new(|| pattern(r"\b((?:tail|journalctl)\b[^|;&]*?) (?:-[fF]|--follow)( |$)"));
+    FOLLOWS.replace_all(command, "$1$2").into_owned()
+}
+
+/// A command as a text of the language, in which nothing has a meaning.
+fn quote_command(command: &str) -> String {
+    if command.contains(['"', '$', '\\']) && !command.contains(['\'', '\n']) {
+        return format!("'{command}'");
+    }
+    let escaped = command.replace('\\', "\\\\").replace('"', "\\\"");
+    format!("\"{}\"", escaped.replace('$', "\\$").replace('\n', "\\n"))
+}
+
+/// `on NODES < probe "awk '{print $1}'" >` with the backslashes that leave `$1`, `$HOME`, `$(…)` and `\.` to the shell.
+pub(super) fn escape_for_shell(text: &str, background: &Background) -> Option<String> {
+    static STATEMENT: LazyLock<Regex> =
+        LazyLock::new(|| pattern(r#"^(on [^<]*<\s*(?:probe|run)\s+")((?:\\.|[^"\\])*)("[^"]*>)$"#));
+    static SPECIAL: LazyLock<Regex> = LazyLock::new(|| pattern(r"\\.|\$(?:\{?([A-Za-z_]\w*(?:-\w+)*))?"));
+    let (_, [head, command, end]) = STATEMENT.captures(text.trim())?.extract();
+    let is_shells = |name: &str| {
+        let name = name.split('-').next().unwrap_or(name);
+        let sets = pattern(&format!(r"\b(?:{name}=|(?:for|read)\b[^;|]* {name}\b)"));
+        // Any other name is more likely a mistyped value.
+        name == name.to_uppercase() || sets.is_match(command)
+    };
+    let escaped = SPECIAL.replace_all(command, |found: &regex::Captures<'_>| {
+        let is_ours = match (found[0].strip_prefix('\\'), found.get(1)) {
+            (Some(letter), _) => "ntre0u\\\"'$".contains(letter),
+            (None, Some(name)) => {
+                !is_shells(name.as_str())
+                    || background.accepts(&format!("{head}echo ${}{end}", name.as_str()))
+            }
+            (None, None) => false,
+        };
+        format!("{}{}", if is_ours { "" } else { "\\" }, &found[0])
+    });
+    (escaped != command).then(|| format!("{head}{escaped}{end}"))
+}
+
+fn pattern(text: &str) -> Regex {
+    Regex::new(text).expect("it is tested")
+}

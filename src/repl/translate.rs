@@ -1,0 +1,167 @@
+//! What the prompt makes of a line that is no statement: it sends a command that only looks, and offers the rest.
+
+use super::conversation::Conversation;
+use super::session::{CheckedLine, Done};
+use super::shell_line::{Destination, ShellLine, escape_for_shell};
+use super::speech::{say, write_out};
+use super::suggest::{suggest_for_service, suggest_statement};
+use crate::report::neutralise_text;
+
+impl Conversation {
+    /// Answers `on NODES` and `cd FOLDER`, which say where later commands go; whether the text is one of them.
+    pub fn move_to(&mut self, text: &str) -> bool {
+        let Some(line) = ShellLine::read(text, self.session.inventory()) else {
+            return false;
+        };
+        if let Some(named) = line.destination.as_ref().filter(|_| line.command.is_empty()) {
+            say!("commands now go to {}", named.nodes);
+            self.destination = Some(named.clone());
+            return true;
+        }
+        let is_cd = line.is_cd() && line.is_look(self.session.inventory());
+        if !is_cd || self.session.background().accepts(text) {
+            return false;
+        }
+        let Some(there) = self.destination_of(&line).map(|here| here.after(&line.command)) else {
+            return false;
+        };
+        let count = self.done.len();
+        self.statement(&there.probe("pwd"));
+        if self
+            .done
+            .get(count)
+            .is_some_and(|done| done.outcome == Done::WELL)
+        {
+            self.destination = Some(there);
+        }
+        true
+    }
+
+    /// Remembers which nodes a typed line names.
+    pub fn note_nodes(&mut self, text: &str) {
+        let mut words = text.split_whitespace();
+        let word = words
+            .next()
+            .filter(|first| ["on", "ssh"].contains(first))
+            .and(words.next());
+        let named =
+            word.and_then(|word| Destination::read(word.trim_end_matches(','), self.session.inventory()));
+        if let Some(named) = named
+            && self
+                .destination
+                .as_ref()
+                .is_none_or(|known| known.nodes != named.nodes)
+        {
+            self.destination = Some(named);
+        }
+    }
+
+    /// Where a command goes: to the nodes that it names, to those named last, or else to the first node.
+    fn destination_of(&self, line: &ShellLine) -> Option<Destination> {
+        match (&line.destination, &self.destination) {
+            (Some(named), Some(known)) if named.nodes == known.nodes => Some(known.clone()),
+            (Some(named), _) => Some(named.clone()),
+            (None, _) => self.current_destination(),
+        }
+    }
+
+    fn current_destination(&self) -> Option<Destination> {
+        let (inventory, limit) = (self.session.inventory(), self.options().limit);
+        self.destination.clone().or_else(|| {
+            let mut names = inventory.nodes().map(|node| &node.name);
+            let first = names.find(|name| limit.as_ref().is_none_or(|limit| limit.contains(name)))?;
+            Destination::read(first.as_str(), inventory)
+        })
+    }
+
+    /// The statement for a line that does not check, if it only looks.
+    pub fn translate_look(&self, text: &str) -> Option<CheckedLine> {
+        let (inventory, background) = (self.session.inventory(), self.session.background());
+        let line = ShellLine::read(text, inventory).filter(|line| line.is_look(inventory));
+        let statement = match &line {
+            Some(line) => self.destination_of(line)?.probe(&line.command),
+            None => escape_for_shell(text, background)?,
+        };
+        let read = background.read(&statement);
+        if !read.only_probes || read.program().is_none() {
+            return None;
+        }
+        let is_guessed = self.destination.is_none() && line.is_some_and(|line| line.destination.is_none());
+        let hint = if is_guessed {
+            "  # `on NODES` chooses other nodes"
+        } else {
+            ""
+        };
+        say!(
+            "{}",
+            self.paint.faint(&neutralise_text(&format!("{statement}{hint}")))
+        );
+        Some(read)
+    }
+
+    /// Offers the statement that was meant, for the right arrow; whether the line has had its answer.
+    pub fn suggest(&self, text: &str, line: &CheckedLine) -> bool {
+        let (vocabulary, background) = (self.session.vocabulary(), self.session.background());
+        let shell = ShellLine::read(text, self.session.inventory()).filter(|it| it.is_for_shell(&vocabulary));
+        let (meant, destination) = match &shell {
+            Some(shell) => (shell.command.as_str(), self.destination_of(shell)),
+            None => (text, self.current_destination()),
+        };
+        let Some(destination) = destination else {
+            return false;
+        };
+        let is_named =
+            self.destination.is_some() || shell.as_ref().is_some_and(|it| it.destination.is_some());
+        let named = is_named.then_some(&destination);
+        let suggestion = suggest_for_service(meant, named, &vocabulary, background)
+            .or_else(|| escape_for_shell(text, background).filter(|it| background.accepts(it)))
+            .or_else(|| suggest_statement(meant, &destination, &vocabulary, background));
+        let Some(suggestion) = suggestion else {
+            return shell.is_some() && self.explain_refusal(meant, &destination);
+        };
+        if suggestion.starts_with("!quorate resume") && !self.session.is_real() {
+            say!("there is nothing to resume: this cluster is simulated, and keeps no journal");
+            return true;
+        }
+        let problem = line.problems.iter().find(|problem| problem.is_error());
+        if let Some(problem) = problem.filter(|_| shell.is_none()) {
+            say!(
+                "{}",
+                self.paint.bad(&neutralise_text(&problem.finding.to_string()))
+            );
+        }
+        // Where a change is to be made is for the person to say.
+        let node = &destination.written;
+        let is_guessed = !is_named
+            && !text.contains(node.trim_matches('\''))
+            && suggestion.starts_with(&format!("on {node} < "))
+            && !suggestion.contains("< probe ");
+        match is_guessed {
+            true => say!(
+                "name the node: {}",
+                neutralise_text(&suggestion.replacen(node, "NODE", 1))
+            ),
+            false => self.offer("did you mean this? The right arrow takes it", suggestion),
+        }
+        true
+    }
+
+    /// Says why a command cannot be sent as a change, rather than why it is no statement.
+    fn explain_refusal(&self, command: &str, destination: &Destination) -> bool {
+        let (background, probe) = (self.session.background(), destination.probe(command));
+        let refused = background.read(&destination.run(command));
+        write_out(&refused.render(self.style()));
+        if background.accepts(&probe) {
+            self.offer(
+                "quorate cannot tell whether this changes something. If it only looks, the right arrow takes",
+                probe,
+            );
+        }
+        refused.problems.has_errors()
+    }
+
+    fn offer(&self, words: &str, statement: String) {
+        say!("{}", neutralise_text(&format!("{words}: {statement}")));
+        self.known().suggestion = Some(statement);
+    }
+}
