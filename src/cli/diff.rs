@@ -2,7 +2,6 @@ use std::path::Path;
 
 use super::arguments::{Color, DiffFlags, RunbookFlags};
 use super::exit::{Exit, Stop};
-use super::parameters::read_settings;
 use super::prepare::{PlanRequest, PreparedPlan, open_or_simulate, prepare_plan};
 use super::streams::{error_style, print};
 use crate::plan::{PreviewContext, preview_plan, write_preview};
@@ -10,8 +9,9 @@ use crate::report::describe_difference;
 
 /// Shows what differs between the plans of two versions of a runbook.
 pub(super) fn show_difference(flags: &DiffFlags, color: Color) -> Result<Exit, Stop> {
-    let given = read_settings(&flags.runbook.set)?;
-    let mut unknown: Vec<&String> = given.keys().collect();
+    // Both versions share what is read from files.
+    let given = PlanRequest::read(&flags.runbook)?.given;
+    let mut unknown: Vec<&String> = given.values.keys().collect();
     let mut plan = |file: &Path| -> Result<String, Stop> {
         let of_version = RunbookFlags {
             file: file.to_owned(),
@@ -19,6 +19,7 @@ pub(super) fn show_difference(flags: &DiffFlags, color: Color) -> Result<Exit, S
         };
         let opened = open_or_simulate(&of_version, "planned for the simulated cluster")?;
         let mut request = PlanRequest {
+            given: given.clone(),
             needs_secrets: false,
             ..PlanRequest::read(&of_version)?
         };
@@ -26,7 +27,7 @@ pub(super) fn show_difference(flags: &DiffFlags, color: Color) -> Result<Exit, S
         if let Some(program) = opened.0.program() {
             let is_known = |name: &String| program.parameters.iter().any(|parameter| parameter.name == *name);
             unknown.retain(|name| !is_known(name));
-            request.given.retain(|name, _| is_known(name));
+            request.given.values.retain(|name, _| is_known(name));
         }
         Ok(write_plan(&prepare_plan(opened, request, error_style(color))?))
     };

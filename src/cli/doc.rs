@@ -8,6 +8,7 @@ use super::streams::{error_style, print};
 pub(super) fn write_documentation(flags: &DocFlags, color: Color) -> Result<Exit, Stop> {
     let runbook = RunbookFlags {
         file: flags.file.clone(),
+        set_or_read: flags.set_or_read.clone(),
         set: flags.set.clone(),
         cluster: flags.cluster.clone(),
         ..RunbookFlags::default()

@@ -1,54 +1,93 @@
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, IsTerminal};
-use std::path::Path;
+use std::rc::Rc;
 
 use super::exit::Stop;
 use super::streams::say;
 use crate::check::Program;
 use crate::inventory::Inventory;
-use crate::project::{ask_for_value, missing_parameters, read_text};
+use crate::project::{ValueFiles, ask_for_value, missing_parameters};
+use crate::report::neutralise_text;
 use crate::value::Type;
 
-/// Reads `--set NAME=VALUE`.
-pub(super) fn read_settings(settings: &[String]) -> Result<BTreeMap<String, String>, Stop> {
-    let mut given = BTreeMap::new();
-    for setting in settings {
-        let Some((name, value)) = setting.split_once('=').filter(|(name, _)| !name.is_empty()) else {
-            return Err(Stop::Usage(format!("--set {setting}: write NAME=VALUE")));
-        };
-        if given.insert(name.to_owned(), value.to_owned()).is_some() {
-            return Err(Stop::Usage(format!("--set {name} is given twice")));
-        }
-    }
-    Ok(given)
+/// The values of parameters on a command line.
+#[derive(Clone, Default)]
+pub(super) struct Settings {
+    pub values: BTreeMap<String, String>,
+    /// The parameters that `--set` gives as `@FILE`.
+    pub in_files: BTreeSet<String>,
+    files: Rc<ValueFiles>,
 }
 
-/// Reads the secrets that are given as `@FILE`, and tells of those that stand in the command line.
-pub(super) fn read_secrets(program: &Program, given: &mut BTreeMap<String, String>) -> Result<(), Stop> {
-    let secrets = program
-        .parameters
-        .iter()
-        .filter(|parameter| parameter.kind == Type::Secret);
-    for parameter in secrets {
-        let name = &parameter.name;
-        let Some(text) = given.get_mut(name) else {
-            continue;
-        };
-        let Some(file) = text.strip_prefix('@') else {
-            say(&format!(
-                "warning: --set {name}: other users of this machine can see a secret on a command line; use \
-                 --set {name}=@FILE, or @- for standard input\n"
-            ));
-            continue;
-        };
-        let (_, read) = read_text(Path::new(file))?;
-        *text = read.strip_suffix('\n').unwrap_or(&read).to_owned();
+impl Settings {
+    /// Reads `--set NAME=VALUE`, and the `literal` values, in which `@` means nothing.
+    pub fn read(typed: &[String], literal: &[String]) -> Result<Settings, Stop> {
+        let mut settings = Settings::default();
+        for (flag, written, may_be_file) in [("--set", typed, true), ("--set-literal", literal, false)] {
+            for setting in written {
+                let Some((name, value)) = setting.split_once('=').filter(|(name, _)| !name.is_empty()) else {
+                    return Err(Stop::Usage(format!("{flag} {setting}: write NAME=VALUE")));
+                };
+                if settings
+                    .values
+                    .insert(name.to_owned(), value.to_owned())
+                    .is_some()
+                {
+                    return Err(Stop::Usage(format!("{flag} {name} is given twice")));
+                }
+                if may_be_file && value.starts_with('@') {
+                    settings.in_files.insert(name.to_owned());
+                }
+            }
+        }
+        if let [first, second, ..] = settings.on_standard_input()[..] {
+            return Err(Stop::Usage(format!(
+                "--set {first} and --set {second} both read standard input; give one of them a file"
+            )));
+        }
+        Ok(settings)
     }
-    Ok(())
+
+    /// The parameters that are given as `@-`.
+    pub fn on_standard_input(&self) -> Vec<&String> {
+        self.in_files
+            .iter()
+            .filter(|name| self.values[*name] == "@-")
+            .collect()
+    }
+
+    /// The values, with those of files read. Without `needs_secrets` every secret is empty.
+    pub fn resolve(
+        self,
+        program: &Program,
+        inventory: &Inventory,
+        needs_secrets: bool,
+    ) -> Result<BTreeMap<String, String>, Stop> {
+        let mut given = self.values;
+        for parameter in &program.parameters {
+            let (name, is_secret) = (&parameter.name, parameter.kind == Type::Secret);
+            let Some(text) = given.get_mut(name).filter(|_| needs_secrets || !is_secret) else {
+                continue;
+            };
+            if self.in_files.contains(name) {
+                let warn = |text: &str| say(&format!("{}\n", neutralise_text(text)));
+                *text = self.files.resolve(parameter, text, inventory, warn)?;
+            } else if is_secret {
+                say(&format!(
+                    "warning: --set {name}: other users of this machine can see a secret on a command line; use \
+                     --set {name}=@FILE, or @- for standard input\n"
+                ));
+            }
+        }
+        if !needs_secrets {
+            blank_secrets(program, &mut given);
+        }
+        Ok(given)
+    }
 }
 
 /// Gives each secret an empty text, where nobody reads its value.
-pub(super) fn blank_secrets(program: &Program, given: &mut BTreeMap<String, String>) {
+fn blank_secrets(program: &Program, given: &mut BTreeMap<String, String>) {
     for parameter in &program.parameters {
         if parameter.kind == Type::Secret {
             given.insert(parameter.name.clone(), String::new());

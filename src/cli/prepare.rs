@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::arguments::RunbookFlags;
 use super::exit::{Exit, Stop};
-use super::parameters::{ask_for_missing, blank_secrets, read_secrets, read_settings};
+use super::parameters::{Settings, ask_for_missing};
 use super::streams::say;
 use crate::diagnostic::{Problems, Style};
 use crate::inventory::NodeSet;
@@ -18,7 +18,7 @@ use crate::run::Override;
 /// What a runbook is to be planned with.
 pub(super) struct PlanRequest<'a> {
     /// Values of parameters.
-    pub given: BTreeMap<String, String>,
+    pub given: Settings,
     /// `--limit`.
     pub limit: Option<&'a str>,
     /// `--override`.
@@ -36,8 +36,16 @@ pub(super) struct PlanRequest<'a> {
 impl<'a> PlanRequest<'a> {
     /// Reads what the command line says.
     pub fn read(flags: &'a RunbookFlags) -> Result<PlanRequest<'a>, Stop> {
+        let given = Settings::read(&flags.set_or_read, &flags.set)?;
+        let is_piped =
+            flags.file.as_os_str() == "-" || flags.cluster.inventory.as_ref().is_some_and(|it| it == "-");
+        if let Some(name) = given.on_standard_input().first().filter(|_| is_piped) {
+            return Err(Stop::Usage(format!(
+                "--set {name}=@-: the runbook or the inventory comes from standard input already; name a file"
+            )));
+        }
         Ok(PlanRequest {
-            given: read_settings(&flags.set)?,
+            given,
             limit: flags.limit.as_deref(),
             overrides: &flags.overrides,
             former_overrides: &[],
@@ -78,7 +86,6 @@ pub(super) fn prepare_plan(
     if request.becomes {
         project.become_root();
     }
-    let mut given = request.given;
     let inventory = project.inventory().clone();
     let limit = request
         .limit
@@ -108,10 +115,9 @@ pub(super) fn prepare_plan(
             "warning: the simulation ignores the state of `{service}`: no service has that name\n"
         ));
     }
-    match request.needs_secrets {
-        true => read_secrets(&program, &mut given)?,
-        false => blank_secrets(&program, &mut given),
-    }
+    let mut given = request
+        .given
+        .resolve(&program, &inventory, request.needs_secrets)?;
     if !request.is_outline {
         ask_for_missing(&program, &inventory, &mut given)?;
     }

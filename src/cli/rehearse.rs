@@ -235,10 +235,17 @@ fn command_line(project: &Project, flags: &RunbookFlags, schedule: &Schedule) ->
         let mut parameters = parameters.iter();
         parameters.any(|parameter| parameter.name == name && parameter.kind == Type::Secret)
     };
-    words.extend(flags.set.iter().map(|set| match set.split_once('=') {
-        Some((name, value)) if is_secret(name) && !value.starts_with('@') => format!("--set {name}=@-"),
-        _ => format!("--set {}", quote(set)),
-    }));
+    for (flag, settings, may_be_file) in [
+        ("--set", &flags.set_or_read, true),
+        ("--set-literal", &flags.set, false),
+    ] {
+        words.extend(settings.iter().map(|set| match set.split_once('=') {
+            Some((name, value)) if is_secret(name) && !(may_be_file && value.starts_with('@')) => {
+                format!("--set {name}=@-")
+            }
+            _ => format!("{flag} {}", quote(set)),
+        }));
+    }
     words.extend(
         flags
             .limit

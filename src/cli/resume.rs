@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::arguments::{Color, ResumeFlags};
 use super::conduct::{Ready, ReportOptions, carry_out};
 use super::exit::{Exit, Stop};
-use super::parameters::read_settings;
+use super::parameters::Settings;
 use super::prepare::{PlanRequest, PreparedPlan, prepare_plan};
 use super::resume_questions::{Confirmations, ask_for_exported, list_edited_steps};
 use super::run::{asks_on_failure, check_answers, check_ssh_config, read_answers};
@@ -274,12 +274,15 @@ fn prepare(flags: &ResumeFlags, interrupted: &Interrupted, style: Style) -> Resu
             "note: the run continues with its stored text of {outdated}; only a new run gets the corrections of this version\n"
         ));
     }
-    let mut given = read_settings(&flags.set)?;
+    let mut given = Settings::read(&flags.set_or_read, &flags.set)?;
     for (name, value) in &opening.given {
-        if given
-            .insert(name.clone(), value.clone())
-            .is_some_and(|new| new != *value)
-        {
+        let new = given.values.insert(name.clone(), value.clone());
+        if given.in_files.remove(name) {
+            say(&format!(
+                "note: --set {name}: the run keeps the value that it started with; no file is read\n"
+            ));
+        } else if new.is_some_and(|new| new != *value) {
+            let value = neutralise_text(value);
             return Err(Stop::Usage(format!(
                 "--set {name}: the run started with {name}={value} and keeps it"
             )));

@@ -76,9 +76,7 @@ impl Conversation {
         let mut words = split_words(text)?.into_iter();
         let mut command = Command::new(std::env::current_exe().map_err(failed)?);
         command.arg("plan").args(words.next()).args(&self.manner.cluster);
-        for word in words {
-            command.args(["--set", &word]);
-        }
+        command.args(as_flags(&words.collect::<Vec<String>>()));
         command.status().map_err(failed)?;
         Ok(())
     }
@@ -95,12 +93,7 @@ impl Conversation {
                 .has_become_flag
                 .then_some("--become"),
         );
-        for word in words {
-            match word.starts_with('-') {
-                true => command.arg(word),
-                false => command.args(["--set", word]),
-            };
-        }
+        command.args(as_flags(words));
         if let Some(limit) = self.options().limit {
             let excluded = self.dropped.union(&self.excluded).difference(&limit);
             let excluded: String = excluded.iter().flat_map(|node| ["!", node.as_str()]).collect();
@@ -149,4 +142,16 @@ impl Conversation {
         self.session.wait_for(self.person.open_shell(node));
         Ok(())
     }
+}
+
+/// The words behind a runbook as a command line has them: `NAME=VALUE` gets its `--set`, unless it has a flag.
+fn as_flags(words: &[String]) -> Vec<&str> {
+    let mut flags = Vec::new();
+    for word in words {
+        if !word.starts_with('-') && !matches!(flags.last(), Some(&("--set" | "--set-literal"))) {
+            flags.push("--set");
+        }
+        flags.push(word.as_str());
+    }
+    flags
 }

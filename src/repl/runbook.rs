@@ -8,7 +8,9 @@ use super::conversation::Conversation;
 use super::speech::{say, write_out};
 use crate::check::Program;
 use crate::journal::WithOverridden;
-use crate::project::{Project, ask_for_value, check_overrides, drop_overridden, missing_parameters};
+use crate::project::{
+    Project, ValueFiles, ask_for_value, check_overrides, drop_overridden, missing_parameters,
+};
 use crate::report::{Detail, LiveReport, ReportStyle};
 use crate::run::RunOptions;
 use crate::transport::{Answers, InTurn};
@@ -38,6 +40,13 @@ impl Conversation {
         let Some(program) = project.program().cloned().filter(|_| !problems.has_errors()) else {
             return Ok(NOT_CHECKED);
         };
+        let files = ValueFiles::default();
+        for parameter in &program.parameters {
+            if let Some(text) = given.get_mut(&parameter.name) {
+                let value = files.resolve(parameter, text, project.inventory(), |why| say!("{why}"));
+                *text = value.map_err(|error| error.to_string())?;
+            }
+        }
         self.ask_for_missing(&program, &mut given)?;
         let mut problems = project.check_given(&given);
         dropped.extend(drop_overridden(&mut problems, &overrides));

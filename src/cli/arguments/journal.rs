@@ -33,7 +33,10 @@ pub(in crate::cli) struct ResumeFlags {
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Option<PathBuf>,
     /// Pass a secret again, or a parameter that the runbook has gained since.
-    #[arg(long, value_name = "NAME=VALUE")]
+    #[arg(long = "set", value_name = "NAME=VALUE")]
+    pub set_or_read: Vec<String>,
+    /// Like --set, but a leading @ is part of the value.
+    #[arg(long = "set-literal", value_name = "NAME=VALUE")]
     pub set: Vec<String>,
     /// Answer yes to every `confirm`.
     #[arg(long)]

@@ -289,7 +289,10 @@ pub(super) struct DocFlags {
     /// The runbook; - reads standard input.
     pub file: PathBuf,
     /// Describe the runbook with this value of a parameter.
-    #[arg(long, value_name = "NAME=VALUE")]
+    #[arg(long = "set", value_name = "NAME=VALUE")]
+    pub set_or_read: Vec<String>,
+    /// Like --set, but a leading @ is part of the value.
+    #[arg(long = "set-literal", value_name = "NAME=VALUE")]
     pub set: Vec<String>,
     #[command(flatten)]
     pub cluster: ClusterFlags,
@@ -415,7 +418,7 @@ pub(super) fn join_shape(arguments: impl Iterator<Item = OsString>) -> Vec<OsStr
     let mut is_over = false;
     for argument in arguments {
         let text = argument.to_string_lossy();
-        let is_shape = text.ends_with(".toml") && !text.starts_with('-');
+        let is_shape = text.to_ascii_lowercase().ends_with(".toml") && !text.starts_with('-');
         match joined.last_mut() {
             Some(last) if !is_over && is_shape && *last == "--sim" => {
                 last.push("=");

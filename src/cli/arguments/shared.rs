@@ -72,8 +72,11 @@ impl ClusterFlags {
 pub(in crate::cli) struct RunbookFlags {
     /// The runbook; - reads standard input.
     pub file: PathBuf,
-    /// Set a parameter of the runbook.
-    #[arg(long, value_name = "NAME=VALUE")]
+    /// Set a parameter of the runbook; NAME=@FILE reads the value from a file.
+    #[arg(long = "set", value_name = "NAME=VALUE")]
+    pub set_or_read: Vec<String>,
+    /// Like --set, but a leading @ is part of the value.
+    #[arg(long = "set-literal", value_name = "NAME=VALUE")]
     pub set: Vec<String>,
     #[command(flatten)]
     pub cluster: ClusterFlags,

@@ -9,6 +9,7 @@ mod plan;
 mod rehearse;
 mod run;
 mod streams;
+mod values;
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
