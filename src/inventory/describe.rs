@@ -61,6 +61,8 @@ fn describe(inventory: &Inventory, hides: fn(&str) -> bool) -> String {
             }
         }
         let width = values.keys().map(|value| value.len()).max().unwrap_or(0);
+        // Formatting panics on a greater width.
+        let width = width.min(u16::MAX.into());
         for (value, nodes) in values {
             let nodes: NodeSet = nodes.into_iter().collect();
             lines.push(match value.split_once(" = ") {

@@ -1,4 +1,4 @@
-use super::ansible::{SECTIONS, ending_of, is_ipv6, read_tree};
+use super::ansible::{SECTIONS, ending_of, is_hosts_line, is_ipv6, read_tree};
 use super::source::{Found, Source, Surroundings};
 use super::tree::{Kind, Tree};
 use crate::inventory::InventoryError;
@@ -31,7 +31,7 @@ pub(super) fn is_data(path: &str) -> Option<&str> {
     let ending = ending_of(path.rsplit('/').next().unwrap_or(path));
     [".toml", ".ini", ".cfg", ".yml", ".yaml", ".json", ".conf", ".txt"]
         .into_iter()
-        .find(|data| ending == *data)
+        .find(|data| ending.eq_ignore_ascii_case(data))
 }
 
 /// Tells which format a file is in.
@@ -56,11 +56,12 @@ pub(super) fn detect_format(
             .refuse("this is a program, but it is not executable", help));
     }
     let has_section = lines(text).any(|line| line.starts_with('['));
-    match ending_of(name) {
+    match ending_of(name).to_ascii_lowercase().as_str() {
         ".toml" => Ok(Format::Native),
         ".yml" | ".yaml" | ".json" => detect_tree(path, source),
         ".conf" if has_section => Ok(Format::ClusterShellConfig),
-        ".ini" => Ok(Format::AnsibleIni),
+        // Under any other spelling, a plain list of hosts has always been read as one.
+        ".ini" if has_section || name.ends_with(".ini") => Ok(Format::AnsibleIni),
         _ => detect_text(path, source, name == "groups"),
     }
 }
@@ -98,11 +99,24 @@ fn detect_text(path: &str, source: &Source, is_called_groups: bool) -> Result<Fo
     if lines(text).any(is_header) {
         return Ok(Format::AnsibleIni);
     }
+    if lines(text).all(is_hosts_line) {
+        return Ok(Format::Plain);
+    }
     if first.starts_with("---") || first.starts_with('{') {
         return detect_tree(path, source);
     }
     let without_comment = |line: &'_ str| line.split(" #").next().unwrap_or(line).trim_end().to_owned();
-    if lines(text).any(|line| without_comment(line).ends_with(':')) {
+    // Groups of ClusterShell may be empty, but nothing is indented among them.
+    let has_set = |line: &str| {
+        let set = without_comment(line)
+            .split_once(':')
+            .map(|(_, set)| set.trim().to_owned());
+        set.is_some_and(|set| {
+            set != "null" && set.starts_with(|first: char| first.is_alphanumeric() || first == '@')
+        })
+    };
+    let is_flat = lines(text).any(has_set) && !text.lines().any(|line| line.starts_with([' ', '\t']));
+    if !is_flat && lines(text).any(|line| without_comment(line).ends_with(':')) {
         return detect_tree(path, source);
     }
     let is_group = |line: &str| {
@@ -114,7 +128,7 @@ fn detect_text(path: &str, source: &Source, is_called_groups: bool) -> Result<Fo
         let is_port =
             !port.is_empty() && set.starts_with(port) && port.bytes().all(|byte| byte.is_ascii_digit());
         let is_in_brackets = line.find('[').is_some_and(|open| Some(open) < line.find(':'));
-        is_called_groups || !(is_port || is_in_brackets || is_ipv6(line))
+        is_called_groups || !(is_port || is_in_brackets || is_ipv6(line) || is_hosts_line(line))
     };
     let groups = lines(text).filter(|line| is_group(line)).count();
     if groups == lines(text).count() {
@@ -155,7 +169,11 @@ fn detect_tree(path: &str, source: &Source) -> Result<Format, InventoryError> {
     let is_set = |tree: &Tree| matches!(tree.kind, Kind::Text(_) | Kind::Number(_) | Kind::List(_));
     let has_section = |tree: &Tree| SECTIONS.iter().any(|section| tree.get(section).is_some());
     let is_source = |tree: &Tree| match &tree.kind {
-        Kind::Table(groups) => !groups.is_empty() && groups.iter().all(|(_, set)| is_set(set)),
+        Kind::Table(groups) => {
+            let is_empty_group = |set: &Tree| matches!(set.kind, Kind::Null) && !has_section(tree);
+            groups.iter().any(|(_, set)| is_set(set))
+                && groups.iter().all(|(_, set)| is_set(set) || is_empty_group(set))
+        }
         _ => false,
     };
     let groups: Vec<_> = entries.iter().filter(|(_, value)| has_section(value)).collect();

@@ -3,6 +3,7 @@
 //! Which format a file is in, its ending tells, and where several share an ending, its text.
 //! What could be read in two ways is refused.
 
+mod aliases;
 mod ansible;
 mod clustershell;
 mod detect;
@@ -33,7 +34,7 @@ const DEEPEST: usize = 16;
 /// [`InventoryError`] for a format that is not known or not sure, and for whatever is wrong in
 /// the files. Nothing is half read.
 pub fn read_inventory_at(path: &str, surroundings: &dyn Surroundings) -> Result<Inventory, InventoryError> {
-    read_any(path, surroundings, false)
+    read_any(path, &aliases::WithAliasLimit::new(surroundings), false)
 }
 
 /// `is_imported`: the `hosts` of a cluster.toml name this inventory.
@@ -222,7 +223,9 @@ fn read_folder_into(
     for name in names {
         let is_ignored = name.starts_with('.')
             || ["host_vars", "group_vars", "vars_plugins"].contains(&name.as_str())
-            || IGNORED.iter().any(|ending| name.ends_with(ending));
+            || IGNORED.iter().any(|ending| name.ends_with(ending))
+            // `HOSTS.TXT` may be an inventory, as it is for Ansible; `README.MD` never is.
+            || [".md", ".rst"].contains(&ansible::ending_of(name).to_ascii_lowercase().as_str());
         if is_ignored {
             continue;
         }

@@ -2,11 +2,10 @@ use std::collections::HashMap;
 
 use saphyr_parser::{Event, Parser, ScalarStyle, Span, Tag};
 
+use super::aliases::DEEPEST;
 use super::source::{Source, SourceRange};
 use crate::inventory::InventoryError;
 
-/// How deep values may lie in values.
-const DEEPEST: usize = 64;
 /// Most values of one file, those that aliases repeat counted as often as they stand.
 const MOST_VALUES: usize = 1_000_000;
 

@@ -32,6 +32,8 @@ pub(in crate::inventory::read) struct Group {
 #[derive(Debug)]
 pub(in crate::inventory::read) struct Host {
     pub name: String,
+    /// Its other names and addresses.
+    pub aliases: Vec<String>,
     /// Where it was first named.
     pub place: SourceRange,
     /// The groups that name it.
@@ -106,6 +108,7 @@ impl Draft {
                 }
                 self.hosts.push(Host {
                     name: name.to_owned(),
+                    aliases: Vec::new(),
                     place: place.clone(),
                     groups: BTreeSet::new(),
                     variables: Variables::new(),
@@ -162,6 +165,13 @@ impl Draft {
         let host = self.host_places[host];
         self.hosts[host].variables.insert(name.to_owned(), value.clone());
         Ok(())
+    }
+
+    /// Gives a host that was added other names.
+    pub fn add_aliases<'n>(&mut self, host: &str, aliases: impl Iterator<Item = &'n str>) {
+        self.hosts[self.host_places[host]]
+            .aliases
+            .extend(aliases.map(str::to_owned));
     }
 
     /// Gives a group a variable.

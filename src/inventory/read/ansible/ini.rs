@@ -59,7 +59,8 @@ pub(super) fn read_plain(draft: &mut Draft, source: &Source) -> Result<(), Inven
         let line = line.trim_start();
         line[..uncommented(line)].trim_end()
     });
-    let lines: Vec<&str> = lines.filter(|line| !line.is_empty()).collect();
+    let mut lines: Vec<&str> = lines.filter(|line| !line.is_empty()).collect();
+    super::etc_hosts::take_machines(draft, source, &mut lines)?;
     let users = find_users(&lines);
     for line in lines {
         let place = source.place_of(line);

@@ -5,6 +5,7 @@
 
 mod connection;
 mod draft;
+mod etc_hosts;
 mod hosts;
 mod ini;
 mod list;
@@ -22,6 +23,7 @@ use draft::{ALL, Variables};
 use variables::VariableFolder;
 
 pub(super) use draft::Draft;
+pub(super) use etc_hosts::is_hosts_line;
 pub(super) use hosts::is_ipv6;
 pub(super) use variables::{ending_of, join_path, read_tree};
 pub(super) use yaml::SECTIONS;
@@ -101,7 +103,10 @@ pub(super) fn finish(
         for (name, value) in layers.flatten() {
             known.insert(name, value);
         }
-        nodes.push(make_node(&node, &known)?);
+        nodes.push(Node {
+            aliases: host.aliases.clone(),
+            ..make_node(&node, &known)?
+        });
         if becomes_root(&known) {
             root_for_modules.insert(node.clone());
         }

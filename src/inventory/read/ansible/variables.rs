@@ -39,8 +39,16 @@ impl<'a> VariableFolder<'a> {
         let Some(names) = &self.names else {
             return Ok(variables);
         };
-        let found = ENDINGS.iter().map(|ending| format!("{name}{ending}"));
-        let Some(file) = found.into_iter().find(|file| names.contains(file)) else {
+        let mut exact = ENDINGS.iter().map(|ending| format!("{name}{ending}"));
+        let in_other_case = || {
+            let mut alike = names
+                .range(name.to_owned()..)
+                .take_while(|file| file.starts_with(name));
+            alike
+                .find(|file| ENDINGS.contains(&file[name.len()..].to_ascii_lowercase().as_str()))
+                .cloned()
+        };
+        let Some(file) = exact.find(|file| names.contains(file)).or_else(in_other_case) else {
             return Ok(variables);
         };
         self.read_entry(&join_path(&self.path, &file), &mut variables)?;
@@ -54,11 +62,11 @@ impl<'a> VariableFolder<'a> {
             Found::Folder(names) => {
                 for name in names {
                     let inner = join_path(path, &name);
-                    let ending = ending_of(&name);
+                    let ending = ending_of(&name).to_ascii_lowercase();
                     let is_folder = matches!(self.surroundings.look(&inner)?, Found::Folder(_));
                     let is_wanted = !name.starts_with('.')
                         && !name.ends_with('~')
-                        && (ending.is_empty() || (!is_folder && ENDINGS.contains(&ending)));
+                        && (ending.is_empty() || (!is_folder && ENDINGS.contains(&ending.as_str())));
                     if is_wanted {
                         self.read_entry(&inner, variables)?;
                     }
@@ -94,7 +102,7 @@ pub(in crate::inventory::read) fn read_tree(path: &str, text: &str) -> Result<Op
             "let Ansible read it: give -i a program that runs `ansible-inventory --list`",
         ));
     }
-    if text.trim_start().starts_with('{') && path.ends_with(".json") {
+    if text.trim_start().starts_with('{') && ending_of(path).eq_ignore_ascii_case(".json") {
         return read_json(path, text).map(Some);
     }
     read_yaml(&source)
