@@ -136,8 +136,8 @@ pub fn awk_string(text: &str) -> String {
         match letter {
             '"' | '\\' => written.extend(['\\', letter]),
             '\n' => written.push_str("\\n"),
-            control if control.is_ascii_control() => {
-                written.push_str(&format!("\\{:03o}", u32::from(control)));
+            control if control == '\t' || crate::diagnostic::text::is_harmful(control) => {
+                written.extend(control.to_string().bytes().map(|byte| format!("\\{byte:03o}")));
             }
             plain => written.push(plain),
         }

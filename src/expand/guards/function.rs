@@ -70,7 +70,7 @@ impl Function {
             false => format!(",    {}", self.locals.join(", ")),
         };
         let mut text = String::new();
-        for line in self.comment.lines() {
+        for line in crate::diagnostic::text::neutralise_text(&self.comment).lines() {
             text.push_str(&format!("# {line}\n"));
         }
         text.push_str(&format!(

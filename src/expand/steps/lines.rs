@@ -1,5 +1,6 @@
 //! Lines of a shell script as they are put together.
 
+use crate::diagnostic::text::{is_harmful, spell_for_shell};
 use crate::plan::{Step, StepKind};
 
 /// So many letters fit between the two words of a block.
@@ -69,7 +70,13 @@ pub(crate) fn all_of(commands: Vec<Vec<String>>) -> Vec<String> {
 pub(crate) fn comment(text: &str) -> String {
     let line: String = text
         .chars()
-        .map(|letter| if letter.is_control() { ' ' } else { letter })
+        .map(|letter| {
+            if letter.is_control() || is_harmful(letter) {
+                ' '
+            } else {
+                letter
+            }
+        })
         .collect();
     format!("# {line}").trim_end().to_owned()
 }
@@ -133,7 +140,7 @@ fn has_cleanup(steps: &[Step]) -> bool {
 /// What a shell would read between double quotes stands behind a backslash there, so that a
 /// reader is not left in doubt whether it was meant to be read.
 pub(crate) fn single(text: &str) -> String {
-    if text.contains(['$', '`']) {
+    if text.contains(['$', '`']) || text.contains(is_harmful) {
         return format!("\"{}\"", escape(text));
     }
     format!("'{}'", text.replace('\'', r"'\''"))
@@ -146,7 +153,10 @@ pub(crate) fn escape(text: &str) -> String {
         if matches!(letter, '"' | '\\' | '$' | '`') {
             escaped.push('\\');
         }
-        escaped.push(letter);
+        match is_harmful(letter) {
+            true => escaped.push_str(&spell_for_shell(letter)),
+            false => escaped.push(letter),
+        }
     }
     escaped
 }

@@ -9,6 +9,7 @@ mod plan;
 mod rehearse;
 mod run;
 mod streams;
+mod texts;
 mod values;
 
 use std::collections::BTreeMap;
