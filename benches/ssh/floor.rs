@@ -8,10 +8,10 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
-use futures_util::future::try_join_all;
-use russh::client::{Config, Handle, Handler, connect_stream};
+use futures_util::future::{try_join, try_join_all};
+use russh::client::{Config, Handle, Handler, Msg, connect_stream};
 use russh::keys::{PrivateKey, PrivateKeyWithHashAlg, PublicKeyOrCertificate, load_secret_key};
-use russh::{ChannelMsg, Disconnect, Error};
+use russh::{Channel, ChannelMsg, Disconnect, Error};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
@@ -22,7 +22,11 @@ pub const WORD: &str = "--floor";
 
 /// The words of its command line.
 pub fn words(work: Work, port: u16, key: &Path, hosts: &[String], command: &str) -> Vec<String> {
-    let order = if work.is_serial { "serial" } else { "parallel" };
+    let order = match (work.is_serial, work.is_far) {
+        (true, _) => "serial",
+        (false, true) => "ahead",
+        (false, false) => "parallel",
+    };
     let program = std::env::current_exe().expect("this program has a path");
     let mut words = vec![
         program.display().to_string(),
@@ -60,6 +64,24 @@ pub fn run(words: &[String]) {
                 }
                 open.push(connection);
             }
+        } else if order == "ahead" {
+            // The channel for the next command opens while one runs, so that each takes one round trip.
+            let mut ready = try_join_all(hosts.iter().map(|host| async move {
+                let connection = reach(host).await?;
+                let first = connection.channel_open_session().await?;
+                let (next, ()) = try_join(connection.channel_open_session(), run_in(first, command)).await?;
+                Ok::<_, Error>((connection, next))
+            }))
+            .await?;
+            for _ in 1..commands {
+                ready = try_join_all(ready.into_iter().map(|(connection, channel)| async move {
+                    let (next, ()) =
+                        try_join(connection.channel_open_session(), run_in(channel, command)).await?;
+                    Ok::<_, Error>((connection, next))
+                }))
+                .await?;
+            }
+            open.extend(ready.into_iter().map(|(connection, _)| connection));
         } else {
             // The first command goes out on each connection as soon as that stands.
             open = try_join_all(hosts.iter().map(|host| async move {
@@ -114,7 +136,10 @@ async fn connect(
 }
 
 async fn carry_out(connection: &Handle<AnyHost>, command: &str) -> Result<(), Error> {
-    let mut channel = connection.channel_open_session().await?;
+    run_in(connection.channel_open_session().await?, command).await
+}
+
+async fn run_in(mut channel: Channel<Msg>, command: &str) -> Result<(), Error> {
     channel.exec(true, command).await?;
     let mut status = None;
     while let Some(message) = channel.wait().await {

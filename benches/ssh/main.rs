@@ -30,10 +30,12 @@ pub struct Work {
     pub commands: usize,
     /// Host by host; else all hosts at once, and a command begins when all have done the one before.
     pub is_serial: bool,
+    /// Whether a round trip to the hosts takes 50 ms.
+    pub is_far: bool,
 }
 
 /// The name of each point, what it is, and its work.
-const POINTS: [(&str, &str, Work); 4] = [
+const POINTS: [(&str, &str, Work); 5] = [
     ("one", "one command on 64 hosts", work(64, 1, false)),
     (
         "steps",
@@ -46,6 +48,14 @@ const POINTS: [(&str, &str, Work); 4] = [
         work(16, 3, true),
     ),
     ("many", "one command on 256 hosts", work(256, 1, false)),
+    (
+        "far",
+        "10 commands on 64 hosts that are 50 ms away",
+        Work {
+            is_far: true,
+            ..work(64, 10, false)
+        },
+    ),
 ];
 
 /// What the server is told of key exchanges, and how that is called.
@@ -64,13 +74,14 @@ const fn work(hosts: usize, commands: usize, is_serial: bool) -> Work {
         hosts,
         commands,
         is_serial,
+        is_far: false,
     }
 }
 
 /// Times quorate and other tools against real ssh servers on this machine.
 #[derive(Parser)]
 struct Options {
-    /// The points: one, steps, serial, many; all unless some are named
+    /// The points: one, steps, serial, many, far; all unless some are named
     points: Vec<String>,
     /// How often each is done
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..))]
@@ -112,12 +123,11 @@ fn main() {
         if !wanted.is_empty() && !is_in(&wanted, name) {
             continue;
         }
-        let most_hosts = POINTS.iter().map(|(_, _, work)| work.hosts).max().unwrap_or(1);
-        let server = Server::start(server_options, most_hosts);
         for (point, title, work) in POINTS {
             if !options.points.is_empty() && !is_in(&options.points, point) {
                 continue;
             }
+            let server = Server::start(server_options, work);
             let able: Vec<&Contestant> = here.iter().filter(|who| (who.can)(&work)).collect();
             let results = compete(&server, &programs, &able, work, options.rounds);
             println!("\n{title}; {what}; {} rounds\n", options.rounds);

@@ -1,13 +1,15 @@
 //! An ssh server that is every host, with an account of its own.
 
 use std::fs;
+use std::net::TcpStream;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Child, Command};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 
+use super::Work;
 use crate::support::sshd::{Sshd, free_port, make_key, run};
 
 /// Who logs in: an account with `/bin/sh` and without start-up files.
@@ -23,11 +25,22 @@ pub struct Server {
     pub port: u16,
     hosts: Vec<String>,
     _sshd: Sshd,
+    /// What delays the packets.
+    distance: Option<Child>,
+}
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        if let Some(distance) = &mut self.distance {
+            let _ = distance.kill();
+            let _ = distance.wait();
+        }
+    }
 }
 
 impl Server {
-    /// Starts a server for so many hosts; `options` are added to its configuration.
-    pub fn start(options: &str, host_count: usize) -> Server {
+    /// Starts a server for the hosts of a piece of work; `options` are added to its configuration.
+    pub fn start(options: &str, work: Work) -> Server {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let at = folder.path();
         // The account looks for its keys in it.
@@ -36,17 +49,20 @@ impl Server {
             make_key(&at.join(name), "ed25519", "");
         }
         fs::copy(at.join("user.pub"), at.join("authorized_keys")).expect("it can be copied");
-        let port = free_port();
-        let hosts: Vec<String> = (0..host_count)
+        let own_port = free_port();
+        let port = if work.is_far { free_port() } else { own_port };
+        let hosts: Vec<String> = (0..work.hosts)
             .map(|number| format!("127.0.{}.{}", number / 250 + 1, number % 250 + 1))
             .collect();
-        write_configurations(at, options, port, &hosts);
+        write_configurations(at, options, [own_port, port], &hosts);
         let _sshd = Sshd::start(at);
+        let distance = work.is_far.then(|| delay(port, own_port, &hosts));
         Server {
             folder,
             port,
             hosts,
             _sshd,
+            distance,
         }
     }
 
@@ -99,10 +115,23 @@ impl Server {
     }
 }
 
-fn write_configurations(at: &Path, options: &str, port: u16, hosts: &[String]) {
+/// Passes connections on to the server, 25 ms late in each direction.
+fn delay(port: u16, to_port: u16, hosts: &[String]) -> Child {
+    let mut command = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/benches/distance"));
+    let numbers = [25, usize::from(port), usize::from(to_port), hosts.len()];
+    command.args(numbers.map(|it| it.to_string())).arg("127.0.1");
+    let mut child = command.spawn().expect("Python is installed");
+    while TcpStream::connect((hosts[0].as_str(), port)).is_err() {
+        assert_eq!(child.try_wait().expect("it is ours"), None);
+        thread::yield_now();
+    }
+    child
+}
+
+fn write_configurations(at: &Path, options: &str, [own_port, port]: [u16; 2], hosts: &[String]) {
     let folder = at.display();
     let server = format!(
-        "{options}\nPort {port}\nListenAddress 0.0.0.0\nAuthorizedKeysFile {folder}/authorized_keys\nPidFile {folder}/number"
+        "{options}\nPort {own_port}\nListenAddress 0.0.0.0\nAuthorizedKeysFile {folder}/authorized_keys\nPidFile {folder}/number"
     );
     let account = format!("{USER}:x:{NUMBER}:{NUMBER}::{folder}/home:/bin/sh\n");
     let (shadow, script) = (
