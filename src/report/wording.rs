@@ -114,6 +114,7 @@ pub(super) fn describe_remark(event: &EventKind, at_run: bool) -> Option<(&StepP
         }
         // Only the runbook itself needs these; programs and `quorate show` still get them.
         EventKind::Named { name, .. } if name.starts_with('_') => return None,
+        EventKind::Branch { what, .. } if what.starts_with('_') => return None,
         EventKind::Named { place, name, value } if value.trim_end().contains('\n') => {
             output.clone_from(value);
             (place, format!("{name} ="), String::new())

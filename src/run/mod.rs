@@ -17,6 +17,7 @@ mod evaluation_cache;
 mod execution_context;
 mod executor;
 mod fan_out;
+mod fetched;
 mod hooks;
 mod inspector;
 mod journaled;

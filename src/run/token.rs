@@ -50,7 +50,7 @@ pub(super) struct State {
     pub evidence: Vec<(String, Value)>,
     /// Secrets that verbs were given: they are blotted out of what hosts print.
     pub secrets: Vec<Secret>,
-    pub fetched: Rc<super::transfer::Fetched>,
+    pub fetched: Rc<super::fetched::Fetched>,
     /// What blocks that have not ended owe at their end.
     pub owed: Vec<Rc<Owed>>,
     /// What was owed and somebody did not want, or failed.

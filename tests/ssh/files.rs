@@ -264,10 +264,11 @@ fn files_are_fetched_as_they_are() {
 #[test]
 fn on_behaves_as_ssh_through_sudo() {
     let server = Server::start("");
-    let config = server.configure("User free");
-    for way in ["", "program = \"openssh\""] {
+    // Agent forwarding is left to the system's ssh.
+    for way in ["", "ForwardAgent yes"] {
+        let config = server.configure(&format!("User free\n{way}"));
         let nodes = format!(
-            "become = true\n[ssh]\nconfig = \"{}\"\n{way}\n[nodes.n1]\naddress = \"127.0.0.1\"\n\
+            "become = true\n[ssh]\nconfig = \"{}\"\n[nodes.n1]\naddress = \"127.0.0.1\"\n\
              [nodes.n2]\naddress = \"127.0.0.2\"",
             config.display()
         );

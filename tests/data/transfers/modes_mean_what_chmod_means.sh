@@ -10,6 +10,6 @@ for mode in 640 0600 4755 u=rw,go=r u+x go-rwx a+X a=rX g=u +x -w =r u+s,g+s o+t
 done
 copy new "n1:$PWD/there" --mode u+x; has_mode there 744
 copy new "n1:$PWD/there" --mode u+x; says 'unchanged on n1'
-for mode in 888 17777 rw u+q u=rw, z+x; do
+for mode in 888 17777 rw u+q 'u=rw,' z+x; do
     ends 1 copy --yes new "n1:$PWD/there" --mode="$mode"; says 'is not a mode'; has_mode there 744
 done
