@@ -26,7 +26,7 @@ fn main() {
         let mut command = support::quorate(words, &[]);
         command.env("QUORATE_JOURNAL", &journal);
         let began = Instant::now();
-        let most = support::watch_memory(command);
+        let most = support::tests::watch_memory(command);
         let took = began.elapsed().as_secs_f64();
         println!("{what:44} {took:>8.2} s {:>8.0} MiB", most as f64 / 1024.0);
     };

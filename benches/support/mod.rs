@@ -8,16 +8,11 @@ pub mod tests;
 use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
-use std::thread;
-use std::time::Duration;
+use std::process::Command;
 
 use quorate::diagnostic::{Problem, Style};
 use quorate::plan::Plan;
 use quorate::project::Project;
-
-/// How often a watched process is looked at.
-const LOOK_EVERY: Duration = Duration::from_millis(1);
 
 /// One part of the long script, of 20 lines; `@` stands for its number.
 const PART: &str = r#"## So many metadata servers answer, part @.
@@ -140,38 +135,4 @@ pub fn quorate(words: &[&str], files: &[&Path]) -> Command {
     let mut command = tests::program();
     command.args(words).args(files);
     command
-}
-
-/// Runs a command to its end and gives the most memory that it held, in KiB.
-///
-/// # Panics
-///
-/// When it cannot be started or fails.
-pub fn watch_memory(mut command: Command) -> u64 {
-    let mut child = command
-        .stdin(Stdio::null())
-        .stdout(Stdio::null())
-        .stderr(Stdio::null())
-        .spawn()
-        .expect("the command was built for this bench");
-    let mut most = 0;
-    loop {
-        most = most.max(high_water(&child).unwrap_or(0));
-        if let Some(status) = child.try_wait().expect("a child can be waited for") {
-            assert!(status.success(), "{command:?} ended with {status}");
-            return most;
-        }
-        thread::sleep(LOOK_EVERY);
-    }
-}
-
-/// What the system says of the most memory a process has held: a peak that never falls.
-///
-/// # Source
-///
-/// proc(5), `/proc/pid/status`, `VmHWM`.
-fn high_water(child: &Child) -> Option<u64> {
-    let status = fs::read_to_string(format!("/proc/{}/status", child.id())).ok()?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
-    line.trim().strip_suffix("kB")?.trim().parse().ok()
 }

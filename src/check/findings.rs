@@ -2,6 +2,7 @@ use std::cell::Cell;
 
 use super::error::CheckError;
 use crate::diagnostic::{Meant, Problems, nearest};
+use crate::inventory::InventorySecrets;
 use crate::messages;
 
 /// The findings so far, and whether the script could be run all the same.
@@ -37,6 +38,13 @@ impl<'a> Findings<'a> {
     pub(super) fn push_setting(&mut self, finding: super::settings::SettingError) {
         self.is_broken = true;
         self.problems.push(finding);
+    }
+
+    /// Masks the inventory's secrets: a finding may quote a command with its constants put in.
+    pub(super) fn mask(&mut self, secrets: &InventorySecrets) {
+        if !secrets.is_empty() {
+            self.problems.reword(|text| secrets.masked(text));
+        }
     }
 
     /// The known name that was meant by `wanted`, which is reported next.

@@ -157,9 +157,14 @@ fn check_declared(
         extent,
     };
     safety::check_safety(&body, &main.name, &input, findings);
+    findings.mask(inventory.secrets());
     let is_sound = !findings.is_broken;
     let seen = std::mem::take(&mut learned.seen);
-    Reading::new(make_program(declared, learned, main, body), is_sound, seen)
+    Reading::new(
+        make_program(declared, learned, main, body, inventory),
+        is_sound,
+        seen,
+    )
 }
 
 /// What a script does: its statements without the declarations.
@@ -187,7 +192,13 @@ fn promises_of(main: &Module) -> Block {
     main.script.statements.iter().filter_map(promise).collect()
 }
 
-fn make_program(mut declared: Declared, learned: Learned, main: &Module, body: Block) -> Program {
+fn make_program(
+    mut declared: Declared,
+    learned: Learned,
+    main: &Module,
+    body: Block,
+    inventory: &Inventory,
+) -> Program {
     for (index, entry) in declared.guards.entries.iter_mut().enumerate() {
         entry.item.uses_node = learned.uses_node.contains(&Definition::Guard(index));
     }
@@ -200,6 +211,7 @@ fn make_program(mut declared: Declared, learned: Learned, main: &Module, body: B
     let models = declared.models.into_iter().map(|entry| entry.item);
     Program {
         title: declared.title,
+        inventory_secrets: inventory.secrets().clone(),
         module: main.name.clone(),
         parameters: declared.parameters,
         body,

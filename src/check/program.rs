@@ -57,6 +57,7 @@ pub struct Program {
     /// The modules that are loaded only because the inventory lists their systems.
     pub(crate) bystanders: HashSet<String>,
     pub(crate) settings: Settings,
+    pub(crate) inventory_secrets: Arc<crate::inventory::InventorySecrets>,
     /// The plain commands that go round what is declared.
     pub(super) bypasses: Bypasses,
     /// Parameters that are carried out where one only looks, and where that is.

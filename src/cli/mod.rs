@@ -89,6 +89,7 @@ fn carry_out_command_line() -> ExitCode {
         }
     };
     let color = arguments.color;
+    crate::inventory::keep_variables_shared();
     let done = match &arguments.command {
         Some(command) => carry_out_command(command, color),
         None if repl::is_at_terminal() => repl::open_prompt(&ReplFlags::default(), color),

@@ -27,7 +27,8 @@ pub(super) fn show_status(flags: &StatusFlags, color: Color) -> Result<Exit, Sto
         return Ok(Exit::NotChecked);
     };
     let plan = Plan::of_nothing(program, project.inventory().clone());
-    let status = project.status(&plan, &flags.ssh.connection(false))?;
+    let mut status = project.status(&plan, &flags.ssh.connection(false))?;
+    status.mask(project.inventory().secrets());
     let code = exit_code(&status);
     print(&match flags.output.format {
         Format::Human => describe(&status),

@@ -6,7 +6,7 @@ use crate::value::Type;
 /// What secrets are called when a command takes them.
 const SECRET_NAMES: &[&str] = &["password", "passwd", "passphrase", "secret", "token"];
 
-/// Whether a text gives a secret in plain letters: by a parameter that takes one, or by its name.
+/// Whether a text gives a secret in plain letters: by a parameter that takes one, by its name, or as the inventory has it.
 pub(crate) fn holds_secret(text: &str, program: &Program) -> bool {
     let verbs = program.all_verbs().into_iter().flat_map(|verb| &verb.parameters);
     let secrets = verbs.filter(|parameter| parameter.kind == Type::Secret);
@@ -24,7 +24,9 @@ pub(crate) fn holds_secret(text: &str, program: &Program) -> bool {
             .into_iter()
             .any(|rest| !rest.is_empty() && !rest.starts_with(['$', ' ']))
     };
-    names.into_iter().any(is_given) || gives_by_place(text, program)
+    names.into_iter().any(is_given)
+        || gives_by_place(text, program)
+        || program.inventory_secrets.occur_in(text)
 }
 
 /// Whether a verb that takes a secret is given anything by its place.

@@ -263,7 +263,7 @@ impl Vocabulary {
                 .as_ref()
                 .map(|address| format!(", reached as {address}"));
             let head = format!("node {name}{}", address.unwrap_or_default());
-            let variables = node.variables.iter();
+            let variables = self.inventory.shown_variables(&node.name).into_iter();
             let body = variables.map(|(variable, value)| format!("{variable} = {value}"));
             found.push(Meaning::new(MeaningKind::Nodes, head, body.collect()));
         }

@@ -1,4 +1,4 @@
-use miette::{Diagnostic, Severity};
+use miette::{Diagnostic, LabeledSpan, MietteDiagnostic, Severity};
 
 use super::Span;
 
@@ -66,6 +66,31 @@ impl Problems {
     /// Nothing found yet.
     pub fn new() -> Self {
         Problems::default()
+    }
+
+    /// Changes the message, the help and the labels of each finding.
+    pub(crate) fn reword(&mut self, change: impl Fn(String) -> String) {
+        for problem in &mut self.found {
+            let old = &problem.finding;
+            let labels = old.labels().map(|labels| {
+                let reword = |mut label: LabeledSpan| {
+                    label.set_label(label.label().map(|text| change(text.to_owned())));
+                    label
+                };
+                labels.map(reword).collect()
+            });
+            // One with a text of its own points into that, which the copy could not.
+            if old.source_code().is_none() {
+                problem.finding = Box::new(MietteDiagnostic {
+                    message: change(old.to_string()),
+                    code: old.code().map(|code| code.to_string()),
+                    severity: old.severity(),
+                    help: old.help().map(|help| change(help.to_string())),
+                    url: None,
+                    labels,
+                });
+            }
+        }
     }
 
     /// Adds a finding.

@@ -8,7 +8,7 @@ use crate::diagnostic::Problems;
 use crate::inventory::{NodeSet, matches_stored};
 use crate::journal::{
     Account, BegunAnew, Entry, EventKind, HandedOver, Journal, Marked, Opening, Resumption, RunHistory,
-    StepResult, TakenBack, WHOLE_HOST,
+    StepResult, TakenBack, UsedSecrets, WHOLE_HOST,
 };
 use crate::library::{RUNBOOKS, Shipped};
 use crate::project::standard::StandardModule;
@@ -23,6 +23,8 @@ pub struct Interrupted {
     past: RunHistory,
     texts: Vec<(String, String)>,
     inventory: String,
+    /// Since a person last accepted changes.
+    used_secrets: UsedSecrets,
     given_away: Option<HandedOver>,
     /// The `finally` blocks outside any node that have run after its failure. `past` has forgotten them.
     pub(super) reverted: Vec<StepPath>,
@@ -57,11 +59,12 @@ impl Interrupted {
     /// session, or what it did was taken back at its end.
     pub fn find(run: &str) -> Result<Interrupted, ProjectError> {
         let folder = journal_folder()?;
-        let (account, is_imported) = match Journal::open_if_there(&folder)? {
+        let journal = Journal::open_if_there(&folder)?;
+        let (account, is_imported) = match &journal {
             Some(journal) => {
                 // What is believed here is not done again.
                 journal.check_chain(run)?;
-                (load_account(&journal, run)?, journal.is_imported(run))
+                (load_account(journal, run)?, journal.is_imported(run))
             }
             None => (None, false),
         };
@@ -73,6 +76,15 @@ impl Interrupted {
             });
         }
         let mut interrupted = Interrupted::of(account)?;
+        if let Some(journal) = &journal {
+            let accepts = |entry: &Entry| matches!(entry, Entry::Resumed(it) if it.accepted.is_some());
+            let accepted = interrupted
+                .account
+                .entries
+                .iter()
+                .rposition(|(_, it)| accepts(it));
+            interrupted.used_secrets = journal.used_secrets(run, accepted.unwrap_or(0))?;
+        }
         if let Some(handed) = interrupted.last_export() {
             let is_from_here = match &handed.side {
                 Some(side) => *side == name_side(&folder)?,
@@ -125,6 +137,7 @@ impl Interrupted {
             past,
             texts,
             inventory,
+            used_secrets: UsedSecrets::default(),
             given_away: None,
             reverted,
         })
@@ -272,12 +285,18 @@ impl Interrupted {
                 .told
                 .push_str(&describe_change(name, &text(old), &text(new)));
         }
-        let inventory = project.describe_inventory();
+        let (inventory, secrets) = (project.describe_inventory(), project.inventory().secrets());
         if !matches_stored(project.inventory(), &inventory, &self.inventory) {
             changes.has_inventory = true;
-            changes
-                .told
-                .push_str(&describe_change("the inventory", &self.inventory, &inventory));
+            // Earlier versions have stored some secrets.
+            let stored = secrets.masked(self.inventory.clone());
+            let told = describe_change("the inventory", &stored, &secrets.masked(inventory));
+            changes.told.push_str(&told);
+        }
+        for origin in self.used_secrets.changed(secrets) {
+            changes.told.push_str(&format!(
+                "the secret {origin} has changed in the inventory; steps that used the old value are not repeated\n"
+            ));
         }
         changes
     }
@@ -315,6 +334,7 @@ impl Interrupted {
         let run = self.opening().run.clone();
         let mut journaled = open_again(&run)?;
         journaled.journal.borrow_mut().unsaved = continuation.is_dry_run.then(Vec::new);
+        journaled.journal.borrow_mut().secrets = Some(project.inventory().secrets().clone());
         // What was accepted once stays accepted.
         let mut entries = self.account.entries.iter();
         let was_accepted = entries

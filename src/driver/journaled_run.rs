@@ -146,7 +146,7 @@ impl Project {
             reason: given.reason.clone(),
             ..self.opening()
         };
-        open_run(opening)
+        self.open_run(opening)
     }
 
     /// Opens the journal for a session at the prompt.
@@ -155,11 +155,17 @@ impl Project {
     ///
     /// [`ProjectError`] when it cannot be opened or written.
     pub fn begin_session(&self) -> Result<JournaledRun, ProjectError> {
-        open_run(Opening {
+        self.open_run(Opening {
             title: "session".to_owned(),
             is_session: true,
             ..self.opening()
         })
+    }
+
+    fn open_run(&self, opening: Opening) -> Result<JournaledRun, ProjectError> {
+        let run = open_run(opening)?;
+        run.journal.borrow_mut().secrets = Some(self.inventory().secrets().clone());
+        Ok(run)
     }
 
     /// What every run on this cluster begins with.

@@ -336,7 +336,8 @@ async fn give_back(lock: &RunLock<'_>, terminal: &Terminal) {
 }
 
 /// The end of a run that was not begun, and what is to be told of it.
-pub(crate) fn refuse(plan: &Plan, failure: RunFailure) -> (Ending, [Event; 2]) {
+pub(crate) fn refuse(plan: &Plan, mut failure: RunFailure) -> (Ending, [Event; 2]) {
+    failure.mask(plan.inventory.secrets());
     let exit_code = failure.kind.exit_code();
     let begun = EventKind::RunStarted {
         cluster: plan.inventory.name.clone(),

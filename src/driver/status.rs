@@ -34,6 +34,22 @@ pub(crate) struct Status {
     pub unfinished: Vec<Notice>,
 }
 
+impl Status {
+    /// Masks the reasons, which quote commands and their output.
+    pub fn mask(&mut self, secrets: &crate::inventory::InventorySecrets) {
+        let of_systems = self.systems.iter_mut().flat_map(|it| &mut it.reason);
+        let of_hosts = self.hosts.iter_mut().flat_map(|it| &mut it.reasons);
+        let problems = self.problems.iter_mut().map(|it| &mut it.message);
+        let of_lock = match &mut self.lock {
+            LockStatus::Unknown { description } => Some(description),
+            _ => None,
+        };
+        for text in of_systems.chain(of_hosts).chain(problems).chain(of_lock) {
+            secrets.mask(text);
+        }
+    }
+}
+
 #[derive(Serialize)]
 pub(crate) struct HostStatus {
     pub name: NodeName,

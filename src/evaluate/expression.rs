@@ -176,8 +176,8 @@ impl Context<'_> {
             if name == "name" {
                 return Ok(Value::Node(node.name.clone()));
             }
-            if let Some(text) = node.variables.get(name) {
-                return Ok(Value::text(text.as_str()));
+            if let Some(text) = self.inventory.variable(&node.name, name) {
+                return self.inventory_value(name, text, at);
             }
         }
         if self.program.names_fact(&frame.module, name, frame.row.is_some()) {
@@ -257,7 +257,7 @@ impl Context<'_> {
             );
         }
         if let Some(text) = self.inventory.variables.get(name) {
-            return Ok(Value::text(text.as_str()));
+            return self.inventory_value(name, text, at);
         }
         Err(EvaluateError::NoSuchName {
             kind: "variable".into(),
@@ -265,6 +265,13 @@ impl Context<'_> {
             at,
         }
         .into())
+    }
+
+    fn inventory_value(&self, name: &str, text: &str, at: Span) -> Result<Value, Stop> {
+        match self.inventory.withholds_secrets && self.inventory.secrets().is_secret(name, text) {
+            true => Err(unknown(name, "only the run knows it", at)),
+            false => Ok(Value::text(text)),
+        }
     }
 
     fn field(&self, value: Value, field: &str, at: Span) -> Result<Value, Stop> {
@@ -277,17 +284,11 @@ impl Context<'_> {
                 }
                 .into()
             }),
-            Value::Node(node) => {
-                let known = self
-                    .inventory
-                    .node(node.as_str())
-                    .and_then(|known| known.variables.get(field));
-                Ok(match known {
-                    Some(text) => Value::text(text.as_str()),
-                    None if field == "name" => Value::text(node.as_str()),
-                    None => Value::unknown(messages::no_node_variable(&node, &field)),
-                })
-            }
+            Value::Node(node) => match self.inventory.variable(&node, field) {
+                Some(text) => self.inventory_value(field, text, at),
+                None if field == "name" => Ok(Value::text(node.as_str())),
+                None => Ok(Value::unknown(messages::no_node_variable(&node, &field))),
+            },
             Value::Unknown(why) => Ok(Value::Unknown(why)),
             other => Err(EvaluateError::WrongKind {
                 found: other.to_string(),

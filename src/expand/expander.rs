@@ -24,8 +24,9 @@ pub(crate) struct Expander<'a> {
     pub names: Names,
     /// The groups that a verb joins or leaves: they are known in the run alone.
     pub changing: BTreeSet<String>,
-    /// The inventory without these groups.
+    /// The inventory without these groups, and without its secrets.
     pub fixed: Inventory,
+    pub variables: super::variables::UsedVariables,
     pub limit: NodeLimit,
     /// The services that are used, each with its name in the script.
     pub services: Vec<(Arc<ServiceDefinition>, String)>,
@@ -61,6 +62,8 @@ impl<'a> Expander<'a> {
                 changing.extend(verb.memberships.iter().map(|membership| membership.group.clone()));
             }
         }
+        let mut fixed = plan.inventory.without_groups(&changing);
+        fixed.withholds_secrets = true;
         Expander {
             plan,
             sources,
@@ -71,7 +74,8 @@ impl<'a> Expander<'a> {
             },
             questions: Questions::default(),
             names: Names::of_shell(&shell_library(ShellFeatures::of(plan, options, true)).join("\n")),
-            fixed: plan.inventory.without_groups(&changing),
+            fixed,
+            variables: Default::default(),
             limit: NodeLimit::new(plan, options.limit.as_ref()),
             changing,
             services: Vec::new(),

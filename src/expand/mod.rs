@@ -17,8 +17,10 @@ mod fill_in;
 mod guards;
 mod installation;
 mod names;
+mod parameters;
 mod script;
 mod steps;
+mod variables;
 
 use crate::plan::Plan;
 

@@ -1,21 +1,20 @@
 use std::collections::{BTreeMap, HashSet};
 use std::time::Duration;
 
-use super::codegen_context::{CodegenContext, ShellVariable, Target};
+use super::codegen_context::{CodegenContext, Target};
 use super::expander::Expander;
-use super::guards::encode::{awk_string, encode_type};
+use super::guards::inventory::tables_with;
 use super::names::Library;
+use super::parameters::Parameters;
 use super::steps::lines::{all_of, block, comment, scope_without_status, single};
 use super::steps::lock::check_lock;
 use super::steps::own::{function, secrets_function};
-use super::steps::step::is_single;
-use super::{ExpandError, ShellFeatures, inventory_tables, library_for, shell_library};
+use super::{ExpandError, ShellFeatures, library_for, shell_library};
 use crate::diagnostic::SourceMap;
 use crate::inventory::{NodeName, NodeSet, SshSettings};
 use crate::library::RELAY_PROGRAM;
 use crate::plan::{Plan, Step, StepKind};
 use crate::syntax::ServiceAction;
-use crate::value::{Type, Value};
 
 /// The variables that the shell library keeps, and what they are at the beginning.
 const VARIABLES: [(&str, &str); 40] = [
@@ -142,7 +141,9 @@ pub fn expand_plan(plan: &Plan, sources: &SourceMap, options: &Expansion) -> Res
     }
     let runbook = block("runbook() {", body, "}");
     let services = expander.write_services()?;
-    Ok(expander.put_together(&parameters, runbook, &services))
+    let script = expander.put_together(parameters, runbook, &services);
+    expander.check_settings(&script)?;
+    Ok(script)
 }
 
 /// The program that reads on for a daemon.
@@ -176,99 +177,10 @@ fn takes_down(steps: &[Step]) -> bool {
     })
 }
 
-/// The parameters of a script, in its parts.
-struct Parameters {
-    /// The variables at the top.
-    top: Vec<String>,
-    /// What `NAME=VALUE` on the command line sets: the name, and the variable.
-    named: Vec<(String, String)>,
-    /// What reads them.
-    read: Vec<String>,
-    /// The secrets among them.
-    secrets: Vec<String>,
-    /// The variables that hold them.
-    bound: Vec<String>,
-}
-
 impl Expander<'_> {
-    fn parameters_of(&mut self, context: &mut CodegenContext) -> Result<Parameters, ExpandError> {
-        let mut parameters = Parameters {
-            top: Vec::new(),
-            named: Vec::new(),
-            read: Vec::new(),
-            secrets: Vec::new(),
-            bound: Vec::new(),
-        };
-        let definitions = self.plan.program.parameters.clone();
-        for (definition, (name, value)) in definitions.iter().zip(&self.plan.arguments) {
-            let says = definition
-                .says
-                .clone()
-                .map_or(String::new(), |says| format!(": {says}"));
-            let about = format!("{name}: {}{says}", definition.kind);
-            let is_of_services = matches!(definition.kind, Type::Service)
-                || matches!(&definition.kind, Type::List(inner) if **inner == Type::Service);
-            // Which commands there are hangs on services, and some lists cannot be written as `--set` takes them.
-            if is_of_services || (!self.options.given.contains_key(name) && falls_apart(value)) {
-                parameters.top.push(comment(&format!(
-                    "{about}; {name} is {value}, as it was when this was written"
-                )));
-                context.know(name, value.clone());
-                continue;
-            }
-            let variable = self.names.take(name);
-            parameters.bound.push(variable.clone());
-            let is_secret = definition.kind == Type::Secret;
-            context.bind(
-                name,
-                ShellVariable {
-                    name: variable.clone(),
-                    is_ready: is_single(&definition.kind),
-                    is_single: is_single(&definition.kind),
-                    is_secret,
-                },
-            );
-            if is_secret {
-                let mut named = format!("{name}_file");
-                while definitions.iter().any(|other| other.name == named) {
-                    named.push_str("_file");
-                }
-                let file = self.names.take(&named);
-                parameters
-                    .top
-                    .push(comment(&format!("{about}; read from this file, else asked for")));
-                parameters.top.push(format!("{file}=''"));
-                parameters
-                    .read
-                    .push(format!("read_secret {name}= \"${file}\" {named}"));
-                parameters.read.push(format!("{variable}=$secret"));
-                parameters.named.push((named, file));
-                parameters.secrets.push(variable);
-                continue;
-            }
-            let text = match self.options.given.get(name) {
-                Some(text) => text.clone(),
-                None => written(value),
-            };
-            parameters.top.push(comment(&about));
-            parameters.top.push(format!("{variable}={}", single(&text)));
-            parameters.named.push((name.clone(), variable.clone()));
-            let code = format!(
-                "read_value(ENVIRON[\"QUORATE_VALUE\"], {})",
-                awk_string(&encode_type(&definition.kind))
-            );
-            let question = self.questions.add("put_value", &code);
-            let one = if is_single(&definition.kind) { "yes" } else { "''" };
-            parameters.read.push(format!(
-                "read_parameter {variable} \"${variable}\" {question} {one} {name}="
-            ));
-        }
-        Ok(parameters)
-    }
-
     fn put_together(
         &mut self,
-        parameters: &Parameters,
+        mut parameters: Parameters,
         runbook: Vec<String>,
         services: &[Vec<String>],
     ) -> String {
@@ -285,6 +197,16 @@ impl Expander<'_> {
         own.extend(self.installation_tables());
         own.extend(self.dispatchers());
         own.extend(self.shell_functions.clone());
+        let (plan, read) = (self.plan, std::mem::take(&mut self.variables.names));
+        let variables = plan
+            .inventory
+            .variable_names()
+            .filter(|name| read.contains(*name));
+        let inventory = tables_with(&plan.inventory, &Vec::from_iter(variables), |name, text, node| {
+            Some(self.variable_code(name, text, Some(node)))
+        });
+        self.add_secret_inputs(&mut parameters);
+        let parameters = &parameters;
         let mut main = self.main(parameters);
         let leaves_daemons = self.leaves_daemons;
         let texts = shell_library(ShellFeatures::of(self.plan, self.options, leaves_daemons));
@@ -311,7 +233,6 @@ impl Expander<'_> {
         let questions = self
             .questions
             .text(&[runbook.as_str(), &services, &own, &shell].concat());
-        let inventory = inventory_tables(&self.plan.inventory);
         let library = library_for(&format!("{functions}\n{questions}\n{inventory}"));
         let mut head = self.header(parameters);
         head.extend(needed_programs(&library));
@@ -562,25 +483,4 @@ fn needed_programs(library: &str) -> Vec<String> {
 
 fn title(text: &str) -> String {
     format!("# ==== {text}")
-}
-
-/// Whether a list has items that `--set` would take apart.
-fn falls_apart(value: &Value) -> bool {
-    let Value::List(items) = value else {
-        return false;
-    };
-    items.iter().map(Value::to_string).any(|item| {
-        item.is_empty() || item.contains(|letter: char| letter.is_whitespace() || "[],\"'".contains(letter))
-    })
-}
-
-/// A value as `--set` takes it.
-fn written(value: &Value) -> String {
-    match value {
-        Value::List(values) => {
-            let words: Vec<String> = values.iter().map(Value::to_string).collect();
-            words.join(" ")
-        }
-        other => other.to_string(),
-    }
 }

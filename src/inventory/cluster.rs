@@ -2,6 +2,8 @@ use core::net::IpAddr;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::time::Duration;
 
+use super::secrets::{KnownSecrets, Marks};
+use super::variables::{Assigned, Layers};
 use super::{Installation, InventoryError, LockSettings, Node, NodeName, NodeSet};
 use crate::diagnostic::nearest;
 use crate::messages;
@@ -37,6 +39,11 @@ pub struct Inventory {
     /// Those of them that it excludes by name.
     excluded: NodeSet,
     pub(super) nodes: Vec<Node>,
+    pub(super) layers: Layers,
+    pub(super) secret_marks: Marks,
+    pub(super) known_secrets: KnownSecrets,
+    /// Whether the evaluator refuses secret variables, so that nothing computed from one gets into a script.
+    pub(crate) withholds_secrets: bool,
     pub(super) groups: BTreeMap<String, NodeSet>,
     /// Every name, alias, address and unambiguous short name, with its place in `nodes`.
     index: HashMap<String, usize>,
@@ -129,6 +136,10 @@ impl Inventory {
             installation: Installation::default(),
             outside_limit: NodeSet::default(),
             excluded: NodeSet::default(),
+            layers: Layers::of_nodes(&nodes),
+            secret_marks: Marks::default(),
+            known_secrets: KnownSecrets::default(),
+            withholds_secrets: false,
             nodes,
             groups,
             index,
@@ -246,25 +257,36 @@ impl Inventory {
 
     /// What the inventory knows of a node under `name`, such as its `rack`.
     pub fn variable(&self, node: &NodeName, name: &str) -> Option<&str> {
-        let node = self.node(node.as_str())?;
-        node.variables.get(name).map(String::as_str)
+        match self.layers.get(node, name)? {
+            Assigned::Text(text) => Some(text),
+            _ => None,
+        }
+    }
+
+    /// All variables of a node, by name, with their secrets masked.
+    pub(crate) fn shown_variables(&self, node: &NodeName) -> BTreeMap<String, String> {
+        let shown = |name: &str| {
+            let text = self.secrets().shown(name, self.variable(node, name)?);
+            Some((name.to_owned(), text.into_owned()))
+        };
+        self.variable_names().filter_map(shown).collect()
     }
 
     /// The names under which something is known of any node.
     pub fn variable_names(&self) -> impl Iterator<Item = &str> {
-        let names: BTreeSet<&str> = self
-            .nodes
-            .iter()
-            .flat_map(|node| node.variables.keys())
-            .map(String::as_str)
-            .collect();
-        names.into_iter()
+        self.layers.names()
     }
 
     /// A node whose `name` the inventory has and that cannot be read here, with what it is.
     pub fn withheld(&self, name: &str) -> Option<(&Node, &str)> {
-        let mut nodes = self.nodes.iter();
-        nodes.find_map(|node| Some((node, node.withheld.get(name)?.as_str())))
+        if !self.layers.is_withheld(name) {
+            return None;
+        }
+        self.nodes()
+            .find_map(|node| match self.layers.get(&node.name, name)? {
+                Assigned::Withheld(what) => Some((node, what.as_str())),
+                _ => None,
+            })
     }
 
     /// Parts `nodes` by what they have as `variable`, in the order of their first nodes: the

@@ -1,50 +1,92 @@
 //! An inventory as text for people and as JSON for programs.
 
-use std::collections::BTreeMap;
+use std::borrow::Cow;
+use std::collections::{BTreeMap, HashMap};
 
-use super::{ALL_NODES, Inventory, NodeName, NodeSet};
+use super::variables::Assigned;
+use super::{ALL_NODES, Inventory, MASK, NodeSet};
 
-/// The words in the name of a variable that is a secret.
-const SECRET_WORDS: [&str; 6] = ["pass", "secret", "token", "key", "credential", "private"];
+/// A journal leaves out the values of variables with one of these in their names, even if they are no secrets.
+/// Stored descriptions depend on this list.
+const SUSPECT_WORDS: [&str; 6] = ["pass", "secret", "token", "key", "credential", "private"];
 
-fn is_secret(name: &str) -> bool {
-    let name = name.to_lowercase();
-    SECRET_WORDS.iter().any(|word| name.contains(word))
-}
-
-/// Draws an inventory as text: its groups with their counts, and the variables by value.
-pub fn describe_inventory(inventory: &Inventory) -> String {
-    describe(inventory, |_| false)
-}
-
-/// The same for a journal, without the values of variables whose names suggest a secret.
-pub(crate) fn describe_without_secrets(inventory: &Inventory) -> String {
-    describe(inventory, is_secret)
-}
-
-/// Whether a journal's description is still true. Earlier versions also stored the further lines of a long secret.
-pub(crate) fn matches_stored(inventory: &Inventory, described: &str, stored: &str) -> bool {
-    let of_nodes = inventory.nodes().flat_map(|node| &node.variables);
-    let mut variables = of_nodes.chain(&inventory.variables);
-    let (mut lines, mut old_lines) = (described.lines(), stored.lines());
-    described == stored
-        || (variables.any(|(name, value)| value.contains('\n') && is_secret(name))
-            && lines.all(|line| line == HIDDEN || old_lines.any(|old| old == line)))
-}
+/// A longer set of nodes is written once, and then referred to.
+const LONGEST_REPEATED: usize = 400;
+/// A value of more nodes than this is that of "the other nodes", if it can be. Listing them takes long.
+const MOST_LISTED: usize = 1000;
+/// Longer values do not widen their column.
+const WIDEST_COLUMN: usize = 200;
 
 const HIDDEN: &str = "  ***";
 
-fn describe(inventory: &Inventory, hides: fn(&str) -> bool) -> String {
+fn is_suspect(name: &str) -> bool {
+    let name = name.to_lowercase();
+    SUSPECT_WORDS.iter().any(|word| name.contains(word))
+}
+
+/// Who reads a description.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reader {
+    Person,
+    Journal,
+    /// The comparison with a journal of an earlier version, which stored some secrets. This text is never written.
+    OldJournal,
+}
+
+/// Draws an inventory as text: its groups with their counts, and the variables by value. Secrets appear as `***`.
+pub fn describe_inventory(inventory: &Inventory) -> String {
+    describe(inventory, Reader::Person)
+}
+
+/// The same for a journal.
+pub(crate) fn describe_without_secrets(inventory: &Inventory) -> String {
+    describe(inventory, Reader::Journal)
+}
+
+/// Whether a journal's description is still true. `described` starts with [`describe_without_secrets`].
+pub(crate) fn matches_stored(inventory: &Inventory, described: &str, stored: &str) -> bool {
+    if described == stored {
+        return true;
+    }
+    let rest = described.strip_prefix(&describe_without_secrets(inventory));
+    let old = describe(inventory, Reader::OldJournal) + rest.unwrap_or_default();
+    // Still earlier versions also stored the further lines of a long secret.
+    let assigned = inventory.layers.layers.iter().flat_map(|layer| &layer.values);
+    let of_nodes = assigned.filter_map(|(name, value)| match value {
+        Assigned::Text(text) => Some((name, text)),
+        _ => None,
+    });
+    let long = of_nodes.chain(&inventory.variables);
+    let long = long.filter(|(name, text)| text.contains('\n') && is_suspect(name));
+    let has_line = |text: &str| {
+        let mut further = text.lines().skip(1).filter(|line| !line.trim().is_empty());
+        further.any(|line| stored.contains(line))
+    };
+    let is_stored = long.into_iter().any(|(_, text)| has_line(text));
+    let (mut lines, mut stored_lines) = (old.lines(), stored.lines());
+    old == stored || (is_stored && lines.all(|line| line == HIDDEN || stored_lines.any(|it| it == line)))
+}
+
+fn describe(inventory: &Inventory, reader: Reader) -> String {
+    let hides = |name: &str| reader != Reader::Person && is_suspect(name);
+    let shown = |name: &str, text| match reader {
+        Reader::OldJournal => Cow::Borrowed(text),
+        _ => inventory.secrets().shown(name, text),
+    };
     let mut lines = vec![format!("cluster {}", inventory.name)];
     if let Some(system) = &inventory.system {
         lines.push(format!("system {system}"));
     }
     if !inventory.variables.is_empty() {
         lines.push("constants".to_owned());
-        let constants = inventory.variables.iter();
-        lines.extend(
-            constants.map(|(name, value)| format!("  {name} = {}", if hides(name) { "***" } else { value })),
-        );
+    }
+    for (name, text) in &inventory.variables {
+        let text = if hides(name) {
+            MASK.into()
+        } else {
+            shown(name, text)
+        };
+        lines.push(format!("  {name} = {text}"));
     }
     lines.push("groups".to_owned());
     let width = inventory.group_names().map(str::len).max().unwrap_or(0);
@@ -52,27 +94,128 @@ fn describe(inventory: &Inventory, hides: fn(&str) -> bool) -> String {
         let line = format!("  {name:width$}  {:>3}  {nodes}", nodes.len());
         lines.push(line.trim_end().to_owned());
     }
+    let mut holders = Holders::of(inventory, reader != Reader::OldJournal);
     for name in inventory.variable_names() {
         lines.push(format!("{name} of a node"));
-        let mut values: BTreeMap<&str, Vec<NodeName>> = BTreeMap::new();
-        for node in inventory.nodes() {
-            if let Some(value) = node.variables.get(name) {
-                values.entry(value).or_default().push(node.name.clone());
-            }
-        }
-        let width = values.keys().map(|value| value.len()).max().unwrap_or(0);
-        // Formatting panics on a greater width.
-        let width = width.min(u16::MAX.into());
-        for (value, nodes) in values {
-            let nodes: NodeSet = nodes.into_iter().collect();
-            lines.push(match value.split_once(" = ") {
+        let values = holders.values(name).into_iter();
+        let mut values: Vec<_> = values.map(|(text, share)| (shown(name, text), share)).collect();
+        // The order must not tell anything about the secrets, nor change with them.
+        values.sort();
+        let widths = values.iter().map(|(text, _)| text.len());
+        let widths = widths.filter(|width| reader == Reader::OldJournal || *width <= WIDEST_COLUMN);
+        let width = widths.max().unwrap_or(0);
+        let counts: Vec<usize> = values.iter().map(|(_, share)| holders.count(share)).collect();
+        let total = inventory.nodes.len();
+        let has_rest =
+            reader != Reader::OldJournal && counts.len() > 1 && counts.iter().sum::<usize>() == total;
+        for (row, (text, share)) in values.into_iter().enumerate() {
+            lines.push(match text.split_once(" = ") {
                 _ if hides(name) => HIDDEN.to_owned(),
-                Some((key, _)) if hides(key) => format!("  {key} = ***"),
-                _ => format!("  {value:width$}  {:>3}  {nodes}", nodes.len()),
+                Some((key, _)) if hides(key) => format!("  {key} = {MASK}"),
+                _ => {
+                    let padding = " ".repeat(width.saturating_sub(text.chars().count()));
+                    match has_rest && counts[row] > MOST_LISTED.max(total / 2) {
+                        true => format!("  {text}{padding}  {}  the other nodes", counts[row]),
+                        false => format!("  {text}{padding}  {}", holders.write(share, name, row)),
+                    }
+                }
             });
         }
     }
-    lines.join("\n") + "\n" + &inventory.installation.describe()
+    let installation = inventory.installation.describe();
+    let installation = match reader {
+        Reader::OldJournal => installation,
+        _ => inventory.secrets().masked(installation),
+    };
+    lines.join("\n") + "\n" + &installation
+}
+
+/// The nodes that have one value: a number in [`Holders::splits`], and the layers that give this value.
+type Share = (usize, Vec<usize>);
+
+/// Finds which nodes have which value. Variables that the same layers set share that work.
+struct Holders<'i> {
+    inventory: &'i Inventory,
+    /// The layers that set each name.
+    setters: HashMap<&'i str, Vec<usize>>,
+    /// The places of the nodes that each layer applies to.
+    covered: Vec<Vec<u32>>,
+    known_splits: HashMap<Vec<usize>, usize>,
+    /// For a list of setters, the nodes on which each of them wins.
+    splits: Vec<BTreeMap<usize, Vec<u32>>>,
+    written: HashMap<Share, String>,
+    shortens: bool,
+}
+
+impl<'i> Holders<'i> {
+    fn of(inventory: &'i Inventory, shortens: bool) -> Holders<'i> {
+        let layers = &inventory.layers;
+        let mut setters: HashMap<&str, Vec<usize>> = HashMap::new();
+        for (number, layer) in layers.layers.iter().enumerate() {
+            for name in layer.values.keys() {
+                setters.entry(name).or_default().push(number);
+            }
+        }
+        let mut covered = vec![Vec::new(); layers.layers.len()];
+        for (place, node) in (0..).zip(inventory.nodes()) {
+            for layer in layers.stack(&node.name) {
+                covered[*layer].push(place);
+            }
+        }
+        Holders {
+            inventory,
+            setters,
+            covered,
+            known_splits: HashMap::new(),
+            splits: Vec::new(),
+            written: HashMap::new(),
+            shortens,
+        }
+    }
+
+    fn values(&mut self, name: &str) -> BTreeMap<&'i str, Share> {
+        let (layers, nodes) = (&self.inventory.layers, &self.inventory.nodes);
+        let setters = self.setters.remove(name).unwrap_or_default();
+        let split = *self.known_splits.entry(setters).or_insert_with_key(|setters| {
+            let won_by = |layer: &usize| {
+                let stack = |place: &u32| layers.stack(&nodes[*place as usize].name);
+                let won = self.covered[*layer].iter().copied();
+                let won = won.filter(|place| layers.winner(stack(place), name) == Some(*layer));
+                Some((*layer, won.collect::<Vec<u32>>())).filter(|(_, won)| !won.is_empty())
+            };
+            self.splits.push(setters.iter().filter_map(won_by).collect());
+            self.splits.len() - 1
+        });
+        let mut values: BTreeMap<&str, Share> = BTreeMap::new();
+        for layer in self.splits[split].keys() {
+            if let Some(Assigned::Text(text)) = layers.layers[*layer].values.get(name) {
+                values.entry(text).or_insert((split, Vec::new())).1.push(*layer);
+            }
+        }
+        values
+    }
+
+    fn count(&self, (split, layers): &Share) -> usize {
+        layers.iter().map(|layer| self.splits[*split][layer].len()).sum()
+    }
+
+    /// The count and the names of the nodes in one row of a variable.
+    fn write(&mut self, share: Share, name: &str, row: usize) -> String {
+        if let Some(written) = self.written.get(&share) {
+            return written.clone();
+        }
+        let places = share.1.iter().flat_map(|layer| &self.splits[share.0][layer]);
+        let nodes: NodeSet = places
+            .map(|at| self.inventory.nodes[*at as usize].name.clone())
+            .collect();
+        let written = format!("{:>3}  {nodes}", nodes.len());
+        let again = match self.shortens && written.len() > LONGEST_REPEATED {
+            true => format!("{:>3}  as in row {} of {name}", nodes.len(), row + 1),
+            false => written.clone(),
+        };
+        self.written.insert(share, again);
+        written
+    }
 }
 
 /// Writes an inventory as JSON for other programs: `{"groups": {GROUP: [NODE]}, "hosts": {NODE: {"address",

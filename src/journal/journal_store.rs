@@ -47,6 +47,22 @@ impl RunJournal {
         entries.extend(self.unsaved.iter().flatten().cloned());
         Ok(entries)
     }
+
+    /// The same with the inventory's secrets in their places.
+    fn unmasked_entries(&self) -> Result<Vec<Entry>, JournalError> {
+        let (journal, Some(secrets)) = (self.whole(), &self.secrets) else {
+            return self.entries();
+        };
+        let bodies = journal.bodies(self.name());
+        let mut entries = Vec::new();
+        for (body, _) in bodies.map_err(|error| journal.damaged(&super::store::describe(&error)))? {
+            let mut entry = journal.read_json(&body)?;
+            super::masking::unmask_entry(&mut entry, secrets);
+            entries.push(serde_json::from_value(entry).map_err(|error| journal.damaged(&error.to_string()))?);
+        }
+        entries.extend(self.unsaved.iter().flatten().cloned());
+        Ok(entries)
+    }
 }
 
 impl JournalStore for RunJournal {
@@ -67,7 +83,7 @@ impl JournalStore for RunJournal {
     }
 
     fn past(&self) -> Result<Rc<RunHistory>, JournalError> {
-        let mut past = RunHistory::read(&self.entries()?);
+        let mut past = RunHistory::read(&self.unmasked_entries()?);
         past.is_stored = true;
         past.step_names.clone_from(&self.step_names);
         Ok(past.into())

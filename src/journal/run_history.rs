@@ -9,7 +9,7 @@ use super::later::Later;
 use super::row::BLOCK_ENDED;
 use super::row::{Command, Fate, RETRY, Row, SKIP, WHAT_NOW, What, may_run};
 use super::{CaughtBy, DebtKind, Entry, EventKind, Record, StepPlace, StepResult, WrittenSpan};
-use crate::inventory::NodeName;
+use crate::inventory::{MASK, NodeName};
 use crate::plan::StepNames;
 use crate::transport::StepPath;
 
@@ -91,6 +91,11 @@ impl RunHistory {
                 .parts()
                 .take_while(|it| !it.starts_with("hooks of ") && !StepNames::is_added_name(it))
         })
+    }
+
+    /// Whether anything is known of a step or a turn.
+    pub(crate) fn has_reached(&self, path: &StepPath) -> bool {
+        self.rows.iter().any(|row| row.path.is_in(path))
     }
 
     /// Whether a step has sent this command.
@@ -408,11 +413,16 @@ impl RunHistory {
 
     fn take_settled(&mut self, settled: &Settled) {
         let path = StepPath::read(&settled.path);
+        // An earlier version may have written the command with a secret that is masked here.
+        let start = settled.command.split_once(MASK).map(|(start, _)| start);
+        let is_same = |sent: &str| {
+            sent == settled.command || (!sent.contains(MASK) && start.is_some_and(|it| sent.starts_with(it)))
+        };
         let is_it = |row: &Arc<Row>| {
             row.path == path
                 && matches!(&row.what, What::Command(command) if command.is_open()
                     && command.node == settled.node
-                    && command.command == settled.command)
+                    && is_same(&command.command))
         };
         if !settled.is_done {
             self.rows.retain(|row| !is_it(row));

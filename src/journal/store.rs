@@ -1,18 +1,19 @@
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
-use nix::sys::statfs::{
-    AFS_SUPER_MAGIC, CODA_SUPER_MAGIC, FsType, NCP_SUPER_MAGIC, NFS_SUPER_MAGIC, SMB_SUPER_MAGIC, statfs,
-};
 use rusqlite::{Connection, OptionalExtension, Transaction, TransactionBehavior, params};
 use sha2::{Digest, Sha256};
 
 use super::error::describe_io;
 use super::hash::{Hash, link, read_hash, write_hash};
 use super::kept_file::{KeptFile, find_files};
+use super::masking::mask_entry;
+use super::remote_folder::is_remote;
 use super::{Entry, JournalError, Opening};
+use crate::inventory::InventorySecrets;
 
 /// The file of the journal in its folder.
 pub(super) const FILE: &str = "journal.db";
@@ -26,9 +27,6 @@ const LONG: usize = 400;
 const TEXT_KEY: &str = "$text";
 /// Up to this size, in bytes, the whole file is looked through before it is written to.
 const LOOKED_THROUGH: u64 = 32 << 20;
-/// How the kernel numbers the file systems of Windows shares, see `fs/smb/client/cifsfs.h` and `linux/magic.h`.
-const CIFS: FsType = FsType(0xFF53_4D42);
-const SMB2: FsType = FsType(0xFE53_4D42);
 
 /// Its tables.
 pub(super) const TABLES: [&str; 3] = [
@@ -212,10 +210,14 @@ impl Journal {
     }
 
     pub(super) fn read_entry(&self, body: &str) -> Result<Entry, JournalError> {
+        serde_json::from_value(self.read_json(body)?).map_err(|error| self.damaged(&error.to_string()))
+    }
+
+    pub(super) fn read_json(&self, body: &str) -> Result<serde_json::Value, JournalError> {
         let mut value: serde_json::Value =
             serde_json::from_str(body).map_err(|error| self.damaged(&error.to_string()))?;
         self.fill_in(&mut value)?;
-        serde_json::from_value(value).map_err(|error| self.damaged(&error.to_string()))
+        Ok(value)
     }
 
     /// Puts long texts in the places that name them.
@@ -297,7 +299,7 @@ impl Journal {
                 )
                 .optional()?;
             opening.after = before.map(|hash| write_hash(&hash));
-            let first = Pending::of(&Entry::Opened(Box::new(opening)), &[], &[0; 32]);
+            let first = Pending::of(&Entry::Opened(Box::new(opening)), &[], None, &[0; 32]);
             transaction.execute("INSERT INTO run (name) VALUES (?1)", [&name])?;
             let run = transaction.last_insert_rowid();
             first.add(&transaction, run, 0)?;
@@ -343,6 +345,8 @@ pub struct RunJournal {
     pub(crate) step_names: crate::plan::StepNames,
     /// The entries of a dry run, which never reach the file.
     pub(crate) unsaved: Option<Vec<Entry>>,
+    /// They are masked in what is written, and put back for a replay.
+    pub(crate) secrets: Option<Arc<InventorySecrets>>,
 }
 
 /// An entry that is not written yet.
@@ -354,8 +358,11 @@ struct Pending {
 
 impl Pending {
     /// An entry that names these files, and follows one with this hash.
-    fn of(entry: &Entry, files: &[KeptFile], before: &Hash) -> Pending {
+    fn of(entry: &Entry, files: &[KeptFile], secrets: Option<&InventorySecrets>, before: &Hash) -> Pending {
         let mut value = serde_json::to_value(entry).expect("an entry has no map with odd keys");
+        if let (Some(secrets), Entry::Sent(_) | Entry::Replied(_) | Entry::Settled(_)) = (secrets, entry) {
+            mask_entry(&mut value, secrets);
+        }
         if !files.is_empty() {
             value["files"] = serde_json::json!(files);
         }
@@ -391,6 +398,7 @@ impl RunJournal {
             is_synced: false,
             step_names: Default::default(),
             unsaved: None,
+            secrets: None,
         }
     }
 
@@ -415,7 +423,7 @@ impl RunJournal {
             return unsaved.push(entry.clone());
         }
         let files = find_files(&self.journal.folder, &self.name, entry);
-        let pending = Pending::of(entry, &files, &self.last);
+        let pending = Pending::of(entry, &files, self.secrets.as_deref(), &self.last);
         self.last = pending.hash;
         self.pending.push(pending);
     }
@@ -483,25 +491,6 @@ fn take_out(value: &mut serde_json::Value, texts: &mut Vec<(Hash, String)>) {
     }
 }
 
-/// Whether a folder lies on another machine, as far as the system says.
-fn is_remote(folder: &Path) -> bool {
-    statfs(folder).is_ok_and(|about| is_of_network(about.filesystem_type()))
-}
-
-/// Whether a file system is on another machine: there SQLite's write-ahead log is not safe.
-fn is_of_network(kind: FsType) -> bool {
-    [
-        AFS_SUPER_MAGIC,
-        CODA_SUPER_MAGIC,
-        NCP_SUPER_MAGIC,
-        NFS_SUPER_MAGIC,
-        SMB_SUPER_MAGIC,
-        CIFS,
-        SMB2,
-    ]
-    .contains(&kind)
-}
-
 /// Makes the folder and an empty file, which nobody else can read; a folder that is there already
 /// and may be written by its group is shared by it, and so is the file.
 pub(super) fn prepare_folder(folder: &Path) -> std::io::Result<()> {
@@ -564,26 +553,4 @@ pub(super) fn describe_check(said: &str) -> String {
         "parts of the database do not fit together ({})",
         first.unwrap_or(said).trim()
     )
-}
-
-#[cfg(test)]
-mod tests {
-    use nix::sys::statfs::{EXT4_SUPER_MAGIC, TMPFS_MAGIC};
-
-    use super::*;
-
-    #[test]
-    fn folders_on_other_machines_are_known() {
-        let cases = [
-            (NFS_SUPER_MAGIC, true),
-            (CIFS, true),
-            (SMB2, true),
-            (EXT4_SUPER_MAGIC, false),
-            (TMPFS_MAGIC, false),
-        ];
-        for (kind, expected) in cases {
-            assert_eq!(is_of_network(kind), expected, "{kind:?}");
-        }
-        assert!(!is_remote(Path::new("/nowhere")));
-    }
 }

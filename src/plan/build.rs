@@ -158,7 +158,7 @@ fn bind_parameter(
     let wrong = |why: String| PlanError::WrongParameter {
         name: parameter.name.clone(),
         kind: parameter.kind.to_string(),
-        why,
+        why: inventory.secrets().masked(why),
         at: parameter.span,
     };
     let find = |name: &str| inventory.find(name);

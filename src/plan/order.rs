@@ -66,10 +66,10 @@ pub fn batches(nodes: &NodeSet, sizes: &[usize]) -> Vec<Vec<NodeName>> {
 
 /// The groups in which a budget may lose members together, for messages: failure domains.
 pub fn domain_of(inventory: &Inventory, node: &NodeName, variable: &str) -> String {
-    let known = inventory
-        .node(node.as_str())
-        .and_then(|known| known.variables.get(variable));
-    known.cloned().unwrap_or_else(|| node.to_string())
+    inventory
+        .variable(node, variable)
+        .unwrap_or(node.as_str())
+        .to_owned()
 }
 
 #[cfg(test)]

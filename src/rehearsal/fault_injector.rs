@@ -317,7 +317,7 @@ impl<'s> FaultInjector<'s> {
             crossing,
             path: path.clone(),
             node: node.cloned(),
-            words: words.to_owned(),
+            words: self.cluster.masked(words.to_owned()),
             starts: (crossing == Crossing::Act)
                 .then(|| self.started_service(words))
                 .flatten(),
@@ -533,7 +533,8 @@ impl<'s> FaultInjector<'s> {
             path: request.path.clone(),
             node: request.node.clone(),
             service: self.cluster.find_managed(&command),
-            command,
+            // Questions and findings have it in this form.
+            command: self.cluster.masked(command),
         }
     }
 

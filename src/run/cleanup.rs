@@ -217,7 +217,7 @@ impl Executor<'_> {
         let question = Question {
             kind: QuestionKind::Confirm,
             name: format!("undo-{}", cleanup.place.step.0),
-            text: messages::undo_or_not(&failure, &describe_undo(&cleanup.steps)),
+            text: self.masked(messages::undo_or_not(&failure, &describe_undo(&cleanup.steps))),
             node: cleanup.place.node.clone(),
             rehearsed_as: None,
             path: cleanup.context.path.child("undo"),

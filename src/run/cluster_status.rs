@@ -17,7 +17,7 @@ use crate::plan::{Plan, ServiceTarget};
 use crate::simulator::Sight;
 use crate::syntax::{Arguments, Expression, GuardCall, Statement, Test};
 use crate::transport::Io;
-use crate::value::{CommandLine, Value};
+use crate::value::{CommandLine, Value, masked_facts};
 
 /// The fact of a module that says in a few words what else matters.
 const WORDS: &str = "glance";
@@ -91,7 +91,17 @@ pub async fn status(
         .measured(&context, |evaluator, _| look(&executor, evaluator, watched))
         .await;
     // What fails is part of what is seen; nothing else ends a look.
-    found.unwrap_or_default()
+    let (mut status, secrets) = (found.unwrap_or_default(), plan.inventory.secrets());
+    let of_guards = status.guards.iter_mut().map(|(_, verdict)| &mut verdict.reason);
+    let of_roles = status
+        .roles
+        .iter_mut()
+        .flat_map(|role| role.blind.iter_mut().chain(&mut role.exhausted));
+    for text in of_guards.chain(of_roles).chain(&mut status.words) {
+        secrets.mask(text);
+    }
+    status.facts = masked_facts(status.facts, secrets);
+    status
 }
 
 /// Looks at a cluster for how a simulated one is to begin: what these facts come to, who is down, and

@@ -33,7 +33,7 @@ impl Executor<'_> {
             None => None,
         };
         let asked = Failure {
-            message: failure.message.clone(),
+            message: self.masked(failure.message.clone()),
             node: context.node().cloned(),
             is_unknown: failure.kind == RunFailureKind::Unknown,
         };

@@ -68,7 +68,7 @@ pub(super) async fn run_executor(executor: Executor<'_>, session: &SessionState)
     if let Some(replay) = executor.replay.filter(|it| !it.is_live()) {
         replay.go_live(&StepPath::default()).await;
     }
-    let failure = match ended {
+    let mut failure = match ended {
         Ok(_) | Err(Interrupt::Skipped(_) | Interrupt::GivenUp(_)) => None,
         Err(Interrupt::RunFailure(failure)) => Some(*failure),
     };
@@ -77,6 +77,9 @@ pub(super) async fn run_executor(executor: Executor<'_>, session: &SessionState)
         failure: failure.clone(),
         exit_code,
     });
+    if let Some(failure) = &mut failure {
+        failure.mask(plan.inventory.secrets());
+    }
     Ending { exit_code, failure }
 }
 
@@ -181,7 +184,8 @@ impl Executor<'_> {
         Ok(value)
     }
 
-    pub(super) fn record(&self, what: EventKind) {
+    pub(super) fn record(&self, mut what: EventKind) {
+        what.mask(self.plan.inventory.secrets());
         let at = self.io.clock.now().saturating_sub(self.began);
         let event = Event { at, what };
         if let Some(cursor) = &self.cursor {
@@ -545,7 +549,7 @@ impl Executor<'_> {
                 place: context.place(),
                 what: turn.clone(),
             });
-            let inner = context.further(&parts.name(turn));
+            let inner = context.further(&parts.name(self.turn_name(context, turn)));
             last = self.scoped(inner.with(name, item), body).await?;
         }
         Ok(last)

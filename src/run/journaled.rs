@@ -97,8 +97,16 @@ pub async fn run_journaled(
         match ended.await {
             ReplayOutcome::Ended(ending) => return Ok(RunOutcome::Ended(ending)),
             ReplayOutcome::Settled(unknown) if unknown.is_empty() => {}
-            ReplayOutcome::Settled(unknown) => return Ok(RunOutcome::StillUnknown(unknown)),
-            ReplayOutcome::Diverged(acts) => return Ok(RunOutcome::Diverged(acts)),
+            ReplayOutcome::Settled(mut unknown) => {
+                for text in unknown.iter_mut().flat_map(|it| [&mut it.request, &mut it.why]) {
+                    plan.inventory.secrets().mask(text);
+                }
+                return Ok(RunOutcome::StillUnknown(unknown));
+            }
+            ReplayOutcome::Diverged(acts) => {
+                let acts = acts.into_iter().map(|it| plan.inventory.secrets().masked(it));
+                return Ok(RunOutcome::Diverged(acts.collect()));
+            }
         }
     }
 }

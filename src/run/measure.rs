@@ -8,11 +8,11 @@ use super::evaluation_cache::EvaluationCache;
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
 use crate::evaluate::{Ask, Context, EvaluateError, Frame, Groups, Mask, Measured, Reply, Stop};
-use crate::journal::{RunFailure, RunFailureKind};
+use crate::journal::{RunFailure, RunFailureKind, RunHistory};
 use crate::messages;
 use crate::plan::SHORTEST_SECRET;
 use crate::transport::{Purpose, Request, TransportError};
-use crate::value::{Secret, Type, Value};
+use crate::value::{Secret, Type, Value, masked_facts};
 
 /// Why a value is unknown of which only the beginning was kept: half a table is not the cluster's state.
 pub(super) const CUT: &str = "it printed more than a megabyte, which is the most that a value can hold";
@@ -113,7 +113,7 @@ impl Executor<'_> {
     /// Remembers what was measured last, in case something is refused for it.
     fn remember(&self, measured: &Measured) {
         if self.options.keeps_evidence {
-            let facts = measured.facts();
+            let facts = masked_facts(measured.facts(), self.plan.inventory.secrets());
             if !facts.is_empty() {
                 self.state.borrow_mut().measured = facts;
             }
@@ -231,6 +231,21 @@ impl Executor<'_> {
                 Reply::Silent(why)
             }
             Err(TransportError::HeldBack) => Reply::Silent("held back".to_owned()),
+        }
+    }
+
+    /// A text for a person, without the inventory's secrets.
+    pub(super) fn masked(&self, text: String) -> String {
+        self.plan.inventory.secrets().masked(text)
+    }
+
+    /// The name of a turn of a loop in paths: masked, unless the journal of an earlier version has it unmasked.
+    pub(super) fn turn_name(&self, context: &ExecutionContext, turn: String) -> String {
+        let masked = self.masked(turn.clone());
+        let is_known = |past: &Rc<RunHistory>| past.has_reached(&context.path.child(&turn));
+        match masked != turn && self.past.as_ref().is_some_and(is_known) {
+            true => turn,
+            false => masked,
         }
     }
 

@@ -14,6 +14,10 @@ impl Executor<'_> {
         question: Question,
     ) -> Result<(), Interrupt> {
         let place = context.place();
+        let question = Question {
+            text: self.masked(question.text),
+            ..question
+        };
         if self.is_dry_run() {
             let what = format!("{}: {}", question.name, question.text);
             if question.kind == QuestionKind::Manual {

@@ -187,7 +187,7 @@ impl Executor<'_> {
             let question = Question {
                 kind: QuestionKind::Unsettled,
                 name: format!("done-{}", context.step.0 + 1),
-                text: describe_unsettled(act, why, left),
+                text: self.masked(describe_unsettled(act, why, left)),
                 node: context.node().cloned(),
                 rehearsed_as: None,
                 path: context.path.clone(),

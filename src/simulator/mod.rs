@@ -369,12 +369,22 @@ impl SimulatedCluster {
 
     /// What was done on it that it does not know.
     pub fn passed_over(&self) -> PassedOver {
-        self.world.borrow().passed_over.clone()
+        self.without_secrets(self.world.borrow().passed_over.clone())
     }
 
     /// The same, which counts as told from then on.
     pub fn take_passed_over(&self) -> PassedOver {
-        std::mem::take(&mut self.world.borrow_mut().passed_over)
+        self.without_secrets(std::mem::take(&mut self.world.borrow_mut().passed_over))
+    }
+
+    fn without_secrets(&self, mut passed_over: PassedOver) -> PassedOver {
+        for commands in [&mut passed_over.looks, &mut passed_over.not_judged] {
+            *commands = std::mem::take(commands)
+                .into_iter()
+                .map(|it| self.masked(it))
+                .collect();
+        }
+        passed_over
     }
 
     /// Remembers what another one did not know either.

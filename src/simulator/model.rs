@@ -71,6 +71,14 @@ impl SimulatedCluster {
         }));
     }
 
+    /// A command for a report, without the inventory's secrets.
+    pub(crate) fn masked(&self, command: String) -> String {
+        match &*self.models.borrow() {
+            Some(models) => models.inventory.secrets().masked(command),
+            None => command,
+        }
+    }
+
     /// The service that a command manages, by the name by which the simulation knows it, and what it does
     /// with it.
     pub fn find_managed(&self, command: &str) -> Option<(String, String)> {

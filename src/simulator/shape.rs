@@ -321,11 +321,10 @@ impl Shape {
         let is_everywhere = has_storage && inventory.group("cs_nodes").is_none();
         let shape_of = |node: &Node| NodeShape {
             clients: has_storage,
-            rack: node
-                .variables
-                .get("rack")
-                .cloned()
-                .unwrap_or_else(|| "rack1".to_owned()),
+            rack: inventory
+                .variable(&node.name, "rack")
+                .unwrap_or("rack1")
+                .to_owned(),
             mds: is_in("mds_nodes", node),
             disks: if is_everywhere || is_in("cs_nodes", node) {
                 2

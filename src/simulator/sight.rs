@@ -64,9 +64,12 @@ impl Shape {
         let mut shape = Shape::of_inventory(inventory)?;
         for (node, known) in inventory.nodes().map(|node| (node.name.to_string(), node)) {
             if let Some(seen) = shape.nodes.get_mut(&node) {
-                seen.variables.clone_from(&known.variables);
+                seen.variables = inventory.shown_variables(&known.name);
                 seen.variables.remove("rack");
             }
+        }
+        for (name, text) in &mut shape.variables {
+            *text = inventory.secrets().shown(name, text).into_owned();
         }
         shape.see_metadata_servers(sight);
         shape.see_chunk_servers(sight);

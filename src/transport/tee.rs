@@ -2,12 +2,12 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use aho_corasick::{AhoCorasick, AhoCorasickKind, MatchKind};
 
-use crate::inventory::NodeName;
+use crate::inventory::{InventorySecrets, NodeName};
 use crate::value::{Secret, write_size};
 
 /// How much of a stream is written to disk, in bytes.
@@ -28,38 +28,62 @@ pub type Listener = Arc<dyn Fn(Option<&NodeName>, &str) + Send + Sync>;
 pub struct Tee {
     folder: Option<PathBuf>,
     listener: Option<Listener>,
+    own_secrets: Vec<Secret>,
+    /// Built when it is first needed, or when the inventory's secrets are added.
+    search: OnceLock<Search>,
+    file_count: AtomicUsize,
+}
+
+struct Search {
     secrets: Option<AhoCorasick>,
     /// The same and each of their lines, for whoever hears of one line at a time.
     lines: Option<AhoCorasick>,
     /// Length of the longest secret, in bytes.
     longest: usize,
-    file_count: AtomicUsize,
+}
+
+impl Search {
+    fn of(secrets: &[&str]) -> Search {
+        let lines = secrets.iter().flat_map(|secret| secret.lines());
+        let lines = lines.filter(|line| line.trim().len() >= SHORTEST_LINE);
+        let lines: Vec<&str> = secrets.iter().copied().chain(lines).collect();
+        Search {
+            lines: (!lines.is_empty()).then(|| build_search(&lines)),
+            secrets: (!secrets.is_empty()).then(|| build_search(secrets)),
+            longest: secrets.iter().map(|secret| secret.len()).max().unwrap_or(0),
+        }
+    }
 }
 
 impl Tee {
     /// Writes files into `folder`, which is there, and tells `listener`; either may be none.
-    ///
-    /// # Panics
-    ///
-    /// With more secrets than a search can be built for, which no script has.
     pub fn new<'a>(
         folder: Option<PathBuf>,
         listener: Option<Listener>,
         secrets: impl Iterator<Item = &'a Secret>,
     ) -> Tee {
-        let secrets: Vec<&str> = secrets.map(Secret::reveal).collect();
-        let longest = secrets.iter().map(|secret| secret.len()).max().unwrap_or(0);
-        let lines = secrets.iter().flat_map(|secret| secret.lines());
-        let lines = lines.filter(|line| line.trim().len() >= SHORTEST_LINE);
-        let lines: Vec<&str> = secrets.iter().copied().chain(lines).collect();
         Tee {
             folder,
             listener,
-            lines: (!lines.is_empty()).then(|| build_search(&lines)),
-            secrets: (!secrets.is_empty()).then(|| build_search(&secrets)),
-            longest,
+            own_secrets: secrets.cloned().collect(),
+            search: OnceLock::new(),
             file_count: AtomicUsize::new(0),
         }
+    }
+
+    /// Blots out the inventory's secrets too. A transport calls this before its first command.
+    pub(super) fn add_secrets(&self, secrets: &InventorySecrets) {
+        self.search_with(secrets.patterns());
+    }
+
+    fn search(&self) -> &Search {
+        self.search_with(std::iter::empty())
+    }
+
+    fn search_with<'a>(&'a self, more: impl Iterator<Item = &'a str>) -> &'a Search {
+        let all = self.own_secrets.iter().map(Secret::reveal).chain(more);
+        self.search
+            .get_or_init(|| Search::of(&all.collect::<Vec<&str>>()))
     }
 
     /// Whether anybody listens.
@@ -107,7 +131,7 @@ impl Tee {
     }
 
     fn blot(&self, text: &str) -> String {
-        match &self.lines {
+        match &self.search().lines {
             Some(secrets) => secrets.replace_all(text, &vec![BLOT; secrets.patterns_len()]),
             None => text.to_owned(),
         }
@@ -164,8 +188,10 @@ impl TeedStream {
     /// Up to where of what was cut off there is no part of a secret: the end may be the beginning
     /// of one, which nobody would recognise.
     pub fn sure_end(&self, kept: &[u8]) -> usize {
-        let sure = kept.len().saturating_sub(self.tee.longest.saturating_sub(1));
-        let secrets = self.tee.secrets.as_ref();
+        let sure = kept
+            .len()
+            .saturating_sub(self.tee.search().longest.saturating_sub(1));
+        let secrets = self.tee.search().secrets.as_ref();
         let across = secrets.and_then(|secrets| {
             let mut found = secrets.find_iter(kept);
             found.find(|found| found.start() < sure && sure < found.end())
@@ -199,7 +225,7 @@ impl TeedStream {
 
     /// How much of a line is looked at, so that no secret in what is heard of it is cut.
     fn line_room(&self) -> usize {
-        LINE_LIMIT + self.tee.longest
+        LINE_LIMIT + self.tee.search().longest
     }
 
     /// Takes what there is no room for; `kept` is what came before the first of it.
@@ -250,12 +276,12 @@ impl TeedStream {
 
 impl Overflow {
     fn take(&mut self, tee: &Tee, bytes: &[u8]) -> io::Result<()> {
-        let Some(secrets) = &tee.secrets else {
+        let Some(secrets) = &tee.search().secrets else {
             return self.write(bytes);
         };
         self.held.extend_from_slice(bytes);
         // What begins behind this may be a secret whose end has not come.
-        let mut sure = (self.held.len() + 1).saturating_sub(tee.longest);
+        let mut sure = (self.held.len() + 1).saturating_sub(tee.search().longest);
         let held = std::mem::take(&mut self.held);
         let mut from = 0;
         for found in secrets.find_iter(&held) {
@@ -274,7 +300,7 @@ impl Overflow {
 
     fn finish(&mut self, tee: &Tee) -> io::Result<()> {
         let held = std::mem::take(&mut self.held);
-        match &tee.secrets {
+        match &tee.search().secrets {
             Some(secrets) => {
                 let clean = secrets.replace_all_bytes(&held, &vec![BLOT; secrets.patterns_len()]);
                 self.write(&clean)

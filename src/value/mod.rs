@@ -15,7 +15,7 @@ pub use order::compare_values;
 pub(crate) use quote::{CommandKind, Privilege, Transfer};
 pub use quote::{CommandLine, as_root_anywhere, as_root_text, quote, with_environment};
 pub use secret::Secret;
-pub(crate) use secret::receive_secret;
+pub(crate) use secret::{masked_facts, receive_secret};
 pub use table::{Row, Table};
 pub use truth::Truth;
 pub use types::{Column, Type};

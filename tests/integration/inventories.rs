@@ -375,3 +375,47 @@ fn lists_of_hosts_are_read_as_their_tools_read_them() {
         assert_eq!(hosts.collect::<Vec<_>>().join(","), expected, "{what}");
     }
 }
+
+/// Group variables are stored once, not for each host. A copy for each would take over a gigabyte here.
+#[test]
+fn many_hosts_share_their_group_variables() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let variables: String = (0..800)
+        .map(|it| format!("setting_{it}=value number {it}\n"))
+        .collect();
+    let hosts = format!("[web]\nn[1:10000] ansible_connection=local\n[web:vars]\n{variables}");
+    std::fs::write(folder.path().join("hosts.ini"), hosts).expect("it is new");
+    let runbook = "on n7 < require (succeeds \"true\") ; run \"echo ${node.setting_799}\" >\n";
+    std::fs::write(folder.path().join("a.runbook"), runbook).expect("it is new");
+    for words in [
+        "check a.runbook",
+        "plan a.runbook",
+        "expand a.runbook",
+        "run a.runbook",
+        "on n7",
+    ] {
+        let mut command = crate::support::program();
+        command.args(words.split(' ')).args(["-i", "hosts.ini"]);
+        command.args(words.starts_with("on").then_some("true"));
+        command
+            .current_dir(folder.path())
+            .env("QUORATE_JOURNAL", folder.path().join("journal"));
+        let kibibytes = crate::support::watch_memory(command);
+        assert!((1..200_000).contains(&kibibytes), "{words}: {kibibytes} KiB");
+    }
+}
+
+#[test]
+fn programs_find_the_merged_variables_on_the_nodes() {
+    let text = "all:\n  vars: {rack: r0, zone: z, late: '{{ x }}'}\n  hosts:\n    a:\n    b: {rack: r1, zone: null, late: 1}\n";
+    let inventory = read_inventory("hosts.yml", text).expect("it is one");
+    let fields = inventory
+        .nodes()
+        .map(|node| format!("{:?} {:?}", node.variables, node.withheld.keys()));
+    let expected = [
+        r#"{"rack": "r0", "zone": "z"} ["late"]"#,
+        r#"{"late": "1", "rack": "r1"} []"#,
+    ];
+    assert_eq!(fields.collect::<Vec<_>>(), expected);
+    assert_eq!(inventory.variable(&"b".into(), "zone"), None);
+}

@@ -33,6 +33,7 @@ mod pty;
 mod reader;
 mod released_paths;
 mod resume;
+mod secrets;
 mod shell_values;
 mod show;
 mod sources;

@@ -80,3 +80,37 @@ pub fn assert_golden(file: &Path, found: &str) {
         panic!("{difference}");
     }
 }
+
+/// Runs a command to its end and gives the most memory that it held, in KiB.
+///
+/// # Panics
+///
+/// When it cannot be started or fails.
+pub fn watch_memory(mut command: Command) -> u64 {
+    let mut child = command
+        .stdin(Stdio::null())
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .spawn()
+        .expect("the command was built for this purpose");
+    let mut most = 0;
+    loop {
+        most = most.max(high_water(&child).unwrap_or(0));
+        if let Some(status) = child.try_wait().expect("a child can be waited for") {
+            assert!(status.success(), "{command:?} ended with {status}");
+            return most;
+        }
+        std::thread::sleep(std::time::Duration::from_millis(1));
+    }
+}
+
+/// What the system says of the most memory a process has held: a peak that never falls.
+///
+/// # Source
+///
+/// proc(5), `/proc/pid/status`, `VmHWM`.
+fn high_water(child: &std::process::Child) -> Option<u64> {
+    let status = std::fs::read_to_string(format!("/proc/{}/status", child.id())).ok()?;
+    let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
+    line.trim().strip_suffix("kB")?.trim().parse().ok()
+}

@@ -226,6 +226,7 @@ impl Expander<'_> {
                 at,
             });
         }
+        self.variables.names.insert(name.to_owned());
         let name = awk_string(name);
         Ok(match outer {
             None => format!("in_row(row, {name})"),
@@ -275,6 +276,7 @@ impl Expander<'_> {
             (None, _) => self.constant_of_module(scope, name, variable.name.span)?,
         };
         for field in &variable.fields {
+            self.variables.names.insert(field.node.clone());
             code = format!("field({code}, {})", awk_string(&field.node));
         }
         Ok(code)
@@ -289,6 +291,9 @@ impl Expander<'_> {
             return Ok(self.setting_code(setting));
         }
         let Some(constant) = self.plan.program.constant(&scope.module, name).cloned() else {
+            if let Some(text) = self.plan.inventory.variables.get(name) {
+                return Ok(format!("(\"t\" {})", self.variable_code(name, text, None)));
+            }
             return Err(ExpandError::CannotBeSaid {
                 what: format!("`${name}`"),
                 help: "give it a value first".to_owned(),

@@ -201,7 +201,10 @@ impl Expander<'_> {
         let arguments = match budget {
             Budget::Minority => "\"minority\", 0, \"\"".to_owned(),
             Budget::Nodes(count) => format!("\"nodes\", {count}, \"\""),
-            Budget::Domains(count, variable) => format!("\"domains\", {count}, {}", awk_string(variable)),
+            Budget::Domains(count, variable) => {
+                self.variables.names.insert(variable.clone());
+                format!("\"domains\", {count}, {}", awk_string(variable))
+            }
             Budget::None => "\"none\", 0, \"\"".to_owned(),
         };
         Ok((members, arguments))

@@ -453,6 +453,9 @@ impl Expander<'_> {
         let mut lines = vec!["own_domain=$1".to_owned(), "case $1 in".to_owned()];
         for (domain, nodes) in self.plan.inventory.domains(&all, variable) {
             let names: Vec<String> = nodes.iter().map(ToString::to_string).collect();
+            // Any name that tells the domains apart will do.
+            let is_secret = self.plan.inventory.secrets().is_secret(variable, &domain);
+            let domain = if is_secret { names[0].clone() } else { domain };
             lines.push(format!(
                 "{}) own_domain={} ;;",
                 names.join(" | "),

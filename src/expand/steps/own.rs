@@ -3,7 +3,6 @@ use std::collections::BTreeSet;
 use super::lines::{block, comment, single};
 use crate::expand::expander::Expander;
 use crate::inventory::Login;
-use crate::value::with_environment;
 
 /// Functions of the shell that are written for one runbook: what the library asks about it.
 impl Expander<'_> {
@@ -109,11 +108,13 @@ impl Expander<'_> {
     }
 
     /// What commands find in their environment on a node: it stands before the command.
-    pub fn environment_function(&self) -> Vec<String> {
+    pub fn environment_function(&mut self) -> Vec<String> {
         let mut lines = vec!["case $1 in".to_owned()];
-        let nodes = self.plan.inventory.nodes();
+        let inventory = &self.plan.inventory;
+        // Simulated hosts get no environment.
+        let nodes = inventory.nodes().filter(|_| !inventory.is_simulated);
         for node in nodes.filter(|node| !node.environment.is_empty()) {
-            let before = single(&with_environment("", &node.environment));
+            let before = self.environment_word(node);
             lines.push(format!("{}) command={before}$2 ;;", node.name));
         }
         lines.push("*) return 1 ;;".to_owned());
@@ -126,7 +127,7 @@ impl Expander<'_> {
     }
 
     /// What the client is called with for a node: what the inventory says of its login, and the command.
-    pub fn log_in_function(&self) -> Vec<String> {
+    pub fn log_in_function(&mut self) -> Vec<String> {
         let inventory = &self.plan.inventory;
         let config = self.options.ssh_config.as_ref().or(inventory.ssh.config.as_ref());
         let config = config.into_iter().flat_map(|file| ["-F", file.as_str()]);
@@ -135,7 +136,7 @@ impl Expander<'_> {
         for node in inventory.nodes() {
             let login = &node.login;
             if let Some(why) = &login.refusal {
-                let why = super::word::quoted(why);
+                let why = super::word::quoted(&inventory.secrets().masked(why.clone()));
                 lines.push(format!(
                     "{}) echo {why} >\"$answer.log\" && return 255 ;;",
                     node.name
@@ -150,9 +151,11 @@ impl Expander<'_> {
             for (option, value) in [("-p", &port), ("-l", &login.user), ("-i", &login.identity)] {
                 words.extend(value.iter().flat_map(|value| [option, value.as_str()]));
             }
-            words.extend(login.arguments.iter().map(String::as_str));
-            words.extend(["--", node.address.as_deref().unwrap_or(node.name.as_str())]);
-            let words: Vec<String> = words.into_iter().map(super::word::quoted).collect();
+            let mut words: Vec<String> = words.into_iter().map(super::word::quoted).collect();
+            words.extend(login.arguments.iter().map(|it| self.ssh_argument(&node.name, it)));
+            words.extend(
+                ["--", node.address.as_deref().unwrap_or(node.name.as_str())].map(super::word::quoted),
+            );
             lines.push(format!("{}) client {} \"$2\" ;;", node.name, words.join(" ")));
         }
         let words: Vec<String> = config.into_iter().map(super::word::quoted).collect();

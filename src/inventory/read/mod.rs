@@ -11,6 +11,7 @@ mod native;
 mod source;
 mod tree;
 
+use super::secrets::without_secrets;
 use super::{Inventory, InventoryError};
 use ansible::{Draft, join_path};
 use clustershell::Sources;
@@ -34,7 +35,9 @@ const DEEPEST: usize = 16;
 /// [`InventoryError`] for a format that is not known or not sure, and for whatever is wrong in
 /// the files. Nothing is half read.
 pub fn read_inventory_at(path: &str, surroundings: &dyn Surroundings) -> Result<Inventory, InventoryError> {
-    read_any(path, &aliases::WithAliasLimit::new(surroundings), false)
+    let mut inventory = read_any(path, &aliases::WithAliasLimit::new(surroundings), false).map_err(without_secrets)?;
+    inventory.layers.copy_into(&mut inventory.nodes);
+    Ok(inventory)
 }
 
 /// `is_imported`: the `hosts` of a cluster.toml name this inventory.

@@ -12,11 +12,12 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use crate::diagnostic::nearest;
+use crate::inventory::variables::{Layer, Layers};
 use crate::inventory::{ALL_NODES, Inventory, InventoryError, MEMBER_NAME, Node, NodeName, NodeSet};
 use crate::messages;
 
 /// Keys at the top of the file.
-const TOP_KEYS: [&str; 11] = [
+const TOP_KEYS: [&str; 12] = [
     "name",
     "system",
     "variables",
@@ -28,6 +29,7 @@ const TOP_KEYS: [&str; 11] = [
     "hosts",
     "become",
     "systems",
+    "secrets",
 ];
 
 /// Keys of a node with a meaning of their own; every other one is a variable.
@@ -76,15 +78,20 @@ pub(super) fn read_native(
         Some(value) => import(&file.beside(file.text_of(value, "`hosts`")?))?,
         None => Inventory::default(),
     };
-    let mut nodes = file.read_nodes(top)?;
+    let mut nodes = file.read_nodes(top, &mut imported.layers)?;
+    if let Some(value) = top.get("secrets") {
+        let names = file.texts_of(value, "`secrets`")?.into_iter();
+        imported
+            .secret_marks
+            .0
+            .extend(names.map(|(name, _)| name.to_owned()));
+    }
     for mut node in imported.nodes {
         if let Some(own) = nodes.remove(&node.name) {
             node.address = own.address.or(node.address);
             node.login.is_local |= own.login.is_local;
             node.aliases.extend(own.aliases);
             node.environment.extend(own.environment);
-            node.withheld.retain(|name, _| !own.variables.contains_key(name));
-            node.variables.extend(own.variables);
         }
         nodes.insert(node.name.clone(), node);
     }
@@ -127,6 +134,8 @@ pub(super) fn read_native(
     let mut inventory = built.map_err(|error| file.point_out(error))?;
     inventory.installation = installation;
     inventory.default_source = imported.default_source;
+    imported.layers.index_names();
+    (inventory.layers, inventory.secret_marks) = (imported.layers, imported.secret_marks);
     inventory.lock = lock;
     inventory.notify = notify;
     Ok(inventory)
@@ -179,7 +188,12 @@ impl<'a> File<'a> {
         Ok(command)
     }
 
-    fn read_nodes(&self, top: &DeTable<'a>) -> Result<BTreeMap<NodeName, Node>, InventoryError> {
+    /// Reads the nodes, and puts their variables on top of `layers`.
+    fn read_nodes(
+        &self,
+        top: &DeTable<'a>,
+        layers: &mut Layers,
+    ) -> Result<BTreeMap<NodeName, Node>, InventoryError> {
         let mut nodes: BTreeMap<NodeName, Node> = BTreeMap::new();
         let mut written: HashMap<NodeName, Range<usize>> = HashMap::new();
         let table = self.table(top, "nodes")?;
@@ -188,8 +202,13 @@ impl<'a> File<'a> {
         entries.sort_by_key(|(key, _)| key.span().start);
         for (key, value) in entries {
             let set = self.expand(key.get_ref(), key.span(), &|_| None)?;
-            let template = self.read_node(key.get_ref(), value, &set)?;
+            let mut template = self.read_node(key.get_ref(), value, &set)?;
+            let variables = std::mem::take(&mut template.variables);
+            let layer = layers.add(Layer::of_texts(key.get_ref(), variables));
             for name in &set {
+                if let Some(layer) = layer {
+                    layers.apply(layer, name);
+                }
                 if let Some(first) = written.insert(name.clone(), key.span()) {
                     return Err(InventoryError::DuplicateHost {
                         host: name.to_string(),

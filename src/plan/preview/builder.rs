@@ -37,7 +37,8 @@ pub fn explain_plan(plan: &Plan, known: PreviewContext) -> (Vec<PreviewItem>, Ob
         explained: RefCell::default(),
         obstacles: RefCell::default(),
     };
-    let items = builder.steps(&builder.resolver.runbook(&known.values, known.groups));
+    let mut items = builder.steps(&builder.resolver.runbook(&known.values, known.groups));
+    super::mask_items(&mut items, plan.inventory.secrets());
     (items, builder.obstacles.into_inner())
 }
 

@@ -86,6 +86,43 @@ pub enum PreviewItem {
     },
 }
 
+/// Masks the inventory's secrets. A command that had one is no longer complete, so nobody copies it as it is.
+fn mask_items(items: &mut [PreviewItem], secrets: &crate::inventory::InventorySecrets) {
+    for item in items {
+        let texts: Vec<&mut String> = match item {
+            PreviewItem::Command {
+                command,
+                is_complete,
+                input,
+                as_root,
+                ..
+            } => {
+                for text in std::iter::once(command).chain(input).chain(as_root) {
+                    *is_complete &= !secrets.mask(text);
+                }
+                continue;
+            }
+            PreviewItem::Remark { text } | PreviewItem::Task { text } => vec![text],
+            PreviewItem::Heading { .. } | PreviewItem::Value { .. } => continue,
+            PreviewItem::Loop {
+                title,
+                example,
+                turns,
+            } => {
+                turns.iter_mut().for_each(|turn| mask_items(turn, secrets));
+                vec![title, example]
+            }
+            PreviewItem::Block { title, items, .. } => {
+                mask_items(items, secrets);
+                vec![title]
+            }
+        };
+        for text in texts {
+            secrets.mask(text);
+        }
+    }
+}
+
 /// What may end a run before its last step, besides failures.
 #[derive(Debug, Default)]
 pub struct Obstacles {

@@ -263,8 +263,10 @@ fn write_here(
                         format!("ssh {node} {}", quote_visibly(command))
                     }
                 };
-                let line = read_from(line, input.as_ref());
-                let sign = if *is_complete { sign } else { "# " };
+                let mut line = read_from(line, input.as_ref());
+                // The environment and the options of ssh may have added secrets.
+                let has_secret = hosts.inventory.secrets().mask(&mut line);
+                let sign = if *is_complete && !has_secret { sign } else { "# " };
                 lines.extend(line.lines().map(|line| format!("{sign}{line}")));
             }
             PreviewItem::Task { text } => lines.extend(task(text).map(|line| format!("# {line}"))),

@@ -90,6 +90,7 @@ impl SshTransport {
     /// Stands before the nodes of an inventory; nothing is connected yet.
     pub fn new(inventory: Arc<Inventory>, options: SshOptions) -> SshTransport {
         let secrets = Rc::clone(&options.secrets);
+        options.tee.add_secrets(inventory.secrets());
         SshTransport {
             inventory,
             network: Rc::new(Network::new(options.settings, options.secrets, options.tell)),

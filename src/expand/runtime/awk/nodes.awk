@@ -280,3 +280,8 @@ function as_nodes(v, what,    tag, count, at, set) {
     for (at = 1; at <= count; at++) set = nodes_union(set, as_nodes(item(v, at), what))
     return set
 }
+
+# A secret of the inventory, which the script has read at its start.
+function inventory_secret(number) {
+    return read_lines(ENVIRON["QUORATE_WORK"] "/secret." number)
+}

@@ -205,6 +205,7 @@ show_output() {
     hide_secret_settings # with secrets
     if [ "$1" = @ ]; then say "this machine: $2"; else say "$1: $2"; fi
     for stream in "$answer.out" "$answer.err"; do
+        mask_inventory_secrets <"$stream" >"$answer.shown" && stream=$answer.shown # if keep_inventory_secret
         [ ! -s "$stream" ] || tr '\000-\010\013-\037\177' '?' <"$stream" | awk '{ print "    " $0 }'
     done
 }
@@ -280,6 +281,7 @@ in_words() {
 
 # Prints one line for the operator.
 say() {
+    set -- "$(printf '%s\n' "$*" | mask_inventory_secrets)" # if keep_inventory_secret
     printf '%s\n' "$*"
 }
 

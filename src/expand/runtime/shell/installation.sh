@@ -88,3 +88,41 @@ try_suggested() {
 only_if_measured() {
     [ ! -e "$work/unguarded.$2" ] || drop_service "$1"
 }
+
+# Keeps a secret of the inventory for the awk programs. Arguments: its number, its value, and its name followed by `=`.
+keep_inventory_secret() {
+    if [ -z "$secret" ]; then
+        printf '%s\n' "parameter ${3%=} is empty" >&2
+        exit 2
+    fi
+    printf '%s\n' "$2" >"$work/secret.$1"
+}
+
+# Copies its input, with `***` for each line of the inventory's secrets, and for the passwords and JSON texts in them.
+mask_inventory_secrets() {
+    awk -v apostrophe="'" '
+        function add(text,    parts, count, at, quoted) {
+            gsub(/^[ \t]+|[ \t\r]+$/, "", text)
+            if (length(text) < 4) return
+            count = split(text, parts, apostrophe)
+            quoted = parts[1]
+            for (at = 2; at <= count; at++) quoted = quoted apostrophe "\\" apostrophe apostrophe parts[at]
+            secrets[++secret_count] = quoted
+            secrets[++secret_count] = text
+        }
+        FILENAME ~ /secret\.[0-9]+$/ {
+            add($0)
+            if (match($0, /:[^:@]+@/)) add(substr($0, RSTART + 1, RLENGTH - 2))
+            for (rest = $0; match(rest, /"([^"\\]|\\.)*":?/); rest = substr(rest, RSTART + RLENGTH))
+                if (substr(rest, RSTART + RLENGTH - 1, 1) != ":") add(substr(rest, RSTART + 1, RLENGTH - 2))
+            next
+        }
+        {
+            for (number = 1; number <= secret_count; number++) {
+                for (made = ""; at = index($0, secrets[number]); $0 = substr($0, at + length(secrets[number])))
+                    made = made substr($0, 1, at - 1) "***"
+                $0 = made $0
+            }
+            print
+        }' "$work"/secret.* -
+}

@@ -1,6 +1,7 @@
 # Asks the operator a question. Arguments: its kind, name and text. Sets $reply to yes, no, later or nobody, and
 # $about to the current node (empty for a local step).
 ask() {
+    set -- "$1" "$2" "$(printf '%s\n' "$3" | mask_inventory_secrets)" # if keep_inventory_secret
     reply=nobody about=$node
     [ -z "$local" ] || about=''
     case " $QUORATE_ANSWERS " in

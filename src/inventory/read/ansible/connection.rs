@@ -8,7 +8,7 @@ use crate::inventory::{InventoryError, Node};
 const SSH: [&str; 5] = ["ssh", "smart", "ansible.builtin.ssh", "paramiko", "paramiko_ssh"];
 
 /// The variables that say how a host is reached.
-const CONNECTION: [&str; 12] = [
+pub(super) const CONNECTION: [&str; 12] = [
     "ansible_connection",
     "ansible_host",
     "ansible_ssh_host",

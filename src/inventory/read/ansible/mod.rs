@@ -16,8 +16,10 @@ mod yaml;
 use std::collections::BTreeMap;
 
 use super::source::{Source, SourceRange, Surroundings};
-use super::tree::Tree;
+use super::tree::{Kind, Tree};
 use crate::inventory::node::is_environment_name;
+use crate::inventory::secrets::Marks;
+use crate::inventory::variables::{Assigned, Layer, Layers};
 use crate::inventory::{Inventory, InventoryError, Node, NodeName, NodeSet};
 use draft::{ALL, Variables};
 use variables::VariableFolder;
@@ -34,6 +36,11 @@ const SYSTEM: &str = "quorate_system";
 
 /// A variable of hosts: what commands find in their environment there.
 const ENVIRONMENT: &str = "quorate_environment";
+
+/// A variable of any group or host: further names whose values are secret, wherever they stand.
+const SECRETS: &str = "quorate_secrets";
+
+const BECOME: [&str; 3] = ["ansible_become", "ansible_become_user", "ansible_become_method"];
 
 /// Reads an INI file into `draft`.
 pub(super) fn read_ini(draft: &mut Draft, source: &Source) -> Result<(), InventoryError> {
@@ -84,7 +91,19 @@ pub(super) fn finish(
     let of_hosts = VariableFolder::open(base, "host_vars", surroundings)?;
     let from_files = draft.groups.iter().map(|group| of_groups.read(&group.name));
     let from_files: Vec<Variables> = from_files.collect::<Result<_, _>>()?;
-    let order = draft.order();
+    let mut ranks = vec![0; draft.groups.len()];
+    for (rank, group) in draft.order().into_iter().enumerate() {
+        ranks[group] = rank;
+    }
+    let (mut layers, mut marks) = (Layers::default(), Marks::default());
+    let mut add = |layers: &mut Layers, owner: &str, variables: &Variables| {
+        read_marks(variables, &mut marks).map(|()| layers.add(make_layer(owner, variables)))
+    };
+    let (mut inline_layers, mut file_layers) = (Vec::new(), Vec::new());
+    for (group, from_file) in draft.groups.iter().zip(&from_files) {
+        inline_layers.push(add(&mut layers, &group.name, &group.variables)?);
+        file_layers.push(add(&mut layers, &group.name, from_file)?);
+    }
 
     let mut nodes = Vec::with_capacity(draft.hosts.len());
     let mut root_for_modules = NodeSet::default();
@@ -92,17 +111,27 @@ pub(super) fn finish(
     for host in &draft.hosts {
         let mut within = draft.ancestors(host.groups.iter().copied());
         within.insert(ALL);
+        let mut within = Vec::from_iter(within);
+        within.sort_by_key(|group| ranks[*group]);
         let node = NodeName::from(host.name.as_str());
         let own = of_hosts.read(&host.name)?;
-        let mut known: BTreeMap<&str, &Tree> = BTreeMap::new();
-        let ordered = || order.iter().copied().filter(|group| within.contains(group));
-        let layers = ordered()
-            .map(|group| &draft.groups[group].variables)
-            .chain(ordered().map(|group| &from_files[group]))
-            .chain([&host.variables, &own]);
-        for (name, value) in layers.flatten() {
-            known.insert(name, value);
+        let inline = within
+            .iter()
+            .map(|at| (&draft.groups[*at].variables, inline_layers[*at]));
+        let mut stack: Vec<(&Variables, Option<usize>)> = inline.collect();
+        stack.extend(within.iter().map(|at| (&from_files[*at], file_layers[*at])));
+        for variables in [&host.variables, &own] {
+            stack.push((variables, add(&mut layers, &host.name, variables)?));
         }
+        for layer in stack.iter().filter_map(|(_, layer)| *layer) {
+            layers.apply(layer, &node);
+        }
+        let names = connection::CONNECTION
+            .into_iter()
+            .chain(BECOME)
+            .chain([ENVIRONMENT]);
+        let find = |name| Some((name, stack.iter().rev().find_map(|(it, _)| it.get(name))?));
+        let known: BTreeMap<&str, &Tree> = names.filter_map(find).collect();
         nodes.push(Node {
             aliases: host.aliases.clone(),
             ..make_node(&node, &known)?
@@ -138,6 +167,8 @@ pub(super) fn finish(
     );
     let mut inventory = built.map_err(|error| locate(&draft, &of_all, error))?;
     inventory.installation.root_for_modules = root_for_modules;
+    layers.index_names();
+    (inventory.layers, inventory.secret_marks) = (layers, marks);
     Ok(inventory)
 }
 
@@ -206,28 +237,60 @@ fn text_of(value: &Tree, name: &str) -> Result<String, InventoryError> {
     text.ok_or_else(|| value.place.refuse(format!("`{name}` must be text"), ""))
 }
 
-/// The node of a host with these variables.
-///
-/// What begins with `ansible_` speaks to Ansible, of how to connect and how to become root, and
-/// may be a password: it is no variable of the node.
+/// The node of a host; `known` are the variables that say how commands get there.
 fn make_node(name: &NodeName, known: &BTreeMap<&str, &Tree>) -> Result<Node, InventoryError> {
     let mut node = Node::new(name.clone());
     connection::read_connection(&mut node, known)?;
-    for (key, value) in known {
-        if key.starts_with("ansible_") || [CLUSTER, SYSTEM].contains(key) {
-            continue;
-        }
-        if *key == ENVIRONMENT {
-            read_environment(&mut node, value)?;
-            continue;
-        }
-        if let Some(why) = value.unreadable() {
-            node.withheld.insert((*key).to_owned(), why.to_owned());
-        } else if let Some(text) = value.to_text() {
-            node.variables.insert((*key).to_owned(), text);
-        }
+    if let Some(value) = known.get(ENVIRONMENT) {
+        read_environment(&mut node, value)?;
     }
     Ok(node)
+}
+
+/// The variables of one group or host.
+///
+/// What begins with `ansible_` speaks to Ansible, of how to connect and how to become root, and
+/// may be a password: it is no variable of the node.
+fn make_layer(owner: &str, variables: &Variables) -> Layer {
+    let mut layer = Layer::of_texts(owner, BTreeMap::new());
+    for (name, value) in variables {
+        if [CLUSTER, SYSTEM, ENVIRONMENT, SECRETS].contains(&name.as_str()) {
+            continue;
+        }
+        let (text, why) = (value.to_text(), value.unreadable());
+        let is_template = why.is_some() && matches!(value.kind, Kind::Text(_));
+        let is_for_ansible = name.starts_with("ansible_");
+        if (is_for_ansible || why.is_some()) && !is_template {
+            layer
+                .unreadable
+                .extend(text.clone().map(|text| (name.clone(), text)));
+        }
+        let assigned = match (why, text) {
+            _ if is_for_ansible => continue,
+            (Some(why), _) => Assigned::Withheld(why.to_owned()),
+            (None, Some(text)) => Assigned::Text(text),
+            (None, None) => Assigned::Nothing,
+        };
+        layer.values.insert(name.clone(), assigned);
+    }
+    layer
+}
+
+/// Adds the names that a group or host lists as secret.
+fn read_marks(variables: &Variables, marks: &mut Marks) -> Result<(), InventoryError> {
+    let Some(value) = variables.get(SECRETS) else {
+        return Ok(());
+    };
+    let text = text_of(value, SECRETS)?;
+    // In a file of INI a list is its JSON, or names with commas between them.
+    let names = match text.starts_with(['[', '{']) {
+        true => serde_json::from_str::<Vec<String>>(&text).ok(),
+        false => Some(text.split([',', ' ']).map(str::to_owned).collect()),
+    };
+    let why = format!("`{SECRETS}` must be a list of names");
+    let names = names.ok_or_else(|| value.place.refuse(why, "write it as [\"licence\", \"webhook\"]"))?;
+    marks.0.extend(names.into_iter().filter(|name| !name.is_empty()));
+    Ok(())
 }
 
 /// Reads the environment of a host. What only Ansible can read in it refuses this host alone.
