@@ -10,6 +10,7 @@ use ureq::tls::{Certificate, ClientCert, PemItem, PrivateKey, RootCerts, TlsConf
 
 use super::holder::Holder;
 use super::seat::{Action, Age, IN_ETCD, Reply, Seats};
+use crate::diagnostic::text::decode_text;
 use crate::inventory::LockSettings;
 use crate::value::Secret;
 
@@ -37,8 +38,8 @@ impl EtcdSeat {
             .tls_config(read_certificates(settings)?)
             .build();
         let login = settings.login.as_ref().map(|(user, file)| {
-            let password =
-                fs::read_to_string(file).map_err(|error| format!("`{file}` cannot be read: {error}"))?;
+            let bytes = fs::read(file).map_err(|error| format!("`{file}` cannot be read: {error}"))?;
+            let password = decode_text(bytes).map_err(|_| format!("`{file}` is not a text file"))?;
             Ok::<_, String>((user.clone(), Secret::new(password.trim_end_matches(['\r', '\n']))))
         });
         let key = format!("{}{cluster}", settings.prefix);

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::pstorage::{client_tools, tool};
-use super::tools::{copies, edits, filters, host, network, packages, services, transfers, trees};
+use super::tools::{copies, edits, filters, host, network, packages, services, trees};
 use super::world::World;
 use crate::transport::Outcome;
 
@@ -96,7 +96,6 @@ impl World {
                 edits::edit(self, task, name)
             }
             "diff" | "sha256sum" | copies::LOOK => copies::run(self, task, name),
-            transfers::FILES => transfers::run(self, task),
             trees::TREE => trees::run(self, task),
             _ => host::run_tool(self, task, name),
         }

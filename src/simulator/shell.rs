@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::command::{Progress, Task};
 use super::model::Models;
 use super::tools::copies::LOOK;
-use super::tools::transfers::FILES;
+use super::tools::transfers::{self, FILES};
 use super::tools::trees::TREE;
 use super::virtual_clock::VirtualClock;
 use super::world::World;
@@ -351,7 +351,10 @@ impl Shell {
         };
         loop {
             let was_reachable = self.is_reachable();
-            let progress = self.world.borrow_mut().ask_program(&task);
+            let progress = match task.words.first().is_some_and(|name| name == FILES) && !task.is_first() {
+                true => transfers::run(&mut self.world.borrow_mut(), &task),
+                false => self.world.borrow_mut().ask_program(&task),
+            };
             if was_reachable && !self.is_reachable() {
                 self.has_cut_off.set(true);
             }

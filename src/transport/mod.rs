@@ -16,6 +16,7 @@ mod output;
 mod passthrough;
 mod path;
 pub(crate) mod process;
+mod redactor;
 mod secret_settings;
 mod ssh;
 mod standard_input;

@@ -6,14 +6,12 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
-use aho_corasick::AhoCorasick;
-
 use super::Request;
 use super::input::{Input, Pieces};
 use super::process::lock;
+use super::redactor::{Redactor, SecretSearch};
 use super::standard_input::StandardInput;
-use super::tee::build_search;
-use crate::inventory::NodeName;
+use crate::inventory::{Inventory, NodeName};
 use crate::value::{CommandLine, Secret};
 
 /// Where the output of each node goes.
@@ -37,6 +35,8 @@ pub(crate) struct Passthrough {
     pub input: Option<Arc<StandardInput>>,
     destination: Option<Destination>,
     shows_secrets: bool,
+    /// The search for the secrets that were known last, and how many of them are not the inventory's.
+    secrets: Mutex<Option<(usize, Arc<SecretSearch>)>>,
     troubles: Mutex<BTreeMap<NodeName, Trouble>>,
 }
 
@@ -52,6 +52,7 @@ impl Passthrough {
             input: input.map(Arc::new),
             destination,
             shows_secrets,
+            secrets: Mutex::default(),
             troubles: Mutex::default(),
         }
     }
@@ -69,20 +70,30 @@ impl Passthrough {
     }
 
     /// The streams of a request. Guards and the lock send commands too, and get none.
-    pub(super) fn ends(self: &Arc<Self>, request: &Request, mut secrets: Vec<Secret>) -> Ends {
+    pub(super) fn ends(self: &Arc<Self>, request: &Request, read: &[Secret], inventory: &Inventory) -> Ends {
         let is_ours = request.path.is_command() && request.command.as_str().trim() == self.command;
         let Some(node) = request.node.clone().filter(|_| is_ours) else {
             return Ends::default();
         };
-        secrets.extend(request.secrets.iter().cloned());
-        secrets.retain(|secret| !self.shows_secrets && !secret.reveal().is_empty());
-        Ends(Some((Arc::clone(self), node, secrets)))
+        let mut known = lock(&self.secrets);
+        known.take_if(|(count, _)| *count != read.len());
+        let (_, search) = known.get_or_insert_with(|| {
+            let all = read
+                .iter()
+                .map(Secret::reveal)
+                .chain(inventory.secrets().patterns());
+            (
+                read.len(),
+                Arc::new(SecretSearch::of(all.filter(|_| !self.shows_secrets))),
+            )
+        });
+        Ends(Some((Arc::clone(self), node, Arc::clone(search))))
     }
 }
 
 /// What one command on one node is connected to.
 #[derive(Default)]
-pub(super) struct Ends(Option<(Arc<Passthrough>, NodeName, Vec<Secret>)>);
+pub(super) struct Ends(Option<(Arc<Passthrough>, NodeName, Arc<SecretSearch>)>);
 
 impl Ends {
     /// Opens what the command reads: its own input, or its text followed by standard input.
@@ -154,69 +165,5 @@ impl Drop for ExactOutput {
             let mut troubles = lock(&self.passthrough.troubles);
             troubles.entry(self.node.clone()).or_insert(Trouble::SecretHidden);
         }
-    }
-}
-
-/// Replaces secrets in a stream, and holds back only what may be the beginning of one.
-struct Redactor {
-    secrets: Vec<Secret>,
-    search: Option<AhoCorasick>,
-    held: Vec<u8>,
-    has_hidden: bool,
-}
-
-impl Redactor {
-    fn new(secrets: &[Secret]) -> Redactor {
-        let texts: Vec<&str> = secrets.iter().map(Secret::reveal).collect();
-        Redactor {
-            secrets: secrets.to_vec(),
-            search: (!texts.is_empty()).then(|| build_search(&texts)),
-            held: Vec::new(),
-            has_hidden: false,
-        }
-    }
-
-    fn pass(&mut self, bytes: &[u8], is_last: bool) -> Vec<u8> {
-        let Some(search) = &self.search else {
-            return bytes.to_vec();
-        };
-        self.held.extend_from_slice(bytes);
-        let held = std::mem::take(&mut self.held);
-        let begins = self.secrets.iter().filter(|_| !is_last).filter_map(|secret| {
-            let secret = secret.reveal().as_bytes();
-            let first = (held.len() + 1).saturating_sub(secret.len());
-            (first..held.len()).find(|at| secret.starts_with(&held[*at..]))
-        });
-        let sure = begins.min().unwrap_or(held.len());
-        let (mut clean, mut from) = (Vec::with_capacity(held.len()), 0);
-        for found in search.find_iter(&held).take_while(|found| found.start() < sure) {
-            clean.extend([&held[from..found.start()], b"***"].concat());
-            (from, self.has_hidden) = (found.end(), true);
-        }
-        let sure = sure.max(from);
-        clean.extend_from_slice(&held[from..sure]);
-        self.held = held[sure..].to_vec();
-        clean
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn secrets_are_hidden_wherever_the_stream_is_cut() {
-        let secrets = [Secret::new("hunter"), Secret::new("hunter2go")];
-        let text = b"a hunter2go, a hunter2, a \xff hunt";
-        for size in 1..text.len() {
-            let mut redactor = Redactor::new(&secrets);
-            let mut clean: Vec<u8> = text
-                .chunks(size)
-                .flat_map(|it| redactor.pass(it, false))
-                .collect();
-            clean.extend(redactor.pass(&[], true));
-            assert_eq!(clean, b"a ***, a ***2, a \xff hunt", "pieces of {size}");
-        }
-        assert_eq!(Redactor::new(&secrets).pass(b"line\n", false), b"line\n");
     }
 }

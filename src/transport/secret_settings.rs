@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::path::PathBuf;
 
+use crate::diagnostic::text::decode_text;
 use crate::inventory::{Installation, NodeName, NodeSecret, SecretSource};
 use crate::messages;
 use crate::value::{Secret, receive_secret};
@@ -55,7 +56,8 @@ impl SecretSettings {
                     .strip_prefix("~/")
                     .and_then(|rest| Some(std::env::home_dir()?.join(rest)));
                 let path = in_home.unwrap_or_else(|| PathBuf::from(file));
-                std::fs::read_to_string(path).map_err(|error| format!("{file}: {error}"))
+                let bytes = std::fs::read(path).map_err(|error| format!("{file}: {error}"));
+                bytes.and_then(|bytes| decode_text(bytes).map_err(|_| format!("{file} is not a text file")))
             }
             SecretSource::Command(command) => super::process::read_from_command(command),
         };

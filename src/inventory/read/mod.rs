@@ -35,7 +35,8 @@ const DEEPEST: usize = 16;
 /// [`InventoryError`] for a format that is not known or not sure, and for whatever is wrong in
 /// the files. Nothing is half read.
 pub fn read_inventory_at(path: &str, surroundings: &dyn Surroundings) -> Result<Inventory, InventoryError> {
-    let mut inventory = read_any(path, &aliases::WithAliasLimit::new(surroundings), false).map_err(without_secrets)?;
+    let mut inventory =
+        read_any(path, &aliases::WithAliasLimit::new(surroundings), false).map_err(without_secrets)?;
     inventory.layers.copy_into(&mut inventory.nodes);
     Ok(inventory)
 }

@@ -114,7 +114,7 @@ impl SshTransport {
     fn ends(&self, request: &Request) -> Ends {
         let passthrough = self.passthrough.as_ref();
         passthrough.map_or_else(Ends::default, |it| {
-            it.ends(request, self.secret_settings.hidden())
+            it.ends(request, &self.secret_settings.hidden(), &self.inventory)
         })
     }
 
