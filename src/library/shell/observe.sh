@@ -5,7 +5,7 @@ identify() {
     for unit in $1; do
         # Since version 236, systemd keeps this link while a unit runs. It is far cheaper than `systemctl show`.
         for link in /run/systemd/units/invocation:$unit.service; do
-            if [ -h "$link" ]; then ids="$ids $(readlink "$link")"; fi;
+            if [ -h "$link" ] && id=$(readlink "$link"); then ids="$ids $id"; fi;
         done;
     done;
     [ -z "$ids" ] || return 0;
@@ -13,7 +13,10 @@ identify() {
         [ -d /run/systemd/units ] || ids=$(systemctl show -p MainPID $1 | grep -v "=0$" | xargs);
     fi;
     [ -z "$ids" ] || return 0;
-    pids=$(pgrep -d " " -f -- "$2");
+    # A minimal host has no pgrep. To see nothing there would mean that the command is harmless.
+    pids=$(pgrep -d " " -f -- "$2") || [ $? = 1 ] ||
+        pids=$(grep -aH "" /proc/[0-9]*/cmdline | tr "\000" " " | pattern=$2 awk -F / "{ pid = \$3 }
+            sub(/^.proc.[0-9]+.cmdline:/, \"\") { sub(/ \$/, \"\"); if (\$0 ~ ENVIRON[\"pattern\"]) printf \"%s \", pid }");
     for pid in $pids; do
         # Workers come and go, so only their parent counts.
         read -r stat <"/proc/$pid/stat" || continue;

@@ -23,19 +23,39 @@ if [ -d /run/systemd/system ]; then
 fi
 
 send() { ${with_root:-command} "$@"; }
-property() { command systemctl show -p "$1" -- "$2" 2>/dev/null | cut -d= -f2-; }
-sockets() {
-    for socket in $(property TriggeredBy "$1"); do
-        case $socket:$(property ActiveState "$socket") in *.socket:active) echo "$socket" ;; esac
+# From a `status`, 1 would mean that the unit is stopped.
+give_up() {
+    echo "$*" >&2
+    [ "$action" != status ] || exit 152
+    exit 1
+}
+property() { value=$(command systemctl show -p "$1" -- "$2" 2>/dev/null) && echo "${value#*=}"; }
+# Sets $value. Without D-Bus only root can ask systemd, so a login with limited sudoers must do without.
+need() { value=$(property "$@") || [ -n "$with_root" ] || give_up "systemd does not tell the $1 of $2"; }
+is_active() { need ActiveState "$1"; [ "$value" = active ]; }
+find_sockets() {
+    sockets=''
+    need TriggeredBy "$1"
+    for socket in $value; do
+        case $socket in *.socket) ! is_active "$socket" || sockets="$sockets $socket" ;; esac
     done
+}
+read_note() {
+    noted=''
+    [ ! -e "$note" ] || noted=$(cat "$note") || give_up "$note cannot be read"
 }
 
 manage() {
+    case $action in status | stop | start | restart) ;; *) send "$@"; return ;; esac
     set -f
     units='' pattern=''
     for name in $names; do
         case $name in
-        *[*?[]*) pattern=yes name=$(command systemctl list-units $all --plain --no-legend --full -- "$name" | awk '{ print $1 }') ;;
+        *[*?[]*)
+            pattern=yes
+            listed=$(command systemctl list-units $all --plain --no-legend --full -- "$name") &&
+                name=$(printf '%s\n' "$listed" | awk '{ print $1 }') || give_up "systemd does not list the units$names"
+            ;;
         esac
         units="$units${name:+ $name}"
     done
@@ -43,14 +63,15 @@ manage() {
     notes=/run/quorate-units lasting=/var/lib/quorate-units
     [ -w /run ] || notes=$HOME/.quorate-units
     [ -w /var/lib ] || lasting=$HOME/.quorate-units
-    note=$notes/$(echo $names | tr '/ ' __)
+    note=$notes/$(echo $names | tr '/ ' __) || give_up "tr has failed"
     failed_note=$lasting/${note##*/}.failed
     case $pattern:$action in yes:stop | yes:restart) note_failed ;; esac
     # The instances that must work. The others had failed before, and their state decides nothing. The note expires after a
     # day, since they may have been repaired.
     sound=$units failed=''
     if [ -n "$pattern" ] && [ -s "$failed_note" ] && [ -n "$(find "$failed_note" -mmin -1440)" ]; then
-        failed=$(cat "$failed_note") sound=''
+        failed=$(cat "$failed_note") || give_up "$failed_note cannot be read"
+        sound=''
         for unit in $units; do
             case "$failed " in *" $unit "*) ;; *) sound="$sound $unit" ;; esac
         done
@@ -58,14 +79,27 @@ manage() {
     case $action in
     status) unit_status "$@" ;;
     stop) unit_stop "$@" ;;
-    start | restart) unit_start "$@" ;;
-    *) send "$@" ;;
+    *) unit_start "$@" ;;
     esac
 }
 
 sound_ones_run() {
     [ -n "$failed" ] && [ -n "$sound" ] || return 1
-    for unit in $sound; do [ "$(property ActiveState "$unit")" = active ] || return 1; done
+    for unit in $sound; do is_active "$unit" || return 1; done
+}
+
+# A restart that systemd refuses also ends with 1, and leaves all instances running. So their times of start must differ.
+note_starts() {
+    starts=' '
+    [ "$action" = restart ] && [ -n "$failed" ] || return 0
+    for unit in $sound; do need ActiveEnterTimestampMonotonic "$unit"; starts="$starts$unit=$value "; done
+}
+sound_ones_are_new() {
+    former=$starts
+    note_starts
+    for start in $starts; do
+        case $former in *" $start "*) return 1 ;; esac
+    done
 }
 
 # Notes the instances that have failed beside running ones, such as the OSD of a dead disk. The note outlasts a reboot.
@@ -74,12 +108,13 @@ note_failed() {
     [ ! -e "$note" ] || return 0
     failed='' running=''
     for unit in $units; do
-        case $(property ActiveState "$unit") in failed) failed="$failed $unit" ;; active) running=yes ;; esac
+        need ActiveState "$unit"
+        case $value in failed) failed="$failed $unit" ;; active) running=yes ;; esac
     done
-    case $running:$failed in
-    yes:?*) mkdir -p "$lasting" && echo "$failed" >"$failed_note" ;;
-    yes:) rm -f "$failed_note" ;;
-    esac
+    [ -n "$running" ] || return 0
+    # An old note would excuse an instance that fails now. Without a note, none is excused.
+    [ ! -e "$failed_note" ] || rm -f "$failed_note" || exit 1
+    [ -z "$failed" ] || { mkdir -p "$lasting" && echo "$failed" >"$failed_note"; }
 }
 
 unit_status() {
@@ -94,29 +129,44 @@ unit_status() {
     is_degraded=''
     if [ $status -eq 3 ] && sound_ones_run; then status=0 is_degraded=yes; fi
     # One instance that was started by hand must not hide those that are still stopped.
-    for unit in $(cat "$note" 2>/dev/null); do
-        [ $status -ne 0 ] || [ "$(property ActiveState "$unit")" = active ] || return 152
+    read_note
+    for unit in $noted; do
+        [ $status -ne 0 ] || is_active "$unit" || return 152
     done
     for unit in $sound; do
-        case $status:$(property NRestarts "$unit") in
-        0:[1-9]*) [ $(($(cut -d. -f1 /proc/uptime) - $(property ActiveEnterTimestampMonotonic "$unit") / 1000000)) -ge 120 ] || return 153 ;;
-        esac
+        [ $status -eq 0 ] || break
+        need NRestarts "$unit"
+        case $value in [1-9]*) ;; *) continue ;; esac
+        need ActiveEnterTimestampMonotonic "$unit"
+        IFS=. read -r uptime _ </proc/uptime && [ -n "$value" ] || return 152
+        [ $((uptime - value / 1000000)) -ge 120 ] || return 153
     done
     [ -z "$is_degraded" ] || return 154
     case $status in [123]) ;; *) return $status ;; esac
     for unit in $units; do
-        case $(property ActiveState "$unit"):$(property Job "$unit") in
+        find_sockets "$unit"
+        need Job "$unit"
+        job=$value
+        need ActiveState "$unit"
+        # 1 is also the status of a `systemctl` that has failed.
+        [ -n "$value" ] || [ $status -eq 3 ] || return 152
+        case $value:$job in
         active:* | reloading:*) states=${states}r ;;
         *activating:* | *:[1-9]*) return 151 ;;
-        inactive:*) if [ -n "$(sockets "$unit")" ]; then states=${states}d; else states=${states}s; fi ;;
-        *) if [ -n "$(sockets "$unit")" ]; then return 152; else states=${states}s; fi ;;
+        inactive:*) if [ -n "$sockets" ]; then states=${states}d; else states=${states}s; fi ;;
+        *) if [ -n "$sockets" ]; then return 152; else states=${states}s; fi ;;
         esac
     done
     case $states in
     *s*[rd]* | *[rd]*s*) return 152 ;;
     *d*) return 150 ;;
     # It may have finished starting in the meantime.
-    r*) send "$@" >/dev/null ;;
+    r*)
+        [ $status -eq 3 ] || return 152
+        send "$@" >/dev/null
+        status=$?
+        case $status in [12]) return 152 ;; *) return $status ;; esac
+        ;;
     *) return $status ;;
     esac
 }
@@ -124,8 +174,11 @@ unit_status() {
 unit_stop() {
     listening='' running=''
     for unit in $units; do
-        for socket in $(sockets "$unit"); do listening="$listening $socket"; done
-        case $pattern:$(property ActiveState "$unit") in yes:activ* | yes:reloading) running="$running $unit" ;; esac
+        find_sockets "$unit"
+        listening=$listening$sockets
+        [ -n "$pattern" ] || continue
+        need ActiveState "$unit"
+        case $value in activ* | reloading) running="$running $unit" ;; esac
     done
     if [ -n "$listening$running" ]; then mkdir -p "$notes" && echo "$listening$running" >>"$note" || return; fi
     # The next client would start the service again.
@@ -134,7 +187,9 @@ unit_stop() {
 }
 
 unit_start() {
-    since=$(date +%s) noted=$(cat "$note" 2>/dev/null)
+    since=$(date +%s)
+    read_note
+    note_starts
     if [ -n "$pattern" ] && [ -z "$units$noted" ]; then
         echo "no unit matches$names" >&2
         return 5
@@ -154,7 +209,7 @@ unit_start() {
         send "$@"
     fi
     status=$? cause=''
-    if [ $status -eq 1 ] && sound_ones_run; then status=0; fi
+    if [ $status -eq 1 ] && sound_ones_run && sound_ones_are_new; then status=0; fi
     [ $status -ne 0 ] || { rm -f "$note"; return 0; }
     [ -z "$pattern" ] || { mkdir -p "$notes" && : >>"$note"; }
     # systemctl only points to the log, so print the unit's own last words.
