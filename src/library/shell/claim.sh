@@ -10,7 +10,7 @@ else
 fi
 for other in "${1%/*}"/quorate-lock-*; do
     [ "$other" != "$1" ] || continue
-    [ $found = ours ] || rm -f "$1"
+    [ $found = ours ] || rm -f "$1" || : >|"$1"
     exit 0
 done
 echo "quorate-lock: $found"

@@ -1,12 +1,20 @@
-act=$1 file=$2 ours=$3 theirs=$4 beside=$5 guard=$2.guard new="" entered=""
+act=$1 file=$2 ours=$3 theirs=$4 beside=$5 guard=$2.guard new="" entered="" doubtful=""
 PATH=$PATH:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
 export PATH LC_ALL
 umask 022
 # Each line has a mark of its own: the shell of the login may say more.
 tell() { printf "quorate-lock: %s\n" "$*"; }
 give_up() { tell "failed $*"; exit 0; }
-clear_up() { [ -z "$new" ] || rm -f "$new"; [ -z "$entered" ] || rmdir "$guard"; }
-changed_at() { stat -c %Y "$1" 2>/dev/null || echo 0; }
+clear_up() {
+    [ -z "$doubtful" ] || rm -f "$file"
+    [ -z "$new" ] || rm -f "$new"
+    [ -z "$entered" ] || rmdir "$guard"; }
+# Sets $age to the seconds since a file was changed.
+read_age() {
+    age=0
+    now=$(date +%s) && changed=$(stat -c %Y "$1" 2>/dev/null || date -r "$1" +%s 2>/dev/null) && age=$((now - changed)); }
+# The same for a record; fails if it has gone. One of unknown age must not count as old.
+need_age() { read_age "$1" || { [ -e "$1" ] && give_up "the age of $1 cannot be read"; }; }
 # One at a time: between the look at the file and what is done about it nobody else may change it.
 enter() {
     turns=0 misses=0
@@ -18,7 +26,7 @@ enter() {
             continue
         fi
         # Whoever made it needed no second for what it did, and is gone.
-        if [ "$(($(date +%s) - $(changed_at "$guard")))" -gt 30 ]; then rmdir "$guard" 2>/dev/null; fi
+        if read_age "$guard" && [ "$age" -gt 30 ]; then rmdir "$guard" 2>/dev/null; fi
         turns=$((turns + 1))
         [ "$turns" -lt 20 ] || give_up "$guard is in the way: remove it"
         sleep 0.1 2>/dev/null || sleep 1
@@ -37,12 +45,12 @@ look() {
 # Whether the record in $content was renewed in a file within its lease; leaves $age.
 is_alive() {
     good_for=0
-    for length in $(printf "%s\n" "$content" | sed -n "s/^lease: //p; s/^outwait: //p"); do
+    lengths=$(printf "%s\n" "$content" | sed -n "s/^lease: //p; s/^outwait: //p") || give_up "the lease in $1 cannot be read"
+    for length in $lengths; do
         case $length in *[!0-9]* | ?????????*) continue ;; esac
         if [ "$length" -gt "$good_for" ]; then good_for=$length; fi
     done
-    age=$(($(date +%s) - $(changed_at "$1")))
-    [ "$age" -le "$good_for" ]; }
+    need_age "$1" && [ "$age" -le "$good_for" ]; }
 # Whoever is at work on this node under another name of the cluster has a file of that name: leaves $content and $age
 # of one that is alive. What was left by the dead stands in the way of nobody.
 look_beside() {
@@ -50,7 +58,10 @@ look_beside() {
     for other in "${file%/*}"/quorate-lock-*; do
         case $other in "$file" | "$file".?????? | *.guard) continue ;; esac
         if [ -h "$other" ] || [ ! -f "$other" ]; then continue; fi
-        content=$(head -c 8192 "$other" 2>/dev/null) || continue
+        if ! content=$(head -c 8192 "$other" 2>/dev/null); then
+            [ -r "$other" ] || continue
+            give_up "$other cannot be read"
+        fi
         case $content in "run: "*) ;; *) continue ;; esac
         is_alive "$other" || continue
         content="name: ${other##*/quorate-lock-}
@@ -68,8 +79,9 @@ find_other() {
     case $other in */* | "") return 1 ;; esac
     other=${file%/*}/quorate-lock-$other; }
 tell_theirs() {
+    record=$(printf "%s\n" "$content" | sed "s/^/quorate-lock: | /") || give_up "the record of the holder cannot be printed"
     tell "theirs $1"
-    printf "%s\n" "$content" | sed "s/^/quorate-lock: | /"; }
+    printf "%s\n" "$record"; }
 # Text and name come into being at once, under a name that only one can give.
 write_new() {
     new=$(mktemp "$file.XXXXXX" 2>&1) || { why=$new new=""; give_up "$why"; }
@@ -78,10 +90,13 @@ create() {
     write_new "$ours"
     why=$(ln "$new" "$file" 2>&1) || give_up "$why"
     # Of two that come at once under two names, each finds the file of the other or is found.
+    doubtful=yes
     if look_beside; then
-        rm -f "$file"
+        why=$(rm -f "$file" 2>&1) || give_up "$why"
+        doubtful=""
         tell_theirs "$age"
     else
+        doubtful=""
         tell made
     fi; }
 replace() {
@@ -91,7 +106,8 @@ replace() {
     tell made; }
 # Takes the lock from whoever holds it in a file beside.
 remove_other() {
-    [ "$(head -c 8192 "$other" 2>/dev/null)" = "$text" ] || return 0
+    present=$(head -c 8192 "$other" 2>/dev/null) || [ ! -r "$other" ] || give_up "$other cannot be read"
+    [ "$present" = "$text" ] || return 0
     why=$(rm -f "$other" 2>&1) || give_up "$other belongs to $(stat -c %U "$other"): $why"; }
 restore_other() {
     write_new "$text"
@@ -132,7 +148,7 @@ look.ours | look.free | renew.free)
     if look_beside; then tell_theirs "$age"; else tell "$found"; fi ;;
 *.free) tell free ;;
 *)
-    age=$(($(date +%s) - $(changed_at "$file")))
+    need_age "$file"
     # What is restored belongs to somebody else; who restores it is the one whose place it is.
     case $act.$content in
     "restore.$theirs") if find_other "$ours"; then restore_other; else replace; fi ;;
