@@ -9,6 +9,7 @@ mod docs;
 mod effects;
 mod expanded_for_real;
 mod facts;
+mod failing_commands;
 mod failing_programs;
 mod file_cycles;
 mod golden;
