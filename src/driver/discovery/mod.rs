@@ -11,7 +11,7 @@ use futures_util::stream::{self, StreamExt};
 use super::ConnectionOptions;
 use super::preflight::SUDO_LIMIT;
 use crate::check::UnitDefinition;
-use crate::evaluate::Reply;
+use crate::evaluate::{Reply, error_summary};
 use crate::inventory::{Inventory, NodeName, NodeSet};
 use crate::library::{SURVEY_PROGRAM, stdlib_names};
 use crate::plan::{DEFAULT_FAN_OUT, Plan};
@@ -173,7 +173,17 @@ impl Discovery {
         .await;
         for (node, survey, detected) in answers {
             match survey {
-                Reply::Ran { output, .. } => {
+                Reply::Ran {
+                    status,
+                    output,
+                    errors,
+                } => {
+                    if status != 0 {
+                        self.note(
+                            format!("its units could not be listed{}", error_summary(&errors, "")),
+                            &node,
+                        );
+                    }
                     let facts = pairs(&output)
                         .map(|(key, value)| (key.to_owned(), value.trim_end_matches(".service").to_owned()));
                     self.hosts.entry(node.clone()).or_default().facts = facts.collect();

@@ -2,8 +2,10 @@
 for name in $(uname -n) $(hostname -f 2>/dev/null); do echo "name=$name"; done
 for address in $(hostname -I 2>/dev/null); do echo "address=$address"; done
 if [ -d /run/systemd/system ]; then
-    systemctl list-units --type=service --plain --no-legend --full | awk '{ print "unit=" $1 }'
-    systemctl list-unit-files --type=service --no-legend --full | awk '$2 == "enabled" && $1 !~ /@[.]/ { print "unit=" $1 }'
+    units=$(systemctl list-units --type=service --plain --no-legend --full) &&
+        files=$(systemctl list-unit-files --type=service --no-legend --full) &&
+        echo "$units" | awk 'NF { print "unit=" $1 }' &&
+        echo "$files" | awk '$2 == "enabled" && $1 !~ /@[.]/ { print "unit=" $1 }' || failed=yes
 else
     for link in /etc/rc[23].d/S*; do echo "unit=${link##*/S??}"; done
 fi
@@ -11,4 +13,4 @@ fi
 if [ -d /run/libpod ] || [ -d /var/lib/containers/storage ]; then podman ps --all --format 'podman={{.Names}}' 2>/dev/null; fi
 # A client would wake a daemon that is stopped behind its socket.
 if [ -e /run/docker.pid ]; then docker ps --all --format 'docker={{.Names}}' 2>/dev/null; fi
-true
+[ -z "${failed:-}" ]
