@@ -16,7 +16,8 @@ pub struct TerminalSecrets {
 impl Secrets for TerminalSecrets {
     async fn ask(&self, prompt: &str) -> Option<Secret> {
         // As with ssh, the terminal is asked also while the input is a pipe.
-        if !std::io::stdin().is_terminal() && !(is_piped() && std::io::stderr().is_terminal()) {
+        let has_terminal = std::io::stdin().is_terminal() || (is_piped() && std::io::stderr().is_terminal());
+        if !has_terminal {
             return None;
         }
         let _turn = self.terminal.take().await;
