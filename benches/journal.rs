@@ -54,7 +54,7 @@ fn open_journal(folder: &Path, run: &str) -> RunJournal {
 
 /// The time of a run on 64 hosts, with and without a journal.
 fn compare_times() {
-    let server = Server::start("MaxStartups 200\n", HOSTS);
+    let server = Server::start("MaxStartups 200\n", HOSTS, false);
     let folder = tempfile::tempdir().expect("a folder");
     let mut inventory = "name = \"bench\"\n[groups]\nall = \"".to_owned();
     inventory.push_str(&server.hosts(HOSTS).join(","));

@@ -127,7 +127,7 @@ fn main() {
             if !options.points.is_empty() && !is_in(&options.points, point) {
                 continue;
             }
-            let server = Server::start(server_options, work);
+            let server = Server::start(server_options, work.hosts, work.is_far);
             let able: Vec<&Contestant> = here.iter().filter(|who| (who.can)(&work)).collect();
             let results = compete(&server, &programs, &able, work, options.rounds);
             println!("\n{title}; {what}; {} rounds\n", options.rounds);

@@ -9,7 +9,6 @@ use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 
-use super::Work;
 use crate::support::sshd::{Sshd, free_port, make_key, run};
 
 /// Who logs in: an account with `/bin/sh` and without start-up files.
@@ -39,8 +38,8 @@ impl Drop for Server {
 }
 
 impl Server {
-    /// Starts a server for the hosts of a piece of work; `options` are added to its configuration.
-    pub fn start(options: &str, work: Work) -> Server {
+    /// Starts a server for so many hosts; `options` are added to its configuration. A round trip to far hosts takes 50 ms.
+    pub fn start(options: &str, host_count: usize, is_far: bool) -> Server {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let at = folder.path();
         // The account looks for its keys in it.
@@ -50,13 +49,13 @@ impl Server {
         }
         fs::copy(at.join("user.pub"), at.join("authorized_keys")).expect("it can be copied");
         let own_port = free_port();
-        let port = if work.is_far { free_port() } else { own_port };
-        let hosts: Vec<String> = (0..work.hosts)
+        let port = if is_far { free_port() } else { own_port };
+        let hosts: Vec<String> = (0..host_count)
             .map(|number| format!("127.0.{}.{}", number / 250 + 1, number % 250 + 1))
             .collect();
         write_configurations(at, options, [own_port, port], &hosts);
         let _sshd = Sshd::start(at);
-        let distance = work.is_far.then(|| delay(port, own_port, &hosts));
+        let distance = is_far.then(|| delay(port, own_port, &hosts));
         Server {
             folder,
             port,
