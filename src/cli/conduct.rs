@@ -186,7 +186,13 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
     let told = journaled.filter(|_| !options.dry_run).map(|journaled| {
         close_journaled(
             journaled,
-            &again,
+            // A resume would lack the input.
+            Some(&again).filter(|_| {
+                report_options
+                    .passthrough
+                    .as_ref()
+                    .is_none_or(|it| it.input.is_none())
+            }),
             is_human,
             report_options.quiet,
             ended.as_ref().ok().map(|it| it.exit_code),
@@ -264,7 +270,7 @@ fn tell_end(notifier: Notifier, ended: &Result<Ending, ProjectError>, has_parked
 /// Ends the writing; what is said of it.
 fn close_journaled(
     journaled: JournaledRun,
-    again: &str,
+    again: Option<&String>,
     is_human: bool,
     is_quiet: bool,
     exit_code: Option<u8>,
@@ -282,11 +288,13 @@ fn close_journaled(
         Ok(()) => format!("full record: quorate show {name}\n"),
         Err(_) => format!("record up to that point: quorate show {name}\n"),
     };
-    match exit_code {
+    match (exit_code, again) {
         _ if !is_human => {}
-        Some(0 | 7) => told.push_str(&is_kept),
-        Some(9) => told.push_str(&format!("parked; continue with: quorate resume {name}{again}\n")),
-        _ => {
+        (Some(0 | 7), _) | (_, None) => told.push_str(&is_kept),
+        (Some(9), Some(again)) => {
+            told.push_str(&format!("parked; continue with: quorate resume {name}{again}\n"))
+        }
+        (_, Some(again)) => {
             told.push_str(&is_kept);
             if Interrupted::find(&name).is_ok() {
                 told.push_str(&format!("continue with: quorate resume {name}{again}\n"));

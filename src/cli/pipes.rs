@@ -11,14 +11,15 @@ use super::exit::{Exit, Stop};
 use super::streams::{Closed, print, print_bytes, say};
 use crate::inventory::NodeSet;
 use crate::report::NodeAnswers;
-use crate::transport::{Destination, Passthrough, StandardInput, Trouble};
+use crate::transport::{Backlog, Destination, Passthrough, StandardInput};
 
 /// Where the command's input comes from, and where its output goes.
 pub(super) struct Pipes {
     /// Simulated nodes and dry runs have none.
     passthrough: Option<Arc<Passthrough>>,
     is_single: bool,
-    is_streaming: bool,
+    /// Leads to standard output, if the output goes there as it comes.
+    backlog: Option<Arc<Backlog>>,
     /// `--output`
     folder: Option<PathBuf>,
     /// Holds the output of several nodes until it is grouped.
@@ -30,11 +31,8 @@ impl Pipes {
         let mut pipes = Pipes {
             passthrough: None,
             is_single: nodes.len() == 1,
-            is_streaming: false,
-            folder: flags
-                .output
-                .clone()
-                .filter(|_| flags.is_for_people() && !flags.dry_run),
+            backlog: None,
+            folder: flags.output.clone().filter(|_| !flags.dry_run),
             spool: None,
         };
         if let Some(folder) = &pipes.folder {
@@ -47,22 +45,25 @@ impl Pipes {
             Some(folder) => Some(Destination::Folder(folder.clone())),
             None if !flags.is_for_people() || io::stdout().is_terminal() => None,
             None if pipes.is_single => {
-                pipes.is_streaming = true;
-                Some(Destination::Stream(if flags.act {
-                    print_bytes
-                } else {
-                    print_or_exit
-                }))
+                let backlog = Backlog::start(if flags.act { print_bytes } else { print_or_exit });
+                Some(Destination::Stream(Arc::clone(pipes.backlog.insert(backlog))))
             }
             None if flags.act => None,
             None => {
-                let spool = tempfile::tempdir();
+                let spool = tempfile::tempdir().or_else(|_| tempfile::tempdir_in("/var/tmp"));
                 let spool = spool.map_err(|error| Stop::Usage(format!("no room for the output: {error}")))?;
                 Some(Destination::Folder(pipes.spool.insert(spool).path().to_owned()))
             }
         };
-        let input = StandardInput::open(nodes.len()).filter(|_| !flags.no_input);
-        let passthrough = Passthrough::new(&flags.command.join(" "), input, destination, flags.show_private);
+        let input = (!flags.no_input)
+            .then(|| StandardInput::take(nodes.len()))
+            .flatten();
+        let passthrough = Passthrough::new(
+            &flags.command.join(" "),
+            input,
+            destination,
+            pipes.spool.is_some(),
+        );
         pipes.passthrough = Some(Arc::new(passthrough));
         Ok(pipes)
     }
@@ -77,7 +78,11 @@ impl Pipes {
 
     /// Whether the output goes to standard output as it comes.
     pub fn is_streaming(&self) -> bool {
-        self.is_streaming
+        self.backlog.is_some()
+    }
+
+    fn flush(&self) -> Option<String> {
+        self.backlog.as_ref()?.flush()
     }
 
     fn not_written(&self, error: &io::Error) -> Stop {
@@ -87,11 +92,8 @@ impl Pipes {
 
     /// Prints what has not been passed on yet.
     pub fn show(&self, answers: &NodeAnswers<impl FnMut(usize)>) -> Result<(), Stop> {
-        if let Some(folder) = &self.folder {
-            let unwritten = answers
-                .outputs()
-                .filter(|(_, text)| self.passthrough.is_none() || text.is_empty());
-            for (node, text) in unwritten {
+        if let (Some(folder), None) = (&self.folder, &self.passthrough) {
+            for (node, text) in answers.outputs() {
                 std::fs::write(folder.join(node.as_str()), text).map_err(|error| self.not_written(&error))?;
             }
         }
@@ -102,7 +104,7 @@ impl Pipes {
         if !self.is_single {
             return Ok(answers.write_whole(&mut out, file_of).map_err(Closed::from)?);
         }
-        for (node, text) in answers.outputs().filter(|_| !self.is_streaming) {
+        for (node, text) in answers.outputs().filter(|_| !self.is_streaming()) {
             match file_of(node) {
                 Some(file) => {
                     let copied = std::fs::File::open(file).and_then(|mut file| io::copy(&mut file, &mut out));
@@ -111,6 +113,8 @@ impl Pipes {
                 None => print(text)?,
             }
         }
+        // The errors follow the output.
+        self.flush();
         say(&answers.write_errors());
         Ok(())
     }
@@ -122,17 +126,15 @@ impl Pipes {
         };
         let lost = passthrough.input.as_ref().and_then(|input| input.failure());
         let lost = lost.map(|why| format!("the command got only a part of standard input: {why}"));
-        let troubles = passthrough.troubles().into_iter().filter_map(|(node, trouble)| match trouble {
-            Trouble::NotWritten(why) => Some(format!("the output of {node} cannot be written: {why}")),
-            // Grouped output is for people, who expect that.
-            Trouble::SecretHidden if self.spool.is_some() => None,
-            Trouble::SecretHidden => Some(format!(
-                "the output of {node} has `***` in place of a secret; --show-private passes it on unchanged"
-            )),
-        });
+        let unprinted = self
+            .flush()
+            .map(|why| format!("standard output cannot be written: {why}"));
+        let unwritten = passthrough.failures().into_iter();
+        let unwritten = unwritten.map(|(node, why)| format!("the output of {node} cannot be written: {why}"));
         let errors: String = lost
             .into_iter()
-            .chain(troubles)
+            .chain(unprinted)
+            .chain(unwritten)
             .map(|it| format!("error: {it}\n"))
             .collect();
         say(&errors);

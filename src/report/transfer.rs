@@ -38,6 +38,8 @@ struct Host {
     /// The change that is under way.
     pending: Vec<String>,
     failures: Vec<String>,
+    /// After a failure, these name the files that were restored.
+    cleanups: Vec<String>,
     /// The title of the command that runs.
     title: String,
 }
@@ -75,9 +77,8 @@ impl<W: Write> TransferReport<W> {
         let Some(host) = self.host(place) else { return };
         match result {
             StepResult::RunFailure(failure) => host.fail(failure),
-            // After a failure, these are the files that were restored.
-            _ if place.path.is_cleanup() && !host.failures.is_empty() => host.lines.push(host.title.clone()),
-            _ if place.path.is_cleanup() || place.path.parts().any(|part| part.starts_with("let _")) => {}
+            _ if place.path.is_cleanup() => host.cleanups.push(host.title.clone()),
+            _ if place.path.parts().any(|part| part.starts_with("let _")) => {}
             _ if is_dry => host.lines.extend(output.lines().map(|line| format!("│ {line}"))),
             _ if direction == Direction::FromNodes => {
                 host.has_changed = true;
@@ -199,6 +200,7 @@ impl Host {
         let state = match result {
             StepResult::RunFailure(failure) => {
                 self.fail(failure);
+                self.lines.append(&mut self.cleanups);
                 match failure.kind {
                     RunFailureKind::Unknown => HostState::Unknown,
                     _ => HostState::Failed,

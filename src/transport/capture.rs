@@ -82,7 +82,9 @@ impl Capture {
 
     /// What was kept, with a note when there was more; bytes that are no UTF-8 are replaced.
     pub fn text(&mut self) -> String {
-        self.exact = None;
+        if let Some(exact) = self.exact.take() {
+            exact.finish();
+        }
         if !self.is_cut() {
             return String::from_utf8_lossy(&self.kept).into_owned();
         }

@@ -4,6 +4,7 @@
 //! interfaces, so a run cannot tell it from a real one.
 
 mod archive;
+mod backlog;
 mod capture;
 mod clock;
 mod daemon;
@@ -30,6 +31,7 @@ use std::time::Duration;
 
 #[doc(hidden)]
 pub use crate::simulator::{self as simulated, ShapeError};
+pub(crate) use backlog::Backlog;
 pub use clock::{SteadyClock, SystemClock};
 pub use dry::DryTransport;
 pub use input::Input;
@@ -43,7 +45,7 @@ pub use operator::notify::Notifier;
 pub use operator::person::{Answers, InTurn, QuestionListener, TerminalPerson, read_answer, write_question};
 pub use operator::secrets::{NoSecrets, TerminalSecrets};
 pub use operator::terminal::{Screen, Terminal, Turn};
-pub(crate) use passthrough::{Destination, Passthrough, Trouble};
+pub(crate) use passthrough::{Destination, Passthrough};
 pub use path::StepPath;
 pub use ssh::{SshOptions, SshTransport, ssh_words};
 pub(crate) use standard_input::StandardInput;

@@ -74,7 +74,7 @@ impl OutputFile {
         let kept = match (self.failure, self.kept) {
             (Some(error), _) => Err(error),
             (None, Kept::File(file)) => file.persist(&self.path).map(|_| ()).map_err(|error| error.error),
-            (None, Kept::Folder(folder)) => folder.keep(&self.path),
+            (None, Kept::Folder(folder)) => folder.keep(&PathBuf::from_iter(self.path.components())),
         };
         kept.map_err(|error| describe(&self.path, &error))
     }

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::{self, Write};
+use std::io::Write;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 use super::Request;
+use super::backlog::Backlog;
 use super::input::{Input, Pieces};
 use super::process::lock;
 use super::redactor::{Redactor, SecretSearch};
@@ -16,17 +17,10 @@ use crate::value::{CommandLine, Secret};
 
 /// Where the output of each node goes.
 pub(crate) enum Destination {
-    /// To a function, for a single node.
-    Stream(fn(&[u8]) -> io::Result<()>),
+    /// To standard output, for a single node.
+    Stream(Arc<Backlog>),
     /// To a file in a folder.
     Folder(PathBuf),
-}
-
-/// Why the output of a node is not exactly what the command printed.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Trouble {
-    SecretHidden,
-    NotWritten(String),
 }
 
 /// One command, and what it is connected to.
@@ -34,10 +28,12 @@ pub(crate) struct Passthrough {
     command: String,
     pub input: Option<Arc<StandardInput>>,
     destination: Option<Destination>,
-    shows_secrets: bool,
+    /// Output that is grouped for people has no secrets. Any other may be the input of a program, which needs every byte.
+    hides_secrets: bool,
     /// The search for the secrets that were known last, and how many of them are not the inventory's.
     secrets: Mutex<Option<(usize, Arc<SecretSearch>)>>,
-    troubles: Mutex<BTreeMap<NodeName, Trouble>>,
+    /// Why the output of a node could not be written.
+    failures: Mutex<BTreeMap<NodeName, String>>,
 }
 
 impl Passthrough {
@@ -45,15 +41,15 @@ impl Passthrough {
         command: &str,
         input: Option<StandardInput>,
         destination: Option<Destination>,
-        shows_secrets: bool,
+        hides_secrets: bool,
     ) -> Passthrough {
         Passthrough {
             command: command.trim().to_owned(),
             input: input.map(Arc::new),
             destination,
-            shows_secrets,
+            hides_secrets,
             secrets: Mutex::default(),
-            troubles: Mutex::default(),
+            failures: Mutex::default(),
         }
     }
 
@@ -65,8 +61,8 @@ impl Passthrough {
         }
     }
 
-    pub fn troubles(&self) -> BTreeMap<NodeName, Trouble> {
-        lock(&self.troubles).clone()
+    pub fn failures(&self) -> BTreeMap<NodeName, String> {
+        lock(&self.failures).clone()
     }
 
     /// The streams of a request. Guards and the lock send commands too, and get none.
@@ -84,7 +80,7 @@ impl Passthrough {
                 .chain(inventory.secrets().patterns());
             (
                 read.len(),
-                Arc::new(SecretSearch::of(all.filter(|_| !self.shows_secrets))),
+                Arc::new(SecretSearch::of(all.filter(|_| self.hides_secrets))),
             )
         });
         Ends(Some((Arc::clone(self), node, Arc::clone(search))))
@@ -126,7 +122,7 @@ impl Ends {
 pub(super) struct ExactOutput {
     passthrough: Arc<Passthrough>,
     node: NodeName,
-    /// Opened with the first byte, so that a node that is not reached keeps its file of an earlier call.
+    /// Opened once the command has begun, so that a node that is not reached keeps its file of an earlier call.
     file: Option<File>,
     redactor: Redactor,
 }
@@ -137,13 +133,17 @@ impl ExactOutput {
         self.write(&sure);
     }
 
+    pub fn finish(mut self) {
+        let rest = self.redactor.pass(&[], true);
+        self.write(&rest);
+    }
+
     fn write(&mut self, bytes: &[u8]) {
         let written = match (
             &self.passthrough.destination,
             self.passthrough.file_of(&self.node),
         ) {
-            _ if bytes.is_empty() => Ok(()),
-            (Some(Destination::Stream(write)), _) => write(bytes),
+            (Some(Destination::Stream(backlog)), _) => return backlog.push(bytes),
             (_, Some(path)) => match &mut self.file {
                 Some(file) => file.write_all(bytes),
                 None => File::create(path).and_then(|file| self.file.insert(file).write_all(bytes)),
@@ -151,19 +151,7 @@ impl ExactOutput {
             _ => Ok(()),
         };
         if let Err(error) = written {
-            let trouble = Trouble::NotWritten(error.to_string());
-            lock(&self.passthrough.troubles).insert(self.node.clone(), trouble);
-        }
-    }
-}
-
-impl Drop for ExactOutput {
-    fn drop(&mut self) {
-        let rest = self.redactor.pass(&[], true);
-        self.write(&rest);
-        if self.redactor.has_hidden {
-            let mut troubles = lock(&self.passthrough.troubles);
-            troubles.entry(self.node.clone()).or_insert(Trouble::SecretHidden);
+            lock(&self.passthrough.failures).insert(self.node.clone(), error.to_string());
         }
     }
 }

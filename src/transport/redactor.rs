@@ -26,7 +26,6 @@ impl SecretSearch {
 pub(super) struct Redactor {
     secrets: Arc<SecretSearch>,
     held: Vec<u8>,
-    pub has_hidden: bool,
 }
 
 impl Redactor {
@@ -34,7 +33,6 @@ impl Redactor {
         Redactor {
             secrets: Arc::clone(secrets),
             held: Vec::new(),
-            has_hidden: false,
         }
     }
 
@@ -58,7 +56,7 @@ impl Redactor {
         let (mut clean, mut from) = (Vec::with_capacity(held.len()), 0);
         for found in search.find_iter(&held).take_while(|found| found.start() < sure) {
             clean.extend([&held[from..found.start()], b"***"].concat());
-            (from, self.has_hidden) = (found.end(), true);
+            from = found.end();
         }
         let sure = sure.max(from);
         clean.extend_from_slice(&held[from..sure]);

@@ -1,74 +1,71 @@
 //! The standard input of this process, which several nodes read at their own pace.
 //!
 //! A loop such as `while read host; do quorate on $host uptime; done <hosts` shares that input. So a file keeps its
-//! position, and a pipe whose writer has finished keeps its content. Any other input is used up, as by ssh.
+//! position, and nothing is taken out of a pipe until it is full.
 
 use std::fs::File;
-use std::io::{self, Cursor, Read, Seek};
+use std::io::{self, IsTerminal, Read, Seek};
 use std::os::fd::AsFd;
-use std::os::unix::fs::{FileExt, FileTypeExt};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::os::unix::fs::{FileExt, FileTypeExt, MetadataExt};
 use std::sync::{Arc, Mutex, OnceLock};
 
+use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, SpliceFFlags, fcntl, tee};
 use nix::poll::{PollFd, PollFlags, poll};
 
 use super::input::Source;
 use super::process::lock;
 
-/// How long the writer of a pipe gets to finish, in milliseconds.
-const WRITER_TIME: u16 = 100;
+/// The pause between two looks into a pipe whose writer is slow, in milliseconds.
+const PEEK_EVERY: u16 = 20;
 /// How much is kept for a single node, in bytes: a command is sent again only if it has not begun.
 const KEPT_FOR_ONE: u64 = 32 << 20;
 
-/// Standard input that is a file, a pipe or a socket.
+/// Standard input that is neither a terminal nor `/dev/null`.
 pub(crate) struct StandardInput {
     file: File,
     /// Where a regular file stood.
     start: Option<u64>,
-    /// What has not been read yet; `None` until somebody reads.
-    rest: Mutex<Option<Source>>,
-    /// A nameless file with what has been read.
-    spool: OnceLock<File>,
-    length: AtomicU64,
-    most_kept: u64,
+    /// Held while one node waits for more. Others may read from the spool meanwhile.
+    stream: Mutex<Stream>,
+    spool: Mutex<Spool>,
     /// Why a node got less than all.
     failure: OnceLock<String>,
 }
 
-fn duplicate() -> Option<File> {
-    io::stdin().as_fd().try_clone_to_owned().ok().map(File::from)
-}
-
-/// Whether standard input is a file, a pipe or a socket, rather than a terminal or `/dev/null`.
-pub(super) fn is_piped() -> bool {
-    let kind = duplicate().and_then(|file| file.metadata().ok());
-    kind.is_some_and(|it| !it.file_type().is_char_device())
-}
-
-/// What has happened to a pipe; waits for one of `wanted` or for its writer to finish.
-fn watch(pipe: &File, wanted: PollFlags, milliseconds: Option<u16>) -> PollFlags {
+/// Waits until one of `wanted` happens to a pipe, or its writer finishes.
+fn watch(pipe: &impl AsFd, wanted: PollFlags, milliseconds: Option<u16>) -> PollFlags {
     let mut watched = [PollFd::new(pipe.as_fd(), wanted)];
     let _ = poll(&mut watched, milliseconds);
     watched[0].revents().unwrap_or(PollFlags::empty())
 }
 
 impl StandardInput {
-    /// Prepares it for a number of nodes; `None` if there surely is nothing to read.
-    pub fn open(nodes: usize) -> Option<StandardInput> {
-        let mut file = duplicate().filter(|_| is_piped())?;
+    /// Takes it over for a number of nodes; `None` if there surely is nothing to read. The terminal takes its place, so
+    /// that a person can answer questions.
+    pub fn take(nodes: usize) -> Option<StandardInput> {
+        let mut file = File::from(io::stdin().as_fd().try_clone_to_owned().ok()?);
         let about = file.metadata().ok()?;
-        let start = about.is_file().then(|| file.stream_position().unwrap_or(0));
-        if watch(&file, PollFlags::POLLIN, Some(0)) == PollFlags::POLLHUP {
+        let is_null = std::fs::metadata("/dev/null").is_ok_and(|null| null.rdev() == about.rdev());
+        if file.is_terminal() || is_null || watch(&file, PollFlags::POLLIN, Some(0)) == PollFlags::POLLHUP {
             return None;
         }
+        if io::stderr().is_terminal()
+            && let Ok(terminal) = File::open("/dev/tty")
+        {
+            // Without it, questions need `--yes`.
+            let _ = nix::unistd::dup2_stdin(terminal);
+        }
         Some(StandardInput {
+            start: about.is_file().then(|| file.stream_position().unwrap_or(0)),
             file,
-            start,
-            rest: Mutex::default(),
-            spool: OnceLock::new(),
-            length: AtomicU64::new(0),
-            most_kept: if nodes == 1 { KEPT_FOR_ONE } else { u64::MAX },
+            stream: Mutex::new(Stream {
+                peeked: about.file_type().is_fifo().then_some(0),
+            }),
+            spool: Mutex::new(Spool {
+                most: if nodes == 1 { KEPT_FOR_ONE } else { u64::MAX },
+                ..Spool::default()
+            }),
             failure: OnceLock::new(),
         })
     }
@@ -90,77 +87,116 @@ impl StandardInput {
         if let Some(start) = self.start {
             return self.file.read_at(buffer, start + at);
         }
-        if at == self.length.load(Ordering::Acquire) {
-            let mut rest = lock(&self.rest);
-            // Another node may have read on meanwhile, or have lost a piece.
-            if let Some(why) = self.failure() {
-                return Err(io::Error::other(why));
-            }
-            if at == self.length.load(Ordering::Acquire) {
-                let read = self.read_on(&mut rest, buffer, at);
-                return read.inspect_err(|error| self.note(error));
+        let is_ahead = || at == lock(&self.spool).length;
+        if is_ahead() {
+            let mut stream = lock(&self.stream);
+            // Another node may have read on meanwhile.
+            if is_ahead() {
+                let count = stream.read(&self.file, buffer)?;
+                lock(&self.spool).push(&buffer[..count]);
+                return Ok(count);
             }
         }
-        let known = self.length.load(Ordering::Acquire);
-        let room = usize::try_from(known - at).map_or(buffer.len(), |room| room.min(buffer.len()));
-        match self.spool.get().filter(|_| known <= self.most_kept) {
-            Some(spool) => spool.read_at(&mut buffer[..room], at),
-            None => Err(io::Error::other("too much of it was sent to start again")),
-        }
+        lock(&self.spool).read_at(buffer, at)
     }
+}
 
-    fn read_on(&self, rest: &mut Option<Source>, buffer: &mut [u8], at: u64) -> io::Result<usize> {
-        let source = match rest {
-            Some(source) => source,
-            None => rest.insert(match self.peek() {
-                Some(all) => Box::new(Cursor::new(all)),
-                None => Box::new(self.file.try_clone()?),
-            }),
-        };
-        let count = loop {
-            match source.read(buffer) {
+/// The part of the input that no node has read yet.
+struct Stream {
+    /// How many bytes were read from a pipe that are still in it; `None` once it is read as any other stream.
+    peeked: Option<usize>,
+}
+
+impl Stream {
+    fn read(&mut self, mut file: &File, buffer: &mut [u8]) -> io::Result<usize> {
+        while let Some(peeked) = self.peeked {
+            let has_ended = watch(file, PollFlags::POLLIN, None).contains(PollFlags::POLLHUP);
+            match peek(file) {
+                Ok((all, _)) if all.len() > peeked => {
+                    let count = (&all[peeked..]).read(buffer)?;
+                    self.peeked = Some(peeked + count);
+                    return Ok(count);
+                }
+                Ok(_) if has_ended => return Ok(0),
+                Ok((_, false)) => _ = watch(file, PollFlags::empty(), Some(PEEK_EVERY)),
+                // The writer waits for room.
+                Ok((_, true)) | Err(_) => {
+                    file.read_exact(&mut vec![0; peeked])?;
+                    self.peeked = None;
+                }
+            }
+        }
+        loop {
+            match file.read(buffer) {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
-                    watch(&self.file, PollFlags::POLLIN, None);
+                    _ = watch(file, PollFlags::POLLIN, None)
                 }
-                read => break read?,
+                read => return read,
             }
-        };
-        if count > 0 && at < self.most_kept {
-            let spool = match self.spool.get() {
-                Some(spool) => spool,
-                None => tempfile::tempfile().map(|new| self.spool.get_or_init(|| new))?,
-            };
-            spool.write_all_at(&buffer[..count], at)?;
         }
-        self.length.store(at + count as u64, Ordering::Release);
-        Ok(count)
+    }
+}
+
+/// All that is in a pipe, without taking it out, and whether the pipe is full.
+fn peek(pipe: &File) -> io::Result<(Vec<u8>, bool)> {
+    // A pipe of the same size takes all of it in one call.
+    let size = fcntl(pipe, FcntlArg::F_GETPIPE_SZ)?;
+    let (mut reader, writer) = io::pipe()?;
+    fcntl(&writer, FcntlArg::F_SETPIPE_SZ(size))?;
+    match tee(
+        pipe,
+        &writer,
+        size.unsigned_abs() as usize,
+        SpliceFFlags::SPLICE_F_NONBLOCK,
+    ) {
+        Ok(_) | Err(Errno::EAGAIN) => {}
+        Err(error) => return Err(error.into()),
+    }
+    let is_full = watch(&writer, PollFlags::POLLOUT, Some(0)).is_empty();
+    drop(writer);
+    let mut all = Vec::new();
+    reader.read_to_end(&mut all)?;
+    Ok((all, is_full))
+}
+
+/// What has been read: in a nameless file, and in memory once that takes no more.
+#[derive(Default)]
+struct Spool {
+    file: Option<File>,
+    in_file: u64,
+    in_memory: Vec<u8>,
+    length: u64,
+    /// What comes after this many bytes is not kept.
+    most: u64,
+}
+
+impl Spool {
+    fn push(&mut self, bytes: &[u8]) {
+        if self.length == 0 && !bytes.is_empty() {
+            self.file = tempfile::tempfile().ok();
+        }
+        self.length += bytes.len() as u64;
+        if self.length > self.most {
+            return;
+        }
+        let file = self.file.as_ref().filter(|_| self.in_memory.is_empty());
+        match file.is_some_and(|file| file.write_all_at(bytes, self.in_file).is_ok()) {
+            true => self.in_file = self.length,
+            false => self.in_memory.extend_from_slice(bytes),
+        }
     }
 
-    /// All that is in a pipe whose writer has finished, without taking it out.
-    fn peek(&self) -> Option<Vec<u8>> {
-        let size = fcntl(&self.file, FcntlArg::F_GETPIPE_SZ).ok()?;
-        if !watch(&self.file, PollFlags::empty(), Some(WRITER_TIME)).contains(PollFlags::POLLHUP) {
-            return None;
+    fn read_at(&self, buffer: &mut [u8], at: u64) -> io::Result<usize> {
+        let as_index = |count: u64| usize::try_from(count).unwrap_or(usize::MAX);
+        match &self.file {
+            _ if self.length > self.most => Err(io::Error::other("too much of it was sent to start again")),
+            Some(file) if at < self.in_file => {
+                let room = buffer.len().min(as_index(self.in_file - at));
+                file.read_at(&mut buffer[..room], at)
+            }
+            _ => (&self.in_memory[as_index(at - self.in_file)..]).read(buffer),
         }
-        // A pipe of the same size takes all of it in one call.
-        let (mut reader, writer) = io::pipe().ok()?;
-        fcntl(&writer, FcntlArg::F_SETPIPE_SZ(size)).ok()?;
-        tee(
-            &self.file,
-            &writer,
-            usize::try_from(size).ok()?,
-            SpliceFFlags::SPLICE_F_NONBLOCK,
-        )
-        .ok()?;
-        drop(writer);
-        let mut all = Vec::new();
-        reader.read_to_end(&mut all).ok()?;
-        Some(all)
-    }
-
-    fn note(&self, error: &io::Error) {
-        let _ = self.failure.set(error.to_string());
     }
 }
 
@@ -172,7 +208,7 @@ struct Reader {
 impl Read for Reader {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let read = self.input.read_at(buffer, self.at);
-        let count = read.inspect_err(|error| self.input.note(error))?;
+        let count = read.inspect_err(|error| drop(self.input.failure.set(error.to_string())))?;
         self.at += count as u64;
         Ok(count)
     }

@@ -28,9 +28,6 @@ pub(in crate::cli) struct OnFlags {
     /// Do not pass standard input to the command.
     #[arg(short, long)]
     pub no_input: bool,
-    /// Do not hide the inventory's secrets in redirected output.
-    #[arg(long)]
-    pub show_private: bool,
     /// Ask at most this many nodes at once.
     #[arg(short, long, value_name = "COUNT", value_parser = clap::value_parser!(u16).range(1..))]
     pub fanout: Option<u16>,

@@ -40,7 +40,7 @@ pub(in crate::simulator) fn run(world: &mut World, task: &Task) -> Progress {
             ))
         }
         ["state", target, _, sum, ..] => print(format!("{}\n", state_of(world, host, target, sum))),
-        ["put", _, target, node, slot, _, sum, ..] => {
+        ["put", _, target, node, slot, sum, ..] => {
             if hash(&task.input) != sum {
                 return complain(1, "what has arrived is not what was sent");
             }

@@ -2,11 +2,10 @@ use std::io::IsTerminal;
 
 use async_trait::async_trait;
 
-use crate::transport::standard_input::is_piped;
 use crate::transport::{Secrets, Terminal};
 use crate::value::Secret;
 
-/// The person at the terminal, who types without being seen; nobody when there is no terminal.
+/// The person at the terminal, who types without being seen; nobody when standard input is none.
 pub struct TerminalSecrets {
     /// Where they sit.
     pub terminal: Terminal,
@@ -15,9 +14,7 @@ pub struct TerminalSecrets {
 #[async_trait(?Send)]
 impl Secrets for TerminalSecrets {
     async fn ask(&self, prompt: &str) -> Option<Secret> {
-        // As with ssh, the terminal is asked also while the input is a pipe.
-        let has_terminal = std::io::stdin().is_terminal() || (is_piped() && std::io::stderr().is_terminal());
-        if !has_terminal {
+        if !std::io::stdin().is_terminal() {
             return None;
         }
         let _turn = self.terminal.take().await;

@@ -9,14 +9,18 @@ has_text got part; says 'status 3'
 ! quorate on n1 "cat $PWD/random" >/dev/full 2>said || fail 'a full disk is no failure'
 says 'cannot be written'
 equal "$(quorate on --timeout 10m n1 yes | head -n 1)" y
+ends 0 on --format json --output folder n1 'echo json'; has_text folder/n1 json
+
+# The command ends although nobody reads yet.
+mkfifo ended; chmod 666 ended
+quorate on n1 "cat $PWD/random; echo >$PWD/ended" | { read -r _ <ended; cmp - random; }
 
 # Several nodes are grouped, and nothing is cut.
 quorate on 'n[1-2]' "seq 400000; cat $PWD/latin" >got
 { echo 'n[1-2]  2 nodes'; { seq 400000; cat latin; echo; } | sed 's/^/  /'; } | cmp - got
 
-# Output with a hidden secret is not what the command printed.
+# A secret is hidden from people, but not from the next program.
 printf '%s\n' '[systems.redis]' 'password = { env = "WORD" }' >>cluster.toml
 export WORD=hunter2
-! quorate on n1 'echo a hunter2' >got 2>said || fail 'changed output is no failure'
-has_text got 'a ***'; says --show-private
-equal "$(quorate on --show-private n1 'echo a hunter2')" 'a hunter2'
+equal "$(quorate on n1 'echo a hunter2')" 'a hunter2'
+ends 0 on 'n[1-2]' 'echo a hunter2'; says 'a ***'; omits hunter2

@@ -1,0 +1,26 @@
+# Hard links in the source do not join files of the node.
+mkdir -p site node/site
+echo new >site/a; ln site/a site/b; echo old >node/site/a; echo old >node/site/b
+setfacl -m u:65533:r node/site/a
+copy site "n1:$PWD/node/"
+equal "$(getfacl -c node/site/a | grep -c 65533) $(getfacl -c node/site/b | grep -c 65533)" '1 0'
+
+# A new file inherits from the target, not from the folder above it.
+setfacl -d -m u:65531:rw node; setfacl -d -m u:65532:r node/site
+if is_root; then chgrp 65534 node/site; fi
+chmod g+s node/site; echo c >site/c
+copy site "n1:$PWD/node/"
+equal "$(getfacl -cn node/site/c | grep -o '6553[0-9]')" 65532
+equal "$(stat -c %g node/site/c)" "$(stat -c %g node/site)"
+
+mkdir node/site/d; echo d >site/d
+ends 0 copy --dry-run site "n1:$PWD/node/"; says 'cannot replace each other'
+ends 1 copy --yes site "n1:$PWD/node/"; says 'cannot replace each other'
+rm site/d
+
+if is_root; then
+    mkdir closed site/sub; echo x >site/sub/x; ln -s "$PWD/closed" node/site/sub; chown -h 65534 node/site/sub
+    ends 1 copy --yes site "n1:$PWD/node/"; says 'is a link of user 65534'
+    [ ! -e closed/x ]
+fi
+no_leftovers
