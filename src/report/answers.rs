@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
+use std::hash::{DefaultHasher, Hasher};
 use std::io::{self, BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-
-use sha2::{Digest, Sha256};
 
 use super::screen::neutralise_text;
 use crate::inventory::{NodeName, NodeSet};
@@ -121,14 +120,14 @@ impl<F: FnMut(usize)> NodeAnswers<F> {
     }
 }
 
-fn hash_file(path: &Path) -> io::Result<Vec<u8>> {
-    let (mut file, mut hash) = (BufReader::new(File::open(path)?), Sha256::new());
+fn hash_file(path: &Path) -> io::Result<u64> {
+    let (mut file, mut hash) = (BufReader::new(File::open(path)?), DefaultHasher::new());
     while let piece @ [_, ..] = file.fill_buf()? {
-        hash.update(piece);
+        hash.write(piece);
         let length = piece.len();
         file.consume(length);
     }
-    Ok(hash.finalize().to_vec())
+    Ok(hash.finish())
 }
 
 fn write_heading(out: &mut dyn Write, answer: &Answer, nodes: &NodeSet) -> io::Result<()> {

@@ -13,7 +13,7 @@ ends 0 on --format json --output folder n1 'echo json'; has_text folder/n1 json
 
 # The command ends although nobody reads yet.
 mkfifo ended; chmod 666 ended
-quorate on n1 "cat $PWD/random; echo >$PWD/ended" | { read -r _ <ended; cmp - random; }
+quorate on --act --yes n1 "cat $PWD/random && echo >$PWD/ended" | { read -r _ <ended; cmp - random; }
 
 # Several nodes are grouped, and nothing is cut.
 quorate on 'n[1-2]' "seq 400000; cat $PWD/latin" >got

@@ -1,10 +1,12 @@
-if is_root; then
-    # Root without these capabilities is held to the modes, as any user is.
-    real=$(command -v quorate)
-    quorate() { setpriv --bounding-set -dac_override,-dac_read_search,-fowner "$real" "$@"; }
-fi
 mkdir -p site/closed node/site; echo a >site/closed/a; echo new >site/b; echo old >node/site/b
 chmod 444 site/b node/site/b; chmod 555 site/closed
+if is_root; then
+    # The program may lie in a folder that only root can enter.
+    chown -R 65534:65534 .
+    export QUORATE_JOURNAL="$PWD/journal"
+    real=$(command -v quorate) reads=+dac_read_search
+    quorate() { setpriv --reuid 65534 --regid 65534 --clear-groups --inh-caps $reads --ambient-caps $reads "$real" "$@"; }
+fi
 undone "copy 'site' to '$PWD/node/'"
 equal "$(ls node/site)" b; has_text node/site/b old
 copy site "n1:$PWD/node/"
