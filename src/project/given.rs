@@ -56,8 +56,8 @@ impl ValueFiles {
             Err(ProjectError::NoFile { .. } | ProjectError::IsFolder { .. }) => {
                 let or_group = if *kind == Type::Nodes { " or group" } else { "" };
                 let missing = format!("--set {name}: there is no file{or_group} `{file}`");
-                // `@daily` and `@development-tools` are values of their own, and released versions took them so.
-                if file.contains(['/', '.']) || *kind == Type::Nodes {
+                // `@daily`, `@8.8.8.8` and `@scope/pkg` are values of their own, and released versions took them so.
+                if looks_like_file(file) || *kind == Type::Nodes {
                     return Err(ProjectError::Given(format!(
                         "{missing}; for the text itself, write {literal}"
                     )));
@@ -83,6 +83,21 @@ impl ValueFiles {
         self.known.borrow_mut().insert(file.to_owned(), text.clone());
         Ok(text)
     }
+}
+
+/// Whether a name was surely meant as a file, although there is none.
+fn looks_like_file(name: &str) -> bool {
+    const ENDINGS: &str = "asc bak cer cert cfg cnf conf crt csr csv dat env gz hosts html ini j2 json jsonl key \
+        keyring list log lst md out pem properties pub py runbook secret sh sql text tmp tmpl token toml tsv txt xml yaml yml";
+    let path = Path::new(name);
+    let has_ending = |ending: &str| path.extension().is_some_and(|it| it.eq_ignore_ascii_case(ending));
+    ["/", "./", "../", "~"]
+        .iter()
+        .any(|start| name.starts_with(start))
+        || name
+            .rsplit_once('/')
+            .is_some_and(|(folder, _)| Path::new(folder).is_dir())
+        || ENDINGS.split_ascii_whitespace().any(has_ending)
 }
 
 /// The text of a file as `--set` takes a value of a type.

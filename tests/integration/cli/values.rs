@@ -111,11 +111,42 @@ fn an_at_sign_can_stay_text() {
     told.ends(0)
         .complains("warning: --set word: there is no file `daily`");
     assert_eq!(got(&place), "@daily");
-    place.run(&["on", "n1", "@value"]).prints("@value");
+    place.run(&["on", "n1", "@value"]).complains("@value: ");
     place.write("@value", "the file itself\n");
     let target = format!("n1:{}/got", place.folder.path().display());
     place.run(&["copy", "--yes", "@value", &target]).ends(0);
     assert_eq!(got(&place), "the file itself\n");
+}
+
+#[test]
+fn a_missing_file_is_text_unless_it_looks_like_a_file() {
+    let place = local();
+    std::fs::create_dir(place.folder.path().join("values")).expect("the folder is new");
+    for text in [
+        "@8.8.8.8",
+        "@scope/pkg",
+        "@scope/pkg@1.2.3",
+        "@ns1.example.com",
+        "@values",
+    ] {
+        let told = place.run(&["run", "say.runbook", "--set", &format!("word={text}")]);
+        told.ends(0)
+            .complains(&format!("so the value is the text `{text}`"));
+        assert_eq!(got(&place), text);
+    }
+    for file in [
+        "/no/gone",
+        "./gone",
+        "../no/gone",
+        "~/no/gone",
+        "values/gone",
+        "gone.JSON",
+        "no/gone.pem",
+    ] {
+        let told = place.run(&["run", "say.runbook", "--set", &format!("word=@{file}")]);
+        told.ends(2)
+            .complains(&format!("there is no file `{file}`; for the text itself"));
+    }
 }
 
 #[test]
