@@ -26,6 +26,6 @@ pub use lock::{LOCK_GROUP, LockSettings};
 pub use node::{Login, Node, NodeName, forget_node, name_node};
 pub use nodeset::NodeSet;
 pub use read::{Found, Surroundings, read_inventory, read_inventory_at};
-pub(crate) use secrets::{InventorySecrets, MASK, form_of};
+pub(crate) use secrets::{InventorySecrets, MASK, form_of, old_name};
 pub(crate) use variables::keep_variables_shared;
 pub use written::{Names, ReadSet};

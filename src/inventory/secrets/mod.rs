@@ -4,6 +4,7 @@
 //! them. Each text that leaves quorate in another way passes [`InventorySecrets::mask`], which finds a secret in
 //! whatever command, message or output it has become a part of.
 
+mod moved;
 mod quoted_lines;
 mod recognise;
 
@@ -18,6 +19,7 @@ use aho_corasick::{AhoCorasick, AhoCorasickKind, MatchKind};
 use super::variables::Assigned;
 use super::{Inventory, SettingValue};
 
+pub(crate) use moved::old_name;
 pub(super) use quoted_lines::without_secrets;
 pub(crate) use recognise::Marks;
 
@@ -319,7 +321,7 @@ mod tests {
     #[test]
     fn a_secret_is_masked_however_it_is_written() {
         let text = "name = 'c'\n[variables]\ntoken = \"it's \\\"long\\\"\"\npass = 'abc'\npw = 'node1'\n\
-                    key = \"first\\nsecond\\n\"\n[nodes.node1]\n";
+                    tls_key = \"first\\nsecond\\n\"\n[nodes.node1]\n";
         let inventory = read_inventory("cluster.toml", text).expect("it is one");
         let cases = [
             ("say it's \"long\"!", "say ***!"),

@@ -6,17 +6,24 @@ use serde_json::Value;
 
 /// A word that ends in one of these names a secret, as in `PGPASSWORD`.
 const SECRET_ENDINGS: &str = "password passwd passphrase secret token credential pass pwd pw psk";
-const HARMLESS_WORDS: &str = "bypass compass";
-/// What may stand before `key` in one word. `monkey` is no key.
-const KEY_BEGINNINGS: &str = "api priv private secret access auth license ssh tls ssl master signing shared";
+const HARMLESS_WORDS: &str = "bypass compass multipass";
+/// What makes a key a secret, as in `api_key` or `apikey`. A key of a table or a cache is none.
+const KEY_QUALIFIERS: &str = "api priv private secret access auth license licence ssh tls ssl master signing shared \
+    encryption encrypt account activation admin app application client deploy";
+/// What may follow the telling word without changing its meaning, as in `token_prod`.
+const VARIANTS: &str = "prod production stage staging dev test old new current previous next default admin root \
+    hash hashed plain plaintext clear encrypted vault value string data content pem hex base b";
 /// A name that ends in one of these describes a secret and holds none, as in `password_file`.
-const DESCRIPTIONS: &str = "file filename path dir directory folder name id type size length bit ttl url uri port \
-    host user username login owner group mode method algorithm format policy timeout lifetime expiry age day count \
-    version enabled checking authentication encryption provider backend command";
-/// So does a name that begins with one of these, as in `num_tokens`.
-const QUANTITIES: &str = "num max min";
+const DESCRIPTIONS: &str = "file filename path dir directory folder name id type size length len bit ttl url uri port \
+    host user username login owner group mode permission perm method algorithm algo format policy timeout lifetime \
+    expiry age day count version enabled checking authentication encryption provider backend command server prefix \
+    suffix namespace region state fingerprint";
+/// So does a name with one of these first or before its last word, as in `num_tokens` or nginx's `fastcgi_pass`.
+const HARMLESS_BEGINNINGS: &str = "num max min fastcgi uwsgi scgi grpc";
 /// A key with one of these in its name is for everybody.
-const PUBLIC: &str = "pub public authorized";
+const PUBLIC: &str = "pub public authorized apt rpm repo";
+const SWITCHES: &str = "yes no true false on off enabled disabled none null";
+const KEY_FILE_ENDINGS: [&str; 6] = [".key", ".pem", ".keyring", ".p12", ".json", ".gpg"];
 
 fn is_among(words: &str, word: &str) -> bool {
     let singular = word.strip_suffix('s').unwrap_or(word);
@@ -46,7 +53,11 @@ fn words_of(name: &str) -> Vec<String> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Hint {
     None,
-    /// A key, unless the value is a path or a public key.
+    /// A bare `key`: only key material is secret.
+    BareKey,
+    /// The telling word is not the last one, as in `password_mysql`: only a text that looks made up is secret.
+    Mentioned,
+    /// A key with a qualifier, unless the value is a file or a public key.
     Key,
     Password,
     /// The inventory lists the name.
@@ -60,38 +71,85 @@ fn hint_of_word(word: &str) -> Hint {
         return Hint::Password;
     }
     match singular.strip_suffix("key").or(singular.strip_suffix("keyring")) {
-        Some(before) if before.is_empty() || is_among(KEY_BEGINNINGS, before) => Hint::Key,
+        Some("") => Hint::BareKey,
+        Some(before) if is_among(KEY_QUALIFIERS, before) => Hint::Key,
         _ => Hint::None,
     }
 }
 
 fn is_description(words: &[String]) -> bool {
     words.last().is_some_and(|word| is_among(DESCRIPTIONS, word))
-        || words.first().is_some_and(|word| is_among(QUANTITIES, word))
+        || words
+            .iter()
+            .rev()
+            .nth(1)
+            .into_iter()
+            .chain(words.first())
+            .any(|word| is_among(HARMLESS_BEGINNINGS, word))
 }
 
 fn hint_of_words(words: &[String]) -> Hint {
-    match words.iter().map(|word| hint_of_word(word)).max() {
-        _ if is_description(words) => Hint::None,
-        Some(Hint::Key) if words.iter().any(|word| is_among(PUBLIC, word)) => Hint::None,
-        hint => hint.unwrap_or(Hint::None),
+    let telling = words.iter().rposition(|word| hint_of_word(word) > Hint::None);
+    let Some(at) = telling.filter(|_| !is_description(words)) else {
+        return Hint::None;
+    };
+    let is_qualified = words[..at]
+        .iter()
+        .any(|word| is_among(KEY_QUALIFIERS, word) || hint_of_word(word) == Hint::Password);
+    let hint = match hint_of_word(&words[at]) {
+        Hint::BareKey | Hint::Key if words.iter().any(|word| is_among(PUBLIC, word)) => Hint::None,
+        Hint::BareKey if is_qualified => Hint::Key,
+        hint => hint,
+    };
+    match words[at + 1..].iter().all(|word| is_among(VARIANTS, word)) {
+        true => hint,
+        false => hint.min(Hint::Mentioned),
     }
+}
+
+/// Whether a text has a long run of letters and digits, as hexadecimal, Base64 and a UUID do.
+fn has_key_material(text: &str) -> bool {
+    let is_mixed = |run: &str| {
+        run.contains(|it: char| it.is_ascii_digit()) && run.contains(|it: char| it.is_ascii_alphabetic())
+    };
+    let mut runs = text.split(|it: char| !it.is_ascii_alphanumeric() && it != '+');
+    let is_base64 = text.len() >= 16 && text.trim_end().ends_with('=') && !text.contains(' ');
+    let is_uuid = text.len() == 36 && text.chars().all(|it| it.is_ascii_hexdigit() || it == '-');
+    runs.any(|run| run.len() >= 16 && is_mixed(run)) || is_base64 || is_uuid
+}
+
+/// Whether a text looks like a password, and not like a word, a number or the name of something.
+fn looks_made_up(text: &str) -> bool {
+    let is_name = text.contains(['-', '_', '.']) && !text.contains(char::is_uppercase);
+    let has_other = text.contains(|it: char| !it.is_alphabetic() && !"-_.".contains(it));
+    let has_word = text
+        .split(|it: char| !it.is_alphabetic())
+        .any(|run| run.len() > 2);
+    text.len() >= 7 && has_word && has_other && !is_name && !text.contains(char::is_whitespace)
 }
 
 /// Whether a whole text is a secret, given what its name says.
 fn is_secret(hint: Hint, text: &str) -> bool {
-    let is_switch = || ["yes", "no", "true", "false", "none"].contains(&text.to_lowercase().as_str());
-    // Base64 may begin with a slash too, but it has capitals and no dots.
+    let begins = |starts: &[&str]| starts.iter().any(|it| text.starts_with(it));
+    let is_switch = || SWITCHES.split(' ').any(|it| text.eq_ignore_ascii_case(it));
+    // Base64 and passwords may begin with a slash too, but they have capitals and no dots.
     let is_path = || {
-        ["/", "~/", "./", "../"].iter().any(|it| text.starts_with(it))
+        begins(&["/", "~/", "./", "../"])
             && !text.contains(['\n', '=', '+'])
             && (text.contains('.') || !text.contains(char::is_uppercase))
+            && (hint < Hint::Password || text[1..].contains('/'))
     };
-    let is_public = || {
-        ["ssh-", "ecdsa-", "http://", "https://"]
-            .iter()
-            .any(|it| text.starts_with(it))
+    // The address of a webhook is a secret itself. A password in an address is found later.
+    let is_url = || {
+        text.split_once("://")
+            .is_some_and(|(scheme, _)| scheme.chars().all(is_name_letter))
     };
+    let is_plain = || is_switch() || is_path() || (is_url() && (hint < Hint::Key || !has_key_material(text)));
+    let is_mode = || text.len() == 4 && text.starts_with('0') && text.chars().all(|it| it.is_digit(8));
+    let is_public =
+        || begins(&["ssh-", "ecdsa-"]) || text.contains("PUBLIC KEY") || text.contains("CERTIFICATE-");
+    let is_key_file = || begins(&["id_"]) || KEY_FILE_ENDINGS.iter().any(|it| text.ends_with(it));
+    let is_no_key = || is_plain() || is_mode() || is_public() || is_key_file();
     let is_hash = || {
         let schemes = ["$1$", "$2a$", "$2b$", "$2y$", "$5$", "$6$", "$y$", "$argon2"];
         schemes.iter().any(|it| text.starts_with(it)) && text.len() > 20
@@ -100,8 +158,10 @@ fn is_secret(hint: Hint, text: &str) -> bool {
         _ if text.trim().is_empty() => false,
         _ if text.contains("PRIVATE KEY-----") || text.contains("$ANSIBLE_VAULT") || is_hash() => true,
         Hint::None => false,
-        Hint::Key => !is_switch() && !is_path() && !is_public(),
-        Hint::Password => !is_switch(),
+        Hint::BareKey => !is_no_key() && has_key_material(text),
+        Hint::Mentioned => !is_no_key() && (has_key_material(text) || looks_made_up(text)),
+        Hint::Key => !is_no_key(),
+        Hint::Password => !is_plain(),
         Hint::Marked => true,
     }
 }
@@ -144,7 +204,7 @@ impl Marks {
     fn find_in_value(&self, hint: Hint, value: &Value, found: &mut Vec<String>) {
         match value {
             Value::String(text) => self.find_in_text(hint, text, found),
-            Value::Number(number) if hint > Hint::None => found.push(number.to_string()),
+            Value::Number(number) if hint >= Hint::Key => found.push(number.to_string()),
             Value::Array(items) => items.iter().for_each(|it| self.find_in_value(hint, it, found)),
             Value::Object(fields) => {
                 // In `{name: DB_PASSWORD, value: …}` the name is data.
@@ -156,6 +216,9 @@ impl Marks {
                     let inherited = match name.as_str() {
                         "value" => hint.max(labelled.unwrap_or(Hint::None)),
                         _ if hint < Hint::Marked && is_description(&words_of(name)) => Hint::None,
+                        // The fields of a key mostly describe it. `api_keys` may also hold keys by their names.
+                        _ if hint == Hint::BareKey => Hint::None,
+                        _ if hint == Hint::Key => Hint::BareKey,
                         _ => hint,
                     };
                     self.find_in_value(own.max(inherited), inner, found);
@@ -252,7 +315,44 @@ mod tests {
 
     #[test]
     fn secrets_are_found_by_name_and_by_form() {
-        let cases: [(&str, &str, &[&str]); 26] = [
+        let cases: [(&str, &str, &[&str]); _] = [
+            ("db_password", "postgres", &["postgres"]),
+            ("password_mysql", "hunter2secret", &["hunter2secret"]),
+            ("secret_key_base", "abcd", &["abcd"]),
+            ("aws_secret_access_key", "abcd", &["abcd"]),
+            ("proxy_pass", "letmein", &["letmein"]),
+            ("pin_password", "0600", &["0600"]),
+            ("key", "AQBzLd5fAAAAABAA0a==", &["AQBzLd5fAAAAABAA0a=="]),
+            (
+                "api_keys",
+                r#"{"shop":"sk_4eC39HqLyjWDarjtT1","scope":"read"}"#,
+                &["sk_4eC39HqLyjWDarjtT1"],
+            ),
+            (
+                "hook_token",
+                "https://h/4eC39HqLyjWDarjtT1",
+                &["https://h/4eC39HqLyjWDarjtT1"],
+            ),
+            ("proxy_pass", "http://me:abcd@backend", &["abcd"]),
+            ("proxy_pass", "http://backend:8080", &[]),
+            ("php_fastcgi_pass", "127.0.0.1:9000", &[]),
+            ("ceph_keyring_permissions", "0600", &[]),
+            (
+                "openstack_keys",
+                r#"[{"name":"a","caps":{"mon":"profile rbd"},"mode":"0600"}]"#,
+                &[],
+            ),
+            ("key_server", "keyserver.ubuntu.com", &[]),
+            ("cache_key_prefix", "prod", &[]),
+            ("cache_key", "user-profile-v2-cache", &[]),
+            ("primary_key", "name", &[]),
+            ("token_bucket_rate", "1000", &[]),
+            ("password_min_len", "1024", &[]),
+            ("password_hashing", "scram-sha-256", &[]),
+            ("pass_through", "enabled", &[]),
+            ("db_secret", "/run/secrets/db", &[]),
+            ("tls_key", "server.key", &[]),
+            ("options", "--sort-key name key=value", &[]),
             ("db_password", "hunter2", &["hunter2"]),
             ("PGPASSWORD", "hunter2", &["hunter2"]),
             ("rootpw", "x", &["x"]),
