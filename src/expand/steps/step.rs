@@ -315,9 +315,25 @@ impl Expander<'_> {
         {
             return Ok(format!("input=${}", known.name));
         }
-        let word = self.said_word(context, written)?;
-        before.extend(word.before);
-        Ok(format!("input={}", word.text))
+        // Its text would be `***`.
+        if let Some(Value::Secret(_)) = self.constant(&context.scope, written) {
+            return Err(ExpandError::CannotBeSaid {
+                what: "a secret whose value is in the runbook".to_owned(),
+                help: "pass a parameter of type `secret` to the verb".to_owned(),
+                at: written.span,
+            });
+        }
+        if let Some(text) = self.known_text(context, written) {
+            return Ok(format!("input={}", single(&text)));
+        }
+        let question = self.ask(context, "put_input", |it, function, context| {
+            it.message(function, &context.scope, written)
+        })?;
+        before.extend([
+            vec![format!("evaluate {question}")],
+            vec!["text=${value%.}".to_owned()],
+        ]);
+        Ok("input=\"$text\"".to_owned())
     }
 
     fn name_value(

@@ -168,6 +168,12 @@ function put_text(v) {
     put(substr(v, 2))
 }
 
+# Prints the input of a command. The dot keeps the shell from dropping its final newlines.
+function put_input(v) {
+    put_error(v)
+    put(substr(v, 2) ".")
+}
+
 # Prints a verdict: its letter, the values that must not change, and its reason.
 function put_verdict(v) {
     put_error(v)
