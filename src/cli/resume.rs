@@ -275,14 +275,16 @@ fn prepare(flags: &ResumeFlags, interrupted: &Interrupted, style: Style) -> Resu
         ));
     }
     let mut given = Settings::read(&flags.set_or_read, &flags.set)?;
-    for (name, value) in &opening.given {
+    let opened = interrupted.open(flags.inventory.as_deref())?;
+    for (index, (name, recorded)) in opening.given.iter().enumerate() {
+        let value = interrupted.parameter(index, &opened.0)?;
         let new = given.values.insert(name.clone(), value.clone());
         if given.in_files.remove(name) {
             say(&format!(
                 "note: --set {name}: the run keeps the value that it started with; no file is read\n"
             ));
-        } else if new.is_some_and(|new| new != *value) {
-            let value = neutralise_text(value);
+        } else if new.is_some_and(|new| new != value) {
+            let value = neutralise_text(recorded);
             return Err(Stop::Usage(format!(
                 "--set {name}: the run started with {name}={value} and keeps it"
             )));
@@ -297,7 +299,7 @@ fn prepare(flags: &ResumeFlags, interrupted: &Interrupted, style: Style) -> Resu
         is_outline: false,
         becomes: flags.becomes || interrupted.became_root(),
     };
-    prepare_plan(interrupted.open(flags.inventory.as_deref())?, request, style)
+    prepare_plan(opened, request, style)
 }
 
 /// Says where a run stands that goes on.

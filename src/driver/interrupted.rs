@@ -8,7 +8,7 @@ use crate::diagnostic::Problems;
 use crate::inventory::{NodeSet, matches_stored};
 use crate::journal::{
     Account, BegunAnew, Entry, EventKind, HandedOver, Journal, Marked, Opening, Resumption, RunHistory,
-    StepResult, TakenBack, UsedSecrets, WHOLE_HOST,
+    StepResult, TakenBack, UsedSecrets, WHOLE_HOST, ask_for_old_value,
 };
 use crate::library::{RUNBOOKS, Shipped};
 use crate::project::standard::StandardModule;
@@ -23,7 +23,6 @@ pub struct Interrupted {
     past: RunHistory,
     texts: Vec<(String, String)>,
     inventory: String,
-    /// Since a person last accepted changes.
     used_secrets: UsedSecrets,
     given_away: Option<HandedOver>,
     /// The `finally` blocks outside any node that have run after its failure. `past` has forgotten them.
@@ -77,13 +76,7 @@ impl Interrupted {
         }
         let mut interrupted = Interrupted::of(account)?;
         if let Some(journal) = &journal {
-            let accepts = |entry: &Entry| matches!(entry, Entry::Resumed(it) if it.accepted.is_some());
-            let accepted = interrupted
-                .account
-                .entries
-                .iter()
-                .rposition(|(_, it)| accepts(it));
-            interrupted.used_secrets = journal.used_secrets(run, accepted.unwrap_or(0))?;
+            interrupted.used_secrets = journal.used_secrets(run)?;
         }
         if let Some(handed) = interrupted.last_export() {
             let is_from_here = match &handed.side {
@@ -146,6 +139,17 @@ impl Interrupted {
     /// What it was begun with.
     pub fn opening(&self) -> &Opening {
         &self.account.opening
+    }
+
+    /// A parameter of the opening, with the inventory's secrets in their places.
+    pub(crate) fn parameter(&self, index: usize, project: &Project) -> Result<String, ProjectError> {
+        let (name, recorded) = &self.opening().given[index];
+        let restored = self.used_secrets.parameter(index, recorded, project.inventory());
+        restored.map_err(|origin| ProjectError::NotResumed {
+            run: self.opening().run.clone(),
+            why: format!("its parameter `{name}` contained the secret {origin}, which has changed"),
+            help: ask_for_old_value(&origin),
+        })
     }
 
     /// Whether somebody may go on with it elsewhere: it was handed over, or came from there.
@@ -276,10 +280,20 @@ impl Interrupted {
             let old = self.texts.get(index);
             let new = texts.get(index);
             let text = |one: Option<&(String, String)>| one.map_or("", |(_, text)| text.as_str()).to_owned();
-            if text(old) == text(new) {
+            let name = old.or(new).map_or("", |(name, _)| name.as_str());
+            // A parameter keeps its value, but other parts of it may count as secrets now.
+            let is_same_parameter = || {
+                name.starts_with(super::journaled_run::PARAMETER_TEXT)
+                    && new.is_some_and(|new| new.0 == name)
+                    && self
+                        .opening()
+                        .given
+                        .iter()
+                        .any(|(given, _)| name.split(' ').nth(1) == Some(given))
+            };
+            if text(old) == text(new) || (old.is_some() && is_same_parameter()) {
                 continue;
             }
-            let name = old.or(new).map_or("", |(name, _)| name.as_str());
             changes.has_texts = true;
             changes
                 .told
@@ -293,7 +307,10 @@ impl Interrupted {
             let told = describe_change("the inventory", &stored, &secrets.masked(inventory));
             changes.told.push_str(&told);
         }
-        for origin in self.used_secrets.changed(secrets) {
+        let accepts =
+            |(_, entry): &(u64, Entry)| matches!(entry, Entry::Resumed(it) if it.accepted.is_some());
+        let accepted = self.account.entries.iter().rposition(accepts).unwrap_or(0);
+        for origin in self.used_secrets.changed(project.inventory(), accepted) {
             changes.told.push_str(&format!(
                 "the secret {origin} has changed in the inventory; steps that used the old value are not repeated\n"
             ));
@@ -335,6 +352,7 @@ impl Interrupted {
         let mut journaled = open_again(&run)?;
         journaled.journal.borrow_mut().unsaved = continuation.is_dry_run.then(Vec::new);
         journaled.journal.borrow_mut().secrets = Some(project.inventory().secrets().clone());
+        journaled.journal.borrow_mut().moved_secrets = self.used_secrets.moved(project.inventory());
         // What was accepted once stays accepted.
         let mut entries = self.account.entries.iter();
         let was_accepted = entries

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use super::LivenessLock;
 use super::journal_folder::{describe_self, journal_folder, name_run, name_side, write_now};
-use crate::inventory::{describe_without_secrets, write_kept_inventory};
+use crate::inventory::{Inventory, describe_without_secrets, write_kept_inventory};
 use crate::journal::{Journal, JournalError, Opening, RunJournal};
 use crate::library::{RUNBOOKS, Shipped};
 use crate::plan::Plan;
@@ -17,6 +17,9 @@ use crate::value::Value;
 
 /// Follows the JSON of a stored inventory if the run had `--become`. It is a part of the journal's format.
 pub(super) const BECOME_FLAG: &str = "--become\n";
+
+/// Begins the name of a text that is the value of a parameter.
+pub(super) const PARAMETER_TEXT: &str = "--set ";
 
 /// A run that is being written down.
 pub struct JournaledRun {
@@ -163,9 +166,7 @@ impl Project {
     }
 
     fn open_run(&self, opening: Opening) -> Result<JournaledRun, ProjectError> {
-        let run = open_run(opening)?;
-        run.journal.borrow_mut().secrets = Some(self.inventory().secrets().clone());
-        Ok(run)
+        open_run(opening, self.inventory())
     }
 
     /// What every run on this cluster begins with.
@@ -183,11 +184,15 @@ impl Project {
         }
     }
 
-    /// All texts that the script was read from, the script first.
+    /// All texts that the script was read from, the script first. Those of parameters are masked.
     pub fn texts(&self) -> Vec<(String, String)> {
         let files = self.sources().files();
+        let recorded = |name: &str, text: &str| match name.starts_with(PARAMETER_TEXT) {
+            true => self.inventory().secrets().masked(text.to_owned()),
+            false => text.to_owned(),
+        };
         files
-            .map(|(name, text)| (name.to_owned(), text.to_owned()))
+            .map(|(name, text)| (name.to_owned(), recorded(name, text)))
             .collect()
     }
 
@@ -203,7 +208,7 @@ impl Project {
     }
 }
 
-fn open_run(mut opening: Opening) -> Result<JournaledRun, ProjectError> {
+fn open_run(mut opening: Opening, inventory: &Inventory) -> Result<JournaledRun, ProjectError> {
     let journal = Journal::open(&journal_folder()?)?;
     opening.run = name_run(&opening.title);
     let liveness_lock =
@@ -212,7 +217,9 @@ fn open_run(mut opening: Opening) -> Result<JournaledRun, ProjectError> {
             why: format!("there is a run called {} already", opening.run),
         })?;
     Ok(JournaledRun {
-        journal: Rc::new(RefCell::new(journal.begin(opening)?)),
+        journal: Rc::new(RefCell::new(
+            journal.begin_masked(opening, Some(inventory.secrets().clone()))?,
+        )),
         may_pass_over: false,
         is_sole: true,
         liveness_lock: Rc::new(liveness_lock),

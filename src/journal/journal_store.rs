@@ -48,20 +48,21 @@ impl RunJournal {
         Ok(entries)
     }
 
-    /// The same with the inventory's secrets in their places.
-    fn unmasked_entries(&self) -> Result<Vec<Entry>, JournalError> {
+    /// What they say, with the inventory's secrets in their places.
+    fn unmasked_history(&self) -> Result<RunHistory, JournalError> {
         let (journal, Some(secrets)) = (self.whole(), &self.secrets) else {
-            return self.entries();
+            return Ok(RunHistory::read(&self.entries()?));
         };
         let bodies = journal.bodies(self.name());
-        let mut entries = Vec::new();
+        let (mut entries, mut masked) = (Vec::<Entry>::new(), foldhash::HashMap::default());
         for (body, _) in bodies.map_err(|error| journal.damaged(&super::store::describe(&error)))? {
             let mut entry = journal.read_json(&body)?;
-            super::masking::unmask_entry(&mut entry, secrets);
+            let masks = self.moved_secrets.unmask(&mut entry, secrets);
+            masked.extend(masks.map(|it| (entries.len(), it)));
             entries.push(serde_json::from_value(entry).map_err(|error| journal.damaged(&error.to_string()))?);
         }
         entries.extend(self.unsaved.iter().flatten().cloned());
-        Ok(entries)
+        Ok(RunHistory::read_masked(&entries, masked))
     }
 }
 
@@ -83,7 +84,7 @@ impl JournalStore for RunJournal {
     }
 
     fn past(&self) -> Result<Rc<RunHistory>, JournalError> {
-        let mut past = RunHistory::read(&self.unmasked_entries()?);
+        let mut past = self.unmasked_history()?;
         past.is_stored = true;
         past.step_names.clone_from(&self.step_names);
         Ok(past.into())

@@ -1,9 +1,10 @@
 //! Keeps the inventory's secrets out of events and entries.
 //!
 //! An event is for people, and loses its secrets for good. A resume needs commands and their output exactly as they
-//! were, so those entries also say which secret each `***` stands for. The values come from the inventory again.
+//! were, so those entries also say which secret each `***` stands for. The values come from the inventory again,
+//! and only the same value ever replaces a mask.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -11,16 +12,22 @@ use sha2::{Digest, Sha256};
 
 use super::store::{Journal, describe};
 use super::{BLOCK_ENDED, EventKind, JournalError, RunFailure, StepResult};
-use crate::inventory::{InventorySecrets, MASK, form_of};
+use crate::inventory::{Inventory, InventorySecrets, MASK, form_of, old_name};
 
 /// The field of an entry that lists its masks. Earlier versions ignore it.
 const MASKS: &str = "masks";
-/// Where `Sent`, `Replied` and `Settled` have texts from commands and hosts.
-const TEXTS: [&str; 6] = [
-    "/command",
+const COMMAND: &str = "/command";
+const OUTPUT: &str = "/reply/ran/output";
+const ERRORS: &str = "/reply/ran/errors";
+/// Where `Opened` has the parameters.
+const GIVEN: &str = "/given";
+/// Where `Opened`, `Sent`, `Replied` and `Settled` have other texts from people, commands and hosts.
+const TEXTS: [&str; 7] = [
+    COMMAND,
     "/by",
-    "/reply/ran/output",
-    "/reply/ran/errors",
+    OUTPUT,
+    ERRORS,
+    "/reason",
     "/reply/unreachable",
     "/reply/unknown/why",
 ];
@@ -28,7 +35,7 @@ const TEXTS: [&str; 6] = [
 const MOST_ORIGINS: usize = 8;
 
 /// The masks in one text that stand for the same.
-#[derive(Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 struct Masks {
     origins: Vec<String>,
     checksum: u16,
@@ -49,18 +56,25 @@ impl Masks {
         values.find(|value| checksum(value) == self.checksum)
     }
 
-    /// The text behind the masks. A resume gets this far with a changed secret only if a person has accepted that.
-    fn text(&self, secrets: &InventorySecrets) -> Option<String> {
-        let changed = || self.origins.iter().find_map(|origin| secrets.at(origin));
-        form_of(self.unchanged(secrets).or_else(changed)?, self.form)
+    fn origin(&self) -> &str {
+        self.origins.first().map_or("", String::as_str)
+    }
+
+    fn key(&self) -> (String, u16) {
+        (self.origin().to_owned(), self.checksum)
     }
 }
 
 /// Masks the texts of an entry, and notes what each mask stands for.
 pub(super) fn mask_entry(entry: &mut Value, secrets: &InventorySecrets) {
     let mut all = BTreeMap::new();
-    for pointer in TEXTS {
-        let Some(Value::String(text)) = entry.pointer_mut(pointer) else {
+    let count = entry.pointer(GIVEN).and_then(Value::as_array).map_or(0, Vec::len);
+    for pointer in TEXTS
+        .map(str::to_owned)
+        .into_iter()
+        .chain((0..count).map(parameter_pointer))
+    {
+        let Some(Value::String(text)) = entry.pointer_mut(&pointer) else {
             continue;
         };
         let (mut masked, mut from) = (String::new(), 0);
@@ -92,59 +106,221 @@ fn masks_of(entry: &Value) -> BTreeMap<String, Vec<Masks>> {
     masks.and_then(Result::ok).unwrap_or_default()
 }
 
-/// Puts the secrets back into an entry.
-pub(super) fn unmask_entry(entry: &mut Value, secrets: &InventorySecrets) {
-    for (pointer, masks) in masks_of(entry) {
-        let Some(Value::String(text)) = entry.pointer_mut(&pointer) else {
-            continue;
+fn parameter_pointer(index: usize) -> String {
+    format!("{GIVEN}/{index}/1")
+}
+
+/// A recorded text, and what is known of its masks.
+#[derive(Debug, Clone, Default)]
+struct MaskedText {
+    text: String,
+    /// Each with its secret, unless the inventory has lost that.
+    masks: Vec<(Masks, Option<String>)>,
+}
+
+impl MaskedText {
+    fn lost(&self) -> impl Iterator<Item = &Masks> {
+        self.masks.iter().filter(|it| it.1.is_none()).map(|it| &it.0)
+    }
+
+    /// The text as it was, with `guess` for each lost secret.
+    fn restore(&self, guess: Option<&str>) -> Option<String> {
+        let mut places = BTreeMap::new();
+        for (masks, secret) in &self.masks {
+            let hidden = form_of(secret.as_deref().or(guess)?, masks.form)?;
+            places.extend(masks.offsets.iter().map(|offset| (*offset, hidden.clone())));
+        }
+        let (mut whole, mut from) = (String::new(), 0);
+        for (offset, hidden) in places {
+            whole.extend([self.text.get(from..offset)?, &hidden]);
+            from = offset + MASK.len();
+        }
+        Some(whole + self.text.get(from..)?)
+    }
+
+    /// Whether this was the text. The checksum must confirm what it has in the place of a lost secret.
+    fn is(&self, text: &str) -> bool {
+        let confirm = || {
+            let without = self.restore(Some(""))?;
+            let count: usize = self.lost().map(|it| it.offsets.len()).sum();
+            let Some(length) = text.len().checked_sub(without.len())?.checked_div(count) else {
+                return Some(without == text);
+            };
+            // The two part at the first lost secret, or later if that begins like what follows it.
+            let same = without
+                .bytes()
+                .zip(text.bytes())
+                .take_while(|(a, b)| a == b)
+                .count();
+            let guesses = (0..=same)
+                .rev()
+                .filter_map(|start| text.get(start..start + length));
+            let mut guesses = guesses.take(length + 1);
+            Some(guesses.any(|guess| {
+                self.lost().all(|it| it.checksum == checksum(guess))
+                    && self.restore(Some(guess)).is_some_and(|it| it == text)
+            }))
         };
-        match unmask(text, &masks, secrets) {
-            Some(whole) => *text = whole,
-            // The inventory has lost the secret. No step may take the `***` for what the host printed.
-            None if pointer == "/reply/ran/output" => entry["reply"]["ran"]["is_cut"] = true.into(),
-            None => {}
+        confirm() == Some(true)
+    }
+}
+
+/// What a command printed, with a secret in it that the inventory no longer has.
+#[derive(Debug, Clone)]
+pub(super) struct LostOutput {
+    pub origin: String,
+    output: MaskedText,
+    errors: MaskedText,
+}
+
+impl LostOutput {
+    pub fn is(&self, output: &str, errors: &str) -> bool {
+        self.output.is(output) && self.errors.is(errors)
+    }
+}
+
+/// What a replay must know of an entry with masks.
+#[derive(Debug, Clone, Default)]
+pub(super) struct MaskedEntry {
+    /// Its command as recorded, if that has a mask.
+    pub shape: Option<String>,
+    pub is_command_lost: bool,
+    pub lost_output: Option<LostOutput>,
+}
+
+/// The secrets of a run that have moved in the inventory, by their former places and their checksums.
+#[derive(Default)]
+pub(crate) struct MovedSecrets(HashMap<(String, u16), String>);
+
+impl MovedSecrets {
+    fn find<'s>(&'s self, masks: &Masks, secrets: &'s InventorySecrets) -> Option<&'s str> {
+        let moved = || self.0.get(&masks.key()).map(String::as_str);
+        masks.unchanged(secrets).or_else(moved)
+    }
+
+    fn text(&self, text: &str, masks: Vec<Masks>, secrets: &InventorySecrets) -> MaskedText {
+        let with_secret = |masks: Masks| {
+            let secret = self.find(&masks, secrets).map(str::to_owned);
+            (masks, secret)
+        };
+        MaskedText {
+            text: text.to_owned(),
+            masks: masks.into_iter().map(with_secret).collect(),
         }
     }
+
+    /// Puts the secrets back into an entry. A text with a lost secret stays masked.
+    pub(super) fn unmask(&self, entry: &mut Value, secrets: &InventorySecrets) -> Option<MaskedEntry> {
+        entry.get(MASKS)?;
+        let mut texts = BTreeMap::new();
+        for (pointer, masks) in masks_of(entry) {
+            if let Some(Value::String(text)) = entry.pointer_mut(&pointer) {
+                let masked = self.text(text, masks, secrets);
+                *text = masked.restore(None).unwrap_or_else(|| masked.text.clone());
+                texts.insert(pointer, masked);
+            }
+        }
+        let command = texts.remove(COMMAND);
+        let [output, errors] = [OUTPUT, ERRORS].map(|pointer| {
+            let plain = || {
+                self.text(
+                    entry.pointer(pointer).and_then(Value::as_str).unwrap_or(""),
+                    Vec::new(),
+                    secrets,
+                )
+            };
+            texts.remove(pointer).unwrap_or_else(plain)
+        });
+        let origin = output
+            .lost()
+            .chain(errors.lost())
+            .next()
+            .map(|it| it.origin().to_owned());
+        Some(MaskedEntry {
+            is_command_lost: command.as_ref().is_some_and(|it| it.lost().next().is_some()),
+            shape: command.map(|it| it.text),
+            lost_output: origin.map(|origin| LostOutput {
+                origin,
+                output,
+                errors,
+            }),
+        })
+    }
 }
 
-fn unmask(text: &str, masks: &[Masks], secrets: &InventorySecrets) -> Option<String> {
-    let hidden: Vec<String> = masks.iter().map(|it| it.text(secrets)).collect::<Option<_>>()?;
-    let mut places = BTreeMap::new();
-    for (masks, hidden) in masks.iter().zip(&hidden) {
-        places.extend(masks.offsets.iter().map(|offset| (*offset, hidden.as_str())));
-    }
-    let (mut whole, mut from) = (String::new(), 0);
-    for (offset, hidden) in places {
-        whole.extend([text.get(from..offset)?, hidden]);
-        from = offset + MASK.len();
-    }
-    Some(whole + text.get(from..)?)
+/// How a run can continue that needs the former value of a secret.
+pub(crate) fn ask_for_old_value(origin: &str) -> String {
+    let name = old_name(origin);
+    format!(
+        "add the old value to the inventory as `{name}`, or put it back; then resume with --accept-changes"
+    )
 }
 
-/// The secrets that the commands of a run have contained or printed.
+/// The masks in one text of a run.
+struct UsedSecret {
+    entry: usize,
+    node: Option<String>,
+    pointer: String,
+    masks: Masks,
+}
+
+/// The secrets that the parameters and commands of a run have contained or printed.
 #[derive(Default)]
-pub(crate) struct UsedSecrets(Vec<Masks>);
+pub(crate) struct UsedSecrets(Vec<UsedSecret>);
 
 impl UsedSecrets {
-    /// The places of those that have another value now, or none.
-    pub fn changed(&self, secrets: &InventorySecrets) -> BTreeSet<&str> {
-        let changed = self.0.iter().filter(|it| it.unchanged(secrets).is_none());
-        changed
-            .filter_map(|it| it.origins.first())
-            .map(String::as_str)
-            .collect()
+    pub fn moved(&self, inventory: &Inventory) -> MovedSecrets {
+        let (mut moved, mut searched) = (MovedSecrets::default(), BTreeSet::new());
+        for UsedSecret { node, masks, .. } in &self.0 {
+            if moved.find(masks, inventory.secrets()).is_none() && searched.insert((masks.key(), node)) {
+                let origins = masks.origins.iter();
+                let mut values = origins.flat_map(|origin| inventory.successors(origin, node.as_deref()));
+                let value = values.find(|value| checksum(value) == masks.checksum);
+                moved.0.extend(value.map(|value| (masks.key(), value)));
+            }
+        }
+        moved
+    }
+
+    /// The places of those that have another value now, or none. Entries before `first` do not count.
+    pub fn changed(&self, inventory: &Inventory, first: usize) -> BTreeSet<&str> {
+        let moved = self.moved(inventory);
+        let used = self.0.iter().filter(|it| it.entry >= first);
+        let changed = used.filter(|it| moved.find(&it.masks, inventory.secrets()).is_none());
+        changed.map(|it| it.masks.origin()).collect()
+    }
+
+    /// The parameter with this index as it was given, or the place of a secret in it that has changed.
+    pub fn parameter(&self, index: usize, recorded: &str, inventory: &Inventory) -> Result<String, String> {
+        let pointer = parameter_pointer(index);
+        let used = self.0.iter().filter(|it| it.pointer == pointer);
+        let masks: Vec<Masks> = used.map(|it| it.masks.clone()).collect();
+        if masks.is_empty() {
+            return Ok(recorded.to_owned());
+        }
+        let text = self.moved(inventory).text(recorded, masks, inventory.secrets());
+        let lost = || text.lost().next().map_or("", Masks::origin).to_owned();
+        text.restore(None).ok_or_else(lost)
     }
 }
 
 impl Journal {
-    /// The secrets in the entries of a run, from the entry with this number on.
-    pub(crate) fn used_secrets(&self, run: &str, first: usize) -> Result<UsedSecrets, JournalError> {
+    /// The secrets in the entries of a run.
+    pub(crate) fn used_secrets(&self, run: &str) -> Result<UsedSecrets, JournalError> {
         let bodies = self
             .bodies(run)
             .map_err(|error| self.damaged(&describe(&error)))?;
         let mut used = Vec::new();
-        for (body, _) in bodies.iter().skip(first).filter(|(body, _)| body.contains(MASKS)) {
-            used.extend(masks_of(&self.read_json(body)?).into_values().flatten());
+        for (entry, (body, _)) in bodies.iter().enumerate().filter(|(_, it)| it.0.contains(MASKS)) {
+            let value = self.read_json(body)?;
+            for (pointer, masks) in masks_of(&value) {
+                used.extend(masks.into_iter().map(|masks| UsedSecret {
+                    entry,
+                    node: value["node"].as_str().map(str::to_owned),
+                    pointer: pointer.clone(),
+                    masks,
+                }));
+            }
         }
         Ok(UsedSecrets(used))
     }

@@ -46,7 +46,26 @@ impl PendingAnswers {
     }
 
     /// Reserves the next answer to a command or question that `read` accepts.
-    pub fn claim<T>(&mut self, key: &OperationKey, read: fn(&Row) -> Option<T>) -> Option<(usize, T)> {
+    pub fn claim<T>(
+        &mut self,
+        key: &OperationKey,
+        acts: bool,
+        read: fn(&Row) -> Option<T>,
+    ) -> Option<(usize, T)> {
+        if let Some(found) = self.claim_exact(key, read) {
+            return Some(found);
+        }
+        // The search has passed all rows.
+        let (past, passed) = (&self.past, self.passed.get_mut(&key.path)?);
+        let (place, answer) = passed.iter().enumerate().find_map(|(place, index)| {
+            let row = &past.rows()[*index];
+            let is_it = row.node() == key.node.as_ref() && past.has_shape_of(row, &key.words, acts);
+            Some((place, is_it.then(|| read(row))??))
+        })?;
+        Some((passed.remove(place)?, answer))
+    }
+
+    fn claim_exact<T>(&mut self, key: &OperationKey, read: fn(&Row) -> Option<T>) -> Option<(usize, T)> {
         let rows = self.past.rows();
         let read = |row: &Row| {
             let is_it = row.node() == key.node.as_ref() && row.words() == key.words;
@@ -76,7 +95,7 @@ impl PendingAnswers {
 
     /// Whether there is an answer, without reserving it.
     pub fn has(&mut self, key: &OperationKey) -> bool {
-        let found = self.claim(key, |row| row.is_answer().then_some(()));
+        let found = self.claim(key, true, |row| row.is_answer().then_some(()));
         if let Some((index, ())) = found {
             let passed = self.passed.entry(key.path.clone()).or_default();
             passed.insert(passed.partition_point(|it| *it < index), index);

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use foldhash::HashMap;
 
+use super::masking::LostOutput;
 use super::pending_answers::PendingAnswers;
 use super::row::{OperationKey, Row, WHAT_NOW};
 use super::run_history::{DebtName, RunHistory, TellerName};
@@ -159,13 +160,25 @@ impl Replay {
         self.left.borrow().iter().next().is_none()
     }
 
-    /// What is known of a command, when its turn has come; `None` once the run is live for it.
+    /// The row and the reply of a command, when its turn has come; `None` once the run is live for it.
     pub(super) async fn command(
         &self,
         key: &OperationKey,
         changes: bool,
-    ) -> Option<Result<Outcome, TransportError>> {
-        self.wait_for(Row::reply, key, changes).await
+    ) -> Option<(usize, Result<Outcome, TransportError>)> {
+        self.wait_for_row(Row::reply, key, changes).await
+    }
+
+    pub(super) fn lost_output(&self, row: usize) -> Option<(&Row, &LostOutput)> {
+        let row = &*self.past.rows()[row];
+        Some((row, self.past.lost_output(row)?))
+    }
+
+    /// A finished change that the walk has not reached, and that this one may repeat with other secrets.
+    pub fn similar_change(&self, path: &StepPath, node: Option<&NodeName>, words: &str) -> Option<String> {
+        let (key, left) = (OperationKey::of(path, node, words), self.left.borrow());
+        let row = left.iter().find(|row| self.past.may_be_repeated_by(row, &key))?;
+        Some(row.words().to_owned())
     }
 
     /// What is known of an answer, when its turn has come; `None` once the run is live for it.
@@ -174,13 +187,22 @@ impl Replay {
     }
 
     async fn wait_for<T>(&self, what: fn(&Row) -> Option<T>, key: &OperationKey, changes: bool) -> Option<T> {
-        let known = self.left.borrow_mut().claim(key, what);
+        Some(self.wait_for_row(what, key, changes).await?.1)
+    }
+
+    async fn wait_for_row<T>(
+        &self,
+        what: fn(&Row) -> Option<T>,
+        key: &OperationKey,
+        changes: bool,
+    ) -> Option<(usize, T)> {
+        let known = self.left.borrow_mut().claim(key, changes, what);
         let rows = self.past.rows();
         if self.is_live() {
             // Past something that is new, as in an edited runbook, guards are measured anew.
             let (row, what) = known?;
             self.left.borrow_mut().mark_given(row);
-            return rows[row].is_kept().then_some(what);
+            return rows[row].is_kept().then_some((row, what));
         }
         let slot = Rc::new(Slot::default());
         match known {
@@ -191,7 +213,7 @@ impl Replay {
                     slot: slot.clone(),
                 });
                 Turn(slot).await;
-                Some(what)
+                Some((row, what))
             }
             None => {
                 self.held.borrow_mut().push(Held {

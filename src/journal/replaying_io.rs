@@ -10,6 +10,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 
 use super::entry::{Answered, Replied, Reply, Sent, Settled};
+use super::lost_output::OutputRecovery;
 use super::replay::{Phase, Replay, Slot, Turn};
 use super::row::{OperationKey, seconds_now};
 use super::run_history::RunHistory;
@@ -32,6 +33,7 @@ pub struct ReplayingIo<'d> {
     sources: &'d SourceMap,
     journal: &'d RefCell<dyn JournalStore>,
     pub(crate) replay: Replay,
+    pub(crate) recovery: OutputRecovery,
     /// The step at which a run from a checkpoint goes live.
     checkpoint: Option<StepPath>,
     /// The time of the clock at which the run went live.
@@ -121,6 +123,7 @@ impl<'d> ReplayingIo<'d> {
             sources,
             journal,
             replay: Replay::new(past.into()),
+            recovery: OutputRecovery::default(),
             checkpoint: journal.borrow().checkpoint(),
             opened_at: Cell::new(io.clock.now()),
             unwritten: RefCell::default(),
@@ -190,6 +193,10 @@ impl<'d> ReplayingIo<'d> {
     /// Goes on when the walk waits everywhere.
     fn advance(&self, may_pass_over: bool) -> Advance {
         match self.replay.phase.get() {
+            _ if self.recovery.refusal.borrow().is_some() && self.acting.get() == 0 => {
+                Advance::Diverged(Vec::new())
+            }
+            Phase::Replaying | Phase::Settling if self.recovery.is_measuring() => Advance::Wait,
             Phase::Replaying if self.replay.give_next() => Advance::Again,
             Phase::Replaying if self.replay.is_inserting() => {
                 self.opened_at.set(self.io.clock.now());
@@ -390,11 +397,16 @@ impl Transport for ReplayingIo<'_> {
     async fn carry_out(&self, request: &Request) -> Result<Outcome, TransportError> {
         let key = OperationKey::of(&request.path, request.node.as_ref(), request.command.as_str());
         let acts = request.purpose == Purpose::Act;
-        if let Some(known) = self.replay.command(&key, acts).await {
+        if let Some((row, known)) = self.replay.command(&key, acts).await {
             if matches!(known, Err(TransportError::Unsettled { .. })) {
                 self.unsettled.set(self.unsettled.get() + 1);
             }
-            return known;
+            return match (self.replay.lost_output(row), known) {
+                (Some(lost), Ok(it)) => {
+                    Box::pin(self.recovery.reply(lost, it, request, self.io.transport)).await
+                }
+                (_, known) => known,
+            };
         }
         if acts && self.replay.is_finished(&key.path, key.node.as_deref()) {
             return Err(TransportError::Settled);

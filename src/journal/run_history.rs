@@ -6,8 +6,10 @@ use foldhash::{HashMap, HashSet};
 use super::aftermath::{Aftermath, WHOLE_HOST};
 use super::entry::{Answered, Marked, Replied, Sent, Settled};
 use super::later::Later;
+use super::masking::MaskedEntry;
 use super::row::BLOCK_ENDED;
 use super::row::{Command, Fate, RETRY, Row, SKIP, WHAT_NOW, What, may_run};
+use super::shape::fits;
 use super::{CaughtBy, DebtKind, Entry, EventKind, Record, StepPlace, StepResult, WrittenSpan};
 use crate::inventory::{MASK, NodeName};
 use crate::plan::StepNames;
@@ -41,6 +43,8 @@ pub struct RunHistory {
     pub(crate) aftermath: Aftermath,
     /// Whether the journal outlives the process, so that a person may resume the run much later.
     pub(crate) is_stored: bool,
+    /// The entries that had secrets, by their places in the journal.
+    pub(super) masked: HashMap<usize, MaskedEntry>,
 }
 
 /// How many of the latest rows are searched for a path to share.
@@ -100,9 +104,9 @@ impl RunHistory {
 
     /// Whether a step has sent this command.
     pub(crate) fn has_sent(&self, path: &StepPath, command: &str) -> bool {
-        self.rows()
-            .iter()
-            .any(|row| row.path == *path && row.key().words == command)
+        self.rows().iter().any(|row| {
+            row.path == *path && (row.words() == command || self.has_shape_of(row, command, false))
+        })
     }
 
     /// Whether a step sent its change without the checks at `checks`, as earlier versions did. A replay must skip them, too.
@@ -114,7 +118,17 @@ impl RunHistory {
 
     /// Reads what is known from the entries of a run.
     pub fn read<'e>(entries: impl IntoIterator<Item = &'e Entry>) -> RunHistory {
-        let mut past = RunHistory::default();
+        RunHistory::read_masked(entries, HashMap::default())
+    }
+
+    pub(super) fn read_masked<'e>(
+        entries: impl IntoIterator<Item = &'e Entry>,
+        masked: HashMap<usize, MaskedEntry>,
+    ) -> RunHistory {
+        let mut past = RunHistory {
+            masked,
+            ..RunHistory::default()
+        };
         for (order, entry) in entries.into_iter().enumerate() {
             past.take(order, entry);
         }
@@ -415,14 +429,22 @@ impl RunHistory {
         let path = StepPath::read(&settled.path);
         // An earlier version may have written the command with a secret that is masked here.
         let start = settled.command.split_once(MASK).map(|(start, _)| start);
-        let is_same = |sent: &str| {
-            sent == settled.command || (!sent.contains(MASK) && start.is_some_and(|it| sent.starts_with(it)))
+        let is_same = |row: &Row, sent: &str| {
+            // A secret may have changed between the two entries.
+            let shape = self
+                .masked
+                .get(&row.order)
+                .and_then(|it| it.shape.as_deref())
+                .unwrap_or(sent);
+            sent == settled.command
+                || (shape.contains(MASK) && fits(shape, &settled.command))
+                || (!sent.contains(MASK) && start.is_some_and(|it| sent.starts_with(it)))
         };
         let is_it = |row: &Arc<Row>| {
             row.path == path
                 && matches!(&row.what, What::Command(command) if command.is_open()
                     && command.node == settled.node
-                    && is_same(&command.command))
+                    && is_same(row, &command.command))
         };
         if !settled.is_done {
             self.rows.retain(|row| !is_it(row));

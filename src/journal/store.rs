@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256};
 use super::error::describe_io;
 use super::hash::{Hash, link, read_hash, write_hash};
 use super::kept_file::{KeptFile, find_files};
-use super::masking::mask_entry;
+use super::masking::{MovedSecrets, mask_entry};
 use super::remote_folder::is_remote;
 use super::{Entry, JournalError, Opening};
 use crate::inventory::InventorySecrets;
@@ -285,7 +285,15 @@ impl Journal {
     /// # Errors
     ///
     /// [`JournalError::NotWritten`] when that is not possible.
-    pub fn begin(self, mut opening: Opening) -> Result<RunJournal, JournalError> {
+    pub fn begin(self, opening: Opening) -> Result<RunJournal, JournalError> {
+        self.begin_masked(opening, None)
+    }
+
+    pub(crate) fn begin_masked(
+        self,
+        mut opening: Opening,
+        secrets: Option<Arc<InventorySecrets>>,
+    ) -> Result<RunJournal, JournalError> {
         let name = opening.run.clone();
         let write = || -> rusqlite::Result<(i64, Hash)> {
             self.connection.pragma_update(None, "synchronous", "full")?;
@@ -299,7 +307,12 @@ impl Journal {
                 )
                 .optional()?;
             opening.after = before.map(|hash| write_hash(&hash));
-            let first = Pending::of(&Entry::Opened(Box::new(opening)), &[], None, &[0; 32]);
+            let first = Pending::of(
+                &Entry::Opened(Box::new(opening)),
+                &[],
+                secrets.as_deref(),
+                &[0; 32],
+            );
             transaction.execute("INSERT INTO run (name) VALUES (?1)", [&name])?;
             let run = transaction.last_insert_rowid();
             first.add(&transaction, run, 0)?;
@@ -307,7 +320,10 @@ impl Journal {
             Ok((run, first.hash))
         };
         let (run, last) = write().map_err(|error| self.not_written(&error))?;
-        Ok(RunJournal::new(self, run, name, 1, last))
+        Ok(RunJournal {
+            secrets,
+            ..RunJournal::new(self, run, name, 1, last)
+        })
     }
 
     /// Goes on with a run that is there.
@@ -347,6 +363,7 @@ pub struct RunJournal {
     pub(crate) unsaved: Option<Vec<Entry>>,
     /// They are masked in what is written, and put back for a replay.
     pub(crate) secrets: Option<Arc<InventorySecrets>>,
+    pub(crate) moved_secrets: MovedSecrets,
 }
 
 /// An entry that is not written yet.
@@ -360,7 +377,9 @@ impl Pending {
     /// An entry that names these files, and follows one with this hash.
     fn of(entry: &Entry, files: &[KeptFile], secrets: Option<&InventorySecrets>, before: &Hash) -> Pending {
         let mut value = serde_json::to_value(entry).expect("an entry has no map with odd keys");
-        if let (Some(secrets), Entry::Sent(_) | Entry::Replied(_) | Entry::Settled(_)) = (secrets, entry) {
+        if let (Some(secrets), Entry::Opened(_) | Entry::Sent(_) | Entry::Replied(_) | Entry::Settled(_)) =
+            (secrets, entry)
+        {
             mask_entry(&mut value, secrets);
         }
         if !files.is_empty() {
@@ -399,6 +418,7 @@ impl RunJournal {
             step_names: Default::default(),
             unsaved: None,
             secrets: None,
+            moved_secrets: MovedSecrets::default(),
         }
     }
 

@@ -94,7 +94,15 @@ pub async fn run_journaled(
         executor.cursor =
             step_cache.map(|(step_cache, shared)| CacheCursor::new(step_cache, shared, &replaying));
         let ended = replaying.drive(run_executor(executor, &session), journal_options.may_pass_over);
-        match ended.await {
+        let ended = ended.await;
+        if let Some(mut failure) = replaying.recovery.refusal.take() {
+            failure.mask(plan.inventory.secrets());
+            return Ok(RunOutcome::Ended(Ending {
+                exit_code: failure.kind.exit_code(),
+                failure: Some(failure),
+            }));
+        }
+        match ended {
             ReplayOutcome::Ended(ending) => return Ok(RunOutcome::Ended(ending)),
             ReplayOutcome::Settled(unknown) if unknown.is_empty() => {}
             ReplayOutcome::Settled(mut unknown) => {

@@ -88,11 +88,44 @@ impl Executor<'_> {
             return Ok(());
         }
         if comparison.is_due.get() {
+            if let Some(done) = replay.similar_change(&context.path, context.node(), words) {
+                let asked = Box::pin(self.ask_about_repeating(context, words, &done)).await;
+                self.park_at_difference(asked)?;
+            }
             let compared = Box::pin(self.compare(context, effect, progress)).await;
             self.park_at_difference(compared)?;
         }
         comparison.has_changed.set(true);
         Ok(())
+    }
+
+    async fn ask_about_repeating(
+        &self,
+        context: &ExecutionContext,
+        words: &str,
+        done: &str,
+    ) -> Result<(), Interrupt> {
+        let found = self.masked(format!(
+            "`{words}` may repeat the finished step `{done}`: the journal masks secrets, so the two cannot be compared"
+        ));
+        let mut there = context.catching();
+        there.path = context.path.comparing();
+        let question = Question {
+            kind: QuestionKind::Irreversible,
+            name: "anew-secret".to_owned(),
+            text: format!("{found}. Send it anyway?"),
+            node: there.node().cloned(),
+            rehearsed_as: None,
+            path: there.path.clone(),
+        };
+        let help =
+            "resume with the former inventory and runbook; --answer anew-secret=yes sends the step anyway";
+        let refuse = |_| {
+            there
+                .fail(RunFailureKind::Parked, found)
+                .with_help(help.to_owned())
+        };
+        self.question(&there, question).await.map_err(refuse)
     }
 
     /// A guard or a wait that expects a service in another state would only fail, or run out of time.

@@ -391,3 +391,209 @@ fn break_the_inventory(place: &Place) {
         assert!(told.contains(name) && told.contains("***"), "{told}");
     }
 }
+
+const GROUP_PASSWORD: &str = "[web]\na\n[web:vars]\ndb_password=postgres\n";
+const ROTATED: &str = "[web]\na\n[web:vars]\ndb_password=\"CANARY new\"\n";
+
+impl Place {
+    fn set_hosts(&self, hosts: &str) {
+        self.write(
+            "in/cluster.toml",
+            &self
+                .read("in/cluster.toml")
+                .replace("\"ansible\"", "\"hosts.ini\""),
+        );
+        self.write(
+            "in/hosts.ini",
+            &format!("{hosts}[all:vars]\nansible_connection=local\n"),
+        );
+    }
+
+    /// A run on `a` that has failed between `before` and `after`, and can continue now.
+    fn interrupted(hosts: &str, before: &str, after: &str) -> Place {
+        let place = Place::new();
+        place.set_hosts(hosts);
+        place.write("node/where", "/var/lib/postgresql\n");
+        place.write(
+            "c.runbook",
+            &format!("on a <\n{before}\nrun \"test -e node/fine\"\n{after}\n>\n"),
+        );
+        place.run("run c.runbook --yes", 1);
+        place.write("node/fine", "");
+        place
+    }
+}
+
+#[test]
+fn resume_finds_a_secret_that_has_only_moved() {
+    let before = "run \"echo once ${node.db_password} >> node/out\"\nlet dir = probe \"cat node/where\"";
+    for hosts in [
+        "[web]\na db_password=postgres\n".to_owned(),
+        format!("{GROUP_PASSWORD}quorate_secrets=[\"!db_password\"]\n"),
+    ] {
+        let place = Place::interrupted(GROUP_PASSWORD, before, "run \"echo $dir >> node/out\"");
+        place.set_hosts(&hosts);
+        place.write("node/where", "elsewhere");
+        place.run("resume", 0);
+        assert_eq!(place.read("node/out"), "once postgres\n/var/lib/postgresql\n");
+    }
+}
+
+#[test]
+fn resume_repeats_no_step_after_a_secret_has_changed() {
+    let (literal, variable) = ("postgres", "${node.db_password}");
+    for (word, hosts) in [
+        (literal, "[web]\na\n"),
+        (literal, ROTATED),
+        (variable, ROTATED),
+        (
+            variable,
+            "[web]\na db_password=CANARY-own\n[web:vars]\ndb_password=postgres\n",
+        ),
+    ] {
+        let before = format!("run \"echo once {word} | tee -a node/out\" expect=\"once post.res\"");
+        let place = Place::interrupted(GROUP_PASSWORD, &before, "run \"echo end >> node/out\"");
+        place.set_hosts(hosts);
+        place.run("resume --accept-changes", 0);
+        assert_eq!(
+            place.read("node/out"),
+            "once postgres\nend\n",
+            "{word} with {hosts}"
+        );
+    }
+}
+
+#[test]
+fn resume_stops_at_a_step_that_may_be_a_finished_one() {
+    for before in [
+        "for name in [postgres] < run \"echo $name >> node/out\" >",
+        "let parts = ($node.db_password | split \"t\")\nrun \"echo $parts >> node/out\"\nrun \"true postgres\"",
+    ] {
+        let place = Place::interrupted(GROUP_PASSWORD, before, "");
+        let done = place.read("node/out");
+        place.set_hosts(&GROUP_PASSWORD.replace("postgres", "another"));
+        assert!(
+            place
+                .run("resume --accept-changes --yes", 9)
+                .contains("may repeat the finished step")
+        );
+        assert_eq!(place.read("node/out"), done);
+        place.run("resume --accept-changes --answer anew-secret=yes", 0);
+        assert_eq!(place.read("node/out").lines().count(), 2);
+    }
+}
+
+#[test]
+fn resume_never_puts_a_new_secret_into_recorded_output() {
+    let after = "run \"echo $dir ${node.db_password} >> node/out\"";
+    for (verb, now, is_recovered) in [
+        ("probe", "/var/lib/postgresql\n", true),
+        ("probe", "/var/lib/whateverql\n", false),
+        ("run", "/var/lib/postgresql\n", false),
+    ] {
+        let place = Place::interrupted(
+            GROUP_PASSWORD,
+            &format!("let dir = {verb} \"cat node/where\""),
+            after,
+        );
+        place.set_hosts(ROTATED);
+        place.write("node/where", now);
+        assert!(place.run("resume", 2).contains("db_password of web has changed"));
+        if !is_recovered {
+            assert!(
+                place
+                    .run("resume --accept-changes", 6)
+                    .contains("`old_db_password`")
+            );
+            assert!(!place.path("node/out").exists());
+            place.set_hosts(&format!("{ROTATED}old_db_password=postgres\n"));
+        }
+        place.run("resume --accept-changes", 0);
+        assert_eq!(place.read("node/out"), "/var/lib/postgresql CANARY new\n");
+        place.search_files();
+    }
+}
+
+#[test]
+fn parameters_are_masked_and_restored() {
+    let place = Place::new();
+    // Redirected output of one node passes unchanged, as with ssh. That of several is masked.
+    let mut on = place.command("on --act --yes web");
+    assert!(finish(on.arg("echo CANARY-hook | tee node/f"), 0).contains("***"));
+    place.run("show -v", 0);
+    place.write(
+        "c.runbook",
+        "param p: string\non a < run \"test -e node/fine && echo $p > node/out\" >\n",
+    );
+    place.run("run c.runbook --set p=x-CANARY-hook", 1);
+    assert!(place.run("show", 0).contains("x-***"));
+    place.run("export -o run.json", 0);
+    place.run("resume --set p=other", 2);
+    place.write("node/fine", "");
+    place.replace("in/cluster.toml", "CANARY-hook", "CANARY-other");
+    assert!(
+        place
+            .run("resume --accept-changes", 2)
+            .contains("parameter `p` contained the secret webhook")
+    );
+    place.replace("in/cluster.toml", "CANARY-other", "CANARY-hook");
+    place.run("resume --answer anew-exported=yes", 0);
+    assert_eq!(place.read("node/out"), "x-CANARY-hook\n");
+    place.search_files();
+}
+
+#[test]
+fn scripts_keep_the_final_newlines_of_input() {
+    let place = Place::new();
+    place.write(
+        "in/ansible/host_vars/a.yml",
+        "motd: \"one\\n\\n\"\nprivate_key: \"CANARY-key\\n\"\n",
+    );
+    place.write(
+        "c.runbook",
+        r#"on web <
+  run "cat >> node/$node" input=$node.tls_key
+  run "cat >> node/$node" input="known\n\n"
+>
+on a <
+  run "cat >> node/a" input=$node.motd
+  let printed = probe "printf 'two\\n\\n\\n'"
+  run "cat >> node/a" input=$printed
+  run "cat >> node/a" input="${node.private_key}$node\n"
+>
+"#,
+    );
+    let expected = format!("{KEY}known\n\none\n\ntwo\n\nCANARY-key\na\n");
+    place.run("run c.runbook --yes", 0);
+    assert_eq!(place.read("node/a"), expected);
+    place.write("node/a", "");
+    place.write("c.sh", &place.run("expand c.runbook", 0));
+    let mut shell = Command::new("sh");
+    shell
+        .arg("c.sh")
+        .current_dir(place.0.path())
+        .env("QUORATE_YES", "1");
+    for (name, value) in [
+        ("tls_key", KEY),
+        ("PGPASSWORD", "CANARY-env"),
+        ("https_proxy", "http://me:CANARY-proxy@proxy.example"),
+        ("private_key", "CANARY-key\n"),
+    ] {
+        place.write(&format!("in/{name}"), value);
+        shell.arg(format!("{name}_file=in/{name}"));
+    }
+    finish(&mut shell, 0);
+    assert_eq!(place.read("node/a"), expected);
+}
+
+#[test]
+fn scripts_never_send_a_mask_as_input() {
+    let runbook = "verb put(key: secret) < run \"cat > k\" input=$key >\non a < put \"abcd\" >\n";
+    let place = Place::new();
+    place.write("c.runbook", runbook);
+    assert!(
+        place
+            .run("expand c.runbook", 3)
+            .contains("expand::cannot_be_said")
+    );
+}

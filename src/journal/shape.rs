@@ -1,0 +1,94 @@
+//! Recognises a recorded command whose secrets are no longer the same.
+
+use super::RunHistory;
+use super::masking::LostOutput;
+use super::row::{OperationKey, Row, What};
+use crate::inventory::MASK;
+use crate::transport::StepPath;
+
+/// Whether a text is `shape` with any values for its masks. Quotes do not count, since they depend on the value.
+pub(super) fn fits(shape: &str, text: &str) -> bool {
+    let [shape, text] = [shape, text].map(|it| it.replace(['\'', '\\'], ""));
+    let mut parts = Vec::from_iter(shape.split(MASK)).into_iter();
+    let Some(rest) = parts.next().and_then(|first| text.strip_prefix(first)) else {
+        return false;
+    };
+    let Some(last) = parts.next_back() else {
+        return rest.is_empty();
+    };
+    let after = |rest, part| str::split_once(rest, part).map(|(_, after)| after);
+    rest.strip_suffix(last)
+        .and_then(|rest| parts.try_fold(rest, after))
+        .is_some()
+}
+
+/// Whether two paths may be the same, apart from the masks in the turns of their loops.
+fn may_be_same(recorded: &StepPath, path: &StepPath) -> bool {
+    // Turns with the same masked name are numbered.
+    let is_number = |text: &str| {
+        text.strip_suffix(')')
+            .is_some_and(|it| it.parse::<usize>().is_ok())
+    };
+    let is_same = |(old, new): (&str, &str)| {
+        let plain = old
+            .rsplit_once(" (")
+            .filter(|it| is_number(it.1))
+            .map_or(old, |it| it.0);
+        old == new || (old.contains(MASK) && fits(plain, new))
+    };
+    recorded.as_str().contains(MASK)
+        && recorded.parts().count() == path.parts().count()
+        && recorded.parts().zip(path.parts()).all(is_same)
+}
+
+impl RunHistory {
+    fn shape(&self, row: &Row) -> Option<&str> {
+        self.masked.get(&row.order)?.shape.as_deref()
+    }
+
+    /// Whether a row is this command with other secrets. A probe whose secret is still known must match exactly.
+    pub(super) fn has_shape_of(&self, row: &Row, words: &str, acts: bool) -> bool {
+        matches!(&row.what, What::Command(command) if command.acts == acts)
+            && self
+                .masked
+                .get(&row.order)
+                .is_some_and(|it| acts || it.is_command_lost)
+            && self.shape(row).is_some_and(|shape| fits(shape, words))
+    }
+
+    /// Whether a change that matches no row may be the one of this row all the same.
+    pub(super) fn may_be_repeated_by(&self, row: &Row, key: &OperationKey) -> bool {
+        if !row.is_weighty() || row.node() != key.node.as_ref() {
+            return false;
+        }
+        if row.path != key.path {
+            return may_be_same(&row.path, &key.path);
+        }
+        // A filter may have changed a secret, so that it has no mask.
+        let mut all = self.masked.values();
+        self.shape(row).is_some() || all.any(|it| it.is_command_lost || it.lost_output.is_some())
+    }
+
+    pub(super) fn lost_output(&self, row: &Row) -> Option<&LostOutput> {
+        self.masked.get(&row.order)?.lost_output.as_ref()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn masks_stand_for_any_value() {
+        for (shape, text, expected) in [
+            ("echo *** >> out", "echo 'a b' >> out", true),
+            ("echo '***' >> out", "echo ab >> out", true),
+            ("psql -U *** -W ***", "psql -U postgres -W new", true),
+            ("echo *** >> out", "echo a >> other", false),
+            ("ab***ba", "aba", false),
+            ("echo", "echo more", false),
+        ] {
+            assert_eq!(fits(shape, text), expected, "{shape}: {text}");
+        }
+    }
+}
