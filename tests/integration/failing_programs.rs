@@ -9,7 +9,7 @@ use tempfile::TempDir;
 
 use crate::support::{Finish, program};
 
-const PROGRAMS: &str = "awk base64 cat chmod chown cp cut find grep gzip id ln ls mkdir mv readlink rm sed \
+const PROGRAMS: &str = "awk base64 cat chmod chown cp cut find grep gzip id ln ls mkdir mv openssl readlink rm sed \
     sha256sum sort stat tar tr xargs";
 
 /// A folder `new`, and a folder `old` with other contents under the same names.
