@@ -1,9 +1,10 @@
 use std::cell::RefCell;
+use std::convert::Infallible;
 use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::{Either, join, select};
+use futures_util::future::{Either, join, join_all, select};
 
 use super::Interrupted;
 use super::journal_folder::write_now;
@@ -78,9 +79,18 @@ impl LockOptions {
         } else {
             options.fan_out
         };
+        let (exempt, changed): (NodeSet, _) =
+            (exempt.collect(), forecast(plan, options.limit.as_ref()).changed);
         Ok(Some(RunLock {
-            hosts: HostLocks::new(transport, clock, claim.clone(), exempt.collect(), fan_out),
-            changed: forecast(plan, options.limit.as_ref()).changed,
+            transport,
+            first_hosts: changed
+                .difference(&exempt)
+                .iter()
+                .take(fan_out)
+                .cloned()
+                .collect(),
+            hosts: HostLocks::new(transport, clock, claim.clone(), exempt, fan_out),
+            changed,
             lock: MaintenanceLock::new(seats, clock, claim),
             wishes: self.clone(),
             kind,
@@ -125,6 +135,9 @@ pub(crate) struct RunLock<'a> {
     hosts: HostLocks<'a>,
     /// The hosts that the run will change, as far as that is known before it starts.
     changed: NodeSet,
+    /// Those that are locked first, right after the cluster.
+    first_hosts: NodeSet,
+    transport: &'a SshTransport,
     wishes: LockOptions,
     kind: HolderKind,
     /// In spite of what it was taken.
@@ -185,7 +198,19 @@ impl<'a> RunLock<'a> {
         }
     }
 
+    /// Takes the lock, and meanwhile connects to the hosts that are locked next.
     async fn take(&self, terminal: &Terminal) -> Result<(), RunFailure> {
+        let connecting = async {
+            join_all(self.first_hosts.iter().map(|host| self.transport.connect(host))).await;
+            std::future::pending::<Infallible>().await
+        };
+        match select(Box::pin(self.take_all(terminal)), Box::pin(connecting)).await {
+            Either::Left((taken, _)) => taken,
+            Either::Right((never, _)) => match never {},
+        }
+    }
+
+    async fn take_all(&self, terminal: &Terminal) -> Result<(), RunFailure> {
         let tell = |text: &str| terminal.tell(&neutralise_text(text));
         let taken = self
             .lock

@@ -1,6 +1,7 @@
 //! A connection that is kept open, and the commands on it, each in a channel of its own.
 
 use std::cell::{Cell, RefCell};
+use std::collections::VecDeque;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -37,6 +38,8 @@ const CHANNEL_PAUSE: Duration = Duration::from_millis(20);
 /// If a channel takes longer than this to open, the next one is opened ahead, while a command runs. So a command on
 /// a host that is far away takes one round trip and not two.
 const FAR: Duration = Duration::from_millis(5);
+/// How many channels are opened ahead: one for the next step, and one for the lock or the notice of the run.
+const AHEAD: usize = 2;
 /// How long a farewell may take.
 const FAREWELL: Duration = Duration::from_millis(200);
 
@@ -48,8 +51,8 @@ pub(super) struct Connection {
     learnt: Arc<Mutex<Learnt>>,
     variables: Vec<(String, String)>,
     limits: Limits,
-    /// The channel that is being opened for the next command.
-    next: RefCell<Option<Opening>>,
+    /// The channels that are being opened for the next commands.
+    next: RefCell<VecDeque<Opening>>,
     /// Whether channels are opened ahead.
     opens_ahead: Cell<bool>,
     /// Whether the host has refused a channel that was opened ahead: it may allow few (`MaxSessions`).
@@ -145,7 +148,7 @@ impl Connection {
         let (mut output, writer) = channel.split();
         let sent = writer.exec(true, sent).await;
         sent.map_err(|error| Lost::Stale(self.describe(&error)))?;
-        self.open_ahead();
+        self.open_ahead(AHEAD);
         let writing = write_input(&writer, input);
         let reading = self.read_reply(&mut output, reply, deadline);
         let (reading, writing) = (std::pin::pin!(reading), std::pin::pin!(writing));
@@ -196,8 +199,8 @@ impl Connection {
 
     /// The channel that was opened ahead, or else a new one.
     async fn next_channel(&self) -> Result<Channel<Msg>, russh::Error> {
-        let ahead = self.next.take();
-        if let Some(opening) = ahead {
+        let take = || self.next.borrow_mut().pop_front();
+        while let Some(opening) = take() {
             match opening.await {
                 Ok(mut channel) => {
                     let said = channel.wait().now_or_never();
@@ -216,16 +219,27 @@ impl Connection {
         Ok(channel)
     }
 
-    /// Asks the host for a channel; the next command takes it.
-    fn open_ahead(&self) {
-        if !self.opens_ahead.get() || self.next.borrow().is_some() {
-            return;
+    /// Opens the channel for the first command, which is expected soon.
+    pub fn expect_command(&self) {
+        if self.in_use.get() == 0 && self.next.borrow().is_empty() {
+            self.opens_ahead.set(true);
+            self.open_ahead(1);
         }
-        let handle = Rc::clone(&self.handle);
-        let mut opening = async move { handle.channel_open_session().await }.boxed_local();
-        // This sends the question.
-        if (&mut opening).now_or_never().is_none() {
-            self.next.replace(Some(opening));
+    }
+
+    /// Asks the host for channels until so many wait for the next commands.
+    fn open_ahead(&self, count: usize) {
+        let mut next = self.next.borrow_mut();
+        for _ in next.len()..count {
+            if !self.opens_ahead.get() || self.refuses_more.get() {
+                return;
+            }
+            let handle = Rc::clone(&self.handle);
+            let mut opening = async move { handle.channel_open_session().await }.boxed_local();
+            // This sends the question.
+            if (&mut opening).now_or_never().is_none() {
+                next.push_back(opening);
+            }
         }
     }
 

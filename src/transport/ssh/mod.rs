@@ -48,7 +48,7 @@ use crate::messages;
 use crate::value::{CommandKind, CommandLine, Privilege, Secret, with_environment, write_duration};
 use client::Target;
 use failure::Lost;
-use network::Network;
+use network::{Link, Network};
 use reply::Reply;
 use sudoers::{IS_LIMITED, WITH_ROOT, calls_program, lacks_password, split_command};
 use text::{As, LONGEST, is_plain_command, new_mark, write_sent};
@@ -116,6 +116,17 @@ impl SshTransport {
         passthrough.map_or_else(Ends::default, |it| {
             it.ends(request, &self.secret_settings.hidden(), &self.inventory)
         })
+    }
+
+    /// Connects to a node whose first command will come soon. If that fails, the command reports why.
+    pub(crate) async fn connect(&self, name: &NodeName) {
+        let node = self.inventory.node(name.as_str());
+        if self.is_here(name, node) || node.is_some_and(|node| node.login.refusal.is_some()) {
+            return;
+        }
+        if let Ok(Link::Own(connection)) = self.network.open(&aim(name, node), &[]).await {
+            connection.expect_command();
+        }
     }
 
     /// Closes all connections.
