@@ -4,16 +4,13 @@ use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use data_encoding::BASE64;
-use percent_encoding::percent_decode;
-
 use super::act::Act;
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
 use crate::journal::RunFailureKind;
 use crate::messages;
 use crate::syntax::CommandCall;
-use crate::transport::Input;
+use crate::transport::{Input, read_names};
 use crate::value::{Transfer, Type, Value};
 
 impl Executor<'_> {
@@ -55,11 +52,4 @@ impl Executor<'_> {
         }
         Ok(())
     }
-}
-
-/// Reads lines of percent-encoded names in base64. Anything else, such as `-`, stands for the whole folder.
-fn read_names(encoded: &str) -> Option<Vec<Vec<u8>>> {
-    let lines = BASE64.decode(encoded.as_bytes()).ok()?;
-    let lines = lines.split(|byte| *byte == b'\n').filter(|line| !line.is_empty());
-    Some(lines.map(|line| percent_decode(line).collect()).collect())
 }

@@ -10,6 +10,8 @@ use std::os::unix::process::CommandExt;
 use std::path::{Component, Path};
 use std::process::{Child, Command, Stdio};
 
+use data_encoding::BASE64;
+use percent_encoding::percent_decode;
 use tempfile::TempDir;
 
 /// The archive of a folder, or of some of its entries, to be read like a file.
@@ -37,6 +39,13 @@ pub(super) fn pack(folder: &Path, only: Option<&[Vec<u8>]>) -> io::Result<File> 
         tar.wait()
     });
     Ok(OwnedFd::from(archive).into())
+}
+
+/// Reads lines of percent-encoded names in base64. Anything else, such as `-`, stands for the whole folder.
+pub(crate) fn read_names(encoded: &str) -> Option<Vec<Vec<u8>>> {
+    let lines = BASE64.decode(encoded.as_bytes()).ok()?;
+    let lines = lines.split(|byte| *byte == b'\n').filter(|line| !line.is_empty());
+    Some(lines.map(|line| percent_decode(line).collect()).collect())
 }
 
 /// Whether a name that starts with `./` stays in a folder: it has no `..`, and leads through no link.

@@ -31,6 +31,7 @@ use std::time::Duration;
 
 #[doc(hidden)]
 pub use crate::simulator::{self as simulated, ShapeError};
+pub(crate) use archive::read_names;
 pub(crate) use backlog::Backlog;
 pub use clock::{SteadyClock, SystemClock};
 pub use dry::DryTransport;

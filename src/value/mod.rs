@@ -1,6 +1,7 @@
 //! What expressions yield: values, their types and units, tables, and quoting.
 
 mod fingerprint;
+mod masking;
 mod order;
 mod quote;
 mod secret;
@@ -11,11 +12,12 @@ mod unit;
 #[allow(clippy::module_inception)] // the module is named after its main type
 mod value;
 
+pub(crate) use masking::masked_facts;
 pub use order::compare_values;
 pub(crate) use quote::{CommandKind, Privilege, Transfer};
 pub use quote::{CommandLine, as_root_anywhere, as_root_text, quote, with_environment};
 pub use secret::Secret;
-pub(crate) use secret::{masked_facts, receive_secret};
+pub(crate) use secret::receive_secret;
 pub use table::{Row, Table};
 pub use truth::Truth;
 pub use types::{Column, Type};

@@ -2,8 +2,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use super::quote::quote;
-use super::{Row, Value};
-use crate::inventory::{InventorySecrets, NodeSecret, SecretSource};
+use crate::inventory::{NodeSecret, SecretSource};
 
 /// A text that is never printed, logged or put on a command line.
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -42,31 +41,5 @@ pub(crate) fn receive_secret(secret: &NodeSecret<'_>) -> String {
             format!("{variable}=$($with_root head -n 1 {}) || exit 125; ", quote(file))
         }
         _ => format!("IFS= read -r {variable} || exit 125; "),
-    }
-}
-
-/// Measured facts for display, without the inventory's secrets.
-pub(crate) fn masked_facts(
-    mut facts: Vec<(String, Value)>,
-    secrets: &InventorySecrets,
-) -> Vec<(String, Value)> {
-    if !secrets.is_empty() {
-        facts.iter_mut().for_each(|(_, value)| mask_value(value, secrets));
-    }
-    facts
-}
-
-fn mask_value(value: &mut Value, secrets: &InventorySecrets) {
-    let mask_row = |row: &mut Row| row.cells.iter_mut().for_each(|it| mask_value(it, secrets));
-    match value {
-        Value::List(values) => Arc::make_mut(values)
-            .iter_mut()
-            .for_each(|it| mask_value(it, secrets)),
-        Value::Row(row) => mask_row(Arc::make_mut(row)),
-        Value::Table(table) => Arc::make_mut(table).rows.iter_mut().for_each(mask_row),
-        Value::Text(text) | Value::Path(text) | Value::Unknown(text) => {
-            *text = secrets.masked(text.to_string()).into();
-        }
-        _ => {}
     }
 }

@@ -184,7 +184,7 @@ fn secrets_reach_only_the_client() {
         assert!(!all.contains("sec\\"), "{source}");
         site.expect("grep -c store log", 0, "6");
     }
-    Site::new("password = { env = 'KV' }").expect("quorate on n1 cat secret", 0, "***");
+    Site::new("password = { env = 'KV' }").expect("quorate on n1,n2 cat secret", 0, "***");
 }
 
 #[test]
