@@ -26,7 +26,7 @@ pub(crate) struct Expander<'a> {
     pub changing: BTreeSet<String>,
     /// The inventory without these groups, and without its secrets.
     pub fixed: Inventory,
-    pub variables: super::variables::UsedVariables,
+    pub variables: super::inputs::UsedVariables,
     pub limit: NodeLimit,
     /// The services that are used, each with its name in the script.
     pub services: Vec<(Arc<ServiceDefinition>, String)>,

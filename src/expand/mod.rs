@@ -15,6 +15,7 @@ mod error;
 mod expander;
 mod fill_in;
 mod guards;
+mod inputs;
 mod installation;
 mod names;
 mod parameters;

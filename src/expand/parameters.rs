@@ -4,25 +4,12 @@ use super::ExpandError;
 use super::codegen_context::{CodegenContext, ShellVariable};
 use super::expander::Expander;
 use super::guards::encode::{awk_string, encode_type};
+use super::inputs::Parameters;
 use super::steps::lines::{comment, single};
 use super::steps::step::is_single;
 use crate::check::ParameterDefinition;
 use crate::evaluate::{ExecutionTarget, Frame};
 use crate::value::{Type, Value};
-
-/// The parameters of a script, in its parts.
-pub(super) struct Parameters {
-    /// The variables at the top.
-    pub top: Vec<String>,
-    /// What `NAME=VALUE` on the command line sets: the name, and the variable.
-    pub named: Vec<(String, String)>,
-    /// What reads them.
-    pub read: Vec<String>,
-    /// The secrets among them.
-    pub secrets: Vec<String>,
-    /// The variables that hold them.
-    pub bound: Vec<String>,
-}
 
 impl Expander<'_> {
     pub(super) fn parameters_of(&mut self, context: &mut CodegenContext) -> Result<Parameters, ExpandError> {

@@ -5,45 +5,12 @@ use std::collections::{BTreeSet, HashMap};
 use super::ExpandError;
 use super::expander::Expander;
 use super::guards::encode::awk_string;
+use super::inputs::Parameters;
 use super::names::plain_name;
-use super::parameters::Parameters;
 use super::steps::lines::{comment, single};
 use crate::diagnostic::Span;
 use crate::inventory::NodeName;
 use crate::value::quote;
-
-/// What a script needs of the inventory's variables.
-#[derive(Default)]
-pub(crate) struct UsedVariables {
-    /// The names that its awk program looks up on nodes.
-    pub names: BTreeSet<String>,
-    inputs: Vec<SecretInput>,
-    /// The number of the input for a name and a value, counted from 1.
-    numbers: HashMap<(String, String), usize>,
-}
-
-/// A secret that the script reads when it starts.
-struct SecretInput {
-    name: String,
-    /// The first node that has this value.
-    node: Option<NodeName>,
-    ends_with_newline: bool,
-}
-
-impl UsedVariables {
-    /// The number under which the script keeps a secret: in `$inventory_secret_N`, and for awk.
-    pub fn input(&mut self, name: &str, text: &str, node: Option<&NodeName>) -> usize {
-        let key = (name.to_owned(), text.to_owned());
-        *self.numbers.entry(key).or_insert_with(|| {
-            self.inputs.push(SecretInput {
-                name: name.to_owned(),
-                node: node.cloned(),
-                ends_with_newline: text.ends_with('\n'),
-            });
-            self.inputs.len()
-        })
-    }
-}
 
 impl Expander<'_> {
     /// Awk code for the text of a variable.

@@ -4,18 +4,17 @@
 //! were, so those entries also say which secret each `***` stands for. The values come from the inventory again,
 //! and only the same value ever replaces a mask.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
-use super::store::{Journal, describe};
-use super::{BLOCK_ENDED, EventKind, JournalError, RunFailure, StepResult};
-use crate::inventory::{Inventory, InventorySecrets, MASK, form_of, old_name};
+use super::{BLOCK_ENDED, EventKind, RunFailure, StepResult};
+use crate::inventory::{InventorySecrets, MASK, form_of, old_name};
 
 /// The field of an entry that lists its masks. Earlier versions ignore it.
-const MASKS: &str = "masks";
+pub(super) const MASKS: &str = "masks";
 const COMMAND: &str = "/command";
 const OUTPUT: &str = "/reply/ran/output";
 const ERRORS: &str = "/reply/ran/errors";
@@ -36,16 +35,16 @@ const MOST_ORIGINS: usize = 8;
 
 /// The masks in one text that stand for the same.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-struct Masks {
-    origins: Vec<String>,
-    checksum: u16,
+pub(super) struct Masks {
+    pub origins: Vec<String>,
+    pub checksum: u16,
     form: usize,
     /// Byte offsets in the masked text.
     offsets: Vec<usize>,
 }
 
 /// Twelve bits: enough to notice a new password, and too few to confirm a guess.
-fn checksum(secret: &str) -> u16 {
+pub(super) fn checksum(secret: &str) -> u16 {
     let hash = Sha256::digest(secret.as_bytes());
     u16::from_be_bytes([hash[0], hash[1]]) >> 4
 }
@@ -56,11 +55,11 @@ impl Masks {
         values.find(|value| checksum(value) == self.checksum)
     }
 
-    fn origin(&self) -> &str {
+    pub(super) fn origin(&self) -> &str {
         self.origins.first().map_or("", String::as_str)
     }
 
-    fn key(&self) -> (String, u16) {
+    pub(super) fn key(&self) -> (String, u16) {
         (self.origin().to_owned(), self.checksum)
     }
 }
@@ -101,30 +100,30 @@ pub(super) fn mask_entry(entry: &mut Value, secrets: &InventorySecrets) {
     }
 }
 
-fn masks_of(entry: &Value) -> BTreeMap<String, Vec<Masks>> {
+pub(super) fn masks_of(entry: &Value) -> BTreeMap<String, Vec<Masks>> {
     let masks = entry.get(MASKS).map(BTreeMap::deserialize);
     masks.and_then(Result::ok).unwrap_or_default()
 }
 
-fn parameter_pointer(index: usize) -> String {
+pub(super) fn parameter_pointer(index: usize) -> String {
     format!("{GIVEN}/{index}/1")
 }
 
 /// A recorded text, and what is known of its masks.
 #[derive(Debug, Clone, Default)]
-struct MaskedText {
+pub(super) struct MaskedText {
     text: String,
     /// Each with its secret, unless the inventory has lost that.
     masks: Vec<(Masks, Option<String>)>,
 }
 
 impl MaskedText {
-    fn lost(&self) -> impl Iterator<Item = &Masks> {
+    pub(super) fn lost(&self) -> impl Iterator<Item = &Masks> {
         self.masks.iter().filter(|it| it.1.is_none()).map(|it| &it.0)
     }
 
     /// The text as it was, with `guess` for each lost secret.
-    fn restore(&self, guess: Option<&str>) -> Option<String> {
+    pub(super) fn restore(&self, guess: Option<&str>) -> Option<String> {
         let mut places = BTreeMap::new();
         for (masks, secret) in &self.masks {
             let hidden = form_of(secret.as_deref().or(guess)?, masks.form)?;
@@ -190,15 +189,15 @@ pub(super) struct MaskedEntry {
 
 /// The secrets of a run that have moved in the inventory, by their former places and their checksums.
 #[derive(Default)]
-pub(crate) struct MovedSecrets(HashMap<(String, u16), String>);
+pub(crate) struct MovedSecrets(pub(super) HashMap<(String, u16), String>);
 
 impl MovedSecrets {
-    fn find<'s>(&'s self, masks: &Masks, secrets: &'s InventorySecrets) -> Option<&'s str> {
+    pub(super) fn find<'s>(&'s self, masks: &Masks, secrets: &'s InventorySecrets) -> Option<&'s str> {
         let moved = || self.0.get(&masks.key()).map(String::as_str);
         masks.unchanged(secrets).or_else(moved)
     }
 
-    fn text(&self, text: &str, masks: Vec<Masks>, secrets: &InventorySecrets) -> MaskedText {
+    pub(super) fn text(&self, text: &str, masks: Vec<Masks>, secrets: &InventorySecrets) -> MaskedText {
         let with_secret = |masks: Masks| {
             let secret = self.find(&masks, secrets).map(str::to_owned);
             (masks, secret)
@@ -256,74 +255,20 @@ pub(crate) fn ask_for_old_value(origin: &str) -> String {
     )
 }
 
-/// The masks in one text of a run.
-struct UsedSecret {
-    entry: usize,
-    node: Option<String>,
-    pointer: String,
-    masks: Masks,
-}
-
-/// The secrets that the parameters and commands of a run have contained or printed.
-#[derive(Default)]
-pub(crate) struct UsedSecrets(Vec<UsedSecret>);
-
-impl UsedSecrets {
-    pub fn moved(&self, inventory: &Inventory) -> MovedSecrets {
-        let (mut moved, mut searched) = (MovedSecrets::default(), BTreeSet::new());
-        for UsedSecret { node, masks, .. } in &self.0 {
-            if moved.find(masks, inventory.secrets()).is_none() && searched.insert((masks.key(), node)) {
-                let origins = masks.origins.iter();
-                let mut values = origins.flat_map(|origin| inventory.successors(origin, node.as_deref()));
-                let value = values.find(|value| checksum(value) == masks.checksum);
-                moved.0.extend(value.map(|value| (masks.key(), value)));
-            }
-        }
-        moved
-    }
-
-    /// The places of those that have another value now, or none. Entries before `first` do not count.
-    pub fn changed(&self, inventory: &Inventory, first: usize) -> BTreeSet<&str> {
-        let moved = self.moved(inventory);
-        let used = self.0.iter().filter(|it| it.entry >= first);
-        let changed = used.filter(|it| moved.find(&it.masks, inventory.secrets()).is_none());
-        changed.map(|it| it.masks.origin()).collect()
-    }
-
-    /// The parameter with this index as it was given, or the place of a secret in it that has changed.
-    pub fn parameter(&self, index: usize, recorded: &str, inventory: &Inventory) -> Result<String, String> {
-        let pointer = parameter_pointer(index);
-        let used = self.0.iter().filter(|it| it.pointer == pointer);
-        let masks: Vec<Masks> = used.map(|it| it.masks.clone()).collect();
-        if masks.is_empty() {
-            return Ok(recorded.to_owned());
-        }
-        let text = self.moved(inventory).text(recorded, masks, inventory.secrets());
-        let lost = || text.lost().next().map_or("", Masks::origin).to_owned();
-        text.restore(None).ok_or_else(lost)
-    }
-}
-
-impl Journal {
-    /// The secrets in the entries of a run.
-    pub(crate) fn used_secrets(&self, run: &str) -> Result<UsedSecrets, JournalError> {
-        let bodies = self
-            .bodies(run)
-            .map_err(|error| self.damaged(&describe(&error)))?;
-        let mut used = Vec::new();
-        for (entry, (body, _)) in bodies.iter().enumerate().filter(|(_, it)| it.0.contains(MASKS)) {
-            let value = self.read_json(body)?;
-            for (pointer, masks) in masks_of(&value) {
-                used.extend(masks.into_iter().map(|masks| UsedSecret {
-                    entry,
-                    node: value["node"].as_str().map(str::to_owned),
-                    pointer: pointer.clone(),
-                    masks,
-                }));
-            }
-        }
-        Ok(UsedSecrets(used))
-    }
+/// Whether a text is `shape` with any values for its masks. Quotes do not count, since they depend on the value.
+pub(super) fn fits(shape: &str, text: &str) -> bool {
+    let [shape, text] = [shape, text].map(|it| it.replace(['\'', '\\'], ""));
+    let mut parts = Vec::from_iter(shape.split(MASK)).into_iter();
+    let Some(rest) = parts.next().and_then(|first| text.strip_prefix(first)) else {
+        return false;
+    };
+    let Some(last) = parts.next_back() else {
+        return rest.is_empty();
+    };
+    let after = |rest, part| str::split_once(rest, part).map(|(_, after)| after);
+    rest.strip_suffix(last)
+        .and_then(|rest| parts.try_fold(rest, after))
+        .is_some()
 }
 
 impl<S> RunFailure<S> {

@@ -1,26 +1,10 @@
 //! Recognises a recorded command whose secrets are no longer the same.
 
 use super::RunHistory;
-use super::masking::LostOutput;
+use super::masking::{LostOutput, fits};
 use super::row::{OperationKey, Row, What};
 use crate::inventory::MASK;
 use crate::transport::StepPath;
-
-/// Whether a text is `shape` with any values for its masks. Quotes do not count, since they depend on the value.
-pub(super) fn fits(shape: &str, text: &str) -> bool {
-    let [shape, text] = [shape, text].map(|it| it.replace(['\'', '\\'], ""));
-    let mut parts = Vec::from_iter(shape.split(MASK)).into_iter();
-    let Some(rest) = parts.next().and_then(|first| text.strip_prefix(first)) else {
-        return false;
-    };
-    let Some(last) = parts.next_back() else {
-        return rest.is_empty();
-    };
-    let after = |rest, part| str::split_once(rest, part).map(|(_, after)| after);
-    rest.strip_suffix(last)
-        .and_then(|rest| parts.try_fold(rest, after))
-        .is_some()
-}
 
 /// Whether two paths may be the same, apart from the masks in the turns of their loops.
 fn may_be_same(recorded: &StepPath, path: &StepPath) -> bool {

@@ -8,6 +8,8 @@ mod line;
 mod scripts;
 mod table;
 
+use std::sync::LazyLock;
+
 use regex::Regex;
 
 use super::acting::is_known;
@@ -43,7 +45,7 @@ impl Argument {
 pub(crate) fn only_looks(text: &str) -> bool {
     let reading = read_command(&CommandText::given(text, 0));
     // The checker would refuse a probe in which it finds a change.
-    !reading.commands.is_empty() && line::looks(text) && find_change(&reading, &[]).is_none()
+    !reading.commands.is_empty() && line_looks(text) && find_change(&reading, &[]).is_none()
 }
 
 /// Whether a word names a program of which anything is known.
@@ -66,6 +68,21 @@ fn lists(list: &str, word: &str) -> bool {
 
 fn pattern(text: &str) -> Regex {
     Regex::new(text).expect("it is tested")
+}
+
+/// Variables of the environment that choose no program, library, option or output file.
+const SETTINGS: &str = "COLUMNS ETCDCTL_API LANG LANGUAGE LC_ALL LC_COLLATE LC_CTYPE LC_MESSAGES LC_NUMERIC LC_TIME \
+    NO_COLOR PGDATABASE PGHOST PGPORT PGUSER SYSTEMD_COLORS TZ";
+
+/// Whether a variable may be set: `PATH` or `TAR_OPTIONS` would change what a program does.
+fn may_set(name: &str) -> bool {
+    static OWN: LazyLock<Regex> = LazyLock::new(|| pattern("^(?:[a-z][a-z0-9_]*|[A-Z])$"));
+    lists(SETTINGS, name) || (OWN.is_match(name) && name != "path")
+}
+
+/// Whether all programs of a line only look. One of them may be a shell with a line of its own.
+fn line_looks(text: &str) -> bool {
+    line::looks(text)
 }
 
 #[cfg(test)]

@@ -10,16 +10,12 @@ use shuck_ast::{
     SimpleCommand, Stmt, StmtSeq, StmtTerminator, Word, WordPart, WordPartNode,
 };
 
-use super::{Argument, NO_OPTION, lists, pattern, table};
+use super::{Argument, NO_OPTION, lists, may_set, pattern, table};
 use crate::shell::read::{literal_text, parse_strictly};
 use crate::shell::{UNKNOWN, is_mark};
 
 /// Most words of one command; each `sudo` among them takes stack.
 const MOST_WORDS: usize = 200;
-
-/// Variables of the environment that choose no program, library, option or output file.
-const SETTINGS: &str = "COLUMNS ETCDCTL_API LANG LANGUAGE LC_ALL LC_COLLATE LC_CTYPE LC_MESSAGES LC_NUMERIC LC_TIME \
-    NO_COLOR PGDATABASE PGHOST PGPORT PGUSER SYSTEMD_COLORS TZ";
 
 pub(super) fn looks(text: &str) -> bool {
     // Between backticks a backslash is read twice.
@@ -31,12 +27,6 @@ pub(super) fn looks(text: &str) -> bool {
         loops: Vec::new(),
     };
     parse_strictly(text).is_ok_and(|body| line.sequence(&body))
-}
-
-/// Whether a variable may be set: `PATH` or `TAR_OPTIONS` would change what a program does.
-pub(super) fn may_set(name: &str) -> bool {
-    static OWN: LazyLock<Regex> = LazyLock::new(|| pattern("^(?:[a-z][a-z0-9_]*|[A-Z])$"));
-    lists(SETTINGS, name) || (OWN.is_match(name) && name != "path")
 }
 
 /// The variable of a `for` loop in which no value begins with a dash.

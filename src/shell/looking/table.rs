@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::scripts::{awk_looks, sed_looks, sql_looks};
-use super::{Argument, NO_OPTION, line, lists, pattern};
+use super::{Argument, NO_OPTION, line_looks, lists, may_set, pattern};
 use crate::shell::clients::client_only_reads;
 use crate::shell::{UNKNOWN, own_name};
 
@@ -228,13 +228,8 @@ impl<'a> Call<'a> {
 
 /// Judges the command behind `sudo` or `env`; `xargs` also feeds it words.
 fn carried_looks(words: &[Argument], is_fed: bool) -> bool {
-    let is_setting = |word: &&Argument| {
-        word.is_single
-            && word
-                .text
-                .split_once('=')
-                .is_some_and(|(name, _)| line::may_set(name))
-    };
+    let is_setting =
+        |word: &&Argument| word.is_single && word.text.split_once('=').is_some_and(|(name, _)| may_set(name));
     let mut words: Vec<Argument> = words.iter().skip_while(is_setting).cloned().collect();
     if is_fed {
         for word in &mut words {
@@ -257,7 +252,7 @@ fn allows(wanted: &str, word: &Argument) -> bool {
         "<awk>" => known(awk_looks),
         "<sed>" => known(sed_looks),
         "<sql>" => known(sql_looks),
-        "<shell>" => known(line::looks),
+        "<shell>" => known(line_looks),
         "<url>" => URL.is_match(&word.text),
         "<key>" => known(|text| !text.contains('=')),
         // tar starts rsh for `HOST:FILE`, and rpm expands `%(COMMAND)`.
