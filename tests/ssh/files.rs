@@ -267,13 +267,9 @@ fn on_behaves_as_ssh_through_sudo() {
     // Agent forwarding is left to the system's ssh.
     for way in ["", "ForwardAgent yes"] {
         let config = server.configure(&format!("User free\n{way}"));
-        let nodes = format!(
-            "become = true\n[ssh]\nconfig = \"{}\"\n[nodes.n1]\naddress = \"127.0.0.1\"\n\
-             [nodes.n2]\naddress = \"127.0.0.2\"",
-            config.display()
-        );
+        let nodes = "become = true\n[nodes.n1]\naddress = '127.0.0.1'\n[nodes.n2]\naddress = '127.0.0.2'";
         for case in ["on_passes_input", "on_passes_output"] {
-            let ran = run_case(&data(format!("transfers/{case}.sh")), &nodes, &[]);
+            let ran = run_case(&data(format!("transfers/{case}.sh")), nodes, &[], Some(&config));
             ran.unwrap_or_else(|why| panic!("{way}: {why}"));
         }
     }

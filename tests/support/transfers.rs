@@ -8,7 +8,12 @@ use std::process::{Command, Stdio};
 use super::data;
 
 /// Runs a case with the nodes n1 and n2, which `nodes` describes. `programs` replaces programs of the `PATH` by others.
-pub fn run_case(case: &Path, nodes: &str, programs: &[(&str, &str)]) -> Result<(), String> {
+pub fn run_case(
+    case: &Path,
+    nodes: &str,
+    programs: &[(&str, &str)],
+    ssh_config: Option<&Path>,
+) -> Result<(), String> {
     let folder = tempfile::tempdir().expect("a folder can be made");
     let (bin, work) = (folder.path().join("bin"), folder.path().join("work"));
     for made in [folder.path(), &bin, &work] {
@@ -29,8 +34,14 @@ pub fn run_case(case: &Path, nodes: &str, programs: &[(&str, &str)]) -> Result<(
         format!("name = \"here{own}\"\n{nodes}\n"),
     )
     .expect("it is new");
+    let with_config = ssh_config.map_or(String::new(), |file| {
+        format!(
+            "quorate() ({{ set +x; }} 2>/dev/null; verb=$1; shift; exec quorate $verb --ssh-config {} \"$@\"); ",
+            file.display()
+        )
+    });
     let output = Command::new("dash")
-        .args(["-c", ". \"$1\"; set -x; . \"$2\"", "case"])
+        .args(["-c", &format!("{with_config}. \"$1\"; set -x; . \"$2\""), "case"])
         .args([&data("transfers/prelude"), case])
         .current_dir(&work)
         .env("PATH", format!("{}:{path}", bin.display()))

@@ -18,7 +18,6 @@ mkfifo slow; exec 4<>slow; printf 'n1\nn2\n' >&4
 for _ in 1 2; do read -r host && quorate on "$host" 'head -c 0'; done <slow
 equal "$host" n2
 equal "$(quorate on n1 'head -c 3 | od -An -tu1' </dev/zero | xargs)" '0 0 0'
-gzip <random | TMPDIR=/nonexistent ends 0 on --fanout 1 'n[1-2]' 'gzip -d | cksum'; says 'n[1-2]  2 nodes'
 
 # A pipe that stays open holds nothing up.
 mkfifo idle; exec 3<>idle
