@@ -25,9 +25,13 @@ pub struct Contestant {
 const EARLIER: &str = "quorate-earlier";
 
 /// All of them.
-pub const CONTESTANTS: [Contestant; 11] = [
+pub const CONTESTANTS: [Contestant; 12] = [
     contestant("quorate", "", write_quorate),
     contestant("earlier quorate", EARLIER, write_earlier_quorate),
+    Contestant {
+        can: |work| work.is_far,
+        ..contestant("quorate probing", "", write_quorate_probing)
+    },
     contestant("floor", "", write_floor),
     contestant("floor by sh", "", write_floor_by_sh),
     contestant("pyinfra", "pyinfra", write_pyinfra),
@@ -186,8 +190,23 @@ fn start(words: &[&str]) -> Start {
 }
 
 fn write_quorate(errand: &Errand) -> Start {
+    write_runbook(errand, "run")
+}
+
+/// Probes need no lock and no notices, which shows what those cost.
+fn write_quorate_probing(errand: &Errand) -> Start {
+    let mut start = write_runbook(errand, "probe");
+    if errand.command != "true" {
+        start
+            .words
+            .push("--override=check::acts_while_looking=it counts the commands".to_owned());
+    }
+    start
+}
+
+fn write_runbook(errand: &Errand, statement: &str) -> Start {
     let inventory = errand.file("hosts", &format!("{}\n", errand.hosts().join("\n")));
-    let act = format!("run \"{}\"\n", errand.command);
+    let act = format!("{statement} \"{}\"\n", errand.command);
     let script = match errand.work.is_serial {
         true => format!("on all serially <\n{}>\n", errand.repeat(&act)),
         false => errand.repeat(&format!("on all in parallel <\n{act}>\n")),
