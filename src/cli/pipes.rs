@@ -1,6 +1,7 @@
 //! The standard streams of `quorate on`, which behave as those of `ssh`.
 
-use std::io::{self, BufWriter, ErrorKind, IsTerminal, Write};
+use std::fs::File;
+use std::io::{self, BufWriter, ErrorKind, IsTerminal, Read, Write};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -99,15 +100,15 @@ impl Pipes {
         }
         // A terminal gets the first megabyte, and no stray bytes.
         let files = self.passthrough.as_ref().filter(|_| !io::stdout().is_terminal());
-        let file_of = |node: &_| files?.file_of(node).filter(|file| file.is_file());
+        let file_of = |node: &_| Some(Box::new(File::open(files?.file_of(node)?).ok()?) as Box<dyn Read>);
         let mut out = BufWriter::with_capacity(64 << 10, Printer);
         if !self.is_single {
             return Ok(answers.write_whole(&mut out, file_of).map_err(Closed::from)?);
         }
         for (node, text) in answers.outputs().filter(|_| !self.is_streaming()) {
             match file_of(node) {
-                Some(file) => {
-                    let copied = std::fs::File::open(file).and_then(|mut file| io::copy(&mut file, &mut out));
+                Some(mut file) => {
+                    let copied = io::copy(&mut file, &mut out);
                     copied.and_then(|_| out.flush()).map_err(Closed::from)?;
                 }
                 None => print(text)?,

@@ -15,7 +15,7 @@ pub(crate) fn keep_variables_shared() {
     FILLS_NODES.store(false, Ordering::Relaxed);
 }
 
-/// What a layer says of one name.
+/// The value of one name in a layer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Assigned {
     Text(String),

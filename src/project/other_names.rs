@@ -7,7 +7,7 @@ use crate::diagnostic::Problems;
 use crate::inventory::{Inventory, NodeSet};
 use crate::syntax::{Declaration, Statement};
 
-/// Completes an inventory with what the loaded modules say of it. Runbooks, the prompt and commands such as `on` all
+/// Completes an inventory with the groups that the loaded modules add. Runbooks, the prompt and commands such as `on` all
 /// come through here, so that they see one cluster.
 pub(crate) fn complete_cluster(
     inventory: &mut Arc<Inventory>,

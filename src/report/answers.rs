@@ -1,10 +1,8 @@
 //! What many nodes answered to one command: equal answers are shown once.
 
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::hash::{DefaultHasher, Hasher};
-use std::io::{self, BufRead, BufReader, Write};
-use std::path::{Path, PathBuf};
+use std::io::{self, BufRead, BufReader, Read, Write};
 use std::time::Duration;
 
 use super::screen::neutralise_text;
@@ -87,12 +85,12 @@ impl<F: FnMut(usize)> NodeAnswers<F> {
     pub(crate) fn write_whole(
         &self,
         out: &mut dyn Write,
-        file_of: impl Fn(&NodeName) -> Option<PathBuf>,
+        open: impl Fn(&NodeName) -> Option<Box<dyn Read>>,
     ) -> io::Result<()> {
-        let file_of = |node: &NodeName| file_of(node).filter(|_| !self.answers[node].output.is_empty());
+        let file_of = |node: &NodeName| open(node).filter(|_| !self.answers[node].output.is_empty());
         let mut groups: BTreeMap<_, (&Answer, NodeSet)> = BTreeMap::new();
         for (node, answer) in &self.answers {
-            let digest = file_of(node).map(|file| hash_file(&file)).transpose()?;
+            let digest = file_of(node).map(hash_file).transpose()?;
             let group = groups.entry((answer, digest));
             group
                 .or_insert((answer, NodeSet::default()))
@@ -111,7 +109,7 @@ impl<F: FnMut(usize)> NodeAnswers<F> {
         for (answer, nodes) in groups {
             write_heading(out, answer, &nodes)?;
             match nodes.iter().next().and_then(&file_of) {
-                Some(file) => write_indented(out, BufReader::new(File::open(file)?))?,
+                Some(file) => write_indented(out, BufReader::new(file))?,
                 None => write_indented(out, answer.output.as_bytes())?,
             }
             write_indented(out, answer.errors.as_bytes())?;
@@ -120,8 +118,8 @@ impl<F: FnMut(usize)> NodeAnswers<F> {
     }
 }
 
-fn hash_file(path: &Path) -> io::Result<u64> {
-    let (mut file, mut hash) = (BufReader::new(File::open(path)?), DefaultHasher::new());
+fn hash_file(file: impl Read) -> io::Result<u64> {
+    let (mut file, mut hash) = (BufReader::new(file), DefaultHasher::new());
     while let piece @ [_, ..] = file.fill_buf()? {
         hash.write(piece);
         let length = piece.len();

@@ -49,7 +49,7 @@ fn words_of(name: &str) -> Vec<String> {
     words
 }
 
-/// What a name says of its value.
+/// What a name reveals about its value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Hint {
     None,
