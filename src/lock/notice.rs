@@ -201,8 +201,9 @@ impl<'a> NoticeBoard<'a> {
     /// Notices only help others, so a node that fails is left out.
     async fn send(&self, program: &str, arguments: &[&str]) -> Vec<String> {
         let words = [program, "quorate"].into_iter().chain(arguments.iter().copied());
-        let command =
-            CommandLine::from_quoted(format!("sh -c {}", Vec::from_iter(words.map(quote)).join(" ")));
+        // Its errors would appear in the live view, as those of the step on that node.
+        let words = Vec::from_iter(words.map(quote)).join(" ");
+        let command = CommandLine::from_quoted(format!("sh -c {words} 2>/dev/null"));
         let replies = self.nodes.iter().map(async |node| {
             let request = Request::plain(Some(node.clone()), command.clone(), self.limit, Purpose::Probe);
             self.transport
