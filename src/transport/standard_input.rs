@@ -160,7 +160,7 @@ fn peek(pipe: &File) -> io::Result<(Vec<u8>, bool)> {
     Ok((all, is_full))
 }
 
-/// What has been read: in a nameless file, and in memory once that takes no more.
+/// The input so far, kept in a temporary file. If that file fills up, the rest stays in memory.
 #[derive(Default)]
 struct Spool {
     file: Option<File>,

@@ -104,7 +104,7 @@ pub fn watch_memory(mut command: Command) -> u64 {
     }
 }
 
-/// What the system says of the most memory a process has held: a peak that never falls.
+/// The peak memory of a process, as the system reports it. It never falls.
 ///
 /// # Source
 ///
