@@ -85,6 +85,11 @@ impl Terminal {
         rows.map(|row| row.trim_end().to_owned() + "\n").collect()
     }
 
+    /// The screen with its colours.
+    pub fn cells(&self) -> &vt100::Screen {
+        self.terminal.screen()
+    }
+
     /// The row that the cursor is in, and what stands in it before the cursor.
     pub fn cursor(&self) -> (u16, String) {
         let screen = self.terminal.screen();
