@@ -10,7 +10,7 @@ pub enum ExpandError {
     #[error("/{pattern}/ cannot be written for a plain shell script: {why}")]
     #[diagnostic(
         code(expand::pattern),
-        help("write it with `[ ]`, `( )`, `|`, `?`, `*`, `+`, `^` and `$` alone")
+        help("use only `[ ]`, `( )`, `|`, `?`, `*`, `+`, `^` and `$`")
     )]
     Pattern {
         /// The expression.
@@ -29,7 +29,7 @@ pub enum ExpandError {
     )]
     UnknownService {
         /// Where it is used.
-        #[label("not known before")]
+        #[label("not known in advance")]
         at: Span,
     },
     /// The maintenance lock lives where a script cannot take it.
@@ -48,7 +48,7 @@ pub enum ExpandError {
     #[error("a probe that is part of a fact or a condition cannot read `input=` in a plain script")]
     #[diagnostic(
         code(expand::probe_input),
-        help("give it as a statement of its own: let x = probe …")
+        help("make it a statement of its own: let x = probe …")
     )]
     ProbeInput {
         /// Where it is written.

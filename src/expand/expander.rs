@@ -1,10 +1,11 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
+use super::Expansion;
 use super::awk::LIBRARY;
 use super::guards::function::Function;
-use super::names::Names;
-use super::{Expansion, ShellFeatures, shell_library};
+use super::names::{Library, Names, is_shell_word, slug};
+use super::runtime::{ShellFeatures, shell_library};
 use crate::check::ServiceDefinition;
 use crate::diagnostic::{SourceMap, Span};
 use crate::evaluate::{Context, Frame, Groups, Measured, Stop};
@@ -32,26 +33,30 @@ pub(crate) struct Expander<'a> {
     pub services: Vec<(Arc<ServiceDefinition>, String)>,
     /// Steps that are functions of their own, in the order of the runbook.
     pub step_functions: Vec<Vec<String>>,
-    /// The names of those that blocks owe at their end.
+    /// The names of those that run at the end of a block.
     pub cleanups: Vec<String>,
+    /// The questions before `undo` blocks, as rows of a `case`.
+    pub undo_rows: Vec<String>,
+    /// The lists of nodes that have a variable: the group, its nodes as a word, and the variable.
+    pub node_lists: Vec<(String, String, String)>,
     /// The functions that tell failure domains.
     pub domains: Vec<String>,
     /// What is known of each service, as rows of a `case`.
     pub service_rows: Vec<String>,
+    /// The same for those with a budget.
+    pub budget_rows: Vec<String>,
     /// The commands that `command_of` knows, by service and purpose.
     pub service_commands: BTreeMap<String, String>,
     /// The hooks that have a function: the kind of hook, and the service.
     pub hooks: Vec<(&'static str, String)>,
     /// The functions that `run_turn` calls.
-    pub turns: Vec<String>,
+    pub turns: BTreeSet<String>,
     /// Whether a command may leave a daemon behind.
     pub leaves_daemons: bool,
     /// Whether the statement at hand names instances of a service.
     pub names_instances: bool,
     /// Functions of the shell that were written for this runbook.
     pub shell_functions: Vec<Vec<String>>,
-    /// Counts what needs a name of its own: loops, undos, blocks.
-    pub count: usize,
 }
 
 impl<'a> Expander<'a> {
@@ -64,6 +69,7 @@ impl<'a> Expander<'a> {
         }
         let mut fixed = plan.inventory.without_groups(&changing);
         fixed.withholds_secrets = true;
+        let library = shell_library(ShellFeatures::ALL).join("\n");
         Expander {
             plan,
             sources,
@@ -72,8 +78,8 @@ impl<'a> Expander<'a> {
                 names: Names::of_awk(&LIBRARY),
                 ..Functions::default()
             },
-            questions: Questions::default(),
-            names: Names::of_shell(&shell_library(ShellFeatures::of(plan, options, true)).join("\n")),
+            questions: Questions::beside(&Library::read(&[&library])),
+            names: Names::of_shell(&library),
             fixed,
             variables: Default::default(),
             limit: NodeLimit::new(plan, options.limit.as_ref()),
@@ -81,15 +87,17 @@ impl<'a> Expander<'a> {
             services: Vec::new(),
             step_functions: Vec::new(),
             cleanups: Vec::new(),
+            undo_rows: Vec::new(),
+            node_lists: Vec::new(),
             domains: Vec::new(),
             service_rows: Vec::new(),
+            budget_rows: Vec::new(),
             service_commands: BTreeMap::new(),
             hooks: Vec::new(),
-            turns: Vec::new(),
+            turns: BTreeSet::new(),
             leaves_daemons: false,
             names_instances: false,
             shell_functions: Vec::new(),
-            count: 0,
         }
     }
 
@@ -121,12 +129,6 @@ impl<'a> Expander<'a> {
     /// The nodes of a group, unless they change in the run.
     pub fn group(&self, name: &str) -> Option<&NodeSet> {
         self.fixed.group(name)
-    }
-
-    /// The next number for something that needs a name of its own.
-    pub fn next(&mut self) -> usize {
-        self.count += 1;
-        self.count
     }
 }
 
@@ -195,42 +197,70 @@ impl Functions {
     }
 }
 
-/// What the script asks the awk program, by numbers.
-#[derive(Debug, Default)]
+/// What the script asks the awk program, by name.
+#[derive(Debug)]
 pub(crate) struct Questions {
     lines: Vec<String>,
-    numbers: HashMap<String, usize>,
+    /// The name for a wanted name and its code.
+    names: HashMap<(String, String), String>,
+    /// How many questions want a name.
+    counts: HashMap<String, usize>,
+    /// The library's own questions, and its functions: a script would take those along.
+    reserved: BTreeSet<String>,
 }
 
+/// The questions of the shell library, and their answers.
+const LIBRARY_QUESTIONS: [(&str, &str); 4] = [
+    (
+        "words",
+        "put_words(import_value(ENVIRON[\"QUORATE_VALUE\"]), ENVIRON[\"QUORATE_NAME\"])",
+    ),
+    (
+        "output",
+        "put_value(\"t\" read_lines(ENVIRON[\"QUORATE_VALUE\"]))",
+    ),
+    ("gathered", "put_gathered(ENVIRON[\"QUORATE_VALUE\"])"),
+    ("folded", "put(fold_nodes(ENVIRON[\"QUORATE_VALUE\"]))"),
+];
+
 impl Questions {
-    /// The number of a question: how its answer is printed, and the code that yields it.
-    pub fn add(&mut self, print: &str, code: &str) -> usize {
-        let key = format!("{print}({code})");
-        if let Some(number) = self.numbers.get(&key) {
-            return *number;
+    fn beside(library: &Library) -> Questions {
+        let mut reserved = library.names();
+        reserved.extend(LIBRARY_QUESTIONS.map(|(name, _)| name.to_owned()));
+        Questions {
+            lines: Vec::new(),
+            names: HashMap::new(),
+            counts: HashMap::new(),
+            reserved,
         }
-        let number = self.lines.len() + 1;
+    }
+
+    /// The name of a question, from how its answer is printed, what it is about, and the code that yields it.
+    pub fn add(&mut self, print: &str, about: &str, code: &str) -> String {
+        let mut wanted = slug(about);
+        if self.reserved.contains(&wanted) || is_shell_word(&wanted) {
+            wanted.push_str("-value");
+        }
+        let key = (wanted.clone(), format!("{print}({code})"));
+        if let Some(name) = self.names.get(&key) {
+            return name.clone();
+        }
+        let count = self.counts.entry(wanted.clone()).or_default();
+        *count += 1;
+        // No slug has a dot, so this name is free.
+        let name = match *count {
+            1 => wanted,
+            count => format!("{wanted}.{count}"),
+        };
         self.lines
-            .push(format!("    if (question == \"{number}\") {key}"));
-        self.numbers.insert(key, number);
-        number
+            .push(format!("    if (question == \"{name}\") {}", key.1));
+        self.names.insert(key, name.clone());
+        name
     }
 
     /// The rule that answers them; `shell` is what asks.
     pub fn text(&self, shell: &str) -> String {
-        let common = [
-            (
-                "words",
-                "put_words(import_value(ENVIRON[\"QUORATE_VALUE\"]), ENVIRON[\"QUORATE_NAME\"])",
-            ),
-            (
-                "output",
-                "put_value(\"t\" read_lines(ENVIRON[\"QUORATE_VALUE\"]))",
-            ),
-            ("gathered", "put_gathered(ENVIRON[\"QUORATE_VALUE\"])"),
-            ("folded", "put(fold_nodes(ENVIRON[\"QUORATE_VALUE\"]))"),
-        ];
-        let asked = common
+        let asked = LIBRARY_QUESTIONS
             .iter()
             .filter(|(name, _)| shell.contains(&format!("evaluate {name}")));
         let asked = asked.map(|(name, answer)| format!("    if (question == \"{name}\") {answer}\n"));

@@ -6,13 +6,11 @@ use super::expander::Expander;
 use super::guards::encode::{awk_string, encode_value};
 use super::guards::expression::Scope;
 use super::guards::function::Function;
-use super::steps::lines::single;
-use super::steps::own::function;
+use super::steps::lines::{function, single};
 use super::steps::word::Word;
 use crate::check::Setting;
 use crate::diagnostic::Spanned;
 use crate::inventory::{NodeName, NodeSet, SecretSource};
-use crate::library::UNIT_PROGRAM;
 use crate::syntax::{Expression, Template};
 use crate::value::receive_secret;
 
@@ -33,15 +31,6 @@ fn case(subject: &str, rows: impl IntoIterator<Item = (String, String)>, otherwi
     );
     lines.extend([format!("*) {otherwise} ;;"), "esac".to_owned()]);
     lines
-}
-
-/// The functions that wrap the command of a service on a real host.
-pub(super) fn unit_function() -> String {
-    format!(
-        "# Adapts the command of a service to systemd; `quorate run` sends the same.\n\
-         unit_program() {{\n    cat <<'END_OF_PROGRAM'\n{}END_OF_PROGRAM\n}}",
-        *UNIT_PROGRAM
-    )
 }
 
 impl Expander<'_> {

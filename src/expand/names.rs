@@ -24,7 +24,7 @@ const AWK_WORDS: &str = "BEGIN END function func getline print printf if else wh
 /// What a script may not call its variables: they are the shell's or the system's own.
 const SHELL_WORDS: &str = "if then else elif fi do done case esac while until for in PATH HOME IFS ENV PS1 PS2 PS4 \
     LC_ALL LANG PWD OLDPWD SHELL USER TERM TMPDIR PPID LINENO OPTARG OPTIND MAIL MAILPATH RANDOM SECONDS UID EUID \
-    HOSTNAME HOSTTYPE BASH GROUPS DIRSTACK FUNCNAME REPLY PATTERN _ program argument";
+    HOSTNAME HOSTTYPE BASH GROUPS DIRSTACK FUNCNAME REPLY PATTERN _ program argument script_folder fan_out";
 
 impl Names {
     /// The names of an awk program, with the functions of the library taken.
@@ -67,7 +67,9 @@ impl Names {
         let mut plain = plain_name(wanted);
         // `x_1` is where an outer `on` keeps its `x`, and `value_x` the value behind the words of `x`.
         // `of_x` has the instances of the service `x`.
-        let has_reserved_prefix = plain.starts_with("value_") || plain.starts_with("of_");
+        // Loops and handlers keep their state under the other prefixes.
+        let prefixes = ["value_", "of_", "items_of_", "outage_of_", "local_of_"];
+        let has_reserved_prefix = prefixes.iter().any(|prefix| plain.starts_with(prefix));
         let (_, last) = plain.rsplit_once('_').unwrap_or(("", "x"));
         if self.is_shell && (has_reserved_prefix || last.chars().all(|letter| letter.is_ascii_digit())) {
             plain = if has_reserved_prefix {
@@ -116,6 +118,26 @@ pub(super) fn plain_name(wanted: &str) -> String {
         true => format!("_{plain}"),
         false => plain,
     }
+}
+
+/// The first words of a text, joined by hyphens, as the name of what the text describes.
+pub(super) fn slug(text: &str) -> String {
+    const MOST_WORDS: usize = 7;
+    const LONGEST_WORD: usize = 24;
+    let words = text.split(|letter: char| !letter.is_ascii_alphanumeric());
+    let words = words.filter(|word| !word.is_empty()).take(MOST_WORDS);
+    let words: Vec<&str> = words.map(|word| &word[..word.len().min(LONGEST_WORD)]).collect();
+    let name = words.join("-").to_ascii_lowercase();
+    match name.chars().next() {
+        None => "value".to_owned(),
+        Some(first) if first.is_ascii_digit() => format!("value-{name}"),
+        Some(_) => name,
+    }
+}
+
+/// Whether a shell, or somebody who reads it, would take a word for a keyword.
+pub(super) fn is_shell_word(word: &str) -> bool {
+    SHELL_WORDS.split_whitespace().any(|known| known == word)
 }
 
 /// One function, with the comment before it.
@@ -215,6 +237,11 @@ impl Library {
     #[cfg(test)]
     pub fn functions(&self) -> &[Function] {
         &self.functions
+    }
+
+    /// The names of all functions.
+    pub fn names(&self) -> BTreeSet<String> {
+        self.places.keys().cloned().collect()
     }
 
     /// Libraries of one kind, one behind the other.
@@ -410,6 +437,17 @@ mod tests {
             library.used_by("a"),
             lines.map(|line| format!("{line}\n")).concat()
         );
+    }
+
+    #[test]
+    fn any_text_gives_a_short_plain_name() {
+        assert_eq!(slug("($mount | count) is 0"), "mount-count-is-0");
+        assert_eq!(
+            slug("One two, three; four $(five) six 7 8"),
+            "one-two-three-four-five-six-7"
+        );
+        assert_eq!(slug("5m"), "value-5m");
+        assert_eq!(slug("日本 ../*"), "value");
     }
 
     #[test]

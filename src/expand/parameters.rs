@@ -33,9 +33,9 @@ impl Expander<'_> {
             let is_default = !self.options.given.contains_key(name);
             let is_secret_default = is_default && self.has_secret_default(definition);
             if is_of_services || (is_default && !is_secret_default && falls_apart(value)) {
-                parameters.top.push(comment(&format!(
-                    "{about}; {name} is {value}, as it was when this was written"
-                )));
+                parameters
+                    .top
+                    .push(comment(&format!("{about}; fixed as {value} in this script")));
                 context.know(name, value.clone());
                 continue;
             }
@@ -57,9 +57,9 @@ impl Expander<'_> {
                     named.push_str("_file");
                 }
                 let file = self.names.take(&named);
-                parameters
-                    .top
-                    .push(comment(&format!("{about}; read from this file, else asked for")));
+                parameters.top.push(comment(&format!(
+                    "{about}; read from this file, or else from the terminal"
+                )));
                 parameters.top.push(format!("{file}=''"));
                 parameters
                     .read
@@ -88,7 +88,7 @@ impl Expander<'_> {
                 "read_value(ENVIRON[\"QUORATE_VALUE\"], {})",
                 awk_string(&encode_type(&definition.kind))
             );
-            let question = self.questions.add("put_value", &code);
+            let question = self.questions.add("put_value", &format!("parse {name}"), &code);
             let one = if is_single(&definition.kind) { "yes" } else { "''" };
             parameters.read.push(format!(
                 "read_parameter {variable} \"${variable}\" {question} {one} {name}="

@@ -67,7 +67,7 @@ impl Expander<'_> {
             let file = format!("inventory_file_{number}");
             parameters.top.extend([
                 comment(&format!(
-                    "{}{about}: a secret of the inventory; read from this file, else asked for",
+                    "{}{about}: a secret of the inventory; read from this file, or else from the terminal",
                     input.name
                 )),
                 format!("{file}=''"),

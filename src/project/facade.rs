@@ -9,7 +9,7 @@ use super::read::read_runbook;
 use super::{ProjectError, read};
 use crate::check::{Program, Reading, read_scripts};
 use crate::diagnostic::{Problem, Problems, SourceMap, Span, Style, render_json, render_problem};
-use crate::expand::{ExpandError, Expansion, expand_plan};
+use crate::expand::{ExpandError, Expansion, ScriptFile, expand_plan, expand_plan_to_files};
 use crate::inventory::Inventory;
 use crate::journal::RunFailure;
 use crate::plan::{Plan, PlanError, build_plan};
@@ -319,6 +319,17 @@ impl Project {
     pub fn expand(&self, plan: &Plan, expansion: Expansion) -> Result<String, ExpandError> {
         let about = split_comment(self.main_text()).0;
         expand_plan(plan, &self.sources, &Expansion { about, ..expansion })
+    }
+
+    /// The same as three files; see [`expand_plan_to_files`].
+    ///
+    /// # Errors
+    ///
+    /// [`ExpandError`] for what a script cannot express.
+    #[doc(hidden)]
+    pub fn expand_to_files(&self, plan: &Plan, expansion: Expansion) -> Result<[ScriptFile; 3], ExpandError> {
+        let about = split_comment(self.main_text()).0;
+        expand_plan_to_files(plan, &self.sources, &Expansion { about, ..expansion })
     }
 
     /// Draws a single finding, with the place in the script.

@@ -1,5 +1,6 @@
 //! One case: a runbook, a cluster, what goes wrong, and the script that shall do the same.
 
+use quorate::expand::ScriptFile;
 use quorate::run::Override;
 
 use crate::difference::find_differences;
@@ -31,6 +32,8 @@ pub struct Case<'a> {
     pub environment: &'a [(&'a str, &'a str)],
     /// The script.
     pub script: &'a str,
+    /// The files that it loads.
+    pub beside: &'a [ScriptFile],
 }
 
 /// Carries out both and compares what they did.
@@ -64,6 +67,7 @@ pub fn compare_prepared(case: &Case<'_>, prepared: &Prepared) -> Result<Vec<Stri
         .collect();
     let surroundings = Surroundings {
         shell: case.shell,
+        beside: case.beside,
         environment: case.environment,
         faults: case.faults,
         questions: &questions,

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use libtest_mimic::{Failed, Trial};
-use quorate::expand::Expansion;
+use quorate::expand::{Expansion, ScriptFile};
 use quorate::inventory::NodeName;
 use quorate::run::Override;
 use quorate::transport::Answer;
@@ -31,17 +31,6 @@ pub struct Run {
     pub overrides: Vec<Override>,
 }
 
-/// A run of each shipped runbook.
-pub fn runs_of_shipped_runbooks() -> Vec<Run> {
-    let mut found: BTreeMap<PathBuf, Run> = BTreeMap::new();
-    for run in read_runs("run") {
-        if run.file.starts_with("scripts") {
-            found.entry(run.file.clone()).or_insert(run);
-        }
-    }
-    found.into_values().collect()
-}
-
 impl Run {
     /// The runbook laid out, its name, and its parameters.
     pub fn prepare(&self) -> Result<(Prepared, String, BTreeMap<String, String>), String> {
@@ -57,48 +46,66 @@ impl Run {
     }
 }
 
-/// The shells in which scripts must run.
-const SHELLS: [&str; 3] = ["dash", "bash", "busybox sh"];
+/// How a script is written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Form {
+    Single,
+    /// With `--fold`.
+    Folded,
+    /// With `--dir`.
+    Files,
+}
 
-/// One in so many runs of small runbooks is carried out folded as well.
-const FOLDED_ONE_IN: usize = 6;
+/// The shells in which scripts must run, and the forms.
+pub const WAYS: [(&str, Form); 8] = [
+    ("dash", Form::Single),
+    ("bash", Form::Files),
+    ("busybox sh", Form::Single),
+    ("dash", Form::Folded),
+    ("dash", Form::Files),
+    ("bash", Form::Single),
+    ("busybox sh", Form::Files),
+    ("dash", Form::Folded),
+];
 
-/// Asks for each run of a shipped runbook in each shell and layout.
+/// So many of them have each shell and each form.
+const FIRST_WAYS: usize = 4;
+
+/// One in so many runs of small runbooks is carried out folded as well, and another one as three files.
+const OTHER_FORM_ONE_IN: usize = 6;
+
+/// Asks for each run of a shipped runbook in each shell and form.
 const ALL: &str = "QUORATE_ALL_SHELLS";
 
-/// Each run of the corpus, in dash, some of them folded as well. The first run of each shipped runbook is carried out
-/// in every shell and folded as well, its other runs in one of these by turns, or in all of them if [`ALL`] is set.
+/// Each run of the corpus in dash, some of them in another form as well. The first run of each shipped runbook is carried
+/// out in every shell and form, its other runs in one of the ways by turns, or in all of them if [`ALL`] is set.
 pub fn trials() -> Vec<Trial> {
     let mut trials = Vec::new();
     let mut known = BTreeSet::new();
-    let ways: Vec<(&'static str, bool)> = SHELLS
-        .into_iter()
-        .map(|shell| (shell, false))
-        .chain([("dash", true)])
-        .collect();
-    let mut turn = ways.iter().cycle();
+    let mut turn = WAYS.iter().cycle();
     for folder in FOLDERS {
-        for run in read_runs(folder) {
+        for (index, run) in read_runs(folder).into_iter().enumerate() {
             let is_shipped = run.file.starts_with("scripts");
-            let is_whole = known.insert(run.file.clone()) || std::env::var_os(ALL).is_some();
-            let taken: Vec<(&'static str, bool)> = match (is_shipped, is_whole) {
-                (true, true) => ways.clone(),
-                (true, false) => turn.next().copied().into_iter().collect(),
+            let is_first = known.insert(run.file.clone());
+            let taken: Vec<(&'static str, Form)> = match (is_shipped, index % OTHER_FORM_ONE_IN) {
+                (true, _) if std::env::var_os(ALL).is_some() => WAYS[..WAYS.len() - 1].to_vec(),
+                (true, _) if is_first => WAYS[..FIRST_WAYS].to_vec(),
+                (true, _) => turn.next().copied().into_iter().collect(),
                 // These have few nodes: there it makes a difference whether sets are folded.
-                (false, _) if trials.len().is_multiple_of(FOLDED_ONE_IN) => {
-                    vec![("dash", false), ("dash", true)]
-                }
-                (false, _) => vec![("dash", false)],
+                (false, 0) => vec![("dash", Form::Single), ("dash", Form::Folded)],
+                (false, 1) => vec![("dash", Form::Single), ("dash", Form::Files)],
+                (false, _) => vec![("dash", Form::Single)],
             };
             let run = std::sync::Arc::new(run);
-            let is_plain_too = taken.contains(&("dash", false));
-            for (shell, fold) in taken {
+            let is_single_too = taken.contains(&("dash", Form::Single));
+            for (shell, form) in taken {
                 let run = std::sync::Arc::clone(&run);
-                let folded = if fold { " folded" } else { "" };
-                let name = format!("expanded::{folder}/{}{folded} [{shell}]", run.name);
-                trials.push(Trial::test(name, move || match fold && is_plain_too {
-                    true if is_same_folded(&run)? => Ok(()),
-                    _ => carry_out(&run, shell, fold),
+                let name = format!("expanded::{folder}/{} {form:?} [{shell}]", run.name);
+                trials.push(Trial::test(name, move || {
+                    match form == Form::Folded && is_single_too {
+                        true if is_same_folded(&run)? => Ok(()),
+                        _ => carry_out(&run, shell, form),
+                    }
                 }));
             }
         }
@@ -107,16 +114,16 @@ pub fn trials() -> Vec<Trial> {
 }
 
 /// Whether a script is the same where all sets are folded: where there are many nodes, they are anyway.
-pub fn is_same_folded(run: &Run) -> Result<bool, Failed> {
+fn is_same_folded(run: &Run) -> Result<bool, Failed> {
     let (prepared, name, given) = run.prepare()?;
-    let script = |fold| expand(&prepared, &name, given.clone(), &run.overrides, fold);
-    Ok(script(true)? == script(false)?)
+    let script = |form| expand_as(&prepared, &name, given.clone(), &run.overrides, form);
+    Ok(script(Form::Folded)? == script(Form::Single)?)
 }
 
-fn carry_out(run: &Run, shell: &str, fold: bool) -> Result<(), Failed> {
+fn carry_out(run: &Run, shell: &str, form: Form) -> Result<(), Failed> {
     let text = std::fs::read_to_string(root().join(&run.file))?;
     let (prepared, name, given) = run.prepare()?;
-    let script = expand(&prepared, &name, given.clone(), &run.overrides, fold)?;
+    let (script, beside) = expand_as(&prepared, &name, given.clone(), &run.overrides, form)?;
     let secrets = tempfile::tempdir()?;
     let script = with_secrets(script, &given, secrets.path())?;
     let case = Case {
@@ -127,6 +134,7 @@ fn carry_out(run: &Run, shell: &str, fold: bool) -> Result<(), Failed> {
         said: run.said.clone(),
         shell,
         script: &script,
+        beside: &beside,
         ..Case::default()
     };
     let differences = compare_prepared(&case, &prepared)?;
@@ -161,29 +169,38 @@ pub fn with_secrets(
     Ok(script)
 }
 
-/// The expansion of a runbook.
-pub fn expand(
+/// A runbook as a single script.
+pub fn expand(prepared: &Prepared, given: BTreeMap<String, String>) -> Result<String, String> {
+    expand_as(prepared, "a.runbook", given, &[], Form::Single).map(|(script, _)| script)
+}
+
+/// The script to start, and the files that it loads.
+pub fn expand_as(
     prepared: &Prepared,
     name: &str,
     given: BTreeMap<String, String>,
     overrides: &[Override],
-    fold: bool,
-) -> Result<String, String> {
+    form: Form,
+) -> Result<(String, Vec<ScriptFile>), String> {
     let overrides = overrides
         .iter()
         .map(|known| (known.name.clone(), known.node.clone(), known.why.clone()));
     let expansion = Expansion {
         file: name.to_owned(),
         inventory: "the simulated cluster".to_owned(),
-        fold,
+        fold: form == Form::Folded,
         overrides: overrides.collect(),
         given,
         ..Expansion::default()
     };
-    prepared
-        .project
-        .expand(&prepared.plan, expansion)
-        .map_err(|error| error.to_string())
+    let (project, plan) = (&prepared.project, &prepared.plan);
+    let written = match form {
+        Form::Files => project
+            .expand_to_files(plan, expansion)
+            .map(|[run, guards, runtime]| (run.text, vec![guards, runtime])),
+        Form::Single | Form::Folded => project.expand(plan, expansion).map(|script| (script, Vec::new())),
+    };
+    written.map_err(|error| error.to_string())
 }
 
 fn read_runs(folder: &str) -> Vec<Run> {

@@ -1,4 +1,4 @@
-//! What holds of an expansion beside doing the same: shellcheck has nothing to say, the comparison sees a
+//! What holds of an expansion beside doing the same: the comparison sees a
 //! guard that is wrong, a value arrives as it is, and it shows the commands of the dry run.
 
 use std::collections::BTreeMap;
@@ -12,7 +12,7 @@ use quorate::transport::Io;
 
 use crate::case::{Case, compare_prepared};
 use crate::door::Door;
-use crate::expanded::{Run, expand, is_same_folded, runs_of_shipped_runbooks};
+use crate::expanded::expand;
 use crate::interpreter::{Listener, Prepared};
 use crate::person::Witness;
 use crate::support::root;
@@ -27,44 +27,11 @@ pub fn trials() -> Vec<Trial> {
         Trial::test("properties::a wrong sum in a guard is found", find_wrong_sum),
         Trial::test("properties::the dry run shows the same commands", compare_dry_run),
     ];
-    for run in runs_of_shipped_runbooks() {
-        for fold in [false, true] {
-            let run = run.clone();
-            let folded = if fold { " folded" } else { "" };
-            let name = format!("properties::shellcheck {}{folded}", run.name);
-            trials.push(Trial::test(name, move || match fold {
-                // The same text was checked already.
-                true if is_same_folded(&run)? => Ok(()),
-                _ => check_shell(&run, fold),
-            }));
-        }
-    }
     for shell in ["dash", "bash", "busybox sh"] {
         let name = format!("properties::a value is one word through all layers [{shell}]");
         trials.push(Trial::test(name, move || pass_values(shell)));
     }
     trials
-}
-
-fn check_shell(run: &Run, fold: bool) -> Result<(), Failed> {
-    let (prepared, name, given) = run.prepare()?;
-    let script = expand(&prepared, &name, given, &run.overrides, fold)?;
-    for word in ["shellcheck disable", "set -e"] {
-        if script.contains(word) {
-            return Err(format!("`{word}` is in it").into());
-        }
-    }
-    let file = tempfile::NamedTempFile::new()?;
-    std::fs::write(file.path(), &script)?;
-    let output = Command::new("shellcheck")
-        .args(["-s", "sh"])
-        .arg(file.path())
-        .output()
-        .map_err(|why| format!("shellcheck: {why}; tests/prepare installs it"))?;
-    match output.status.success() {
-        true => Ok(()),
-        false => Err(String::from_utf8_lossy(&output.stdout).into_owned().into()),
-    }
 }
 
 /// A guard whose arithmetic is altered in the expansion only: the comparison must notice.
@@ -74,7 +41,7 @@ fn find_wrong_sum() -> Result<(), Failed> {
         .concat();
     let text = "runbook a\nrequire quorum losing=node1\non node1 < run \"touch /tmp/a\" >\n";
     let prepared = Prepared::new(&shape, "a.runbook", text, &[])?;
-    let script = expand(&prepared, "a.runbook", BTreeMap::new(), &[], false)?;
+    let script = expand(&prepared, BTreeMap::new())?;
     if !script.contains(RIGHT_SUM) {
         return Err(format!("`{RIGHT_SUM}` is not in the script").into());
     }
@@ -103,34 +70,38 @@ fn compare_dry_run() -> Result<(), Failed> {
     let path = root().join("tests/data/samples/network-maintenance.runbook");
     let text = std::fs::read_to_string(path)?;
     let prepared = Prepared::new("", "a.runbook", &text, &[])?;
-    let script = expand(&prepared, "a.runbook", BTreeMap::new(), &[], false)?;
+    let script = expand(&prepared, BTreeMap::new())?;
     let (_, steps) = script.split_once("\nrunbook() {\n").ok_or("it has no steps")?;
     let (steps, _) = steps.split_once("\n}\n").ok_or("its steps have no end")?;
     let (mut nodes, mut written) = (Vec::new(), Vec::new());
-    // What each node goes through stands below, as a function that the `on` calls.
-    let turns = steps.lines().flat_map(|line| match line.split_once("turn_") {
-        Some((_, rest)) => {
-            let number = rest.split(|letter: char| !letter.is_ascii_digit()).next();
-            let head = format!("\nturn_{}() {{\n", number.unwrap_or_default());
-            let body = script.split_once(&head).map_or("", |(_, body)| body);
-            let body = body.split("\n}\n").next().unwrap_or_default();
-            std::iter::once(line).chain(body.lines()).collect()
-        }
-        None => vec![line],
+    let after = |head: String, end: &str| {
+        script
+            .split_once(&head)
+            .and_then(|(_, rest)| rest.split(end).next())
+    };
+    // What each node goes through is below, as a function that the `on` calls.
+    let turns = steps.lines().flat_map(|line| {
+        let function = line.split(' ').find(|word| word.starts_with("do_"));
+        let body = function.and_then(|name| after(format!("\n{name}() {{\n"), "\n}\n"));
+        std::iter::once(line).chain(body.into_iter().flat_map(str::lines))
     });
-    for line in turns.map(str::trim) {
+    for line in turns.map(str::trim).filter(|line| !line.starts_with('#')) {
         let line = line.trim_start_matches("goes_on && ");
+        let line = line.trim_end_matches(" &&").trim_end_matches("; fi");
+        let mut sent = line.split_once("ssh ").map(|(_, sent)| sent.to_owned());
         if let Some(("begin_on" | "serially" | "in_parallel", begun)) = line.split_once(' ') {
-            let names = begun.split('\'').nth(1).ok_or("an `on` without nodes")?;
-            nodes = names.split(' ').collect();
+            let names = match begun.strip_prefix("\"$").and_then(|it| it.split('"').next()) {
+                Some(group) => after(format!("\n{group}='"), "'"),
+                None => begun.split('\'').nth(1),
+            };
+            nodes = names.ok_or("an `on` without nodes")?.split(' ').collect();
+            let command = begun.split_once(" '").map(|(_, command)| command);
+            sent = command.map(|command| format!("\"$node\" '{command}"));
         }
-        let Some((_, sent)) = line.split_once("ssh ") else {
-            continue;
-        };
-        let sent = sent.trim_end_matches(" &&").trim_end_matches("; fi");
-        match sent.strip_prefix("\"$node\" ") {
-            Some(command) => written.extend(nodes.iter().map(|node| format!("{node} {command}"))),
-            None => written.push(sent.to_owned()),
+        match sent.as_ref().map(|sent| (sent, sent.strip_prefix("\"$node\" "))) {
+            Some((_, Some(command))) => written.extend(nodes.iter().map(|node| format!("{node} {command}"))),
+            Some((sent, None)) => written.push(sent.clone()),
+            None => {}
         }
     }
 
@@ -226,7 +197,7 @@ fn pass_values(shell: &str) -> Result<(), Failed> {
         let given = [("value", value.as_str()), ("file", file.as_str())];
         let prepared = Prepared::new("", "a.runbook", text, &given)?;
         let given = given.map(|(name, value)| (name.to_owned(), value.to_owned()));
-        let script = expand(&prepared, "a.runbook", BTreeMap::from(given), &[], false)?;
+        let script = expand(&prepared, BTreeMap::from(given))?;
         let path = folder.path().join("script");
         std::fs::write(&path, &script)?;
         let mut words = shell.split(' ');

@@ -7,6 +7,7 @@ use std::os::unix::net::UnixListener;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use quorate::expand::ScriptFile;
 use quorate::transport::simulated::SimulatedCluster;
 use quorate::transport::{Answer, Question};
 
@@ -27,6 +28,8 @@ const EXECUTABLE: &str = "differential-programs";
 pub struct Surroundings<'a> {
     /// `dash`, `bash` or `busybox sh`.
     pub shell: &'a str,
+    /// The files that it loads.
+    pub beside: &'a [ScriptFile],
     /// Variables of its environment.
     pub environment: &'a [(&'a str, &'a str)],
     /// What goes wrong.
@@ -173,6 +176,9 @@ fn lay_out(text: &str, surroundings: &Surroundings<'_>, folder: &Path) -> std::i
     }
     let script = folder.join("script");
     fs::write(&script, text)?;
+    for file in surroundings.beside {
+        fs::write(folder.join(file.name), &file.text)?;
+    }
     let path = path.to_string_lossy();
     let mut command = Command::new("setsid");
     command

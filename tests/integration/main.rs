@@ -36,6 +36,7 @@ mod released_paths;
 mod resume;
 mod secrets;
 mod shell_values;
+mod shellcheck;
 mod show;
 mod sources;
 mod storage_layout;

@@ -7,7 +7,7 @@ use regex::Regex;
 use crate::sources::{product_code, sources};
 
 /// Runs of words that stand in a library and in other code all the same.
-const BY_CHANCE: [&str; 15] = [
+const BY_CHANCE: [&str; 14] = [
     // Parts of messages that only one of them prints.
     "by this run",
     "cannot be read",
@@ -17,7 +17,6 @@ const BY_CHANCE: [&str; 15] = [
     "has no value",
     "in the runbook",
     "leave SERVICE stopped",
-    "name its file",
     "on this machine",
     "the outcome of",
     // awk replaces one message by the other.

@@ -74,20 +74,6 @@ const PAGES: [&str; 6] = [
 ];
 
 #[test]
-fn every_shipped_runbook_expands() {
-    for words in RUNBOOKS
-        .iter()
-        .chain(&MEASURED)
-        .filter(|words| !words.contains("password="))
-    {
-        assert!(
-            quorate(&format!("expand {words}")).contains("runbook() {"),
-            "{words}"
-        );
-    }
-}
-
-#[test]
 fn inventories_of_playbooks_work_as_they_are() {
     for (runbook, inventory, line) in PLAYBOOKS {
         let said = quorate(&format!(

@@ -165,7 +165,11 @@ impl Yard {
 
     /// Expands the short or the long runbook, and gives the command that carries the script out.
     fn script(&self, runbook: &Path, shell: &str) -> Command {
-        let script = self.site.expand(runbook);
+        // The two forms switch the lock on in different ways, so one shell gets the other form.
+        let script = match shell {
+            "bash" => self.site.expand_to_folder(runbook),
+            _ => self.site.expand(runbook),
+        };
         self.site.script(shell, &script)
     }
 }

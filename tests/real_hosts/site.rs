@@ -145,6 +145,19 @@ impl Site {
         script
     }
 
+    /// Expands a runbook into a folder; the file to start.
+    pub fn expand_to_folder(&self, runbook: &Path) -> PathBuf {
+        let folder = runbook.with_extension("expanded");
+        run(program()
+            .arg("expand")
+            .arg(runbook)
+            .arg("-i")
+            .arg(self.at().join("cluster.toml"))
+            .arg("--dir")
+            .arg(&folder));
+        folder.join("run.sh")
+    }
+
     /// The command that carries a plain script out.
     pub fn script(&self, shell: &str, script: &Path) -> Command {
         // It asks for the client by its name, and gets one with the configuration of the site.

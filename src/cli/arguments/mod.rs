@@ -326,6 +326,9 @@ pub(super) enum PlanFormat {
 pub(super) struct ExpandFlags {
     #[command(flatten)]
     pub runbook: RunbookFlags,
+    /// Write run.sh, guards.sh and quorate-runtime.sh to this folder, so that a review covers only the short run.sh.
+    #[arg(long, value_name = "DIR")]
+    pub dir: Option<PathBuf>,
     /// Write loops over nodes instead of a copy of the steps for each node.
     #[arg(long)]
     pub fold: bool,

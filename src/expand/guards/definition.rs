@@ -59,7 +59,7 @@ impl Expander<'_> {
         let name = self.functions.name("fact", &fact.name);
         self.functions.remember(&key, &name);
         let mut function = Function::new(&name);
-        function.comment = self.comment("fact", &fact.name, fact.doc.as_deref(), fact.span);
+        function.comment = self.comment("fact", &fact.name, fact.doc.as_deref(), fact.span, &fact.body);
         let mut scope = Scope::fresh(&fact.module);
         let names = self.parameters(&mut function, &mut scope, &fact.parameters);
         let (key, value) = (function.local("key"), function.local("value"));
@@ -125,7 +125,13 @@ impl Expander<'_> {
         let name = self.functions.name("guard", &guard.name);
         self.functions.remember(&key, &name);
         let mut function = Function::new(&name);
-        function.comment = self.comment("guard", &guard.name, guard.doc.as_deref(), guard.span);
+        function.comment = self.comment(
+            "guard",
+            &guard.name,
+            guard.doc.as_deref(),
+            guard.span,
+            &guard.body,
+        );
         let mut scope = Scope::fresh(&guard.module);
         let names = self.parameters(&mut function, &mut scope, &guard.parameters);
         let verdict = function.shared("verdict");
@@ -469,13 +475,16 @@ impl Expander<'_> {
         Ok(self.close_helper(helper, scope, ""))
     }
 
-    /// The comment over a definition: its words, and where it stands.
-    pub fn comment(&self, what: &str, name: &str, doc: Option<&str>, at: Span) -> String {
+    /// The comment over a definition: its place, its description and its source, for a reviewer to compare.
+    pub fn comment(&self, what: &str, name: &str, doc: Option<&str>, at: Span, body: &Block) -> String {
         let place = self.place_of(at);
-        match doc {
-            Some(doc) => format!("{what} {name}  {place}\n{doc}"),
-            None => format!("{what} {name}  {place}"),
-        }
+        let doc = doc.map_or(String::new(), |doc| format!("\n{doc}"));
+        let whole = body.last().map_or(at, |last| at.join(last.span));
+        let source = self.sources.text(whole);
+        let end = if source.contains('\n') { "\n>" } else { " >" };
+        let source = format!("{what} {source}{end}");
+        let source: String = source.lines().map(|line| format!("\n  {line}")).collect();
+        format!("{what} {name}  {place}{doc}{source}")
     }
 }
 

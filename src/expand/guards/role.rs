@@ -11,7 +11,7 @@ use crate::expand::expander::Expander;
 use crate::expand::steps::lines::{all_of, block, comment, scope, single};
 use crate::expand::steps::service::{Instances, Use};
 use crate::expand::steps::step::{joined, plain_variable};
-use crate::expand::steps::word::Word;
+use crate::expand::steps::word::{Word, quoted};
 use crate::guard::Budget;
 use crate::plan::{Step, StepKind, describe_test};
 use crate::syntax::Test;
@@ -49,11 +49,14 @@ impl Expander<'_> {
         let place = self.place_of(service.span);
         let mut lines = vec![comment(&format!("service {}  {place}", service.name))];
         self.service_rows.push(format!(
-            "{name}) key={key} name={} fact={fact} group={} budget={} ;;",
-            crate::expand::steps::word::quoted(&service.name),
-            crate::expand::steps::word::quoted(&service.group),
-            single(&budget)
+            "{name}) key={key} name={} group={} ;;",
+            quoted(&service.name),
+            quoted(&service.group),
         ));
+        if service.budget.is_some() {
+            self.budget_rows
+                .push(format!("{name}) budget={} fact={fact} ;;", single(&budget)));
+        }
         let hooks = self.plan.hooks.get(&key).cloned().unwrap_or_default();
         let one = Use {
             service: service.clone(),
@@ -156,7 +159,9 @@ impl Expander<'_> {
             arguments,
             awk_string(&budget.node.to_string())
         );
-        let question = self.questions.add("put_loss", &code);
+        let question = self
+            .questions
+            .add("put_loss", &format!("budget {}", one.name), &code);
         let line = format!("may_lose {} {question}", one.name);
         self.with_until(context, one, line).map(Some)
     }
@@ -174,9 +179,7 @@ impl Expander<'_> {
         };
         let test = Spanned::new(Test::Guard(until.clone()), until.name.span);
         let inner = context.inner(&one.service.module);
-        let question = self.ask(&inner, "put_verdict", |it, function, context| {
-            it.judge(function, &context.scope, &test)
-        })?;
+        let question = self.ask_verdict(&inner, &test)?;
         let holding = match &one.service.until_holding {
             Some(holding) => self.number_word(&inner, holding, &Type::Duration)?,
             None => Word::plain("0".to_owned()),
@@ -185,7 +188,8 @@ impl Expander<'_> {
             true => {
                 let members = self.members_call(&one.service)?;
                 let code = format!("{members}, {}", awk_string(&key_of(one)));
-                self.questions.add("put_gone", &code).to_string()
+                self.questions
+                    .add("put_gone", &format!("gone {}", one.name), &code)
             }
             false => "-".to_owned(),
         };
@@ -283,7 +287,8 @@ impl Expander<'_> {
                             awk_string(&one.service.group),
                             awk_string(&key_of(one))
                         );
-                        self.questions.add("put_beyond", &code).to_string()
+                        self.questions
+                            .add("put_beyond", &format!("over budget {}", one.name), &code)
                     }
                     _ => "-".to_owned(),
                 };
@@ -337,7 +342,9 @@ impl Expander<'_> {
             };
             let (members, arguments) = self.budget_code(&needed, &budget.node)?;
             let code = format!("{members}, {}, {arguments}", awk_string(&key_of(&needed)));
-            let question = self.questions.add("put_within", &code);
+            let question = self
+                .questions
+                .add("put_within", &format!("within budget {}", needed.name), &code);
             let line = format!("needs_in_cluster {} {} {question}", one.name, needed.name);
             all.push(self.with_until(context, &needed, line)?);
         }
@@ -362,7 +369,11 @@ impl Expander<'_> {
             }
             let members = self.members_call(service)?;
             if self.plan.program.suggested.contains(&service.module) {
-                let question = self.questions.add("put_measurable", &members);
+                let question = self.questions.add(
+                    "put_measurable",
+                    &format!("measurable {}", service.name),
+                    &members,
+                );
                 all.push(vec![format!(
                     "try_suggested {question} {} {}",
                     service.module, service.name
@@ -374,7 +385,7 @@ impl Expander<'_> {
                 awk_string(&service.group),
                 awk_string(&service.name)
             );
-            let question = self.questions.add("put_difference", &code);
+            let question = self.questions.add("put_difference", &service.name, &code);
             all.push(vec![format!("compare_members {question}")]);
         }
         Ok(all)

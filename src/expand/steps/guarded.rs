@@ -1,6 +1,5 @@
-use super::lines::{all_of, block, indent, single};
+use super::lines::{all_of, block, single};
 use super::step::Lines;
-use super::word::Word;
 use crate::diagnostic::Spanned;
 use crate::expand::codegen_context::CodegenContext;
 use crate::expand::expander::Expander;
@@ -17,17 +16,22 @@ impl Expander<'_> {
         otherwise: Option<&Written>,
         gives: bool,
     ) -> Lines {
-        let question = self.ask(context, "put_verdict", |it, function, context| {
-            it.judge(function, &context.scope, test)
-        })?;
+        let question = self.ask_verdict(context, test)?;
         let name = match &test.node {
             Test::Guard(call) => call.name.node.as_str(),
             Test::Condition(_) => "condition",
         };
-        let mut line = format!("require {question} {} {name}", single(&describe_test(&test.node)));
-        if let Some(text) = otherwise {
-            line.push_str(&format!(" {}", self.text_word(context, text)?));
+        let words = describe_test(&test.node);
+        let mut arguments = vec![single(&words), name.to_owned()];
+        match otherwise {
+            Some(text) => arguments.push(self.text_word(context, text)?),
+            // The library derives these from the question.
+            None if words == question && name == question => arguments.clear(),
+            None if words.split(' ').next() == Some(name) => arguments.truncate(1),
+            None => {}
         }
+        arguments.insert(0, question);
+        let line = format!("require {}", arguments.join(" "));
         let mut lines = vec![vec![line]];
         if gives {
             lines.push(vec!["last=byes".to_owned()]);
@@ -47,43 +51,49 @@ impl Expander<'_> {
         else {
             return Ok(Vec::new());
         };
-        let limit = self.number_word(context, limit, &Type::Duration)?;
-        let holding = match holding {
-            Some(holding) => self.number_word(context, holding, &Type::Duration)?,
-            None => Word::plain("0".to_owned()),
+        let question = self.ask_verdict(context, test)?;
+        let words = describe_test(&test.node);
+        let mut line = match words == question {
+            true => format!("wait_until {question}"),
+            false => format!("wait_until {question} meaning {}", single(&words)),
         };
-        let every = match every {
-            Some(every) => self.number_word(context, every, &Type::Duration)?,
-            None => Word::plain("5".to_owned()),
-        };
-        let question = self.ask(context, "put_verdict", |it, function, context| {
-            it.judge(function, &context.scope, test)
-        })?;
-        let words = single(&describe_test(&test.node));
-        let mut line = format!(
-            "wait_until {question} {words} {} {} {}",
-            limit.text, holding.text, every.text
-        );
-        if let Some(test) = as_long_as {
-            let question = self.ask(context, "put_verdict", |it, function, context| {
-                it.judge(function, &context.scope, test)
-            })?;
-            line.push_str(&format!(" {question} {}", single(&describe_test(&test.node))));
-        }
-        let mut all = limit.before;
-        all.extend(holding.before);
-        all.extend(every.before);
-        match otherwise {
-            None => all.push(vec![line]),
-            Some(body) => {
-                let body = self.steps(context, body, gives)?;
-                let mut lines = vec![line, "if wait_ran_out \"$?\"; then".to_owned()];
-                lines.extend(indent(body));
-                lines.push("fi".to_owned());
-                lines.push("is_well".to_owned());
-                all.push(block("{", lines, "}"));
+        let mut all = Vec::new();
+        for (keyword, time) in [
+            ("up-to", Some(limit)),
+            ("holding", holding.as_ref()),
+            ("every", every.as_ref()),
+        ] {
+            if let Some(time) = time {
+                let word = self.number_word(context, time, &Type::Duration)?;
+                line.push_str(&format!(" {keyword} {}", with_unit(word.text)));
+                all.extend(word.before);
             }
         }
+        if let Some(test) = as_long_as {
+            let question = self.ask_verdict(context, test)?;
+            line.push_str(&format!(
+                " as-long-as {question} {}",
+                single(&describe_test(&test.node))
+            ));
+        }
+        all.push(match otherwise {
+            None => vec![line],
+            Some(body) => {
+                let body = self.steps(context, body, gives)?;
+                let body = all_of(vec![vec!["wait_ran_out".to_owned()], body]);
+                block(&format!("if ! {line}; then"), body, "fi")
+            }
+        });
         Ok(all_of(all))
+    }
+}
+
+/// A known number of seconds in the largest unit that divides it, as `seconds_of` reads it.
+fn with_unit(word: String) -> String {
+    match word.parse::<u64>() {
+        Ok(0) | Err(_) => word,
+        Ok(seconds) if seconds.is_multiple_of(3600) => format!("{}h", seconds / 3600),
+        Ok(seconds) if seconds.is_multiple_of(60) => format!("{}m", seconds / 60),
+        Ok(seconds) => format!("{seconds}s"),
     }
 }

@@ -57,6 +57,44 @@ fn continue_last(lines: &mut [String]) {
     }
 }
 
+/// Functions of the library that begin with `goes_on`.
+const CHECK_FOR_SIGNALS: [&str; 14] = [
+    "goes_on",
+    "ask_person",
+    "assign",
+    "begin_loop",
+    "bind_arguments",
+    "decide",
+    "defer",
+    "fail",
+    "in_parallel",
+    "print_note",
+    "require",
+    "serially",
+    "text_of",
+    "wait_until",
+];
+
+/// Makes a statement fail after Ctrl-C, unless its first command sees to that.
+pub(crate) fn stop_at_signal(code: &mut [String]) {
+    let is_comment = |line: &str| line.trim_start().starts_with('#');
+    let commands = code
+        .iter()
+        .filter(|line| !is_comment(line))
+        .map(|line| line.trim_start());
+    let mut commands = commands.map(|line| line.strip_prefix("if ! ").unwrap_or(line));
+    let first = commands.find(|line| !matches!(*line, "{" | "begin_scope"));
+    if first
+        .and_then(|line| line.split(' ').next())
+        .is_some_and(|name| CHECK_FOR_SIGNALS.contains(&name))
+    {
+        return;
+    }
+    if let Some(first) = code.iter_mut().find(|line| !is_comment(line)) {
+        first.insert_str(0, "goes_on && ");
+    }
+}
+
 /// Joins commands of one statement in the same way.
 pub(crate) fn all_of(commands: Vec<Vec<String>>) -> Vec<String> {
     let said = commands
@@ -97,7 +135,14 @@ pub(crate) fn block(open: &str, lines: Vec<String>, close: &str) -> Vec<String> 
     all
 }
 
-/// The same as one line, where it is a short one.
+/// A function and the comment before it.
+pub(crate) fn function(about: &str, name: &str, lines: Vec<String>) -> Vec<String> {
+    let mut all = vec![comment(about)];
+    all.extend(block(&format!("{name}() {{"), lines, "}"));
+    all
+}
+
+/// A block as one line, where it is a short one.
 pub(crate) fn short_block(open: &str, lines: Vec<String>, close: &str) -> Vec<String> {
     match lines.as_slice() {
         [line] if line.len() <= SHORT && !line.contains(['#', '\n']) => {
@@ -107,12 +152,20 @@ pub(crate) fn short_block(open: &str, lines: Vec<String>, close: &str) -> Vec<St
     }
 }
 
-/// A body that owns its undos and finallys. Its status shows whether it succeeded.
+/// A body that owns its `undo` and `finally` blocks. Its status shows whether it succeeded.
 pub(crate) fn scope(steps: &[Step], mut lines: Vec<String>) -> Vec<String> {
     if !has_cleanup(steps) {
         lines.push("is_well".to_owned());
     }
     scope_without_status(steps, lines)
+}
+
+/// The same as one statement of a chain.
+pub(crate) fn grouped(steps: &[Step], lines: Vec<String>) -> Vec<String> {
+    match has_cleanup(steps) {
+        true => block("{", scope_without_status(steps, lines), "}"),
+        false => lines,
+    }
 }
 
 /// The same where nothing reads its status.
@@ -159,4 +212,28 @@ pub(crate) fn escape(text: &str) -> String {
         }
     }
     escaped
+}
+
+#[cfg(test)]
+mod tests {
+    use super::CHECK_FOR_SIGNALS;
+
+    #[test]
+    fn statements_without_goes_on_call_it_first() {
+        let library = [
+            include_str!("../runtime/shell/flow.sh"),
+            include_str!("../runtime/shell/nodes.sh"),
+            include_str!("../runtime/shell/person.sh"),
+            include_str!("../runtime/shell/questions.sh"),
+        ]
+        .concat();
+        for name in &CHECK_FOR_SIGNALS[1..] {
+            let (_, body) = library.split_once(&format!("\n{name}() {{\n")).expect(name);
+            let first = body.lines().find(|line| !line.contains("=''"));
+            assert!(
+                first.is_some_and(|line| line.starts_with("    goes_on ")),
+                "{name}"
+            );
+        }
+    }
 }

@@ -1,4 +1,4 @@
-use super::lines::{all_of, block, scope, scope_without_status};
+use super::lines::{all_of, block, grouped, scope, scope_without_status};
 use super::service::{Instances, Use, names_of};
 use super::word::Word;
 use crate::check::ServiceDefinition;
@@ -25,10 +25,10 @@ impl Expander<'_> {
         if uses.is_empty() {
             return Ok(Vec::new());
         }
-        let why = format!("why_{}", self.next());
+        let why = self.names.take("reason_to_leave");
         all.push(vec![format!("{why}={}", word.text)]);
         all.extend(present);
-        let left = format!("left_{}", self.next());
+        let left = self.names.take("left_services");
         all.push(vec![format!("{left}=$due")]);
         all.extend(self.stop(context, &uses)?);
         all.push(vec![format!("due=${left}")]);
@@ -69,7 +69,7 @@ impl Expander<'_> {
         };
         let lines = self.steps(context, body, gives)?;
         if uses.is_empty() {
-            return Ok(block("{", scope(body, lines), "}"));
+            return Ok(grouped(body, lines));
         }
         let (inner, outer) = match is_take_out(services) {
             true => (&[][..], body),
@@ -122,15 +122,15 @@ impl Expander<'_> {
         let mut lines = block("{", section, "}");
         lines.push("end_section \"$?\"".to_owned());
         let mut all = vec![lines];
-        let number = self.next();
+        let (outer, lost) = (self.names.take("outer_losing"), self.names.take("lost_services"));
         let mut inside = vec![
-            format!("losing_{number}=$losing"),
+            format!("{outer}=$losing"),
             format!("begin_losing {}", names_of(uses)),
-            format!("lost_{number}=$lost"),
+            format!("{lost}=$lost"),
         ];
         inside.extend(body);
-        inside.push(format!("losing=$losing_{number}"));
-        let mut again = vec![vec![format!("lost=$lost_{number}")]];
+        inside.push(format!("losing=${outer}"));
+        let mut again = vec![vec![format!("lost=${lost}")]];
         let services = uses.iter().map(|one| one.service.clone()).collect();
         for service in order_services(&self.plan.program, ServiceAction::Start, services) {
             let Some(one) = uses

@@ -1,5 +1,7 @@
 //! Writes the steps of a plan as `sh`.
 
+mod command;
+mod control;
 pub(super) mod guarded;
 pub(super) mod lines;
 pub(super) mod lock;

@@ -1,12 +1,11 @@
 use super::lines::{all_of, block, comment, indent, scope_without_status, single};
-use super::own::function;
 use crate::expand::ExpandError;
 use crate::expand::codegen_context::{CodegenContext, ShellVariable, Target};
 use crate::expand::expander::Expander;
 use crate::expand::guards::encode::awk_string;
 use crate::inventory::{NodeName, NodeSet};
 use crate::messages;
-use crate::plan::{DEFAULT_FAN_OUT, LimitRule, OnStep, Step, batches, forecast};
+use crate::plan::{LimitRule, OnStep, Step, batches, forecast, steps_within};
 use crate::syntax::{Expression, Mode, OnOption};
 use crate::value::{Type, Value};
 
@@ -14,11 +13,13 @@ use crate::value::{Type, Value};
 const MOST_UNROLLED: usize = 3;
 /// And so does what would stand in more copies than this.
 const MOST_COPIES: usize = 64;
+/// And a block with more steps than this: nobody reads it twice.
+const MOST_STEPS: usize = 4;
 
 /// The options of an `on`, as words of the script.
 struct Options {
     /// The facts of `last` with their expressions, and whether their order is strict. The one that outranks the others is first.
-    last: Vec<(usize, String, bool)>,
+    last: Vec<(String, String, bool)>,
     /// All nodes of the block, if a limit must not break their order.
     ordered: Option<String>,
     tolerating: String,
@@ -29,6 +30,40 @@ struct Options {
 /// Nodes as one word of the script.
 fn node_words(nodes: &NodeSet) -> String {
     single(&nodes.iter().map(NodeName::as_str).collect::<Vec<_>>().join(" "))
+}
+
+/// Whether the nodes of an `on` are written as one word that can name a variable.
+fn is_group_name(written: &str) -> bool {
+    written.starts_with(|letter: char| letter.is_ascii_alphabetic())
+        && !written.ends_with(|letter: char| letter.is_ascii_digit())
+        && written
+            .chars()
+            .all(|letter| letter.is_ascii_alphanumeric() || letter == '_')
+}
+
+/// The function and the arguments that do the same as a body of one command. The arguments are expanded before
+/// there is a current node, so the command must be in single quotes.
+fn as_one_call(lines: &[String]) -> Option<(&str, String)> {
+    let (_comment, code) = lines.split_first().filter(|(first, _)| first.starts_with('#'))?;
+    let (looks, line) = match code {
+        [line] => (false, line),
+        [setting, line] if setting == "looks=yes &&" => (true, line),
+        _ => return None,
+    };
+    let (call, command) = line.split_once("ssh \"$node\" ")?;
+    let quoted = command.strip_prefix("sudo ").unwrap_or(command);
+    if !quoted.starts_with('\'') || !quoted.ends_with('\'') || quoted.contains('$') {
+        return None;
+    }
+    match call.split_whitespace().collect::<Vec<_>>()[..] {
+        [] if looks => Some(("run_probe", command.to_owned())),
+        [] => Some(("run_command", command.to_owned())),
+        [
+            name @ ("stop_service" | "start_service" | "restart_service"),
+            service,
+        ] if !looks => Some((name, format!("{service} {command}"))),
+        _ => None,
+    }
 }
 
 impl Expander<'_> {
@@ -60,6 +95,7 @@ impl Expander<'_> {
         let needs_order =
             self.limit.inside.is_some() && !options.last.is_empty() && self.plan.needs_whole_order(on);
         let known = self.constant_nodes(&context.scope, &on.nodes);
+        let written = self.sources.text(on.nodes.span).to_owned();
         let mut before = Vec::new();
         let (nodes, all, is_empty_known) = match known {
             Some(all) => {
@@ -85,19 +121,19 @@ impl Expander<'_> {
                 (Some(nodes), words.join(" "), true)
             }
             None => {
-                let question = self.ask(context, "put_value", |it, function, context| {
+                let question = self.ask(context, "put_value", &written, |it, function, context| {
                     it.nodes(function, &context.scope, &on.nodes)
                 })?;
-                before.push(vec![format!("evaluate {question}")]);
-                let name = format!("nodes_{}", self.next());
-                before.push(vec![format!("{name}=${{value#N}}")]);
+                let name = self.names.take(&format!("nodes_{question}"));
+                before.push(vec![format!("evaluate {question} && {name}=${{value#N}}")]);
                 if !on.or_none {
                     before.push(vec![format!("has_nodes \"${name}\"")]);
                 }
                 if let Some(limit) = &self.options.limit {
                     if needs_order {
-                        before.push(vec![format!("all_{name}=${name}")]);
-                        options.ordered = Some(format!("\"$all_{name}\""));
+                        let whole = self.names.take(&format!("all_{name}"));
+                        before.push(vec![format!("{whole}=${name}")]);
+                        options.ordered = Some(format!("\"${whole}\""));
                     }
                     let rule = match self.limit.rule(step.id) {
                         LimitRule::Inside => "inside",
@@ -115,36 +151,36 @@ impl Expander<'_> {
                 (None, format!("${name}"), false)
             }
         };
-        let number = step.id.0;
-        let rooted = if inner.as_root { " sudo" } else { "" };
-        let listed = match is_empty_known {
-            true => format!("'{all}'"),
+        let mut listed = match is_empty_known {
+            true if is_group_name(&written) => self.node_list(&written, single(&all)),
+            true => single(&all),
             false => format!("\"{all}\""),
         };
+        let flags = [
+            (options.tolerating != "0").then(|| format!(" tolerating {}", options.tolerating)),
+            inner.as_root.then(|| " sudo".to_owned()),
+            (on.tries_all() && !on.any).then(|| " asking-all".to_owned()),
+        ];
+        listed.extend(flags.into_iter().flatten());
         let unrolled = match &nodes {
             Some(nodes) if !on.any && options.last.is_empty() => {
                 self.unrolled(&inner, on, nodes, &options, gives)?
             }
             _ => None,
         };
-        let tolerated = &options.tolerating;
-        let is_plain = !on.any && !on.tries_all() && options.last.is_empty() && unrolled.is_none();
+        let is_plain = !on.any && options.last.is_empty() && unrolled.is_none();
         let mut opened = if is_plain && matches!(on.mode, Mode::Serially | Mode::InParallel) {
             let turn = self.turn(&inner, on, gives)?;
-            self.turns.push(turn.clone());
-            vec![match on.mode {
-                Mode::Serially => format!("serially {listed} {turn} tolerating {tolerated}{rooted}"),
-                _ => format!(
-                    "in_parallel {listed} {turn} tolerating {tolerated} at-most {}{rooted}",
-                    self.width(&options)
-                ),
+            vec![match (&on.mode, &options.width) {
+                (Mode::Serially, _) => format!("serially {listed} {turn}"),
+                (_, Some(width)) => format!("in_parallel {listed} at-most {width} {turn}"),
+                (_, None) => format!("in_parallel {listed} {turn}"),
             }]
         } else {
-            let mut lines = vec![format!("begin_on {number} {tolerated} {listed}{rooted}")];
+            let mut lines = vec![format!("begin_on {listed}")];
             if on.any {
                 lines.extend(self.any_node(&inner, on, &all, gives)?);
             } else {
-                lines.extend(on.tries_all().then(|| "ask_all".to_owned()));
                 lines.extend(match unrolled {
                     Some(body) => body,
                     None => self.looped(&inner, on, nodes.as_ref(), &options, gives)?,
@@ -191,7 +227,7 @@ impl Expander<'_> {
                 OnOption::Last(fact) => {
                     let written =
                         crate::diagnostic::Spanned::new(Expression::Name(fact.node.clone()), fact.span);
-                    let question = self.ask(context, "put_value", |it, function, context| {
+                    let question = self.ask(context, "put_value", &fact.node, |it, function, context| {
                         let code = it.argument(function, &context.scope, &written, &Type::Nodes)?;
                         Ok(format!("unknown_value({code}, {})", awk_string(&fact.node)))
                     })?;
@@ -256,11 +292,15 @@ impl Expander<'_> {
             .unwrap_or_else(|| self.fan_out().to_string())
     }
 
-    fn fan_out(&self) -> usize {
-        match self.options.fan_out {
-            0 => DEFAULT_FAN_OUT,
-            fan_out => fan_out,
-        }
+    /// The variable at the top of the script that has these nodes of a group, as a word.
+    fn node_list(&mut self, group: &str, nodes: String) -> String {
+        let known = self.node_lists.iter().find(|it| it.0 == group && it.1 == nodes);
+        let variable = known.map(|it| it.2.clone()).unwrap_or_else(|| {
+            let variable = self.names.take(group);
+            self.node_lists.push((group.to_owned(), nodes, variable.clone()));
+            variable
+        });
+        format!("\"${variable}\"")
     }
 
     /// The nodes one after another as they stand in the script, if that is short enough.
@@ -273,7 +313,8 @@ impl Expander<'_> {
         gives: bool,
     ) -> Result<Option<Vec<String>>, ExpandError> {
         let copies = context.copies * nodes.len();
-        if self.options.fold || nodes.len() > MOST_UNROLLED || copies > MOST_COPIES {
+        let is_long = nodes.len() > 1 && steps_within(&on.body).nth(MOST_STEPS).is_some();
+        if self.options.fold || is_long || nodes.len() > MOST_UNROLLED || copies > MOST_COPIES {
             return Ok(None);
         }
         let width = match &options.width {
@@ -284,7 +325,8 @@ impl Expander<'_> {
             return Ok(None);
         };
         let most = cut.iter().map(Vec::len).max().unwrap_or(0);
-        if width.is_none_or(|width| most > width.max(1)) {
+        // shellcheck would take `$last` for a variable that a subshell sets in vain.
+        if width.is_none_or(|width| most > width.max(1)) || (gives && most > 1) {
             return Ok(None);
         }
         let mut inner = context.clone();
@@ -346,7 +388,7 @@ impl Expander<'_> {
         gives: bool,
     ) -> Result<Vec<String>, ExpandError> {
         let turn = self.turn(context, on, gives)?;
-        let mut lines = vec!["last_nodes=''".to_owned()];
+        let mut lines = Vec::new();
         let mut next = String::new();
         for (rank, (question, fact, is_strict)) in options.last.iter().enumerate() {
             let read = if rank == 0 {
@@ -362,8 +404,7 @@ impl Expander<'_> {
         }
         match &on.mode {
             Mode::Serially => {
-                let one = format!("if next_node \"$batch\"; then {turn}; fi");
-                lines.push(format!("while {next}next_batch 1; do {one}; done"));
+                lines.push(format!("while {next}next_batch 1; do take_turn {turn}; done"));
                 return Ok(lines);
             }
             Mode::InParallel => next.push_str("next_batch 1000000"),
@@ -378,7 +419,7 @@ impl Expander<'_> {
                     Some(nodes) => nodes.len().to_string(),
                     None => "ENVIRON[\"QUORATE_COUNT\"]".to_owned(),
                 };
-                let question = self.ask(context, "put_sizes", |it, function, context| {
+                let question = self.ask(context, "put_sizes", "batch sizes", |it, function, context| {
                     let mut list = "\"L\"".to_owned();
                     for size in written {
                         let code = it.expression(function, &context.scope, size)?;
@@ -391,26 +432,23 @@ impl Expander<'_> {
             }
         }
         let width = self.width(options);
-        let hand = format!("(while :; do {turn}; claim_node || break; done) &");
-        let inside = vec![
-            "hands=0".to_owned(),
-            format!("while next_hand {width}; do {hand} done"),
-            "wait_for_nodes".to_owned(),
-        ];
-        lines.extend(block(&format!("while {next}; do"), inside, "done"));
+        lines.push(format!("while {next}; do share_batch {width} {turn}; done"));
         Ok(lines)
     }
 
-    /// Writes what an `on` does on each of its nodes as a function, and returns its name.
+    /// The words that run the body of an `on` for one node: its only command, or a function.
     fn turn(&mut self, context: &CodegenContext, on: &OnStep, gives: bool) -> Result<String, ExpandError> {
-        let name = format!("turn_{}", self.next());
-        // It stands before those that it leads to.
+        // It comes before the functions that it calls.
         let place = self.step_functions.len();
-        let mut lines = self.body_on(context, on, Target::Hand, gives)?;
-        lines.push("node_ended".to_owned());
-        let nodes = self.sources.text(on.nodes.span);
-        let about = format!("{}  on each node of {nodes}", self.place_of(on.nodes.span));
-        self.step_functions.insert(place, function(&about, &name, lines));
+        let lines = self.body_on(context, on, Target::Hand, gives)?;
+        if let Some((name, arguments)) = as_one_call(&lines) {
+            self.turns.insert(name.to_owned());
+            return Ok(format!("{name} {arguments}"));
+        }
+        let name = self.function_name("do", &on.body);
+        self.step_functions
+            .insert(place, block(&format!("{name}() {{"), lines, "}"));
+        self.turns.insert(name.clone());
         Ok(name)
     }
 

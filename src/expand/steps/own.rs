@@ -1,6 +1,6 @@
 use std::collections::BTreeSet;
 
-use super::lines::{block, comment, single};
+use super::lines::{function, single};
 use crate::expand::expander::Expander;
 use crate::inventory::Login;
 
@@ -42,8 +42,16 @@ impl Expander<'_> {
             lines.extend(self.service_rows.iter().cloned());
             lines.push("esac".to_owned());
             texts.push(function(
-                "The name, group and budget of a service.",
+                "The name and group of a service.",
                 "about_service",
+                lines,
+            ));
+            let mut lines = vec!["case $1 in".to_owned()];
+            lines.extend(self.budget_rows.iter().cloned());
+            lines.extend(["*) budget='' fact=- ;;", "esac"].map(str::to_owned));
+            texts.push(function(
+                "What a service may lose, and the fact that lists its members.",
+                "about_budget",
                 lines,
             ));
             for hook in [
@@ -67,7 +75,10 @@ impl Expander<'_> {
             }
         }
         texts.extend(self.service_tables());
-        let calls = self.turns.iter().map(|name| (name.as_str(), name.clone()));
+        let calls = self.turns.iter().map(|name| match name.starts_with("do_") {
+            true => (name.as_str(), name.clone()),
+            false => (name.as_str(), format!("shift && {name} \"$@\"")),
+        });
         texts.push(dispatcher(
             "Runs the body of an `on` on the current node.",
             "run_turn",
@@ -78,6 +89,14 @@ impl Expander<'_> {
             "Runs an `undo` or `finally`.",
             "run_cleanup",
             calls.collect(),
+        ));
+        let mut rows = vec!["case $1 in".to_owned()];
+        rows.extend(self.undo_rows.iter().cloned());
+        rows.extend(["*) undo_question='' ;;", "esac"].map(str::to_owned));
+        texts.push(function(
+            "The question before an `undo`, and its steps in words.",
+            "about_undo",
+            rows,
         ));
         let calls = self
             .domains
@@ -185,11 +204,4 @@ fn dispatcher(about: &str, name: &str, calls: Vec<(&str, String)>) -> Vec<String
     lines.push("*) return 0 ;;".to_owned());
     lines.push("esac".to_owned());
     function(about, name, lines)
-}
-
-/// A function and the comment before it.
-pub(crate) fn function(about: &str, name: &str, lines: Vec<String>) -> Vec<String> {
-    let mut all = vec![comment(about)];
-    all.extend(block(&format!("{name}() {{"), lines, "}"));
-    all
 }

@@ -20,8 +20,8 @@ pub(crate) enum Instances {
     Known(Vec<Value>),
     /// One, that the run knows: its name in the script.
     One(String),
-    /// Several, that the run finds out: the number of the question that lists their words, and the code.
-    Listed(usize, String),
+    /// Several, that the run finds out: the question that lists their words, and the code.
+    Listed(String, String),
 }
 
 /// A service as one statement uses it.
@@ -130,7 +130,12 @@ impl Expander<'_> {
                     .cloned()
                     .collect();
                 let mut code = String::new();
-                let question = self.ask(context, "put_instances", |it, function, context| {
+                let about: Vec<String> = words
+                    .iter()
+                    .map(|word| crate::evaluate::describe(&word.node))
+                    .collect();
+                let about = about.join(" ");
+                let question = self.ask(context, "put_instances", &about, |it, function, context| {
                     let mut list = "\"L\"".to_owned();
                     for word in &words {
                         let value = it.expression(function, &context.scope, word)?;
@@ -427,11 +432,10 @@ impl Expander<'_> {
                 ))
             }
         };
-        let question = self.questions.add("put_value", &code);
-        Ok(vec![
-            vec![format!("evaluate {question}")],
-            vec![format!("bind {name} \"$value\"")],
-        ])
+        let question = self
+            .questions
+            .add("put_value", &format!("instances {}", one.name), &code);
+        Ok(vec![vec![format!("assign {name} {question}")]])
     }
 
     /// The line, or the loop, that carries out a service's command.

@@ -1,7 +1,6 @@
 //! Service statements in their short form: one line for each command, the rest in `runtime/shell/service_steps.sh`.
 
-use super::lines::all_of;
-use super::own::function;
+use super::lines::{all_of, function};
 use super::service::{Instances, Use, is_guarded, names_of};
 use crate::expand::ExpandError;
 use crate::expand::codegen_context::{CodegenContext, Target};

@@ -1,14 +1,13 @@
-use super::lines::{ShellStatement, all_of, block, chain, comment, scope, scope_without_status, single};
-use super::own::function;
+use super::lines::{
+    ShellStatement, all_of, block, chain, grouped, indent, scope_without_status, single, stop_at_signal,
+};
 use super::word::Word;
-use crate::diagnostic::Spanned;
+use crate::evaluate::describe;
 use crate::expand::ExpandError;
 use crate::expand::codegen_context::{CodegenContext, ShellVariable, Target};
 use crate::expand::expander::Expander;
-use crate::library::may_leave_daemon;
-use crate::plan::{Step, StepKind, describe_step, describe_test, describe_undo};
-use crate::shell::find_power_command;
-use crate::syntax::{CommandCall, Expression, SimpleWord, Written};
+use crate::plan::{Step, StepKind, describe_step};
+use crate::syntax::{Expression, SimpleWord, Written};
 use crate::value::{Type, Value};
 
 pub(crate) type Lines = Result<Vec<String>, ExpandError>;
@@ -19,21 +18,26 @@ impl Expander<'_> {
     pub fn steps(&mut self, context: &CodegenContext, steps: &[Step], gives: bool) -> Lines {
         let mut context = context.clone();
         let mut said = Vec::new();
-        if gives {
+        let last = steps.last().map(|step| &step.kind);
+        if gives && !matches!(last, Some(StepKind::Command(call)) if call.done_when.is_none()) {
             said.push(ShellStatement::of(vec!["last=t".to_owned()]));
         }
         for (index, step) in steps.iter().enumerate() {
             let gives = gives && index + 1 == steps.len();
             let mut code = self.step(&mut context, step, gives)?;
-            if !context.has_node()
-                && let Some(first) = code.iter_mut().find(|line| !line.starts_with('#'))
-            {
-                first.insert_str(0, "goes_on && ");
+            if !context.has_node() {
+                stop_at_signal(&mut code);
             }
             let words = describe_step(&step.kind);
             let place = self.place_of(step.span);
+            // These are one word, and the steps inside show the place.
+            let is_plain = matches!(
+                step.kind,
+                StepKind::Try(..) | StepKind::Undo(..) | StepKind::Finally(_)
+            );
+            let comment = (!is_plain).then(|| format!("{place}  {}", self.title(step).unwrap_or(words)));
             said.push(ShellStatement {
-                comment: vec![format!("{place}  {}", self.title(step).unwrap_or(words))],
+                comment: Vec::from_iter(comment),
                 code,
             });
         }
@@ -54,9 +58,9 @@ impl Expander<'_> {
                 let mut inner = context.clone();
                 inner.aim(Target::Local);
                 let lines = self.steps(&inner, body, gives)?;
-                let outer = format!("local_{}", self.next());
+                let outer = self.names.take("outer_place");
                 let mut all = vec![format!("{outer}=$local local=@")];
-                all.extend(block("{", lines, "}"));
+                all.extend(lines);
                 all.push(format!("local=${outer}"));
                 all.push("is_well".to_owned());
                 Ok(block("{", all, "}"))
@@ -88,7 +92,7 @@ impl Expander<'_> {
             StepKind::Undo(body, otherwise) => {
                 let mut all = Vec::new();
                 if !otherwise.is_empty() {
-                    all.push(self.cleanup(context, step, otherwise, "finally_else")?);
+                    all.push(self.cleanup(context, step, otherwise, "success")?);
                 }
                 all.push(self.cleanup(context, step, body, "undo")?);
                 Ok(all_of(all))
@@ -100,7 +104,7 @@ impl Expander<'_> {
                 let lines = self.steps(context, body, gives)?;
                 let mut before = limit.before;
                 let mut all = vec![format!("begin_within {}", limit.text)];
-                all.extend(block("{", lines, "}"));
+                all.extend(lines);
                 all.push("end_within \"$?\"".to_owned());
                 before.push(block("{", all, "}"));
                 Ok(all_of(before))
@@ -108,12 +112,13 @@ impl Expander<'_> {
             StepKind::Try(body, otherwise) => {
                 let body = scope_without_status(body, self.steps(context, body, gives)?);
                 let otherwise = self.steps(context, otherwise, gives)?;
-                let mut all = body;
-                all.push("if catches_failure try; then".to_owned());
-                all.extend(super::lines::indent(otherwise));
+                let mut all = block("if ! {", body, "}; then");
+                all.extend(indent(all_of(vec![
+                    vec!["catches_failure try".to_owned()],
+                    otherwise,
+                ])));
                 all.push("fi".to_owned());
-                all.push("is_well".to_owned());
-                Ok(block("{", all, "}"))
+                Ok(all)
             }
             StepKind::If(condition, body, otherwise) => {
                 self.branch(context, condition, body, otherwise, gives)
@@ -135,9 +140,12 @@ impl Expander<'_> {
                 {
                     return Ok(Vec::new());
                 }
-                let question = self.ask(context, "put_value", |it, function, context| {
-                    it.expression(function, &context.scope, value)
-                })?;
+                let question = self.ask(
+                    context,
+                    "put_value",
+                    &describe(&value.node),
+                    |it, function, context| it.expression(function, &context.scope, value),
+                )?;
                 let mut all = vec![vec![format!("evaluate {question}")]];
                 if gives {
                     all.push(vec!["last=$value".to_owned()]);
@@ -150,12 +158,12 @@ impl Expander<'_> {
     fn simple(&mut self, context: &CodegenContext, word: SimpleWord, value: &Written) -> Lines {
         let command = match word {
             SimpleWord::Note if context.has_node() => {
-                format!("say \"{}: \"", context.node_word().trim_matches('"'))
+                format!("print_note \"{}: \"", context.node_word().trim_matches('"'))
             }
-            SimpleWord::Note => "say ".to_owned(),
+            SimpleWord::Note => "print_note ".to_owned(),
             SimpleWord::Show => {
-                let what = crate::evaluate::describe(&value.node);
-                format!("say {} ", single(&format!("  {what} =")))
+                let what = describe(&value.node);
+                format!("print_note {} ", single(&format!("  {what} =")))
             }
             SimpleWord::Fail => "fail ".to_owned(),
             SimpleWord::Skip => "skip ".to_owned(),
@@ -167,173 +175,6 @@ impl Expander<'_> {
     fn question(&mut self, context: &CodegenContext, kind: &str, name: &str, text: &Written) -> Lines {
         let word = self.said_word(context, text)?;
         Ok(joined(word, |text| format!("ask_person {kind} {name} {text}")))
-    }
-
-    /// The line of a command that goes to the node in hand, or is carried out on this machine.
-    pub fn command_line(&mut self, context: &CodegenContext, command: &str) -> String {
-        match &context.target {
-            Target::Local => format!("locally {command}"),
-            _ => {
-                let becomes =
-                    self.plan.inventory.installation.root.len() == self.plan.inventory.nodes().count();
-                let sudo = if context.as_root || becomes { " sudo" } else { "" };
-                // Values stand in it as they are now; `--` shows that this is meant.
-                let values = if command.starts_with('"') { " --" } else { "" };
-                self.leaves_daemons |= !values.is_empty() || may_leave_daemon(command);
-                format!("ssh {}{sudo}{values} {command}", context.node_word())
-            }
-        }
-    }
-
-    fn command_step(
-        &mut self,
-        context: &CodegenContext,
-        step: &Step,
-        call: &CommandCall,
-        gives: bool,
-    ) -> Lines {
-        let mut command = self.command_word(context, &call.command)?;
-        if let Expression::Text(template) = &call.command.node {
-            command = self.mark_word(&context.scope.module, template, command);
-        }
-        let mut before = command.before.clone();
-        let power = find_power_command(command.text.trim_matches(['"', '\'']));
-        if let Some(power) = power.filter(|_| call.acts && !matches!(context.target, Target::Local)) {
-            before.push(vec![format!("spare_own_machine {}", single(&power))]);
-        }
-        let mut settings = self.settings(context, call, &mut before)?;
-        if !call.acts {
-            settings.push("looks=yes".to_owned());
-        }
-        if call.may_disconnect {
-            settings.push("may_disconnect=yes".to_owned());
-        }
-        if !settings.is_empty() {
-            before.push(vec![settings.join(" ")]);
-        }
-        let line = self.command_line(context, &command.text);
-        let settled = match &call.done_when {
-            Some(test) => {
-                let question = self.ask(context, "put_verdict", |it, function, context| {
-                    it.judge(function, &context.scope, test)
-                })?;
-                Some((question, describe_test(&test.node)))
-            }
-            None => None,
-        };
-        let run = match (settled, gives) {
-            (None, false) => vec![line],
-            (None, true) => all_of(vec![vec![line], vec!["keep_output".to_owned()]]),
-            (Some((question, words)), gives) => {
-                let kept = if gives { "keep_output" } else { ":" };
-                vec![
-                    format!("if {line}; then"),
-                    format!("    {kept}"),
-                    "else".to_owned(),
-                    format!("    {}", comment(&format!("done when {words}"))),
-                    format!("    settle {question}"),
-                    "fi".to_owned(),
-                ]
-            }
-        };
-        let lines = self.observe_command(context, (step, call), before, run)?;
-        self.guard_command(context, call, lines)
-    }
-
-    /// What is set for one command: its limit, good statuses, what it must print, what it reads.
-    fn settings(
-        &mut self,
-        context: &CodegenContext,
-        call: &CommandCall,
-        before: &mut Vec<Vec<String>>,
-    ) -> Result<Vec<String>, ExpandError> {
-        let mut settings = Vec::new();
-        for (name, written) in &call.named {
-            match name.node.as_str() {
-                "limit" => {
-                    let word = self.number_word(context, written, &Type::Duration)?;
-                    before.extend(word.before);
-                    settings.push(format!("limit={}", word.text));
-                }
-                "ok" => match self.constant_statuses(&context.scope, written) {
-                    Some(statuses) => settings.push(format!("ok={}", single(&statuses))),
-                    None => {
-                        let question = self.ask(context, "put_text", |it, function, context| {
-                            let code = it.expression(function, &context.scope, written)?;
-                            Ok(format!("statuses_text({code})"))
-                        })?;
-                        let name = format!("ok_{}", self.next());
-                        before.push(vec![format!("evaluate {question}")]);
-                        before.push(vec![format!("{name}=$value")]);
-                        settings.push(format!("ok=${name}"));
-                    }
-                },
-                "expect" => {
-                    if let Expression::Regex(pattern) = &written.node {
-                        let portable = self.pattern(pattern, written.span)?;
-                        settings.push(format!(
-                            "expect={} expect_words={}",
-                            single(&portable),
-                            single(pattern)
-                        ));
-                    }
-                }
-                "input" => settings.push(self.input(context, written, before)?),
-                "input-file" => {
-                    let word = self.said_word(context, written)?;
-                    before.extend(word.before);
-                    before.push(vec![format!("read_file {}", word.text)]);
-                }
-                "as-root" if crate::evaluate::describe(&written.node) != "yes" => {
-                    before.push(vec!["as_login".to_owned()]);
-                }
-                option @ ("output-file" | "origin" | "mode") => {
-                    let function = match option {
-                        "origin" => "claim_output",
-                        "mode" => "limit_output",
-                        _ => "write_file",
-                    };
-                    let word = self.said_word(context, written)?;
-                    before.extend(word.before);
-                    before.push(vec![format!("{function} {}", word.text)]);
-                }
-                _ => {}
-            }
-        }
-        Ok(settings)
-    }
-
-    fn input(
-        &mut self,
-        context: &CodegenContext,
-        written: &Spanned<Expression>,
-        before: &mut Vec<Vec<String>>,
-    ) -> Result<String, ExpandError> {
-        if let Expression::Variable(variable) = &written.node
-            && let Some(known) = context.shell_variable(&variable.name.node)
-            && known.is_secret
-        {
-            return Ok(format!("input=${}", known.name));
-        }
-        // Its text would be `***`.
-        if let Some(Value::Secret(_)) = self.constant(&context.scope, written) {
-            return Err(ExpandError::CannotBeSaid {
-                what: "a secret whose value is in the runbook".to_owned(),
-                help: "pass a parameter of type `secret` to the verb".to_owned(),
-                at: written.span,
-            });
-        }
-        if let Some(text) = self.known_text(context, written) {
-            return Ok(format!("input={}", single(&text)));
-        }
-        let question = self.ask(context, "put_input", |it, function, context| {
-            it.message(function, &context.scope, written)
-        })?;
-        before.extend([
-            vec![format!("evaluate {question}")],
-            vec!["text=${value%.}".to_owned()],
-        ]);
-        Ok("input=\"$text\"".to_owned())
     }
 
     fn name_value(
@@ -348,24 +189,21 @@ impl Expander<'_> {
                 context.know(name, known);
                 return Ok(Vec::new());
             }
-            let question = self.ask(context, "put_value", |it, function, context| {
+            let question = self.ask(context, "put_value", name, |it, function, context| {
                 it.expression(function, &context.scope, value)
             })?;
             let variable = self.names.take(name);
             context.bind(name, plain_variable(&variable));
-            return Ok(all_of(vec![
-                vec![format!("evaluate {question}")],
-                vec![format!("bind {variable} \"$value\"")],
-            ]));
+            return Ok(vec![format!("assign {variable} {question}")]);
         };
         let body = self.steps(context, source, true)?;
-        let mut lines = vec![block("{", scope(source, body), "}")];
+        let mut lines = vec![grouped(source, body)];
         let variable = self.names.take(name);
         match &value.node {
             Expression::Pipeline { filters, .. } => {
                 let flowing = self.names.take(&format!("{name}_read"));
                 lines.push(vec![format!("bind {flowing} \"$last\"")]);
-                let question = self.ask(context, "put_value", |it, function, context| {
+                let question = self.ask(context, "put_value", name, |it, function, context| {
                     it.pipe(
                         function,
                         &context.scope,
@@ -373,195 +211,12 @@ impl Expander<'_> {
                         filters,
                     )
                 })?;
-                lines.push(vec![format!("evaluate {question}")]);
-                lines.push(vec![format!("bind {variable} \"$value\"")]);
+                lines.push(vec![format!("assign {variable} {question}")]);
             }
             _ => lines.push(vec![format!("bind {variable} \"$last\"")]),
         }
         context.bind(name, plain_variable(&variable));
         Ok(all_of(lines))
-    }
-
-    fn cleanup(&mut self, context: &CodegenContext, step: &Step, body: &[Step], kind: &str) -> Lines {
-        let mut name = format!("{kind}_{}_{}", step.id.0, self.next());
-        if context.target == Target::Local {
-            name.push_str("_locally");
-        }
-        let place = self.step_functions.len();
-        let lines = self.steps(context, body, false)?;
-        let outage = format!("outage_{}", self.next());
-        let mut all = vec![format!("in_outage \"${outage}\"")];
-        let outer = format!("local_{}", self.next());
-        if context.target == Target::Local {
-            // The place is gone when the block has ended.
-            all.push(format!("{outer}=$local local=@"));
-        }
-        all.extend(lines);
-        if context.target == Target::Local {
-            all.push(format!("local=${outer}"));
-        }
-        all.push("out_of_outage".to_owned());
-        let word = kind.rsplit('_').next().unwrap_or(kind);
-        let about = format!("{}  {word}", self.place_of(step.span));
-        self.step_functions.insert(place, function(&about, &name, all));
-        self.cleanups.push(name.clone());
-        let owed = match kind {
-            "undo" if !body.iter().all(Step::is_note) => {
-                format!("owe {name} {}", single(&describe_undo(body)))
-            }
-            _ => format!("owe {name}"),
-        };
-        let lines = vec![format!("{outage}=$outage"), owed];
-        Ok(block("{", lines, "}"))
-    }
-
-    fn retry(
-        &mut self,
-        context: &CodegenContext,
-        times: &Written,
-        every: Option<&Written>,
-        body: &[Step],
-        gives: bool,
-    ) -> Lines {
-        let times = self.number_word(context, times, &Type::Int)?;
-        let pause = match every {
-            Some(every) => self.number_word(context, every, &Type::Duration)?,
-            None => Word::plain("0".to_owned()),
-        };
-        let body = scope_without_status(body, self.steps(context, body, gives)?);
-        let mut before = times.before;
-        before.extend(pause.before);
-        let mut turn = body;
-        turn.push("tries_again || break".to_owned());
-        let mut all = vec![format!("begin_retry {} {}", times.text, pause.text)];
-        all.extend(block("while :; do", turn, "done"));
-        all.push("end_retry".to_owned());
-        before.push(block("{", all, "}"));
-        Ok(all_of(before))
-    }
-
-    fn branch(
-        &mut self,
-        context: &CodegenContext,
-        condition: &Written,
-        body: &[Step],
-        otherwise: &[Step],
-        gives: bool,
-    ) -> Lines {
-        let known = self.compute(&context.scope.known, |evaluator, frame| {
-            evaluator.truth(frame, condition)
-        });
-        let is_sure = self.constant(&context.scope, condition).is_some();
-        if let (Some(truth), true) = (known.and_then(|truth| truth.known()), is_sure) {
-            let taken = if truth { body } else { otherwise };
-            return match taken.is_empty() {
-                true => Ok(Vec::new()),
-                false => Ok(block("{", self.steps(context, taken, gives)?, "}")),
-            };
-        }
-        let question = self.ask(context, "put_value", |it, function, context| {
-            it.truth(function, &context.scope, condition)
-        })?;
-        let words = crate::evaluate::describe(&condition.node);
-        let mut lines = vec!["if [ \"$truth\" = yes ]; then".to_owned()];
-        lines.extend(super::lines::indent(self.steps(context, body, gives)?));
-        if !otherwise.is_empty() {
-            lines.push("else".to_owned());
-            lines.extend(super::lines::indent(self.steps(context, otherwise, gives)?));
-        } else if gives {
-            lines.push("else".to_owned());
-            lines.push("    last=t".to_owned());
-        }
-        lines.push("fi".to_owned());
-        Ok(all_of(vec![
-            vec![format!("decide {question} {}", single(&words))],
-            lines,
-        ]))
-    }
-
-    fn each_turn(
-        &mut self,
-        context: &CodegenContext,
-        name: &str,
-        list: &Written,
-        body: &[Step],
-        gives: bool,
-    ) -> Lines {
-        let known = self.constant(&context.scope, list).and_then(|value| {
-            self.compute(&context.scope.known, |evaluator, _| {
-                evaluator.items(value.clone(), list.span)
-            })
-        });
-        if let Some(items) = known {
-            let mut turns = Vec::new();
-            for item in items {
-                let mut inner = context.clone();
-                let words = format!("{name} = {item}");
-                inner.know(name, item);
-                let lines = self.steps(&inner, body, gives)?;
-                turns.push(ShellStatement {
-                    comment: vec![words],
-                    code: block("{", scope(body, lines), "}"),
-                });
-            }
-            return match turns.is_empty() {
-                true => Ok(Vec::new()),
-                false => Ok(block("{", chain(turns), "}")),
-            };
-        }
-        let question = self.ask(context, "put_items", |it, function, context| {
-            it.expression(function, &context.scope, list)
-        })?;
-        let variable = self.names.take(name);
-        let turns = format!("turns_{}", self.next());
-        let mut inner = context.clone();
-        inner.bind(name, plain_variable(&variable));
-        let body = scope_without_status(body, self.steps(&inner, body, gives)?);
-        let mut turn = vec![
-            format!("bind {variable} \"${{{turns}%%\"$newline\"*}}\" || break"),
-            format!("{turns}=${{{turns}#*\"$newline\"}}"),
-        ];
-        turn.extend(body);
-        turn.push("is_well || break".to_owned());
-        let mut loop_lines = block(&format!("while [ -n \"${turns}\" ]; do"), turn, "done");
-        loop_lines.push("is_well".to_owned());
-        Ok(all_of(vec![
-            vec![format!("evaluate {question}")],
-            vec![format!("{turns}=$value")],
-            // The shell drops the end of the last line.
-            vec![format!("{turns}=${{{turns}:+${turns}$newline}}")],
-            block("{", loop_lines, "}"),
-        ]))
-    }
-
-    fn outage(
-        &mut self,
-        context: &CodegenContext,
-        name: &str,
-        why: &Written,
-        body: &[Step],
-        gives: bool,
-    ) -> Lines {
-        let word = self.said_word(context, why)?;
-        let cluster = &self.plan.inventory.name;
-        let mut all = word.before;
-        let why = match word.known {
-            Some(_) => word.text.clone(),
-            None => {
-                let kept = format!("why_{}", self.next());
-                all.push(vec![format!("{kept}=$text")]);
-                format!("\"${kept}\"")
-            }
-        };
-        all.push(vec![format!(
-            "ask_person outage {name} \"outage of {cluster}: \"{why}"
-        )]);
-        let number = self.next();
-        let mut lines = vec![format!("begin_outage {number} {why}")];
-        lines.extend(block("{", self.steps(context, body, gives)?, "}"));
-        lines.push("end_outage".to_owned());
-        all.push(block("{", lines, "}"));
-        Ok(all_of(all))
     }
 }
 
@@ -577,9 +232,10 @@ pub(crate) fn plain_variable(name: &str) -> ShellVariable {
 
 /// A line that uses a word, after what that needs.
 pub(crate) fn joined(word: Word, line: impl FnOnce(&str) -> String) -> Vec<String> {
-    let mut all = word.before;
-    all.push(vec![line(&word.text)]);
-    all_of(all)
+    match word.before.as_slice() {
+        [before] if before.len() == 1 => vec![format!("{} && {}", before[0], line(&word.text))],
+        _ => all_of([word.before.clone(), vec![vec![line(&word.text)]]].concat()),
+    }
 }
 
 /// Whether a value is one word in a command for sure.

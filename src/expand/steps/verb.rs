@@ -1,9 +1,9 @@
 use std::sync::Arc;
 
-use super::lines::{all_of, block, scope, single};
+use super::lines::{all_of, block, grouped, scope};
 use super::service::{Use, names_of, when};
 use super::step::is_single;
-use super::word::Word;
+use super::word::{Word, quoted};
 use crate::check::{Membership, VerbDefinition};
 use crate::diagnostic::Spanned;
 use crate::expand::ExpandError;
@@ -40,20 +40,25 @@ impl Expander<'_> {
             all.extend(self.before_membership(membership, host)?);
         }
         let lines = self.steps(&inner, body, gives)?;
+        if hosts.is_empty() {
+            all.push(match verb.undoes_with_caller {
+                true => lines,
+                false => grouped(body, lines),
+            });
+            return Ok(all_of(all));
+        }
         let mut lines = match verb.undoes_with_caller {
             true => lines,
             false => scope(body, lines),
         };
-        if !hosts.is_empty() {
-            let mut after = Vec::new();
-            for (membership, host) in &hosts {
-                after.extend(self.after_membership(membership, host)?);
-            }
-            let mut close = all_of(after);
-            close.push("go_on_skipping".to_owned());
-            lines.extend(block("if close_block; then", close, "fi"));
-            lines.push("is_well".to_owned());
+        let mut after = Vec::new();
+        for (membership, host) in &hosts {
+            after.extend(self.after_membership(membership, host)?);
         }
+        let mut close = all_of(after);
+        close.push("go_on_skipping".to_owned());
+        lines.extend(block("if close_block; then", close, "fi"));
+        lines.push("is_well".to_owned());
         all.push(block("{", lines, "}"));
         Ok(all_of(all))
     }
@@ -77,33 +82,30 @@ impl Expander<'_> {
             return Ok(Vec::new());
         }
         let mut names = Vec::new();
-        let question = self.ask(context, "put_items", |it, function, context| {
-            let codes = it.bound(function, &context.scope, &verb.parameters, arguments)?;
-            let mut list = "\"L\"".to_owned();
-            for (parameter, code) in verb.parameters.iter().zip(codes) {
-                // A secret stays in the shell, and what is known now needs no question.
-                if parameter.kind == Type::Secret {
-                    continue;
+        let question = self.ask(
+            context,
+            "put_items",
+            &format!("{} arguments", verb.name),
+            |it, function, context| {
+                let codes = it.bound(function, &context.scope, &verb.parameters, arguments)?;
+                let mut list = "\"L\"".to_owned();
+                for (parameter, code) in verb.parameters.iter().zip(codes) {
+                    // A secret stays in the shell, and what is known now needs no question.
+                    if parameter.kind == Type::Secret {
+                        continue;
+                    }
+                    names.push(parameter.clone());
+                    list = format!("list_add({list}, {code})");
                 }
-                names.push(parameter.clone());
-                list = format!("list_add({list}, {code})");
-            }
-            Ok(list)
-        })?;
-        let mut all = Vec::new();
-        if !names.is_empty() {
-            all.push(vec![format!("evaluate {question}")]);
-        }
-        let mut taken = Vec::new();
+                Ok(list)
+            },
+        )?;
+        let mut line = format!("bind_arguments {question}");
         for parameter in &names {
             let variable = self.names.take(&parameter.name);
-            all.push(vec!["take_line".to_owned()]);
-            all.push(vec![format!("bind {variable} \"$line\"")]);
-            taken.push((parameter.clone(), variable));
-        }
-        for (parameter, variable) in taken {
+            line.push_str(&format!(" {variable}"));
             if is_single(&parameter.kind) {
-                all.push(vec![format!("words {variable} {}", single(&parameter.name))]);
+                line.push_str(&format!(":{}", quoted(&parameter.name)));
             }
             inner.bind(
                 &parameter.name,
@@ -116,7 +118,7 @@ impl Expander<'_> {
             );
         }
         self.bind_secrets(context, inner, verb, arguments);
-        Ok(all)
+        Ok(Vec::from_iter((!names.is_empty()).then(|| vec![line])))
     }
 
     fn bind_secrets(
@@ -151,22 +153,27 @@ impl Expander<'_> {
         verb: &VerbDefinition,
         name: &str,
     ) -> Result<String, ExpandError> {
-        let question = self.ask(inner, "put_text", |it, _, context| {
-            let mut code = awk_string(&format!("t`{}", verb.name));
-            for parameter in &verb.parameters {
-                let variable = crate::syntax::Variable {
-                    name: Spanned::new(parameter.name.clone(), parameter.span),
-                    fields: Vec::new(),
-                };
-                let value = match parameter.kind {
-                    Type::Secret => "\"t***\"".to_owned(),
-                    _ => it.variable(&context.scope, &variable)?,
-                };
-                let before = awk_string(&format!("t {}=", parameter.name));
-                code = format!("say_add(say_add({code}, {before}), {value})");
-            }
-            Ok(format!("say_add({code}, \"t` cannot be undone. Continue?\")"))
-        })?;
+        let question = self.ask(
+            inner,
+            "put_text",
+            &format!("{} warning", verb.name),
+            |it, _, context| {
+                let mut code = awk_string(&format!("t`{}", verb.name));
+                for parameter in &verb.parameters {
+                    let variable = crate::syntax::Variable {
+                        name: Spanned::new(parameter.name.clone(), parameter.span),
+                        fields: Vec::new(),
+                    };
+                    let value = match parameter.kind {
+                        Type::Secret => "\"t***\"".to_owned(),
+                        _ => it.variable(&context.scope, &variable)?,
+                    };
+                    let before = awk_string(&format!("t {}=", parameter.name));
+                    code = format!("say_add(say_add({code}, {before}), {value})");
+                }
+                Ok(format!("say_add({code}, \"t` cannot be undone. Continue?\")"))
+            },
+        )?;
         Ok(format!("ask_irreversible {name} {question}"))
     }
 
@@ -182,11 +189,13 @@ impl Expander<'_> {
         if let Some(Value::Node(node)) = known {
             return Ok(Word::plain(node.to_string()));
         }
-        let question = self.ask(inner, "put_text", |it, function, context| {
-            it.argument(function, &context.scope, &written, &Type::Node)
-        })?;
-        let name = format!("host_{}", self.next());
-        Ok(Word::answer(question, &name))
+        let question = self.ask(
+            inner,
+            "put_text",
+            &format!("host {}", membership.group),
+            |it, function, context| it.argument(function, &context.scope, &written, &Type::Node),
+        )?;
+        Ok(self.answer(&question))
     }
 
     fn roles_in(&mut self, group: &str) -> Vec<Use> {
@@ -233,7 +242,7 @@ impl Expander<'_> {
 
     /// Lines with another node in hand.
     fn on_host(&mut self, host: &str, lines: Vec<String>) -> Vec<String> {
-        let outer = format!("node_{}", self.next());
+        let outer = self.names.take("outer_node");
         let mut all = vec![format!("{outer}=$node node={host}")];
         all.extend(lines);
         all.push(format!("node=${outer}"));
@@ -253,7 +262,7 @@ impl Expander<'_> {
             "{change}(group({}), \"N\" ENVIRON[\"QUORATE_HOST\"])",
             awk_string(group)
         );
-        let question = self.questions.add("put_value", &code);
+        let question = self.questions.add("put_value", &format!("new {group}"), &code);
         vec![vec![format!("change_group {group} {host} {question}")]]
     }
 

@@ -1,12 +1,14 @@
 use super::lines::{escape, single};
 use crate::diagnostic::Spanned;
+use crate::evaluate::describe;
 use crate::expand::ExpandError;
 use crate::expand::codegen_context::{CodegenContext, Target};
 use crate::expand::expander::Expander;
 use crate::expand::guards::encode::awk_string;
 use crate::expand::guards::function::Function;
 use crate::messages;
-use crate::syntax::{Expression, Quoting, Template, TemplatePart, Variable};
+use crate::plan::describe_test;
+use crate::syntax::{Expression, Quoting, Template, TemplatePart, Test, Variable};
 use crate::value::{CommandLine, Type, Value, quote};
 
 /// A word of the shell, and what has to be done before it can be used.
@@ -45,37 +47,50 @@ impl Word {
             known: None,
         }
     }
-
-    /// The answer to a question, kept in the variable `name`.
-    pub fn answer(question: usize, name: &str) -> Word {
-        let before = vec![
-            vec![format!("evaluate {question}")],
-            vec![format!("{name}=$value")],
-        ];
-        Word::found(before, format!("\"${name}\""))
-    }
 }
 
 impl Expander<'_> {
-    /// A question to the awk program: its number.
+    /// The answer to a question, kept in a variable that is named after it.
+    pub fn answer(&mut self, question: &str) -> Word {
+        let name = self.names.take(question);
+        let before = vec![vec![format!("evaluate {question} && {name}=$value")]];
+        Word::found(before, format!("\"${name}\""))
+    }
+
+    /// The question whether a guard or a condition holds.
+    pub fn ask_verdict(
+        &mut self,
+        context: &CodegenContext,
+        test: &Spanned<Test>,
+    ) -> Result<String, ExpandError> {
+        self.ask(
+            context,
+            "put_verdict",
+            &describe_test(&test.node),
+            |it, function, context| it.judge(function, &context.scope, test),
+        )
+    }
+
+    /// A question to the awk program. Returns its name, which is made from `about`.
     pub fn ask(
         &mut self,
         context: &CodegenContext,
         print: &str,
+        about: &str,
         code: impl FnOnce(&mut Self, &mut Function, &CodegenContext) -> Result<String, ExpandError>,
-    ) -> Result<usize, ExpandError> {
+    ) -> Result<String, ExpandError> {
         let mut function = Function::new("");
         function.parameters.clear();
         let code = code(self, &mut function, context)?;
         // What needs variables on the way is a function of its own.
         if function.locals.is_empty() && function.lines.is_empty() {
-            return Ok(self.questions.add(print, &code));
+            return Ok(self.questions.add(print, about, &code));
         }
         function.name = self.functions.name("question", "");
         function.parameters = vec!["place".to_owned()];
         function.line(format!("return {code}"));
         let name = self.functions.add_helper(function);
-        Ok(self.questions.add(print, &format!("{name}(place)")))
+        Ok(self.questions.add(print, about, &format!("{name}(place)")))
     }
 
     /// A command as one word of the script.
@@ -99,11 +114,13 @@ impl Expander<'_> {
                 Word::found(before, format!("\"${name}\""))
             }
             _ => {
-                let question = self.ask(context, "put_text", |it, function, context| {
-                    it.command(function, &context.scope, written)
-                })?;
-                let name = format!("command_{}", self.next());
-                Word::answer(question, &name)
+                let question = self.ask(
+                    context,
+                    "put_text",
+                    &describe(&written.node),
+                    |it, function, context| it.command(function, &context.scope, written),
+                )?;
+                self.answer(&question)
             }
         };
         Ok(word)
@@ -174,7 +191,7 @@ impl Expander<'_> {
                         text.push_str(&self.setting_words(setting));
                         continue;
                     }
-                    let written = crate::evaluate::describe(&Expression::Variable(variable.clone()));
+                    let written = describe(&Expression::Variable(variable.clone()));
                     let name = match found.iter().find(|(known, _)| *known == written) {
                         Some((_, name)) => name.clone(),
                         None => {
@@ -228,24 +245,22 @@ impl Expander<'_> {
             };
             return Ok((before, known.name.clone()));
         }
-        let question = self.ask(context, "put_words", |it, _, context| {
-            let code = it.variable(&context.scope, variable)?;
-            Ok(format!("{code}, {}", awk_string(name)))
-        })?;
         let fields: String = variable
             .fields
             .iter()
             .map(|field| format!("_{}", field.node))
             .collect();
-        let word = self.names.take(&format!("{name}{fields}"));
-        let before = vec![
-            vec![format!("evaluate {question}")],
-            vec![format!("{word}=$value")],
-        ];
+        let about = format!("{name}{fields}");
+        let question = self.ask(context, "put_words", &about, |it, _, context| {
+            let code = it.variable(&context.scope, variable)?;
+            Ok(format!("{code}, {}", awk_string(name)))
+        })?;
+        let word = self.names.take(&about);
+        let before = vec![vec![format!("evaluate {question} && {word}=$value")]];
         Ok((before, word))
     }
 
-    /// A text for people as an argument: a literal after a colon, or the number of its question.
+    /// A text for people as an argument: a literal after a colon, or the name of its question.
     pub fn text_word(
         &mut self,
         context: &CodegenContext,
@@ -254,10 +269,13 @@ impl Expander<'_> {
         if let Some(text) = self.known_text(context, written) {
             return Ok(single(&format!(":{text}")));
         }
-        let question = self.ask(context, "put_text", |it, function, context| {
-            it.message(function, &context.scope, written)
-        })?;
-        Ok(question.to_string())
+        let question = self.ask(
+            context,
+            "put_text",
+            &describe(&written.node),
+            |it, function, context| it.message(function, &context.scope, written),
+        )?;
+        Ok(question)
     }
 
     /// A text for people that is known now.
@@ -312,13 +330,12 @@ impl Expander<'_> {
         if let Some(number) = known {
             return Ok(Word::plain(number));
         }
-        let what = crate::evaluate::describe(&written.node);
-        let question = self.ask(context, "put_number", |it, function, context| {
+        let what = describe(&written.node);
+        let question = self.ask(context, "put_number", &what, |it, function, context| {
             let code = it.argument(function, &context.scope, written, kind)?;
             Ok(format!("unknown_value({code}, {})", awk_string(&what)))
         })?;
-        let name = format!("number_{}", self.next());
-        Ok(Word::answer(question, &name))
+        Ok(self.answer(&question))
     }
 }
 

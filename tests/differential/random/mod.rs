@@ -29,7 +29,7 @@ use quorate::transport::Answer;
 
 use crate::case::{Case, compare_prepared};
 use crate::door::PlannedFault;
-use crate::expanded::expand;
+use crate::expanded::{WAYS, expand_as};
 use crate::interpreter::{InterpreterRun, Prepared, run_interpreter};
 use crate::person::Said;
 use crate::support::planned::{Sent, Went, compare};
@@ -44,13 +44,6 @@ const PROGRAM_COUNT: u64 = 520;
 const TOGETHER: u64 = 20;
 /// As many of a hundred must check, or the trials would try little.
 const LEAST_CHECKED: u64 = 85;
-/// The shells, each with whether the script is folded.
-const SHELLS: [(&str, bool); 4] = [
-    ("dash", false),
-    ("bash", false),
-    ("busybox sh", false),
-    ("dash", true),
-];
 
 /// Whether the program of a seed checks, once that is known.
 static CHECKED: Mutex<BTreeMap<u64, bool>> = Mutex::new(BTreeMap::new());
@@ -205,10 +198,10 @@ fn prepare(seed: u64, program: &Program) -> Result<Prepared, String> {
 
 /// Compares both sides without faults, and for each third program with some as well.
 fn try_program(seed: u64, program: &Program, prepared: &Prepared) -> Result<(), String> {
-    let (shell, fold) = SHELLS[(seed % 4) as usize];
+    let (shell, form) = WAYS[seed as usize % WAYS.len()];
     let given: BTreeMap<String, String> = program.given.iter().cloned().collect();
     let told = |faults: &[PlannedFault], why: String| format!("{}\n{why}", describe(seed, program, faults));
-    let script = expand(prepared, "random.runbook", given.clone(), &[], fold)
+    let (script, beside) = expand_as(prepared, "random.runbook", given.clone(), &[], form)
         .map_err(|why| told(&[], format!("it cannot be expanded: {why}")))?;
     if let Some(folder) = std::env::var_os("KEEP_EXPANDED") {
         std::fs::write(Path::new(&folder).join(format!("random-{seed}")), &script)
@@ -232,6 +225,7 @@ fn try_program(seed: u64, program: &Program, prepared: &Prepared) -> Result<(), 
             said: program.said.clone(),
             shell,
             script: &script,
+            beside: &beside,
             ..Case::default()
         };
         let differences = compare_prepared(&case, prepared).map_err(|why| told(&faults, why))?;
@@ -294,12 +288,10 @@ fn compare_with_plan(prepared: &Prepared, run: &InterpreterRun) -> Result<(), St
 
 /// All that is needed to see it again.
 fn describe(seed: u64, program: &Program, faults: &[PlannedFault]) -> String {
-    let (shell, fold) = SHELLS[(seed % 4) as usize];
+    let (shell, form) = WAYS[seed as usize % WAYS.len()];
     let mut text = format!(
-        "==== seed {seed}, {shell}{}, QUORATE_SEEDS={seed}\n---- shape\n{}---- runbook\n{}",
-        if fold { " --fold" } else { "" },
-        program.shape,
-        program.text
+        "==== seed {seed}, {shell}, {form:?}, QUORATE_SEEDS={seed}\n---- shape\n{}---- runbook\n{}",
+        program.shape, program.text
     );
     for (name, value) in &program.given {
         text.push_str(&format!("---- --set {name}={value:?}\n"));

@@ -107,7 +107,7 @@ fn an_expanded_script_says_what_it_lacks() {
     let script = place.write("a.sh", &told.ends(0).out);
     let programs = place.folder.path().join("programs");
     std::fs::create_dir(&programs).expect("a folder in it");
-    for name in ["awk", "timeout", "ssh"] {
+    for name in ["awk", "timeout", "ssh", "mktemp"] {
         place.write(&format!("programs/{name}"), "#!/bin/sh\n");
         let path = programs.join(name);
         let may_run = std::os::unix::fs::PermissionsExt::from_mode(0o755);
@@ -133,6 +133,111 @@ fn a_script_starts_a_service_in_one_line_and_relays_its_daemon() {
     place
         .run(&["expand", "a"])
         .ends(0)
-        .prints("\n    start_service app ssh \"$node\" 'service app start'\n")
+        .prints("\n    serially \"$web\" start_service app 'service app start'\n")
         .prints("\nrelay_program() {\n");
+}
+
+/// The files of `--dir`, each with its text.
+fn expand_to_folder(place: &Place, words: &[&str]) -> [String; 3] {
+    place
+        .run(&[&["expand"], words, &["--dir", "out"]].concat())
+        .ends(0);
+    let read = |name: &str| std::fs::read_to_string(place.folder.path().join("out").join(name)).expect(name);
+    ["run.sh", "guards.sh", "quorate-runtime.sh"].map(read)
+}
+
+const STORAGE: &str =
+    "name = \"pcs1\"\nsystem = \"pstorage\"\n[groups]\nmds_nodes = \"node[1-5]\"\ncs_nodes = \"node[1-6]\"\n";
+
+#[test]
+fn the_part_to_review_is_short_and_the_runtime_is_always_the_same() {
+    let place = Place::new();
+    place.write("cluster.toml", STORAGE);
+    place.write("one.runbook", "on all_nodes in parallel < run \"uptime\" >\n");
+    let [long, guards, runtime] = expand_to_folder(&place, &["network-maintenance"]);
+    assert!(long.lines().count() <= 220, "{long}");
+    assert!(
+        long.contains("serially \"$mds_nodes\" stop_service pstorage_mdsd 'service pstorage-mdsd stop' &&\n")
+    );
+    assert!(long.contains("wait_until healthy up-to 10m\n"));
+    assert!(
+        guards.contains("\n#   guard quorum"),
+        "the source of a guard is above its code"
+    );
+    let [short, _, same] = expand_to_folder(&place, &["one"]);
+    assert!(short.lines().count() <= 50, "{short}");
+    assert!(runtime == same);
+    place.write(
+        "cluster.toml",
+        "name = \"kv\"\nbecome = true\n[groups]\netcd_nodes = \"n[1-3]\"\n",
+    );
+    let words = [
+        "etcd-rolling-restart",
+        "--without-lock",
+        "alone",
+        "--limit",
+        "n2",
+        "--override",
+        "healthy=drill",
+    ];
+    let [other, _, same] = expand_to_folder(&place, &words);
+    assert!(runtime == same);
+    for line in [
+        "IT OVERRIDES healthy: drill",
+        "It is limited to n2.",
+        "timeout, mktemp, sha256sum.",
+        "Only `quorate run` keeps a journal",
+    ] {
+        assert!(other.contains(line), "{line}: {other}");
+    }
+}
+
+#[test]
+fn run_sh_refuses_files_that_were_changed() {
+    let place = Place::new();
+    place.write("cluster.toml", INVENTORY);
+    place.write(
+        "a.runbook",
+        "param word: string = \"hello\"\nlocally < run \"echo said-$word\" >\n",
+    );
+    let run = || {
+        // It finds its files from any folder.
+        let mut command = Command::new(place.folder.path().join("out/run.sh"));
+        Told::of(
+            &["run.sh"],
+            command
+                .arg("word=this")
+                .current_dir("/")
+                .output()
+                .expect("it may be started"),
+        )
+    };
+    for name in ["guards.sh", "quorate-runtime.sh"] {
+        let files = expand_to_folder(&place, &["a", "--without-lock", "alone"]);
+        run().ends(0).prints("said-this");
+        let text = &files[if name == "guards.sh" { 1 } else { 2 }];
+        place.write(&format!("out/{name}"), format!("{text}echo said-more\n"));
+        let told = run();
+        told.ends(2)
+            .complains(&format!("{name} is missing or has changed"));
+        assert_eq!(told.out, "");
+    }
+}
+
+#[test]
+fn a_folder_keeps_files_that_somebody_else_wrote() {
+    let place = Place::new();
+    place.write("cluster.toml", INVENTORY);
+    place.write("a.runbook", "on node1 < run \"true\" >\n");
+    let own = place.write("guards.sh", "echo mine\n");
+    place
+        .run(&["expand", "a", "--dir", "."])
+        .ends(2)
+        .complains("quorate did not write it");
+    assert_eq!(std::fs::read_to_string(own).expect("it is there"), "echo mine\n");
+    assert!(!place.folder.path().join("run.sh").exists());
+    place
+        .run(&["expand", "a", "--dir", "a.runbook"])
+        .ends(2)
+        .complains("cannot write a.runbook");
 }

@@ -17,6 +17,18 @@ ssh() {
     act "$place" "$1"
 }
 
+# Runs its last argument on the current node and checks the result.
+run_command() {
+    while [ "$#" -gt 1 ]; do shift; done
+    act "$node" "$1"
+}
+
+# The same for a read-only command.
+run_probe() {
+    looks=yes
+    run_command "$@"
+}
+
 # Runs a command on this machine and checks the result.
 locally() {
     act @ "$1"
@@ -205,7 +217,7 @@ show_output() {
     hide_secret_settings # with secrets
     if [ "$1" = @ ]; then say "this machine: $2"; else say "$1: $2"; fi
     for stream in "$answer.out" "$answer.err"; do
-        mask_inventory_secrets <"$stream" >"$answer.shown" && stream=$answer.shown # if keep_inventory_secret
+        [ -e "$work/secret.1" ] && mask_inventory_secrets <"$stream" >"$answer.shown" && stream=$answer.shown # if keep_inventory_secret
         [ ! -s "$stream" ] || tr '\000-\010\013-\037\177' '?' <"$stream" | awk '{ print "    " $0 }'
     done
 }
@@ -281,7 +293,7 @@ in_words() {
 
 # Prints one line for the operator.
 say() {
-    set -- "$(printf '%s\n' "$*" | mask_inventory_secrets)" # if keep_inventory_secret
+    [ ! -e "$work/secret.1" ] || set -- "$(printf '%s\n' "$*" | mask_inventory_secrets)" # if keep_inventory_secret
     printf '%s\n' "$*"
 }
 

@@ -7,7 +7,12 @@ halt() {
 
 # The `fail` statement of the runbook.
 fail() {
-    halt failed "$1"
+    goes_on && halt failed "$1"
+}
+
+# The `note` and `show` statements.
+print_note() {
+    goes_on && say "$@"
 }
 
 skip() {
@@ -23,7 +28,7 @@ rank() {
     declined) rank=2 ;;
     refused) rank=3 ;;
     failed) rank=4 ;;
-    locked) rank=5 ;; # with the lock
+    locked) rank=5 ;;
     interrupted) rank=6 ;;
     unreachable) rank=7 ;;
     unknown) rank=8 ;;
@@ -69,10 +74,22 @@ begin_scope() {
     cleanups="| $cleanups"
 }
 
-# Registers a handler for the end of the block; an `undo` also has a description. `finally_else_…` runs on success only.
-owe() {
-    eval "words_of_$1=\${2-}"
+# Registers a handler for the end of the block. `undo_...` runs after an error, `success_...` otherwise, and
+# `finally_...` always.
+defer() {
+    goes_on || return 1
+    eval "outage_of_$1=\$outage local_of_$1=\$local"
     cleanups="$1 $cleanups"
+}
+
+# Runs a handler on the machine and in the outage in which it was registered.
+run_deferred() {
+    set -- "$1" "$local"
+    eval "local=\$local_of_$1 value=\$outage_of_$1"
+    in_outage "$value"
+    run_cleanup "$1"
+    local=$2
+    out_of_outage
 }
 
 # Closes a block and runs its handlers: `finally` always, `undo` after an error.
@@ -81,7 +98,7 @@ end_scope() {
         cleanup=${cleanups%% *}
         cleanups=${cleanups#* }
         [ "$cleanup" != '|' ] || break
-        clean_up "$cleanup" # if owe
+        clean_up "$cleanup" # if defer
     done
     is_well
 }
@@ -98,7 +115,7 @@ clean_up() {
         ;;
     *)
         case $1 in
-        finally_else_*) return 0 ;;
+        success_*) return 0 ;;
         esac
         ;;
     esac
@@ -107,7 +124,7 @@ clean_up() {
         may_undo "$1" || return 0
         say "  undo: $trouble"
         ;;
-    finally_else_*) ;;
+    success_*) ;;
     *) say '  finally:' ;;
     esac
     first="$first_kind;$deadline;$cleaning"
@@ -115,7 +132,7 @@ clean_up() {
     first_kinds="$first $first_kinds"
     kind='' deadline='' cleaning=yes
     begin_scope
-    run_cleanup "$1"
+    run_deferred "$1"
     end_scope
     first=${first_kinds%% *}
     first_kinds=${first_kinds#* }
@@ -128,7 +145,10 @@ clean_up() {
     case $kind in
     '' | skipped) kind=$first_kind trouble=$first_trouble help=$first_help trouble_node=$first_node ;;
     *)
-        say "  ${1%%_*} failed itself: $trouble"
+        case $1 in
+        undo_*) say "  undo failed too: $trouble" ;;
+        *) say "  finally failed: $trouble" ;;
+        esac
         rank "$kind"
         own=$rank
         rank "$first_kind"
@@ -142,14 +162,12 @@ clean_up() {
 
 # Asks the operator whether to run an `undo`. If nobody can be asked, it runs.
 may_undo() {
-    eval "words=\$words_of_$1"
-    # An undo that only prints notes has no words.
-    [ -n "$words" ] || return 0
-    name=${1#undo_} outer=$local
-    case $1 in
-    *_locally) local=@ ;;
-    esac
-    ask "confirm" "undo-${name%%_*}" "@undo_or_not(${trouble%.}, $words)"
+    about_undo "$1"
+    # An undo that only prints notes has no question.
+    [ -n "$undo_question" ] || return 0
+    outer=$local
+    eval "local=\$local_of_$1"
+    ask confirm "$undo_question" "@undo_or_not(${trouble%.}, $words)"
     local=$outer
     case $reply in
     yes | nobody) return 0 ;;
@@ -168,6 +186,22 @@ catches_failure() {
         ;;
     esac
     return 1
+}
+
+# Begins a `for` loop. Arguments: its variable, and the expression that lists the items.
+begin_loop() {
+    goes_on && evaluate "$2" || return 1
+    # The shell has dropped the end of the last line.
+    eval "items_of_$1=\${value:+\$value\$newline}"
+}
+
+# Assigns the next item to the variable of a loop. Fails after the last item, or after an error.
+next_item() {
+    eval "value=\$items_of_$1"
+    is_well && [ -n "$value" ] || return 1
+    take_line
+    eval "items_of_$1=\$value"
+    bind "$1" "$line"
 }
 
 # Begins a `retry`. Arguments: the number of attempts and the pause between them.
@@ -207,7 +241,7 @@ begins_nothing_more() {
     return 0
 }
 
-# Fails if a signal forbids new work. Called before each statement outside a node block.
+# Fails if a signal forbids new work. Each statement outside a node block begins with it.
 goes_on() {
     acting_for='' # if remember_state
     if begins_nothing_more; then return 1; fi

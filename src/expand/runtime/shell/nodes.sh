@@ -1,38 +1,77 @@
-# Runs a function on one node after another: `serially NODES FUNCTION tolerating COUNT [sudo]`.
+# Runs a step on one node after another: `serially NODES [OPTION...] FUNCTION [ARGUMENT...]`.
 serially() {
-    begin_on "$2" "$4" "$1" "${5-}"
-    last_nodes=''
-    while next_batch 1; do
-        if next_node "$batch"; then run_turn "$2"; fi
-    done
+    goes_on || return 1
+    begin_on "$@"
+    shift "$option_count"
+    while next_batch 1; do take_turn "$@"; done
     end_on
 }
 
-# Runs a function on several nodes at once: `in_parallel NODES FUNCTION tolerating COUNT at-most COUNT [sudo]`.
+# The same on several nodes at once.
 in_parallel() {
-    begin_on "$2" "$4" "$1" "${7-}"
-    last_nodes=''
-    while next_batch 1000000; do
-        hands=0
-        while next_hand "$6"; do (while :; do run_turn "$2"; claim_node || break; done) & done
-        wait_for_nodes
-    done
+    goes_on || return 1
+    begin_on "$@"
+    shift "$option_count"
+    while next_batch 1000000; do share_batch "$at_most" "$@"; done
     end_on
 }
 
-# Begins an `on` block. Arguments: its number, how many nodes may fail, its nodes, and `sudo` to run commands as root.
+# Runs a step on the one node in $batch.
+take_turn() {
+    next_node "$batch" || return 0
+    run_turn "$@"
+    node_ended
+}
+
+# Runs a step on the nodes in $batch. The first argument limits the number of workers.
+share_batch() {
+    hands=0 most_hands=$1
+    shift
+    while next_hand "$most_hands"; do
+        (
+            while :; do
+                run_turn "$@"
+                node_ended
+                claim_node || break
+            done
+        ) &
+    done
+    wait_for_nodes
+}
+
+# Reads the options of a block: `tolerating COUNT` failed nodes, `at-most COUNT` nodes at once, `sudo` to run commands
+# as root, and `asking-all` for a read-only block that continues after a node has failed.
+read_block_options() {
+    tolerated=0
+    at_most=$fan_out # if in_parallel
+    option_count=$#
+    shift
+    while [ "$#" -gt 0 ]; do
+        case $1 in
+        tolerating) tolerated=$2 && shift ;;
+        at-most) at_most=$2 && shift ;; # if in_parallel
+        sudo) as_root=yes ;;
+        asking-all) : >"$on/asks_all" ;;
+        *) break ;;
+        esac
+        shift
+    done
+    option_count=$((option_count - $#))
+}
+
+# Begins an `on` block: `begin_on NODES [OPTION...]`.
 begin_on() {
     depth=$((depth + 1))
     for saved in $saved_names; do eval "${saved}_$depth=\$$saved"; done
     begun=$((begun + 1))
-    on=$work/on$body.$1
-    tolerated=$2
-    on_nodes=$3 local=''
-    if [ -n "${4-}" ]; then as_root=yes; fi
+    on=$work/on$body.$depth
+    on_nodes=$1 local=''
+    last_nodes='' # if next_batch
     rm -rf "$on"
     mkdir "$on"
     : >"$on/troubles"
     : >"$on/ended"
+    read_block_options "$@"
     starts='' # if begin_outage
     if [ -n "$outage" ]; then # if begin_outage
         starts=$on/starts # if begin_outage
@@ -165,15 +204,10 @@ next_node() {
     : >"$on/begun.$node"
 }
 
-# Marks this `on` as read-only, so a failure on one node does not stop the others from being queried.
-ask_all() {
-    : >"$on/asks_all"
-}
-
 # Whether no further node may begin.
 is_closed() {
     is_over || return 1
-    [ ! -e "$on/asks_all" ] || grep -qvx -e failed -e refused -e unreachable "$on/troubles" # if ask_all
+    [ ! -e "$on/asks_all" ] || grep -qvx -e failed -e refused -e unreachable "$on/troubles"
 }
 
 # Whether an `on` has failed: too many nodes failed, or one had an error that is never tolerated.
@@ -231,7 +265,7 @@ find_broken_off() {
     for name in $on_nodes; do
         if [ -e "$on/begun.$name" ] && [ ! -e "$on/value.$name" ] && [ ! -e "$on/trouble.$name" ]; then
             kind=unknown trouble_node=$name
-            trouble="the outcome on $name is unknown: the part of this script that works on it was ended from outside"
+            trouble="the outcome on $name is unknown: its worker process was killed"
             help="@check_first($name)"
             add_trouble "$name"
             kind=''
@@ -405,7 +439,7 @@ next_batch() {
 
 # Narrows $batch to the failure domain of its first node. The argument selects how domains are looked up.
 same_domain() {
-    domain='' same=''
+    domain='' same='' own_domain=''
     for name in $batch; do
         domain_by "$1" "$name"
         [ -n "$same" ] || domain=$own_domain

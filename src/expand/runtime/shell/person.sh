@@ -1,7 +1,7 @@
 # Asks the operator a question. Arguments: its kind, name and text. Sets $reply to yes, no, later or nobody, and
 # $about to the current node (empty for a local step).
 ask() {
-    set -- "$1" "$2" "$(printf '%s\n' "$3" | mask_inventory_secrets)" # if keep_inventory_secret
+    [ ! -e "$work/secret.1" ] || set -- "$1" "$2" "$(printf '%s\n' "$3" | mask_inventory_secrets)" # if keep_inventory_secret
     reply=nobody about=$node
     [ -z "$local" ] || about=''
     case " $QUORATE_ANSWERS " in
@@ -59,6 +59,7 @@ ask_at_terminal() {
 
 # Asks the operator and fails unless the answer is yes.
 ask_person() {
+    goes_on || return 1
     ask "$1" "$2" "$3"
     forget_services # if remember_state
     say "${about:+$about: }$3 — $reply"

@@ -1,4 +1,4 @@
-# Evaluates expression N of the awk program and sets $value. Runs the probes (read-only commands) that awk requests
+# Evaluates a named expression of the awk program and sets $value. Runs the probes (read-only commands) that awk requests
 # until it has all it needs. Each call measures facts afresh, and only once.
 evaluate() {
     unless_broken_off
@@ -12,7 +12,7 @@ begin_look() {
     if [ -d "$look" ]; then rm -f "$look"/*; else mkdir "$look"; fi
 }
 
-# Evaluates expression N, reusing the probe results collected so far.
+# Evaluates an expression, reusing the probe results collected so far.
 evaluate_again() {
     program=$work/question.$1.awk
     # A program of its own pays off only for a question that comes again.
@@ -38,7 +38,7 @@ evaluate_again() {
     esac
 }
 
-# Writes only the awk functions that expression N needs to a file. Parsing them all takes longer than the evaluation.
+# Writes only the awk functions that an expression needs to a file. Parsing them all takes longer than the evaluation.
 choose_functions() {
     QUORATE_QUESTION=$1 awk '
         function choose(name,    rest, called) {
@@ -123,6 +123,26 @@ bind() {
     export "value_$1"
 }
 
+# `let`: assigns the value of an expression to a runbook variable.
+assign() {
+    goes_on && evaluate "$2" && bind "$1" "$value"
+}
+
+# Assigns the arguments of a verb, which an expression lists, to variables. `VARIABLE:PARAMETER` is also quoted for commands.
+bind_arguments() {
+    goes_on && evaluate "$1" || return 1
+    shift
+    for verb_parameter in "$@"; do
+        take_line
+        bind "${verb_parameter%%:*}" "$line" || return 1
+    done
+    for verb_parameter in "$@"; do
+        case $verb_parameter in
+        *:*) words "${verb_parameter%%:*}" "${verb_parameter#*:}" || return 1 ;;
+        esac
+    done
+}
+
 # Passes an input value to the next evaluation.
 ask_about() {
     may_be_passed "$1" || return 1
@@ -171,16 +191,17 @@ judge() {
     steady=$line reason=$value
 }
 
-# `require`: refuses unless a guard holds. Arguments: its expression number, text and name, and an optional message.
-# For a plain condition that message replaces the default one; otherwise it is a prefix.
+# Refuses unless a guard holds: `require EXPRESSION [TEXT [GUARD [MESSAGE]]]`. The guard is the first word of the text by
+# default. For a plain condition the message replaces the default one; otherwise it is a prefix.
 require() {
-    judge "$1" || return 1
+    goes_on && judge "$1" || return 1
+    set -- "$1" "${2:-$1}" "${3-}" "${4-}"
     case $truth in
     y) return 0 ;;
     n) message="@guard_does_not_hold($2, $reason)" ;;
     *) message="@counts_as_failed($2, $reason)" ;;
     esac
-    required=$3 required_reason=$reason
+    required=${3:-${2%% *}} required_reason=$reason
     if [ -n "${4-}" ]; then
         text_of "$4" || return 1
         if [ "$required" = condition ]; then
@@ -192,8 +213,9 @@ require() {
     refuse "$required" "$message"
 }
 
-# Sets $text to a message, given as an expression number or as a colon followed by literal text.
+# Sets $text to a message, given as the name of an expression or as a colon followed by literal text.
 text_of() {
+    goes_on || return 1
     case $1 in
     :*) text=${1#:} ;;
     *)
@@ -215,7 +237,7 @@ refuse() {
 
 # `if`: sets $truth to yes or no. Fails if the condition cannot be measured.
 decide() {
-    evaluate "$1" || return 1
+    goes_on && evaluate "$1" || return 1
     case $value in
     byes) truth=yes ;;
     bno) truth=no ;;
@@ -226,10 +248,37 @@ decide() {
     esac
 }
 
-# Waits until a guard holds. Arguments: its expression number and text; the timeout, how long it must hold and the
-# polling interval (all in seconds); optionally the number and text of a guard that must hold meanwhile.
-# Returns 2 if it gives up.
+# Sets $seconds to a duration such as 90, 30s, 5m or 2h.
+seconds_of() {
+    case $1 in
+    *h) seconds=$((${1%h} * 3600)) ;;
+    *m) seconds=$((${1%m} * 60)) ;;
+    *) seconds=${1%s} ;;
+    esac
+}
+
+# Waits until a guard holds: `wait_until EXPRESSION [meaning TEXT] up-to TIME [holding TIME] [every TIME]
+# [as-long-as EXPRESSION TEXT]`.
 wait_until() {
+    gave_up='' # if wait_ran_out
+    goes_on || return 1
+    wait_for=$1 wait_text=$1 wait_limit=0 wait_holding=0 wait_every=5 wait_while='' wait_while_text=''
+    shift
+    while [ "$#" -gt 0 ]; do
+        case $1 in
+        meaning) wait_text=$2 ;;
+        up-to) seconds_of "$2" && wait_limit=$seconds ;;
+        holding) seconds_of "$2" && wait_holding=$seconds ;;
+        every) seconds_of "$2" && wait_every=$seconds ;;
+        as-long-as) wait_while=$2 wait_while_text=$3 && shift ;;
+        esac
+        shift 2
+    done
+    poll_until "$wait_for" "$wait_text" "$wait_limit" "$wait_holding" "$wait_every" "$wait_while" "$wait_while_text"
+}
+
+# Implements `wait_until`, with its settings in that order and times in seconds. Sets $gave_up if it gives up.
+poll_until() {
     now
     began=$now
     wait_end=$((began + $3))
@@ -274,7 +323,8 @@ wait_until() {
             else
                 halt failed "@waited_in_vain($words, $2, $reason)"
             fi
-            return 2
+            gave_up=yes # if wait_ran_out
+            return 1
         fi
         if [ "$reason" != "$said_before" ] || [ "$((now - said_at))" -ge 60 ]; then
             say "  ${node:+$node: }waiting for $2: $reason"
@@ -289,9 +339,10 @@ wait_until() {
     done
 }
 
-# Whether this status means that a wait gave up. If so, clears the error so that the `else` branch can run.
+# Whether the last wait gave up. If so, clears the error so that the `else` branch can run.
 wait_ran_out() {
-    [ "$1" = 2 ] || return 1
+    [ -n "$gave_up" ] || return 1
     say "  $trouble"
-    kind='' has_noticed=no
+    kind=''
+    has_noticed=no # if after_stop
 }

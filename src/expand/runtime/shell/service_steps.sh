@@ -1,4 +1,4 @@
-# Stops a service, with its guards and waits: `stop_service SERVICE ssh NODE COMMAND`.
+# Stops a service, with its guards and waits: `stop_service SERVICE [sudo] COMMAND`.
 stop_service() {
     begin_stop "$1" && stop_next "$@" && end_stop "$1"
 }
@@ -37,7 +37,7 @@ begin_stop() {
 # Stops one of them, unless it was skipped.
 stop_next() {
     is_due "$1" || return 0
-    send_for_service "$@"
+    run_command "$@"
     command_of "$1" status
     has_stopped "$1" "$service_command" || end_section 1 || return 1
     command_of "$1" start
@@ -58,7 +58,7 @@ start_next() {
     needs_of "$1" || return 1
     command_of "$1" status
     unless_running "$1" "$service_command" || return 1
-    if begins "$1"; then send_for_service "$@" || return 1; fi
+    if begins "$1"; then run_command "$@" || return 1; fi
     [ -z "$starting" ] || { bind "of_$1" L && has_started "$1"; }
 }
 
@@ -68,7 +68,7 @@ restart_next() {
     needs_of "$1" || return 1
     enter_if_guarded "$1"
     if take_away "$1"; then
-        is_due "$1" && send_for_service "$@"
+        is_due "$1" && run_command "$@"
     else
         is_down=''
         command_of "$1" status
@@ -84,10 +84,4 @@ enter_if_guarded() {
     for service in "$@"; do
         if [ -z "$in_section" ] && is_guarded "$service"; then enter_section "$service"; fi
     done
-}
-
-# Runs the `ssh` that follows the name of the service.
-send_for_service() {
-    shift 2
-    ssh "$@"
 }

@@ -265,6 +265,7 @@ is_down_already() {
 # node, the owning block, the fact that lists the members, and whether the cluster has noticed the stop.
 take_token() {
     about_service "$1"
+    about_budget "$1"
     [ -n "$budget" ] || return 0
     [ -e "$work/tokens/$key@$node" ] || rm -f "$work/replaced/$key@$node"
     write_token "$body" "$fact" no
@@ -297,7 +298,7 @@ list_tokens() {
     done
 }
 
-# Refuses, with the member counts, unless the budget of a service allows losing $node. $2 is the expression number.
+# Refuses, with the member counts, unless the budget of a service allows losing $node. $2 is the expression.
 # Any further arguments are for `give_back`, if the service has a guard that releases tokens.
 may_lose() {
     evaluate "$2" || return 1
@@ -384,7 +385,7 @@ keeps_holding() {
         if [ -z "$held_since" ]; then
             held_since=$now was_steady=$steady
             in_words "$3"
-            [ "$truth" != y ] || say "  ${node:+$node: }waiting for $2 holding $words: a member is away by this run"
+            [ "$truth" != y ] || say "  ${node:+$node: }waiting for $2 holding $words: this script took a member down"
         fi
         line=n
         if [ "$truth" != y ] || [ "$steady" != "$was_steady" ]; then return 0; fi
@@ -640,7 +641,7 @@ ask_dependent() {
     if [ "$3" = here ]; then
         nodes=$node
     else
-        about_service "$needed"
+        about_budget "$needed"
         if [ -n "$budget" ] && [ -z "$outage" ]; then return 0; fi
         group_of "$3"
     fi
@@ -725,15 +726,15 @@ runs_there() {
     remember_state "$dependent" "$state"
 }
 
-# Begins an `outage` block, which suspends budgets and stop hooks.
+# Begins an `outage` block, which suspends budgets and stop hooks. The argument is the reason.
 begin_outage() {
-    outages="$outage;$outages"
-    outage=$work/outage$body.$1
+    outages="$outage;$outages" outages_begun=$((outages_begun + 1))
+    outage=$work/outage$body.$outages_begun
     rm -rf "$outage"
     mkdir "$outage"
     now
-    printf '%s\n' "$now" "$2" >"$outage/why"
-    say "outage: $2"
+    printf '%s\n' "$now" "$1" >"$outage/why"
+    say "outage: $1"
 }
 
 # Ends an outage. Every service stopped in it must report that it is running, unless `leave ... stopped` exempts it.

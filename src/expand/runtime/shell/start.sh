@@ -12,7 +12,7 @@ start() {
     mark=quorate-$(od -An -N12 -tx1 /dev/urandom | tr -d ' \n') # on real hosts
     # Use a random name: a killed script leaves its directory behind, and process IDs are reused.
     if ! work=$(mktemp -d "${TMPDIR:-/tmp}/quorate.XXXXXX"); then
-        printf '%s\n' "no work folder can be made in ${TMPDIR:-/tmp}: let TMPDIR name another place" >&2
+        printf '%s\n' "cannot create a directory in ${TMPDIR:-/tmp}: point TMPDIR to another one" >&2
         exit 2
     fi
     mkdir "$work/tokens" "$work/replaced" "$work/runs" "$work/stopped"
@@ -65,7 +65,7 @@ run_shielded() {
         printf '%s\n' "@press_again()" >&2
     done
     if [ "$ended_with" -gt 130 ]; then
-        printf '%s\n' "this script was ended from outside; the outcome of the current step is unknown" >&2
+        printf '%s\n' "this script was killed; the outcome of the current step is unknown" >&2
         exit 6
     fi
     end_work # with the lock
@@ -105,7 +105,7 @@ finish() {
     '' | skipped) say 'done' && exit 0 ;;
     failed) code=1 ended='failed' ;;
     refused) code=4 ended='@refused_by_guard()' ;;
-    locked) code=7 ended='@cluster_locked()' ;; # with the lock
+    locked) code=7 ended='@cluster_locked()' ;;
     unreachable) code=5 ended='@node_not_reached()' ;;
     unknown) code=6 ended='@outcome_unknown()' ;;
     declined) code=8 ended='declined' ;;
@@ -120,7 +120,7 @@ finish() {
     exit "$code"
 }
 
-# Parses a parameter. Arguments: its variable, its text, the number of the expression that parses it, whether it is
+# Parses a parameter. Arguments: its variable, its text, the expression that parses it, whether it is
 # one word, and its name followed by `=`.
 read_parameter() {
     if ! ask_about "$2" || ! evaluate "$3"; then
@@ -153,7 +153,7 @@ read_secret() {
         trap 'exit 130' INT TERM HUP
         printf '\n' >&2
     else
-        printf '%s\n' "parameter ${1%=} has no value: name its file after the script, $3=FILE" >&2
+        printf '%s\n' "parameter ${1%=} has no value: pass the argument $3=FILE" >&2
         exit 2
     fi
 }

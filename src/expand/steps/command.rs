@@ -1,0 +1,188 @@
+//! `run` and `probe`.
+
+use super::lines::{all_of, comment, single};
+use super::step::Lines;
+use crate::diagnostic::Spanned;
+use crate::evaluate::describe;
+use crate::expand::ExpandError;
+use crate::expand::codegen_context::{CodegenContext, Target};
+use crate::expand::expander::Expander;
+use crate::library::may_leave_daemon;
+use crate::plan::{Step, describe_test};
+use crate::shell::find_power_command;
+use crate::syntax::{CommandCall, Expression};
+use crate::value::{Type, Value};
+
+impl Expander<'_> {
+    /// The line of a command that goes to the node in hand, or is carried out on this machine.
+    pub fn command_line(&mut self, context: &CodegenContext, command: &str) -> String {
+        match &context.target {
+            Target::Local => format!("locally {command}"),
+            _ => {
+                let becomes =
+                    self.plan.inventory.installation.root.len() == self.plan.inventory.nodes().count();
+                let sudo = if context.as_root || becomes { " sudo" } else { "" };
+                // Values stand in it as they are now; `--` shows that this is meant.
+                let values = if command.starts_with('"') { " --" } else { "" };
+                self.leaves_daemons |= !values.is_empty() || may_leave_daemon(command);
+                format!("ssh {}{sudo}{values} {command}", context.node_word())
+            }
+        }
+    }
+
+    pub(super) fn command_step(
+        &mut self,
+        context: &CodegenContext,
+        step: &Step,
+        call: &CommandCall,
+        gives: bool,
+    ) -> Lines {
+        let mut command = self.command_word(context, &call.command)?;
+        if let Expression::Text(template) = &call.command.node {
+            command = self.mark_word(&context.scope.module, template, command);
+        }
+        let mut before = command.before.clone();
+        let power = find_power_command(command.text.trim_matches(['"', '\'']));
+        if let Some(power) = power.filter(|_| call.acts && !matches!(context.target, Target::Local)) {
+            before.push(vec![format!("spare_own_machine {}", single(&power))]);
+        }
+        let mut settings = self.settings(context, call, &mut before)?;
+        if !call.acts {
+            settings.push("looks=yes".to_owned());
+        }
+        if call.may_disconnect {
+            settings.push("may_disconnect=yes".to_owned());
+        }
+        if !settings.is_empty() {
+            before.push(vec![settings.join(" ")]);
+        }
+        let line = self.command_line(context, &command.text);
+        let settled = match &call.done_when {
+            Some(test) => {
+                let question = self.ask_verdict(context, test)?;
+                Some((question, describe_test(&test.node)))
+            }
+            None => None,
+        };
+        let run = match (settled, gives) {
+            (None, false) => vec![line],
+            (None, true) => all_of(vec![vec![line], vec!["keep_output".to_owned()]]),
+            (Some((question, words)), gives) => {
+                let kept = if gives { "keep_output" } else { ":" };
+                vec![
+                    format!("if {line}; then"),
+                    format!("    {kept}"),
+                    "else".to_owned(),
+                    format!("    {}", comment(&format!("done when {words}"))),
+                    format!("    settle {question}"),
+                    "fi".to_owned(),
+                ]
+            }
+        };
+        let lines = self.observe_command(context, (step, call), before, run)?;
+        self.guard_command(context, call, lines)
+    }
+
+    /// What is set for one command: its limit, good statuses, what it must print, what it reads.
+    fn settings(
+        &mut self,
+        context: &CodegenContext,
+        call: &CommandCall,
+        before: &mut Vec<Vec<String>>,
+    ) -> Result<Vec<String>, ExpandError> {
+        let mut settings = Vec::new();
+        for (name, written) in &call.named {
+            match name.node.as_str() {
+                "limit" => {
+                    let word = self.number_word(context, written, &Type::Duration)?;
+                    before.extend(word.before);
+                    settings.push(format!("limit={}", word.text));
+                }
+                "ok" => match self.constant_statuses(&context.scope, written) {
+                    Some(statuses) => settings.push(format!("ok={}", single(&statuses))),
+                    None => {
+                        let question = self.ask(
+                            context,
+                            "put_text",
+                            "accepted statuses",
+                            |it, function, context| {
+                                let code = it.expression(function, &context.scope, written)?;
+                                Ok(format!("statuses_text({code})"))
+                            },
+                        )?;
+                        let word = self.answer(&question);
+                        before.extend(word.before);
+                        settings.push(format!("ok={}", word.text));
+                    }
+                },
+                "expect" => {
+                    if let Expression::Regex(pattern) = &written.node {
+                        let portable = self.pattern(pattern, written.span)?;
+                        settings.push(format!(
+                            "expect={} expect_words={}",
+                            single(&portable),
+                            single(pattern)
+                        ));
+                    }
+                }
+                "input" => settings.push(self.input(context, written, before)?),
+                "input-file" => {
+                    let word = self.said_word(context, written)?;
+                    before.extend(word.before);
+                    before.push(vec![format!("read_file {}", word.text)]);
+                }
+                "as-root" if describe(&written.node) != "yes" => {
+                    before.push(vec!["as_login".to_owned()]);
+                }
+                option @ ("output-file" | "origin" | "mode") => {
+                    let function = match option {
+                        "origin" => "claim_output",
+                        "mode" => "limit_output",
+                        _ => "write_file",
+                    };
+                    let word = self.said_word(context, written)?;
+                    before.extend(word.before);
+                    before.push(vec![format!("{function} {}", word.text)]);
+                }
+                _ => {}
+            }
+        }
+        Ok(settings)
+    }
+
+    fn input(
+        &mut self,
+        context: &CodegenContext,
+        written: &Spanned<Expression>,
+        before: &mut Vec<Vec<String>>,
+    ) -> Result<String, ExpandError> {
+        if let Expression::Variable(variable) = &written.node
+            && let Some(known) = context.shell_variable(&variable.name.node)
+            && known.is_secret
+        {
+            return Ok(format!("input=${}", known.name));
+        }
+        // Its text would be `***`.
+        if let Some(Value::Secret(_)) = self.constant(&context.scope, written) {
+            return Err(ExpandError::CannotBeSaid {
+                what: "a secret whose value is in the runbook".to_owned(),
+                help: "pass a parameter of type `secret` to the verb".to_owned(),
+                at: written.span,
+            });
+        }
+        if let Some(text) = self.known_text(context, written) {
+            return Ok(format!("input={}", single(&text)));
+        }
+        let question = self.ask(
+            context,
+            "put_input",
+            &format!("input {}", describe(&written.node)),
+            |it, function, context| it.message(function, &context.scope, written),
+        )?;
+        before.extend([
+            vec![format!("evaluate {question}")],
+            vec!["text=${value%.}".to_owned()],
+        ]);
+        Ok("input=\"$text\"".to_owned())
+    }
+}
