@@ -1,6 +1,6 @@
 echo a >a; echo b >b; mkdir to other; cp a to/; echo c >other/a
 copy a b "n1:$PWD/to/"
-says 'to/a is there already'; says 'to/b: new file, mode 644'; says 'copied to n1'; omits step
+says 'to/a is already up to date'; says 'to/b: new file, mode 644'; says 'copied to n1'; omits step
 ends 1 copy --yes a "n[1-2]:$PWD/missing/a"
 says 'failed on n[1-2]'; omits files.runbook; omits 'new file'
 ends 2 copy --yes a other/a "n1:$PWD/to/"; says 'would overwrite a'

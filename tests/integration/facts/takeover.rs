@@ -80,7 +80,7 @@ fn only_a_standby_leader_may_read_from_an_archive() {
 
 #[test]
 fn rabbitmq_counts_the_serving_members_of_the_whole_cluster() {
-    let minority = "refuses: 1 of 3 servers would run; more than half must";
+    let minority = "refuses: 1 of 3 servers would be running; a majority is required";
     let cases: [(&str, &[u8], &str, &str); 7] = [
         ("healthy", &[1, 2, 3], "healthy", "holds"),
         ("healthy", &[1, 2, 3], "quorum losing=n3", "holds"),
