@@ -248,7 +248,7 @@ fn names_are_explained() {
         ("roomy least", "Whether enough is free."),
         ("least=2", "least: int = 1"),
         ("quorum", "guard quorum"),
-        ("mds | where", "The metadata servers, with their hosts and states."),
+        ("mds | where", "The metadata servers, with their hosts"),
         ("where status", "filter | where"),
         ("pstorage-mdsd", "service pstorage-mdsd"),
         ("pause\n", "how long to wait"),

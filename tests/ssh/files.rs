@@ -58,7 +58,11 @@ fn files_arrive_as_they_are() {
             );
         }
         let (code, said) = run_script(&server, "", &script, flags);
-        assert_eq!((code, said.matches("is already up to date").count()), (0, 3), "{said}");
+        assert_eq!(
+            (code, said.matches("is already up to date").count()),
+            (0, 3),
+            "{said}"
+        );
         for name in list(&own) {
             fs::remove_file(there.join(name)).expect("it is there");
         }
@@ -185,7 +189,11 @@ fn folders_arrive_as_they_are() {
             "run \"echo mine >conf.d/mine && echo other >conf.d/binary\"",
             flags,
         );
-        assert_eq!((code, said.matches("is already up to date").count()), (0, 1), "{said}");
+        assert_eq!(
+            (code, said.matches("is already up to date").count()),
+            (0, 1),
+            "{said}"
+        );
         // What it replaces comes back, and what else is there stays.
         let former = read_all(&home);
         let (code, said) = run(
