@@ -1,4 +1,7 @@
-use similar::TextDiff;
+use std::collections::HashMap;
+use std::hash::Hash;
+
+use similar::{Algorithm, ChangeTag, DiffOp, TextDiff, capture_diff_slices};
 
 use super::gather::Gathered;
 use crate::inventory::NodeSet;
@@ -21,6 +24,50 @@ pub fn describe_difference(names: [&str; 2], old: &str, new: &str) -> String {
         .missing_newline_hint(false)
         .header(names[0], names[1]);
     unified.to_string()
+}
+
+/// The lines that differ between two texts, marked with `-` and `+`, and the lines around them.
+pub(super) fn changed_lines(old: &str, new: &str) -> Vec<String> {
+    let (difference, mut lines) = (TextDiff::from_lines(old, new), Vec::new());
+    for group in difference.grouped_ops(CONTEXT) {
+        lines.extend((!lines.is_empty()).then(|| "  ...".to_owned()));
+        for change in group
+            .iter()
+            .flat_map(|operation| difference.iter_changes(operation))
+        {
+            let sign = match change.tag() {
+                ChangeTag::Delete => '-',
+                ChangeTag::Insert => '+',
+                ChangeTag::Equal => ' ',
+            };
+            lines.push(format!("{sign} {}", change.value().trim_end()));
+        }
+    }
+    lines
+}
+
+/// The positions of the items that two lists have in common, in order.
+pub(super) fn common_items<T: Eq + Hash>(old: &[T], new: &[T]) -> Vec<(usize, usize)> {
+    // The search takes longer with each difference, so it only sees the items that both lists have.
+    let mut numbers: HashMap<&T, (usize, bool)> = old.iter().zip((0..).map(|it| (it, false))).collect();
+    let shared = new.iter().enumerate().filter_map(|(place, item)| {
+        let (number, is_shared) = numbers.get_mut(item)?;
+        *is_shared = true;
+        Some((place, *number))
+    });
+    let (new_places, new): (Vec<usize>, Vec<usize>) = shared.unzip();
+    let shared = old
+        .iter()
+        .map(|item| numbers[item])
+        .enumerate()
+        .filter(|(_, it)| it.1);
+    let (old_places, old): (Vec<usize>, Vec<usize>) = shared.map(|(place, it)| (place, it.0)).unzip();
+    let operations = capture_diff_slices(Algorithm::Myers, &old, &new).into_iter();
+    let equal = operations.filter(|it| matches!(it, DiffOp::Equal { .. }));
+    let pairs = equal.flat_map(|it| it.old_range().zip(it.new_range()));
+    pairs
+        .map(|(old, new)| (old_places[old], new_places[new]))
+        .collect()
 }
 
 /// Takes out the first line and those that tell of the same step, with what it printed the same or

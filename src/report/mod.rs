@@ -14,6 +14,7 @@
 //! | `quorate doc` | `page` |
 
 mod answers;
+pub(crate) mod changes;
 mod difference;
 mod gather;
 mod json;

@@ -159,8 +159,10 @@ pub(super) enum Command {
         after_help = "Examples:\n  quorate doc update-nodes -i cluster.toml > update-nodes.md     a page that `quorate run` takes, too\n  quorate doc update-nodes --format html > update-nodes.html"
     )]
     Doc(DocFlags),
-    /// Show what a change to a runbook changes in its plan.
-    #[command(after_help = "Example: quorate diff old.runbook new.runbook -i cluster.toml")]
+    /// Compare two versions of a runbook; weakened protection comes first.
+    #[command(
+        after_help = "Compares the steps, guards, services and modules of both versions, and then their plans.\nIgnores comments and layout, and contacts no node.\nExits with 0 if nothing changed, and with 1 if anything did.\n\nExample: quorate diff old.runbook new.runbook -i cluster.toml"
+    )]
     Diff(DiffFlags),
     /// Turn a runbook into a standalone POSIX shell script that does the same.
     #[command(after_help = "Example: quorate expand update.runbook -i cluster.toml > update.sh")]

@@ -1,6 +1,8 @@
 //! The command as people type it: its output, its errors and its exit codes.
 
 mod check;
+mod diff;
+mod diff_mutants;
 mod expand;
 mod inventory;
 mod new;

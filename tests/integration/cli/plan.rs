@@ -99,7 +99,7 @@ fn two_plans_are_compared() {
     place
         .run(&["diff", "old.runbook", "old.runbook", "--sim"])
         .ends(0)
-        .prints("Both plans are the same.");
+        .prints("No change in behaviour.");
     place
         .run(&["diff", "old.runbook", "new.runbook", "--sim", "--set", "other=c"])
         .ends(2)
