@@ -5,7 +5,7 @@ use super::exit::{Exit, Stop};
 use super::prepare::{PlanRequest, PreparedPlan, open_or_simulate, prepare_plan};
 use super::streams::{error_style, print};
 use crate::diagnostic::Problems;
-use crate::plan::{PreviewContext, preview_plan, write_preview};
+use crate::plan::{PlanError, PreviewContext, preview_plan, write_preview};
 use crate::project::Project;
 use crate::report::changes::{Secrets, Version, compare_versions, write_changes};
 use crate::report::describe_difference;
@@ -46,6 +46,7 @@ pub(super) fn show_difference(flags: &DiffFlags, color: Color) -> Result<Exit, S
         }
         if secrets.are_written_out() {
             problems = without_excerpts(&problems, &project, &secrets);
+            refuse_wrong_value(&project, &request, &secrets)?;
         }
         prepare_plan((project, problems), request, error_style(color))
     };
@@ -89,6 +90,21 @@ fn without_excerpts(problems: &Problems, project: &Project, secrets: &Secrets) -
         });
     }
     plain
+}
+
+/// Reports a value that does not fit its parameter before `prepare_plan` does, which quotes the lines around it.
+fn refuse_wrong_value(project: &Project, request: &PlanRequest<'_>, secrets: &Secrets) -> Result<(), Stop> {
+    let Some(program) = project.program() else {
+        return Ok(());
+    };
+    let given = request
+        .given
+        .clone()
+        .resolve(program, project.inventory(), false)?;
+    match project.outline(&given) {
+        Err(error @ PlanError::WrongParameter { .. }) => Err(Stop::Usage(secrets.masked(error.to_string()))),
+        _ => Ok(()),
+    }
 }
 
 fn write_plan(prepared: &PreparedPlan) -> String {

@@ -130,6 +130,7 @@ fn write_change(change: &Change, versions: [&Version; 2], secrets: &Secrets, tex
             .first()
             .and_then(|span| versions[0].sources.place(*span)),
     };
+    let row = place.as_ref().map(|it| it.line);
     let place = place.map(|it| format!("{}:{}", it.file, it.line));
     let place = Vec::from_iter(place.into_iter().chain(change.within.clone())).join(": ");
     for reason in &change.reasons {
@@ -150,6 +151,7 @@ fn write_change(change: &Change, versions: [&Version; 2], secrets: &Secrets, tex
             .old
             .first()
             .and_then(|span| versions[0].sources.place(*span))
+        && Some(before.line) != row
     {
         lines.push(format!("  (was at {}:{})", before.file, before.line));
     }

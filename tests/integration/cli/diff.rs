@@ -58,7 +58,7 @@ on node[1-3] serially, mds_master last, tolerating 1 <
   wait up to 5m until healthy holding 1m
 >
 on cs_nodes in batches of $batch 2, at most 3 at once < run "echo $word" >
-if holds idle < on node4 < run "compact" > >
+if holds idle < on node4 < require others-answer; run "compact" > >
 note "finished"
 "#;
 
@@ -81,7 +81,8 @@ rm -f /tmp/lock => true => A verb changed that a cleanup
 let floor = 3 => let floor = 1 => `$floor` changed
 batch: int = 1 => batch: int = 6 => `$batch` changed
 require quorum\n => \n => old.runbook:23: A check was removed
-let floor => guard quorum < check 0 is 0 >\nlet floor => `quorum` now means the runbook's own guard
+let floor => guard others-answer < check 0 is 0 >\nlet floor => `others-answer` now means the runbook's own guard
+let floor => fact cs_nodes: nodes < (all_nodes) >\nlet floor => `cs_nodes` may now mean the runbook's own fact
 require quorum\n => if $word is "x" < require quorum >\n => moved to another block
 confirm "Start?" =>  => A confirmation was removed
 node[1-3] serially => node[1-5] serially => now also runs on node[4-5]
@@ -255,6 +256,16 @@ fn diff_never_prints_a_secret_that_is_written_out() {
             "{all}"
         );
     }
+}
+
+#[test]
+fn diff_refuses_a_wrong_value_without_quoting_a_secret() {
+    let place = Place::new();
+    let runbook = "param pw: secret = \"hunter-one\"\nparam count: int = 1\non node1 < run \"head -$count\" input=$pw >\n";
+    place.write("a.runbook", runbook);
+    let result = place.run(&["diff", "a.runbook", "a.runbook", "--sim", "--set", "count=x"]);
+    result.ends(2).complains("`count`");
+    assert!(!result.err.contains("hunter"), "{}", result.err);
 }
 
 #[test]
