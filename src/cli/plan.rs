@@ -1,11 +1,15 @@
+use std::path::Path;
+
 use super::arguments::{Color, PlanFlags, PlanFormat, RunFlags};
 use super::exit::{Exit, Stop};
-use super::prepare::{PlanRequest, open_or_simulate, prepare_plan};
+use super::prepare::{PlanRequest, PreparedPlan, open_or_simulate, prepare_plan};
 use super::run::run_script;
-use super::streams::{error_style, print};
+use super::streams::{error_style, print, say};
+use crate::diagnostic::Problems;
 use crate::inventory::Inventory;
-use crate::plan::{PreviewContext, preview_plan, write_commands, write_preview};
+use crate::plan::{PreviewContext, ScriptOptions, preview_plan, write_preview, write_script};
 use crate::report::{escape_markdown, neutralise_text, write_fenced};
+use crate::syntax::{Declaration, Statement, is_page, page_code, parse_script};
 
 /// Shows what a runbook will do.
 pub(super) fn show_plan(flags: &PlanFlags, color: Color) -> Result<Exit, Stop> {
@@ -30,20 +34,15 @@ pub(super) fn show_plan(flags: &PlanFlags, color: Color) -> Result<Exit, Stop> {
         ..PreviewContext::default()
     };
     let items = preview_plan(plan, context);
-    if flags.commands {
-        print(&write_commands(
-            &items,
-            inventory,
-            flags.ssh.ssh_config.as_deref(),
-        ))?;
-        return Ok(Exit::Done);
-    }
     let title = plan.program.title.clone();
     let title = title.unwrap_or_else(|| flags.runbook.file.display().to_string());
     let heading = format!("{title} on {}", count_nodes(inventory)).replace('\n', " ");
+    if flags.commands {
+        return print_script(flags, &prepared, &heading);
+    }
     print(&match flags.format {
         PlanFormat::Human => format!(
-            "# {}. Only a plan: a run stops if a guard, command or wait fails.\n{}",
+            "# {}. Only a plan: a run stops if a guard, command or wait fails. [Brackets] name the guards.\n{}",
             neutralise_text(&heading),
             write_preview(&items)
         ),
@@ -60,6 +59,91 @@ pub(super) fn show_plan(flags: &PlanFlags, color: Color) -> Result<Exit, Stop> {
         }
     })?;
     Ok(Exit::Done)
+}
+
+/// `--commands`
+fn print_script(flags: &PlanFlags, prepared: &PreparedPlan, heading: &str) -> Result<Exit, Stop> {
+    let (file, text) = (&flags.runbook.file, prepared.project.main_text());
+    let code = match is_page(&file.to_string_lossy()) {
+        true => page_code(text),
+        false => text.to_owned(),
+    };
+    let (mut declarations, mut uses_files) = (Vec::new(), false);
+    for statement in parse_script(&code, 0, &mut Problems::default()).statements {
+        let Statement::Declaration(declaration) = &statement.node else {
+            continue;
+        };
+        match **declaration {
+            Declaration::Runbook(_) | Declaration::Param { .. } | Declaration::Promise { .. } => continue,
+            Declaration::Use {
+                is_file, ref module, ..
+            } => {
+                uses_files |= is_file || !prepared.plan.program.is_standard(&module.node);
+            }
+            _ => {}
+        }
+        declarations.push(code[statement.span.start as usize..statement.span.end as usize].to_owned());
+    }
+    let ssh_config = flags.ssh.ssh_config.as_ref().map(|it| absolute(Path::new(it)));
+    let options = ScriptOptions {
+        heading,
+        limit: flags.runbook.limit.as_deref().zip(prepared.limit.as_ref()),
+        ssh_config: ssh_config.as_deref(),
+        declarations,
+        folder: uses_files.then(|| absolute(&file.with_file_name("."))),
+        flags: flags_of_checks(flags, prepared, ssh_config.as_deref()),
+    };
+    let (script, gaps) = write_script(&prepared.plan, &options);
+    print(&script)?;
+    if gaps > 0 {
+        say(
+            "warning: this script stops at steps that only `quorate run` can fill in; read it before you start it\n",
+        );
+    }
+    Ok(Exit::Done)
+}
+
+/// The flags with which the checks of a script reach the same cluster from any folder.
+fn flags_of_checks(
+    flags: &PlanFlags,
+    prepared: &PreparedPlan,
+    ssh_config: Option<&str>,
+) -> Option<Vec<String>> {
+    let (cluster, project) = (&flags.runbook.cluster, &prepared.project);
+    let mut words = Vec::new();
+    match (
+        &cluster.sim,
+        cluster.inventory.as_deref().or(project.inventory_file()),
+    ) {
+        (Some(Some(shape)), _) if shape.exists() => words.push(format!("--sim={}", absolute(shape))),
+        (Some(Some(name)), _) => words.push(format!("--sim={}", name.display())),
+        (_, Some(file)) if file == "-" => return None,
+        (_, file) => {
+            words.extend(
+                file.into_iter()
+                    .flat_map(|file| ["-i".to_owned(), absolute(file)]),
+            );
+            words.extend(project.is_simulated().then(|| "--sim".to_owned()));
+        }
+    }
+    words.extend(cluster.becomes.then(|| "--become".to_owned()));
+    words.extend(flags.ssh.is_openssh_forced().then(|| "--ssh=openssh".to_owned()));
+    words.extend(ssh_config.map(|file| format!("--ssh-config={file}")));
+    // The findings of the runbook are unknown to a single check, which would reject their names.
+    let overrides = prepared.overrides.iter().filter(|it| {
+        let is_its_code = |code: &str| code == it.name || code.rsplit("::").next() == Some(&it.name);
+        !prepared.dropped.iter().any(|finding| is_its_code(&finding.code))
+    });
+    words.extend(overrides.map(|it| {
+        let node = it.node.as_ref().map(|node| format!("@{node}"));
+        format!("--override={}{}={}", it.name, node.unwrap_or_default(), it.why)
+    }));
+    Some(words)
+}
+
+fn absolute(path: &Path) -> String {
+    let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+    path.display().to_string()
 }
 
 /// `pcs1 (6 nodes)`

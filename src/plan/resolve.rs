@@ -86,7 +86,7 @@ pub(crate) enum Part<'p> {
     /// Only the run can name the services.
     MeasuredServices,
     /// Only the run knows the value of this variable.
-    MeasuredValue(&'p str, &'p Expression),
+    MeasuredValue(&'p str, &'p Spanned<Expression>),
     /// The nodes of an `on`, before their bodies.
     Nodes(NodeSet),
     /// The limit leaves none of these nodes, although the step is necessary.
@@ -318,7 +318,7 @@ impl<'p> Resolver<'p> {
             StepKind::Let { name, value, source } => {
                 let known = self.value(scope, value).filter(|_| source.is_none());
                 let mut parts: Vec<Part> = source.iter().map(|steps| body(Role::Main, steps)).collect();
-                parts.extend(known.is_none().then_some(Part::MeasuredValue(name, &value.node)));
+                parts.extend(known.is_none().then_some(Part::MeasuredValue(name, value)));
                 *scope = scope.with(name, known);
                 parts
             }
@@ -404,10 +404,13 @@ impl<'p> Resolver<'p> {
             let written = arguments.of_parameter(&parameter.name, index);
             let value = match bound.iter().flatten().find(|(name, _)| *name == parameter.name) {
                 Some((_, value)) => value.unsure().is_none().then(|| value.clone()),
-                None => written.and_then(|written| self.value(scope, written)),
+                None => match written {
+                    Some(written) => self.value(scope, written),
+                    None => parameter.default.as_ref().and_then(|it| self.value(&inner, it)),
+                },
             };
             if let (None, Some(written)) = (&value, written) {
-                parts.push(Part::MeasuredValue(&parameter.name, &written.node));
+                parts.push(Part::MeasuredValue(&parameter.name, written));
             }
             inner = inner.with(&parameter.name, value);
         }

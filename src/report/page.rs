@@ -128,9 +128,7 @@ fn write_guards(obstacles: &Obstacles) -> String {
 fn write_reasons(obstacles: &Obstacles, plan: &Plan) -> String {
     let mut written = String::new();
     if crate::plan::steps_within(&plan.steps).any(|step| matches!(step.kind, StepKind::Undo(..))) {
-        written.push_str(
-            "After a failure, quorate itself does what the plan lists under `if a later step fails`.\n\n",
-        );
+        written.push_str("After a failure, quorate itself does what the plan lists under `rollback`.\n\n");
     }
     if !obstacles.reasons.is_empty() {
         written.push_str("The runbook ends itself with these messages:\n\n");

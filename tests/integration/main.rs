@@ -29,6 +29,7 @@ mod own_machine;
 mod packages;
 mod patch_night;
 mod plan;
+mod plan_script;
 mod prompt;
 mod pty;
 mod reader;

@@ -107,6 +107,120 @@ fn sent(words: &str) -> BTreeMap<String, Vec<Sent>> {
     all
 }
 
+/// The commands of a script, one a line, with a `#` before those that depend on something that is measured.
+fn commands_of(script: &str) -> String {
+    let steps = script.lines().take_while(|line| *line != "}");
+    let (mut commands, mut branches) = (String::new(), 0);
+    for line in steps.map(str::trim) {
+        branches += i32::from(line.starts_with("if ")) - i32::from(line == "fi");
+        let sent = line
+            .strip_suffix(" || stop")
+            .and_then(|it| it.split_once("send "));
+        match sent {
+            Some((_, command)) if branches == 0 => commands += &format!("{command}\n"),
+            Some((_, command)) => commands += &format!("# {command}\n"),
+            None if line.starts_with("# ssh ") => commands += &format!("{line}\n"),
+            None => {}
+        }
+    }
+    commands
+}
+
+#[test]
+fn plans_have_no_pipeline_and_explain_each_variable() {
+    let pattern = |text: &str| regex::Regex::new(text).expect("a pattern");
+    let pipeline = pattern(r"\| (where|get|only|first|count|known|each|sort by|match|lines|join)\b|\(holds ");
+    let variable = pattern(r"\$\{?([a-z_]\w*(-[a-z]\w*)*)");
+    let definition = pattern(r"^[# ]*(?:\$([\w-]+) is (.*)|for each \$([\w-]+) in |for (it) in )");
+    for shipped in library::RUNBOOKS {
+        let mut all = RUNBOOKS.iter().chain(&MEASURED);
+        assert!(
+            all.any(|it| it.split(' ').next() == Some(shipped.name)),
+            "{}",
+            shipped.name
+        );
+    }
+    for words in RUNBOOKS
+        .iter()
+        .chain(&MEASURED)
+        .chain(&["patch-nodes --sim=shop"])
+    {
+        let plan = quorate(&format!("plan {words}"));
+        let mut explained = Vec::new();
+        for line in plan.lines() {
+            assert!(!pipeline.is_match(line), "{words}: {line}");
+            if let Some(found) = definition.captures(line) {
+                let name = [1, 3, 4]
+                    .iter()
+                    .find_map(|at| found.get(*at))
+                    .expect("a name")
+                    .as_str();
+                assert_ne!(
+                    found.get(2).map(|it| it.as_str()),
+                    Some(&*format!("${name}")),
+                    "{words}"
+                );
+                explained.push(name);
+            }
+            for used in variable.captures_iter(line) {
+                assert!(explained.contains(&&used[1]), "{words}: ${} in {line}", &used[1]);
+            }
+        }
+    }
+}
+
+fn plan_of(runbook: &str) -> String {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let file = folder.path().join("a.runbook");
+    std::fs::write(&file, runbook).expect("it can be written");
+    let plan = quorate(&format!("plan {} --sim", file.display()));
+    plan.split_once('\n').expect("a heading").1.to_owned()
+}
+
+#[test]
+fn cleanups_follow_the_steps_in_the_order_of_a_run() {
+    let plan = plan_of(
+        "on node1 < finally < run \"f\" >; run \"a\"; undo < run \"ua\" >; run \"b\"; undo < run \"ub\" >; run \"c\" >",
+    );
+    let lines: Vec<&str> = plan
+        .lines()
+        .map(str::trim)
+        .filter(|it| !it.contains("watches"))
+        .collect();
+    let expected = [
+        "# on node1:",
+        "a",
+        "# from here on, a failure starts rollback 1",
+        "b",
+        "# from here on, a failure starts rollback 2",
+        "c",
+        "# rollback 2, only after a failure above:",
+        "#   ub",
+        "# rollback 1, only after a failure above:",
+        "#   ua",
+        "# finally, also after a failure:",
+        "f",
+    ];
+    assert_eq!(lines, expected);
+}
+
+#[test]
+fn own_guards_and_values_are_described_in_whole_sentences() {
+    let plan = plan_of(
+        "## The member is primary, or a secondary that has caught up.\nguard fine < check succeeds \"true\" >\n\
+         ## The users, one a line.\nfact users: string... < probe \"who\" | lines >\n\
+         on node1 < require fine; let all = users | count; note \"$all\"\n\
+         let one = users | where it is not \"root\" | first; run \"echo $one\" >",
+    );
+    assert!(
+        plan.contains("the member is primary, or a secondary that has caught up  [fine"),
+        "{plan}"
+    );
+    let value =
+        "# $one is the first entry of `users` where it is not \"root\" (`users`: the users, one a line)\n";
+    assert!(plan.contains(value) && !plan.contains("$all"), "{plan}");
+}
+
 #[test]
 fn a_plan_has_what_a_run_sends_in_its_order() {
     let nodes: Vec<String> = (1..=6).map(|number| format!("node{number}")).collect();
@@ -115,7 +229,7 @@ fn a_plan_has_what_a_run_sends_in_its_order() {
         has_repeats: false,
     };
     for words in RUNBOOKS.iter().chain(&OWN) {
-        let plan = quorate(&format!("plan {words} --commands"));
+        let plan = commands_of(&quorate(&format!("plan {words} --commands")));
         let compared = compare(&plan, &nodes, &sent(words), went);
         assert_eq!(compared, Ok(()), "{words}");
     }
@@ -135,7 +249,9 @@ fn plans_of_the_shipped_runbooks_are_short() {
             .expect("it is shipped")
             .lines()
             .count();
-        assert!(plan.lines().count() <= most, "{words}: {}", plan.lines().count());
+        let is_legend = |line: &&str| line.trim_start_matches([' ', '#']).starts_with('$');
+        let length = plan.lines().filter(|line| !is_legend(line)).count();
+        assert!(length <= most, "{words}: {length}");
         assert_golden(&file, &plan);
     }
 }

@@ -208,7 +208,10 @@ fn look_without_running(place: &Place) {
     let commands = place.run("plan a.runbook --commands", 0);
     assert!(commands.contains("***"), "{commands}");
     let mut masked = commands.lines().filter(|line| line.contains("***"));
-    assert!(masked.all(|line| line.starts_with('#')), "{commands}");
+    assert!(
+        masked.all(|line| line.trim_start().starts_with('#') || line.trim_start().starts_with("confirm ")),
+        "{commands}"
+    );
     place.run("check a.runbook", 0);
     place.run("diff a.runbook b.runbook", 1);
     place.run("inventory show --format json", 0);

@@ -114,3 +114,13 @@ fn high_water(child: &std::process::Child) -> Option<u64> {
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
     line.trim().strip_suffix("kB")?.trim().parse().ok()
 }
+
+/// `PATH` with the program first: the script of `plan --commands` calls it for its checks.
+pub fn path_with_program() -> String {
+    let folder = Path::new(PROGRAM).parent().expect("it is in a folder");
+    format!(
+        "{}:{}",
+        folder.display(),
+        std::env::var("PATH").unwrap_or_default()
+    )
+}

@@ -151,7 +151,7 @@ pub(super) enum Command {
     Rehearse(RehearseFlags),
     /// Show what a runbook will do, as plain commands with comments; no node is contacted.
     #[command(
-        after_help = "Examples:\n  quorate plan update-nodes -i cluster.toml\n  quorate plan update-nodes --commands > steps.sh     one line each, to copy\n  quorate plan update-nodes --measure                with the present answers of guards and facts"
+        after_help = "Examples:\n  quorate plan update-nodes -i cluster.toml\n  quorate plan update-nodes --commands > steps.sh   ssh commands with checks; read it, then: sh steps.sh\n  quorate plan update-nodes --measure               with the present answers of guards and facts"
     )]
     Plan(PlanFlags),
     /// Write a page about a runbook: purpose, parameters, guards, plan, and what to do when it stops.
@@ -273,7 +273,7 @@ pub(super) enum CheckFormat {
 pub(super) struct PlanFlags {
     #[command(flatten)]
     pub runbook: RunbookFlags,
-    /// Print only commands that can be copied, each with its ssh, in the order of a run without faults.
+    /// Print a shell script to paste or run: plain ssh commands, with a check for each guard and wait. It stops at the first failure, and at a step that only a run can fill in.
     #[arg(long)]
     pub commands: bool,
     /// Print text for people, JSON for programs, or Markdown for a wiki or change request.

@@ -2,15 +2,16 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use super::items::needs;
+use super::english::{English, as_clause};
+use super::items::{Cleanups, needs};
 use super::{Obstacles, PreviewItem, When};
 use crate::diagnostic::Spanned;
-use crate::evaluate::{Groups, describe};
+use crate::evaluate::Groups;
 use crate::inventory::NodeSet;
 use crate::plan::resolve::{Part, Resolved, Resolver, Role, Scope};
-use crate::plan::{NodeLimit, Plan, StepKind};
-use crate::syntax::{Arguments, Expression, ServiceAction, SimpleWord};
-use crate::value::{Value, quote, write_duration};
+use crate::plan::{NodeLimit, Plan, StepKind, service_key};
+use crate::syntax::{Arguments, Expression, ServiceAction, SimpleWord, Test};
+use crate::value::{Type, Value, quote};
 
 /// What is known before a plan begins, besides its parameters.
 #[derive(Default)]
@@ -32,12 +33,26 @@ pub fn preview_plan(plan: &Plan, known: PreviewContext) -> Vec<PreviewItem> {
 pub fn explain_plan(plan: &Plan, known: PreviewContext) -> (Vec<PreviewItem>, Obstacles) {
     let plan = &*plan.under_limit(known.limit.as_ref());
     let limit = NodeLimit::new(plan, known.limit.as_ref());
-    let builder = PreviewBuilder {
-        resolver: Resolver::new(plan, &limit, Rc::default()),
-        explained: RefCell::default(),
-        obstacles: RefCell::default(),
-    };
+    let builder = PreviewBuilder::new(plan, &limit);
     let mut items = builder.steps(&builder.resolver.runbook(&known.values, known.groups));
+    // Secrets, and in an outline the parameters without a value, appear by name.
+    for parameter in plan.program.parameters.iter().rev() {
+        let value = plan.arguments.iter().find(|(name, _)| *name == parameter.name);
+        let is_secret = parameter.kind == Type::Secret;
+        if (is_secret || value.is_none_or(|(_, it)| it.is_unknown())) && needs(&items, &parameter.name) {
+            let kind = if is_secret {
+                "a secret parameter"
+            } else {
+                "a parameter"
+            };
+            let is = parameter
+                .says
+                .as_ref()
+                .map_or(kind.to_owned(), |says| format!("{kind}: {says}"));
+            let name = parameter.name.clone();
+            items.insert(0, PreviewItem::Value { name, is });
+        }
+    }
     super::mask_items(&mut items, plan.inventory.secrets());
     (items, builder.obstacles.into_inner())
 }
@@ -48,6 +63,7 @@ pub(super) struct PreviewBuilder<'p> {
     /// The guards and probes that have been explained already.
     pub explained: RefCell<BTreeSet<String>>,
     pub obstacles: RefCell<Obstacles>,
+    pub cleanups: RefCell<Cleanups>,
 }
 
 pub(super) fn remark(text: impl Into<String>) -> PreviewItem {
@@ -65,7 +81,7 @@ pub(super) fn described(words: String, changes: bool) -> PreviewItem {
     }
 }
 
-fn block(title: impl Into<String>, when: When, items: Vec<PreviewItem>) -> Vec<PreviewItem> {
+pub(super) fn block(title: impl Into<String>, when: When, items: Vec<PreviewItem>) -> Vec<PreviewItem> {
     Vec::from_iter((!items.is_empty()).then(|| PreviewItem::Block {
         title: title.into(),
         when,
@@ -76,26 +92,43 @@ fn block(title: impl Into<String>, when: When, items: Vec<PreviewItem>) -> Vec<P
     }))
 }
 
-impl PreviewBuilder<'_> {
-    pub fn steps(&self, steps: &[Resolved<'_>]) -> Vec<PreviewItem> {
+impl<'p> PreviewBuilder<'p> {
+    pub fn new(plan: &'p Plan, limit: &'p NodeLimit) -> PreviewBuilder<'p> {
+        PreviewBuilder {
+            resolver: Resolver::new(plan, limit, Rc::default()),
+            explained: RefCell::default(),
+            obstacles: RefCell::default(),
+            cleanups: RefCell::default(),
+        }
+    }
+
+    pub fn english<'a>(&'a self, scope: &'a Scope) -> English<'a> {
+        English::new(&self.resolver, scope)
+    }
+
+    pub fn steps(&self, steps: &[Resolved<'p>]) -> Vec<PreviewItem> {
         let mut items: Vec<PreviewItem> = steps.iter().flat_map(|step| self.step(step)).collect();
         drop_repeated(&mut items);
         for at in (0..items.len()).rev() {
             let (before, after) = items.split_at(at + 1);
-            if matches!(&before[at], PreviewItem::Value { name, .. } if !needs(after, name)) {
+            if matches!(&before[at], PreviewItem::Value { name, .. } if !needs(after, name) && !self.cleanups.borrow().needs(name))
+            {
                 items.remove(at);
             }
         }
         items
     }
 
-    fn step(&self, resolved: &Resolved<'_>) -> Vec<PreviewItem> {
+    fn step(&self, resolved: &Resolved<'p>) -> Vec<PreviewItem> {
         let Resolved { step, scope, parts } = resolved;
         if let Some(text) = step.heading().map(str::to_owned) {
             return vec![PreviewItem::Heading { text }];
         }
         if let StepKind::On(on) = &step.kind {
             return self.on(scope, on, parts);
+        }
+        if let Some(items) = self.cleanup(resolved) {
+            return items;
         }
         let mut items: Vec<PreviewItem> = self.opening(scope, &step.kind).into_iter().collect();
         if let StepKind::Wait {
@@ -104,10 +137,19 @@ impl PreviewBuilder<'_> {
         } = &step.kind
         {
             let guard = self.guard(scope, test, "");
-            items.push(remark(format!("gives up as soon as this does not hold: {guard}")));
+            items.push(remark(format!("stops waiting, and fails, unless {guard}")));
         }
         let mut turns: Vec<Vec<PreviewItem>> = parts.iter().map(|part| self.part(resolved, part)).collect();
+        merge_rechecks(resolved, &mut turns);
         match (&step.kind, &mut turns[..]) {
+            (StepKind::Try(..), [attempt, otherwise]) if attempt.len() > 1 || otherwise.is_empty() => {
+                let title = if otherwise.is_empty() {
+                    "try, and continue after a failure"
+                } else {
+                    "try"
+                };
+                *attempt = block(title, When::Always, std::mem::take(attempt));
+            }
             (StepKind::For(name, ..), all @ [_, _, ..]) if all.iter().any(|turn| turn.len() > 1) => {
                 let words = parts.iter().filter_map(|part| match part {
                     Part::Body(Role::Turn(value), ..) => Some(value.to_string()),
@@ -126,7 +168,7 @@ impl PreviewBuilder<'_> {
             }
             (StepKind::If(..), [first, second]) if !first.is_empty() => {
                 if let [PreviewItem::Block { title, .. }] = &mut second[..] {
-                    "else".clone_into(title);
+                    "otherwise".clone_into(title);
                 }
             }
             (StepKind::Leave(_, why), _) => turns.push(vec![remark(format!(
@@ -146,41 +188,51 @@ impl PreviewBuilder<'_> {
             StepKind::Manual { text: task, .. } => return Some(PreviewItem::Task { text: text(task) }),
             StepKind::Require(test, otherwise) => {
                 self.note_reason(otherwise.as_deref());
+                if let Test::Condition(condition) = &test.node
+                    && self.resolver.value(scope, condition) == Some(Value::Bool(true))
+                {
+                    return None;
+                }
                 format!("guard: {}", self.guard(scope, test, ""))
             }
             StepKind::Wait {
                 limit, test, holding, ..
             } => {
-                let holding = holding
-                    .as_ref()
-                    .map(|length| format!(" holding {}", text(length)));
+                let length = holding.as_ref().map(|length| text(length));
+                if let Some(length) = length.as_ref().filter(|_| self.is_pause(scope, &test.node)) {
+                    return Some(remark(format!("pauses for {length}")));
+                }
+                let length = length.filter(|length| length != "0s");
+                let holding = length.map(|length| format!(", and that has been so for {length}"));
                 let guard = self.guard(scope, test, &holding.unwrap_or_default());
                 format!("waits up to {} until {guard}", text(limit))
             }
-            StepKind::Confirm { text: question, .. } => format!("asks: {}", text(question)),
+            StepKind::Confirm { text: question, .. } => format!("asks you: {}", text(question)),
             StepKind::Outage { why, .. } => format!(
-                "OUTAGE \"{}\": asks for the cluster's name first; services must run again at its end",
+                "OUTAGE ({}): you confirm by typing the cluster's name; after that, no guard keeps services from stopping",
                 text(why)
             ),
-            StepKind::Reboot(_) => "guard: every service of the node may be missing".to_owned(),
+            StepKind::Reboot(_) => "guard: the cluster can do without all services of this node".to_owned(),
             StepKind::Verb { verb, .. } if verb.irreversible => {
-                format!("`{}` cannot be undone, and asks first", verb.name)
+                format!("asks you to confirm `{}`, which cannot be undone", verb.name)
             }
-            StepKind::Retry { times, .. } => format!("up to {} times, until it succeeds:", text(times)),
-            StepKind::Within(limit, _) => format!("starts nothing more after {}:", text(limit)),
-            StepKind::Simple(SimpleWord::Skip, why) => format!("leaves this node out: {}", text(why)),
+            StepKind::Simple(SimpleWord::Skip, why) => format!("skips the rest for this node: {}", text(why)),
             StepKind::Simple(SimpleWord::Fail, why) => {
                 self.note_reason(Some(why));
-                format!("fails: {}", text(why))
+                format!("stops with an error: {}", text(why))
             }
             _ => return None,
         }))
     }
 
-    fn part(&self, resolved: &Resolved<'_>, part: &Part<'_>) -> Vec<PreviewItem> {
+    fn part(&self, resolved: &Resolved<'p>, part: &Part<'p>) -> Vec<PreviewItem> {
         let (scope, kind) = (&resolved.scope, &resolved.step.kind);
         let unnamed = |action: ServiceAction, arguments: &Arguments| {
-            let words: Vec<String> = arguments.positional.iter().map(|it| describe(&it.node)).collect();
+            let words: Vec<String> = arguments
+                .positional
+                .iter()
+                .map(|it| self.message(scope, it))
+                .collect();
             vec![remark(format!("{}s {}", action.word(), words.join(" ")))]
         };
         match (part, kind) {
@@ -189,22 +241,25 @@ impl PreviewBuilder<'_> {
                 vec![command.into(), remark("waits until the node is back")]
             }
             (Part::Command(command), _) => vec![command.into()],
-            (Part::MeasuredValue(name, is), _) => vec![PreviewItem::Value {
-                name: name.to_string(),
-                is: describe(is),
-            }],
+            (Part::MeasuredValue(name, _), StepKind::Let { .. }) if resolved.step.acts() => {
+                vec![PreviewItem::Value {
+                    name: name.to_string(),
+                    is: "the result of the step above".to_owned(),
+                }]
+            }
+            (Part::MeasuredValue(name, is), _) => {
+                let (name, is) = (name.to_string(), self.english(scope).value(is));
+                // A verb's parameter may have the name of its argument.
+                Vec::from_iter((is != format!("${name}")).then_some(PreviewItem::Value { name, is }))
+            }
             (Part::MeasuredServices, StepKind::Service(call)) => unnamed(call.action.node, &call.arguments),
             (Part::MeasuredServices, StepKind::Leave(services, _)) => unnamed(ServiceAction::Stop, services),
-            (Part::TakeDown(_) | Part::CheckAgain(_), StepKind::Reboot(_)) => Vec::new(),
-            (Part::CheckAgain(one), _) => vec![remark(format!(
-                "checks the guards of {} again, if it still runs",
-                one.service.name
-            ))],
+            (Part::TakeDown(_), StepKind::Reboot(_)) => Vec::new(),
             // A verb's commands are the module's own, and its guards surround them.
             (Part::Observed(services), _) if !self.resolver.plan.program.is_standard(&scope.frame.module) => {
                 let names: Vec<_> = services.iter().map(|it| it.service.name.as_str()).collect();
                 vec![remark(format!(
-                    "watches whether this restarts {}; if so, its guards apply",
+                    "watches whether the next command restarts {}; if so, its guards apply",
                     names.join(" or ")
                 ))]
             }
@@ -212,15 +267,42 @@ impl PreviewBuilder<'_> {
             (Part::TakeDown(one), _) if !scope.in_outage && one.service.before_stop.is_empty() => {
                 let (name, budget) = (&one.service.name, one.service.budget.iter());
                 budget
-                    .map(|it| remark(format!("guard: {name} may lose {}", it.node)))
+                    .map(|it| {
+                        remark(format!(
+                            "guard: {name} may lose {} at a time, this node included",
+                            it.node
+                        ))
+                    })
                     .collect()
             }
-            (Part::Body(role, inner, body), _) => self.body(kind, role, inner, body),
+            (Part::Body(role, inner, body), _) => {
+                // An `if` appears a second time, with one branch only, around the cleanups that it has registered.
+                let mut items = self.body(kind, role, inner, body);
+                if let (Role::Branch(_), 1, [PreviewItem::Block { title, .. }]) =
+                    (role, resolved.parts.len(), &mut items[..])
+                {
+                    title.push_str(", as found above");
+                }
+                // A verb may repeat the condition under which it is called.
+                if let [
+                    PreviewItem::Block {
+                        title, items: inner, ..
+                    },
+                ] = &mut items[..]
+                    && matches!((role, &inner[..]), (Role::Branch(_), [PreviewItem::Block { title: same, .. }]) if same == title)
+                {
+                    items = std::mem::take(inner);
+                }
+                match self.hook_condition(scope, inner) {
+                    Some(title) => block(title, When::Perhaps, items),
+                    None => items,
+                }
+            }
             _ => Vec::new(),
         }
     }
 
-    fn body(&self, kind: &StepKind, role: &Role, scope: &Scope, body: &[Resolved<'_>]) -> Vec<PreviewItem> {
+    fn body(&self, kind: &StepKind, role: &Role, scope: &Scope, body: &[Resolved<'p>]) -> Vec<PreviewItem> {
         let program = &self.resolver.plan.program;
         let perhaps = |title| block(title, When::Perhaps, self.steps(body));
         let after_failure = |title, items| block(title, When::AfterFailure, items);
@@ -230,12 +312,10 @@ impl PreviewBuilder<'_> {
                 self.copy(scope)
             }
             (StepKind::Verb { verb, .. }, _) if program.is_summarised(&verb.module) => {
-                vec![described(verb.summary(), true)]
-            }
-            (StepKind::Undo(..) | StepKind::Finally(_), _)
-                if &*scope.frame.module == "files" || program.is_summarised(&scope.frame.module) =>
-            {
-                Vec::new()
+                vec![described(
+                    verb.doc.as_deref().map_or(verb.name.clone(), as_clause),
+                    true,
+                )]
             }
             (StepKind::Let { .. } | StepKind::Reboot(_), _) | (_, Role::AfterStop)
                 if !body.iter().any(|it| it.step.acts()) =>
@@ -250,27 +330,80 @@ impl PreviewBuilder<'_> {
                 last: None,
                 items: self.steps(body),
             }],
-            (StepKind::If(test, ..), Role::Branch(true)) => perhaps(format!("if {}", describe(&test.node))),
-            (StepKind::If(test, ..), Role::Branch(false)) => {
-                perhaps(format!("unless {}", describe(&test.node)))
+            (StepKind::If(test, ..), Role::Branch(is_met)) => {
+                perhaps(self.english(scope).branch(test, *is_met))
             }
-            (StepKind::For(name, list, _), Role::Measured) => {
-                perhaps(format!("for each ${} in {}", name.node, describe(&list.node)))
+            (StepKind::For(name, list, _), Role::Measured) => perhaps(format!(
+                "for each ${} in {}",
+                name.node,
+                self.english(scope).value(list)
+            )),
+            (StepKind::Retry { times, .. }, _) => {
+                let title = format!("try up to {} times", self.message(scope, times));
+                block(title, When::Always, self.steps(body))
             }
-            (StepKind::Undo(..), Role::AfterFailure) => {
-                after_failure("if a later step fails", self.without_guards(|| self.steps(body)))
+            (StepKind::Within(limit, _), _) => {
+                let title = format!(
+                    "within {}; after that, no further step starts",
+                    self.message(scope, limit)
+                );
+                block(title, When::Always, self.steps(body))
             }
-            (StepKind::Wait { .. }, _) => after_failure("if the wait fails", self.steps(body)),
+            (StepKind::Wait { .. }, _) => after_failure("if the wait times out", self.steps(body)),
             (_, Role::AfterFailure) => after_failure("if that fails", self.steps(body)),
             _ => self.steps(body),
         }
     }
 
     pub fn message(&self, scope: &Scope, written: &Spanned<Expression>) -> String {
-        match self.resolver.value(scope, written) {
-            Some(Value::Duration(length)) => write_duration(length),
-            Some(value) => value.to_string(),
-            None => describe(&written.node).trim_matches('"').replace("\\n", " "),
+        self.english(scope).message(written)
+    }
+
+    pub fn is_pause(&self, scope: &Scope, test: &Test) -> bool {
+        let Test::Guard(call) = test else { return false };
+        let guard = self
+            .resolver
+            .plan
+            .program
+            .guard(&scope.frame.module, &call.name.node);
+        guard.is_some_and(|it| it.module == "base" && it.name == "time-passes")
+    }
+
+    /// Where only the run knows the node, the hooks of every service appear, and each needs its condition.
+    fn hook_condition(&self, outer: &Scope, inner: &Scope) -> Option<String> {
+        let plan = self.resolver.plan;
+        let is_entered = inner.node().is_none() && inner.hooks.len() > outer.hooks.len();
+        let first = inner.hooks.last().filter(|_| is_entered)?;
+        let service = plan.program.all_services().into_iter().find(|service| {
+            plan.hooks.get(&service_key(service)).is_some_and(|hooks| {
+                let all = [&hooks.before_stop, &hooks.after_stop, &hooks.after_start];
+                all.iter()
+                    .any(|steps| steps.first().is_some_and(|it| it.id == *first))
+            })
+        })?;
+        let nodes = inner.groups.of(&plan.inventory, &service.group)?;
+        (nodes.len() < plan.inventory.nodes().count())
+            .then(|| format!("if $node has {} ({nodes})", service.name))
+    }
+}
+
+/// One line for all services whose guards a step checks a second time.
+fn merge_rechecks(resolved: &Resolved<'_>, turns: &mut [Vec<PreviewItem>]) {
+    let (kind, parts) = (&resolved.step.kind, &resolved.parts);
+    let perhaps = if resolved.scope.node().is_none() {
+        " (any that it has)"
+    } else {
+        ""
+    };
+    let mut names = Vec::new();
+    for (at, part) in parts.iter().enumerate() {
+        let Part::CheckAgain(one) = part else { continue };
+        names.push(one.service.name.as_str());
+        if !matches!(parts.get(at + 1), Some(Part::CheckAgain(_))) && !matches!(kind, StepKind::Reboot(_)) {
+            let names = std::mem::take(&mut names).join(", ");
+            turns[at] = vec![remark(format!(
+                "guard: the cluster can still do without {names} on this node{perhaps}"
+            ))];
         }
     }
 }

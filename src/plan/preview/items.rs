@@ -4,9 +4,39 @@ use std::fmt::Display;
 
 use super::PreviewItem;
 use crate::inventory::{NodeName, forget_node, name_node};
+use crate::plan::StepId;
+
+/// The cleanups that are registered and not shown yet.
+#[derive(Default)]
+pub(super) struct Cleanups {
+    pub pending: Vec<(StepId, Vec<PreviewItem>)>,
+    /// A rollback has the same number on every node, so that nodes with the same steps are shown once.
+    numbered: Vec<StepId>,
+}
+
+impl Cleanups {
+    pub fn needs(&self, name: &str) -> bool {
+        self.pending.iter().any(|(_, items)| needs(items, name))
+    }
+
+    pub fn number(&mut self, step: StepId) -> usize {
+        if !self.numbered.contains(&step) {
+            self.numbered.push(step);
+        }
+        self.numbered.iter().take_while(|it| **it != step).count() + 1
+    }
+
+    pub fn take(&mut self, step: StepId) -> Vec<PreviewItem> {
+        let at = self.pending.iter().rposition(|(id, _)| *id == step);
+        at.map(|at| self.pending.remove(at).1).unwrap_or_default()
+    }
+}
 
 fn names(text: &str, name: &str) -> bool {
-    text.contains(&format!("${name}")) || text.contains(&format!("${{{name}"))
+    text.split('$').skip(1).any(|rest| {
+        let rest = rest.trim_start_matches('{').strip_prefix(name);
+        rest.is_some_and(|rest| !rest.starts_with(|next: char| next.is_alphanumeric() || next == '_'))
+    })
 }
 
 /// The title of a block: its nodes, and how it goes through them.
@@ -17,15 +47,26 @@ pub(super) fn title_block(is_any: bool, nodes: &dyn Display, manner: &str) -> St
     }
 }
 
-/// Whether some command has a value that is not known yet.
+/// Whether any line names a variable.
 pub(super) fn needs(items: &[PreviewItem], name: &str) -> bool {
     items.iter().any(|item| match item {
-        PreviewItem::Command { command, .. } => names(command, name),
-        PreviewItem::Value { is, .. } => names(is, name),
+        PreviewItem::Command { command, input, .. } => {
+            names(title_of(command).unwrap_or(command), name) || input.iter().any(|file| names(file, name))
+        }
+        PreviewItem::Value { is: text, .. } | PreviewItem::Remark { text } | PreviewItem::Task { text } => {
+            names(text, name)
+        }
         PreviewItem::Loop { turns, .. } => turns.iter().any(|turn| needs(turn, name)),
-        PreviewItem::Block { items, .. } => needs(items, name),
-        PreviewItem::Remark { .. } | PreviewItem::Heading { .. } | PreviewItem::Task { .. } => false,
+        PreviewItem::Block { title, items, .. } => names(title, name) || needs(items, name),
+        PreviewItem::Heading { .. } => false,
     })
+}
+
+/// What a long shell program says of itself in its first line, also behind `sudo`.
+pub(super) fn title_of(command: &str) -> Option<&str> {
+    let program = command.strip_prefix("sudo -n sh -c '").unwrap_or(command);
+    let (title, _) = program.strip_prefix(": ")?.split_once('\n')?;
+    Some(title)
 }
 
 /// The same without the nodes that other blocks name, to see what reads alike.
@@ -80,7 +121,7 @@ pub(super) fn shape_on(items: &[PreviewItem], node: &NodeName) -> Vec<PreviewIte
 /// What an undo does, without what it waits for.
 pub(super) fn commands_alone(items: Vec<PreviewItem>) -> Vec<PreviewItem> {
     let kept = items.into_iter().filter_map(|item| match item {
-        PreviewItem::Remark { .. } | PreviewItem::Value { .. } => None,
+        PreviewItem::Remark { .. } => None,
         PreviewItem::Block {
             title,
             when,
@@ -88,14 +129,16 @@ pub(super) fn commands_alone(items: Vec<PreviewItem>) -> Vec<PreviewItem> {
             measured_nodes,
             last,
             items,
-        } => Some(PreviewItem::Block {
-            title,
-            when,
-            nodes,
-            measured_nodes,
-            last,
-            items: commands_alone(items),
-        }),
+        } => Some(commands_alone(items))
+            .filter(|items| !items.is_empty())
+            .map(|items| PreviewItem::Block {
+                title,
+                when,
+                nodes,
+                measured_nodes,
+                last,
+                items,
+            }),
         item => Some(item),
     });
     kept.collect()

@@ -1,10 +1,13 @@
 //! What a plan will do, told before it does anything and without a question to any node.
 
 mod builder;
+mod cleanup;
 mod command;
+mod english;
 mod guards;
 mod items;
 mod nodes;
+mod script;
 mod text;
 
 use serde::Serialize;
@@ -13,6 +16,7 @@ use crate::inventory::NodeSet;
 
 use super::resolve::When;
 pub use builder::{PreviewContext, explain_plan, preview_plan};
+pub(crate) use script::{ScriptOptions, write_script};
 pub use text::{write_commands, write_preview};
 
 /// Something that a plan will do, or that decides about it.
@@ -54,7 +58,7 @@ pub enum PreviewItem {
     Value {
         /// Its name in the commands.
         name: String,
-        /// What it is, in the words of the runbook.
+        /// What it is, in words.
         is: String,
     },
     /// Each turn of a loop, written out. They differ in nodes and values only.
@@ -103,7 +107,8 @@ fn mask_items(items: &mut [PreviewItem], secrets: &crate::inventory::InventorySe
                 continue;
             }
             PreviewItem::Remark { text } | PreviewItem::Task { text } => vec![text],
-            PreviewItem::Heading { .. } | PreviewItem::Value { .. } => continue,
+            PreviewItem::Value { is, .. } => vec![is],
+            PreviewItem::Heading { .. } => continue,
             PreviewItem::Loop {
                 title,
                 example,

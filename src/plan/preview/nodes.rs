@@ -1,7 +1,7 @@
 //! An `on` block in a preview: nodes with the same steps are shown once.
 
 use super::builder::{PreviewBuilder, remark};
-use super::items::{forget, name, shape_on, title_block};
+use super::items::{forget, name, needs, shape_on, title_block};
 use super::{PreviewItem, When};
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe_nodes;
@@ -11,13 +11,17 @@ use crate::plan::OnStep;
 use crate::plan::resolve::{Part, Role, Scope};
 use crate::syntax::{Expression, Mode, OnOption};
 
-impl PreviewBuilder<'_> {
-    pub fn on(&self, scope: &Scope, on: &OnStep, parts: &[Part<'_>]) -> Vec<PreviewItem> {
+impl<'p> PreviewBuilder<'p> {
+    pub fn on(&self, scope: &Scope, on: &OnStep, parts: &[Part<'p>]) -> Vec<PreviewItem> {
         let manner = self.manner(scope, on);
         if let [Part::Body(Role::Measured, _, body)] = parts {
-            let items = self.steps(body);
+            let mut items = self.steps(body);
+            if let Some(name) = on.each.as_ref().filter(|name| needs(&items, name)) {
+                let (name, is) = (name.clone(), "$node".to_owned());
+                items.insert(0, PreviewItem::Value { name, is });
+            }
             let described = describe_nodes(&on.nodes.node);
-            let title = title_block(on.any, &described, &manner);
+            let title = title_block(on.any, &self.english(scope).nodes(&on.nodes.node), &manner);
             return match items.is_empty() {
                 true => items,
                 false => vec![PreviewItem::Block {
@@ -102,6 +106,13 @@ impl PreviewBuilder<'_> {
             }
             groups = others;
         }
+        if found.len() > 1 && on.mode != Mode::InParallel {
+            let order = format!(
+                "{nodes} take turns in one sequence; they are listed in {} groups because their steps differ",
+                found.len()
+            );
+            found.insert(0, remark(order));
+        }
         found
     }
 
@@ -116,12 +127,12 @@ impl PreviewBuilder<'_> {
                 format!("in batches of {}", sizes.join(" "))
             }
             Mode::By(_) if on.mode.follows_budgets() => {
-                "first one alone, then as many at once as budgets and guards allow".to_owned()
+                "first one node alone, then as many at once as the guards allow".to_owned()
             }
             Mode::By(variable) => format!("one {variable} after another"),
         };
         let options = on.options.iter().filter_map(|option| match &option.node {
-            OnOption::Last(fact) => Some(format!(", {} last", fact.node)),
+            OnOption::Last(fact) => Some(format!(", and last of all {}", self.english(scope).name(fact))),
             OnOption::Tolerating(count) => Some(format!(", of which {} may fail", text(count))),
             OnOption::AtMost(count) => Some(format!(", at most {} at once", text(count))),
             _ => None,

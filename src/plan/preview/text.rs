@@ -1,3 +1,4 @@
+use super::items::title_of;
 use super::{PreviewItem, When};
 use crate::diagnostic::text::{is_harmful, neutralise_text, spell_for_shell};
 use crate::inventory::{Inventory, NodeName, NodeSet, name_node};
@@ -5,11 +6,15 @@ use crate::value::{as_root_text, quote, with_environment};
 
 /// Commands that differ in one word are written as a loop from so many on.
 const LOOP_FROM: usize = 3;
+const BY_HAND: &str = "you do this by hand: ";
 
 /// A plan as a person writes it on a wiki page: commands, and comments for all that decides about them.
 pub fn write_preview(items: &[PreviewItem]) -> String {
     let mut lines = Vec::new();
     write_items(items, Margin::default(), &mut lines);
+    if lines.iter().any(|line| line.contains("$node")) {
+        lines.insert(0, "# $node is the node whose turn it is".to_owned());
+    }
     lines
         .iter()
         .map(|line| format!("{}\n", neutralise_text(line).trim_end()))
@@ -42,12 +47,12 @@ impl Margin {
     }
 }
 
-fn comment(text: &str) -> String {
+pub(super) fn comment(text: &str) -> String {
     Margin::default().comment(&neutralise_text(text))
 }
 
 /// A text as one word that can be copied from a terminal: the shell makes its control characters.
-fn quote_visibly(text: &str) -> String {
+pub(super) fn quote_visibly(text: &str) -> String {
     let quoted = quote(text);
     let letters = quoted.chars().map(|letter| match is_harmful(letter) {
         true => format!("'\"{}\"'", spell_for_shell(letter)),
@@ -69,6 +74,10 @@ fn write_items(items: &[PreviewItem], margin: Margin, lines: &mut Vec<String>) {
             continue;
         }
         match first {
+            PreviewItem::Command { .. } if summary(first).is_some() => {
+                let words = summary(first).unwrap_or_default();
+                lines.push(margin.comment(&format!("runs a script: {words}")));
+            }
             // Only the first line is indented: blanks would change a here-document or a quoted text.
             PreviewItem::Command { command, input, .. } => {
                 let command = read_from(command.clone(), input.as_ref());
@@ -89,7 +98,7 @@ fn write_items(items: &[PreviewItem], margin: Margin, lines: &mut Vec<String>) {
                 example,
                 turns,
             } => {
-                lines.push(margin.comment(&format!("{title}; here for {example}:")));
+                lines.push(margin.comment(&format!("{title}; shown for {example}, the others are alike:")));
                 let first = turns.first().map_or(&[][..], Vec::as_slice);
                 let mut inner = margin.clone();
                 inner.blanks.push_str("  ");
@@ -114,12 +123,12 @@ fn write_items(items: &[PreviewItem], margin: Margin, lines: &mut Vec<String>) {
             } => {
                 let single = match items.as_slice() {
                     [PreviewItem::Remark { text }] => Some(text.clone()),
-                    [PreviewItem::Task { text }] => Some(format!("a person: {text}")),
+                    [PreviewItem::Task { text }] => Some(format!("{BY_HAND}{text}")),
                     _ => None,
                 };
-                if let (Some(text), None) = (single, nodes) {
+                if let (Some(text), None, When::AfterFailure) = (single, nodes, when) {
                     lines.extend(
-                        format!("{title}: {text}")
+                        format!("{title}, {text}")
                             .lines()
                             .map(|line| margin.comment(line)),
                     );
@@ -128,6 +137,7 @@ fn write_items(items: &[PreviewItem], margin: Margin, lines: &mut Vec<String>) {
                 }
                 if let (true, [PreviewItem::Command { command, .. }], Some(_)) =
                     (margin.is_comment, items.as_slice(), nodes)
+                    && summary(&items[0]).is_none()
                 {
                     lines.extend(
                         format!("{command}  ({title})")
@@ -153,15 +163,30 @@ fn write_items(items: &[PreviewItem], margin: Margin, lines: &mut Vec<String>) {
     }
 }
 
+/// The words that stand for a command that nobody would type.
+fn summary(item: &PreviewItem) -> Option<String> {
+    let PreviewItem::Command {
+        command, is_complete, ..
+    } = item
+    else {
+        return None;
+    };
+    let described = command.strip_prefix(": ").filter(|_| !is_complete);
+    title_of(command)
+        .map(str::to_owned)
+        .or_else(|| Some(shlex::split(described?)?.join(" ")))
+}
+
 /// What a person does.
 fn task(text: &str) -> impl Iterator<Item = String> {
-    let first = text.lines().take(1).map(|line| format!("a person: {line}"));
+    let first = text.lines().take(1).map(|line| format!("{BY_HAND}{line}"));
     first.chain(text.lines().skip(1).map(|line| format!("  {line}")))
 }
 
 /// Commands that differ in one plain word as a `for` loop, and how many they are.
 fn write_loop(items: &[PreviewItem]) -> Option<(String, usize)> {
     let commands = items.iter().map_while(|item| match item {
+        _ if summary(item).is_some() => None,
         PreviewItem::Command {
             command, input: None, ..
         } => Some(command.split(' ').collect::<Vec<&str>>()),
@@ -192,6 +217,8 @@ fn write_loop(items: &[PreviewItem]) -> Option<(String, usize)> {
 }
 
 /// The commands of a run without faults, each with its `ssh`, to be copied; what is not sure stands behind a `#`.
+///
+/// It is a list to read, without guards. `quorate plan --commands` prints a script that has them.
 pub fn write_commands(items: &[PreviewItem], inventory: &Inventory, ssh_config: Option<&str>) -> String {
     let mut lines = Vec::new();
     let hosts = Hosts {
@@ -215,7 +242,7 @@ pub fn write_commands(items: &[PreviewItem], inventory: &Inventory, ssh_config: 
 }
 
 /// A command that reads a file of this machine, or the archive of a folder.
-fn read_from(command: String, file: Option<&String>) -> String {
+pub(super) fn read_from(command: String, file: Option<&String>) -> String {
     match file {
         Some(folder) if folder.ends_with('/') => format!("tar -C {folder} -cf - . | {command}"),
         Some(file) => format!("{command} <{file}"),
@@ -225,14 +252,14 @@ fn read_from(command: String, file: Option<&String>) -> String {
 
 /// Where commands run.
 #[derive(Clone, Copy)]
-enum Target<'p> {
+pub(super) enum Target<'p> {
     ThisMachine,
     Node(&'p NodeName),
     /// Nodes that only the run knows, in the words of the runbook.
     Measured(&'p str),
 }
 
-fn write_here(
+pub(super) fn write_here(
     items: &[PreviewItem],
     target: Target<'_>,
     sign: &str,
@@ -335,15 +362,30 @@ fn name_lines(title: &str, last: Option<&str>, begun: usize, lines: &mut Vec<Str
 
 /// How `ssh` reaches the nodes.
 #[derive(Clone, Copy)]
-struct Hosts<'p> {
-    inventory: &'p Inventory,
-    ssh_config: Option<&'p str>,
+pub(super) struct Hosts<'p> {
+    pub inventory: &'p Inventory,
+    pub ssh_config: Option<&'p str>,
 }
 
 impl Hosts<'_> {
     /// A command with what it finds in its environment on a node; `sudo` passes nothing on.
-    fn in_environment(self, node: &NodeName, command: &str, as_root: Option<&str>) -> String {
+    pub fn in_environment(self, node: &NodeName, command: &str, as_root: Option<&str>) -> String {
         let named = |text: &str| name_node(text, node.as_str());
+        self.surround(node, command, as_root, &named)
+    }
+
+    /// The same for a command in which `$node` belongs to the shell.
+    pub fn with_environment(self, node: &NodeName, command: &str, as_root: Option<&str>) -> String {
+        self.surround(node, command, as_root, &str::to_owned)
+    }
+
+    fn surround(
+        self,
+        node: &NodeName,
+        command: &str,
+        as_root: Option<&str>,
+        named: &dyn Fn(&str) -> String,
+    ) -> String {
         let known = self.inventory.node(node.as_str());
         let Some(known) = known.filter(|known| !known.environment.is_empty()) else {
             return named(command);
@@ -358,7 +400,7 @@ impl Hosts<'_> {
     }
 
     /// The words before a command on a node, as the inventory says.
-    fn log_in(self, node: &NodeName) -> String {
+    pub fn log_in(self, node: &NodeName) -> String {
         let Some(known) = self.inventory.node(node.as_str()) else {
             return format!("ssh {node}");
         };

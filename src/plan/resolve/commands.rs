@@ -50,7 +50,7 @@ impl<'p> Resolver<'p> {
         }
     }
 
-    fn with_names(&self, scope: &Scope, template: &Template) -> CommandLine {
+    pub fn with_names(&self, scope: &Scope, template: &Template) -> CommandLine {
         let parts = template.parts.iter().map(|part| match &part.node {
             TemplatePart::Text(text) => text.clone(),
             TemplatePart::Variable(variable) => {

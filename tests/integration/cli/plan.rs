@@ -9,7 +9,7 @@ fn a_plan_shows_a_budget_that_is_the_only_guard() {
     place
         .run(&["plan", "a", "--sim"])
         .ends(0)
-        .prints("  # guard: app may lose 1 node\n  app restart\n");
+        .prints("  # guard: app may lose 1 node at a time, this node included\n  app restart\n");
 }
 
 #[test]
@@ -26,10 +26,9 @@ fn a_markdown_page_is_a_runbook() {
         .run(&["check", "page.md"])
         .ends(0)
         .prints("page.md: nothing wrong");
-    place
-        .run(&["plan", "page.md"])
-        .ends(0)
-        .prints("# == Look\n# on a:\n  true\n\n# == Go on\n# a person: look at it\n# on a:\n  echo   b\n");
+    place.run(&["plan", "page.md"]).ends(0).prints(
+        "# == Look\n# on a:\n  true\n\n# == Go on\n# you do this by hand: look at it\n# on a:\n  echo   b\n",
+    );
     place.run(&["fmt", "--check", "page.md"]).ends(0);
     place
         .run(&["run", "page.md"])
@@ -60,9 +59,9 @@ fn a_runbook_becomes_a_page() {
     page.ends(0)
         .prints("quorate run hello --set whom=WHOM\n")
         .prints("| `whom` | who &#124; which | `string` | must be given |\n| `loud` |  | `bool` | `no` |\n")
-        .prints("if $loud:\n    beep\n")
+        .prints("if $loud is true:\n    beep\n")
         .prints("* `healthy`: Every server is up")
-        .prints("`if a later step fails`")
+        .prints("`rollback`")
         .prints("* not \\`well\\`\n");
     place.write("hello.md", &page.out);
     let plan = |file: &str| place.run(&["plan", file, "--sim", "--set", "whom=you"]).out;

@@ -67,8 +67,9 @@ fn runbooks_are_read_however_they_are_saved() {
         }
         for runbook in ["page.MD", "a"] {
             let told = place.run(&["plan", runbook, "--commands", "--set", "c=@command"]);
-            told.ends(0)
-                .prints("sh -c 'a &&\nb é'\nsh -c 'c &&\nd'\nsh -c 'e &&\nf'\n");
+            told.ends(0).prints(
+                "sh -c 'a &&\nb é' || stop\n  send sh -c 'c &&\nd' || stop\n  send sh -c 'e &&\nf' || stop\n",
+            );
         }
     }
 }
@@ -187,6 +188,8 @@ fn control_characters_and_backticks_stay_text() {
         let script = place.write("script", with_value(words));
         let ran = Command::new("sh")
             .arg(script)
+            .env("PATH", crate::support::path_with_program())
+            .env("XDG_STATE_HOME", place.folder.path().join("state"))
             .current_dir(place.folder.path())
             .output();
         assert!(ran.expect("sh starts").status.success(), "{words:?}");

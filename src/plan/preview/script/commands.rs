@@ -1,0 +1,346 @@
+//! The commands of a script, and the checks and waits that a run puts around them.
+
+use super::super::PreviewItem;
+use super::super::text::{quote_visibly, read_from};
+use super::{Debt, Writer, word};
+use crate::plan::resolve::{Command, Part, Resolved, Role, Scope};
+use crate::plan::{ServiceTarget, StepKind};
+use crate::syntax::{Arguments, CommandCall, ServiceAction};
+use crate::value::{CommandLine, Value, write_duration};
+
+/// The options of a command that need nothing but its line, or that the script applies.
+const KNOWN_OPTIONS: [&str; 7] = [
+    "limit",
+    "as-root",
+    "input",
+    "input-file",
+    "preview",
+    "ok",
+    "expect",
+];
+/// How many seconds a service without `after start` may take to come up after a reboot.
+const BOOT_PATIENCE: u32 = 300;
+
+impl<'p> Writer<'p> {
+    pub(super) fn parts(&mut self, resolved: &Resolved<'p>) {
+        let Resolved { step, scope, parts } = resolved;
+        let mut is_checked = false;
+        for (at, part) in parts.iter().enumerate() {
+            match (part, &step.kind) {
+                (Part::TakeDown(_) | Part::CheckAgain(_), _) if !is_checked => {
+                    is_checked = true;
+                    let batch = parts[at..]
+                        .iter()
+                        .take_while(|it| !matches!(it, Part::Command(_)));
+                    self.check_budgets(resolved, &taken_down(batch));
+                }
+                (Part::Observed(services), _)
+                    if !self
+                        .builder
+                        .resolver
+                        .plan
+                        .program
+                        .is_standard(&scope.frame.module) =>
+                {
+                    self.comment("the next command may restart a service");
+                    self.check_budgets(resolved, &services.iter().collect::<Vec<_>>());
+                }
+                (Part::Command(command), StepKind::Reboot(arguments)) => {
+                    self.reboot(scope, command, arguments)
+                }
+                (Part::Command(command), StepKind::Command(call)) => self.command(scope, command, call),
+                (Part::Command(command), _) => {
+                    is_checked = false;
+                    self.service(resolved, command);
+                }
+                (Part::MeasuredServices, _) => self.gap("a run measures which services this step is for"),
+                (Part::Body(Role::AfterFailure, ..), _) => {}
+                (Part::Body(role, inner, body), _) if inner.hooks.len() > scope.hooks.len() => {
+                    let is_before_stop = at > 0 && matches!(parts[at - 1], Part::TakeDown(_));
+                    // The check of the budget has asked these guards.
+                    if is_before_stop
+                        && body
+                            .iter()
+                            .all(|it| matches!(it.step.kind, StepKind::Require(..)))
+                    {
+                        continue;
+                    }
+                    let is_after_start = !is_before_stop && *role == Role::Main;
+                    self.after_all_starts(is_after_start && scope.in_outage, |it| it.steps(body));
+                }
+                (Part::Body(_, _, body), _) => self.steps(body),
+                _ => {}
+            }
+        }
+        match &step.kind {
+            StepKind::Losing(..) | StepKind::Reboot(_) => {
+                let patience = if matches!(step.kind, StepKind::Reboot(_)) {
+                    BOOT_PATIENCE
+                } else {
+                    0
+                };
+                for part in parts {
+                    if let Part::TakeDown(one) = part {
+                        self.if_installed(scope, one, |it| it.check_running(scope, one, patience));
+                    }
+                }
+            }
+            StepKind::Finally(_) if !parts.is_empty() => self.release(resolved),
+            _ => {}
+        }
+    }
+
+    fn after_all_starts(&mut self, is_deferred: bool, write: impl FnOnce(&mut Self)) {
+        let begun = self.lines.len();
+        write(self);
+        if let Some((depth, lines)) = &mut self.deferred
+            && is_deferred
+            && *depth == self.depth
+        {
+            lines.extend(self.lines.drain(begun..));
+        }
+    }
+
+    /// A dry run of `losing` or `reboot` asks what a run asks before a stop: budgets and guards.
+    fn check_budgets(&mut self, resolved: &Resolved<'p>, targets: &[&ServiceTarget]) {
+        let scope = &resolved.scope;
+        let mut services = targets.iter().map(|it| &it.service);
+        let is_guarded = services.any(|it| it.budget.is_some() || !it.before_stop.is_empty());
+        // A reboot has a check of its own.
+        if is_guarded && !scope.in_outage && !matches!(resolved.step.kind, StepKind::Reboot(_)) {
+            let names: Vec<String> = targets.iter().map(|it| it.name()).collect();
+            self.comment(&format!(
+                "guard: the cluster can do without {} on this node",
+                names.join(", ")
+            ));
+            self.ask("check", scope, |it| {
+                format!("losing {} take-out=no < note \"allowed\" >", it.services(targets))
+            });
+        }
+    }
+
+    /// The words that run a command in the place of `scope`, or why there are none.
+    fn call(&mut self, scope: &Scope, item: &PreviewItem) -> Result<String, (String, &'static str)> {
+        let PreviewItem::Command {
+            command,
+            is_complete,
+            as_root,
+            input,
+            ..
+        } = item
+        else {
+            return Ok(":".to_owned());
+        };
+        let (login, text) = match scope.node() {
+            Some(node) => (
+                self.hosts.log_in(node),
+                self.hosts.with_environment(node, command, as_root.as_deref()),
+            ),
+            None => ("sh -c".to_owned(), command.clone()),
+        };
+        self.has_remote_commands |= scope.node().is_some();
+        let mut settings = scope
+            .node()
+            .into_iter()
+            .flat_map(|node| self.hosts.inventory.installation.secrets(node));
+        let has_secret = settings.any(|it| text.contains(&it.variable()))
+            || [&login].into_iter().chain(input).any(|it| self.has_secret(it))
+            || self.has_secret(&text);
+        let line = format!("{login} {}", quote_visibly(&self.masked(&text)));
+        match (has_secret, is_complete) {
+            (true, _) => Err((line, "the next command needs a secret")),
+            (false, false) => Err((
+                line,
+                "the next command needs a value that a run measures, or a secret",
+            )),
+            (false, true) => Ok(line),
+        }
+    }
+
+    /// `helpers` are those that judge the command or feed it.
+    fn send(&mut self, scope: &Scope, item: &PreviewItem, helpers: &str) {
+        let call = match self.call(scope, item) {
+            Ok(call) => call,
+            Err((line, why)) => {
+                self.gap(why);
+                return self.comment(&line);
+            }
+        };
+        for number in self.deadlines.clone() {
+            self.line(format!("in_time \"$deadline_{number}\""));
+        }
+        let call = format!("{helpers}send {call}");
+        let line = match item {
+            // The status of a pipe is that of its last command.
+            PreviewItem::Command {
+                input: Some(folder), ..
+            } if folder.ends_with('/') => {
+                format!("{{ tar -C {folder} -cf - . || kill $$; }} | {call}")
+            }
+            PreviewItem::Command { input, .. } => read_from(call, input.as_ref()),
+            _ => call,
+        };
+        self.line(format!("{line} || stop"));
+    }
+
+    fn command(&mut self, scope: &Scope, command: &Command, call: &CommandCall) {
+        let mut helpers = String::new();
+        for (name, written) in &call.named {
+            match (name.node.as_str(), self.builder.resolver.value(scope, written)) {
+                ("ok", Some(statuses)) => helpers += &format!("accept {} ", word(&statuses.command_words())),
+                ("expect", Some(Value::Regex(pattern))) if means_the_same_to_grep(&pattern) => {
+                    helpers.insert_str(0, &format!("expect {} ", word(&pattern)));
+                }
+                (name, _) if KNOWN_OPTIONS.contains(&name) && name != "ok" && name != "expect" => {}
+                (name, _) => self.gap(&format!("plain shell cannot apply `{name}=` of the next command")),
+            }
+        }
+        let item = self.builder.command(scope, command, call);
+        self.send(scope, &item, &helpers);
+    }
+
+    pub(super) fn copy(&mut self, parts: &[Part<'p>]) {
+        if let Some(Part::Body(_, scope, _)) = parts.last() {
+            for item in self.builder.copy(scope) {
+                match &item {
+                    PreviewItem::Remark { text } => self.comment(text),
+                    command => self.send(scope, command, ""),
+                }
+            }
+        }
+    }
+
+    /// On a real host a run defines `service` and `systemctl` as functions first. Here they arrive on standard input.
+    fn with_units(&mut self, command: &Command, setup: &str) -> (PreviewItem, &'static str) {
+        let text = command.line.as_str();
+        let mut words = text.split(|it: char| it.is_whitespace() || ";&|(".contains(it));
+        if self.hosts.inventory.is_simulated || !words.any(|it| it == "service" || it == "systemctl") {
+            return (command.into(), "");
+        }
+        self.has_units = true;
+        let wrapped = Command {
+            line: CommandLine::from_quoted(format!("{setup}eval \"$(cat)\"; {text}")),
+            service: None,
+            ..*command
+        };
+        ((&wrapped).into(), "with_units ")
+    }
+
+    fn service(&mut self, resolved: &Resolved<'p>, command: &Command) {
+        let scope = &resolved.scope;
+        let (Some((one, action)), Some(node)) = (&command.service, scope.node()) else {
+            return self.gap("a run measures which node this step is for");
+        };
+        let settings = &self.builder.resolver.plan.program.settings;
+        let unit = settings.unit(&one.service.module, &one.service.name);
+        let needs_peers =
+            *action == ServiceAction::Start && scope.in_outage && unit.is_some_and(|it| it.waits_for_peers);
+        let debt = Debt::Stopped(one.full_key(), node.to_string());
+        self.if_installed(scope, one, |it| {
+            if *action == ServiceAction::Stop && matches!(resolved.step.kind, StepKind::Service(_)) {
+                let starts = it
+                    .builder
+                    .resolver
+                    .service_commands(scope, one, ServiceAction::Start);
+                let starts = starts.iter().map(|start| {
+                    it.call(scope, &start.into())
+                        .unwrap_or_else(|(line, _)| format!("# {line}"))
+                });
+                let starts: Vec<String> = starts.collect();
+                it.owe(Debt::Stopped(one.full_key(), node.to_string()), &starts);
+            }
+            let (item, helper) = it.with_units(command, if needs_peers { "with_peers=yes; " } else { "" });
+            it.send(scope, &item, helper);
+            if *action != ServiceAction::Stop {
+                it.settle(&debt);
+                it.after_all_starts(scope.in_outage, |it| it.check_running(scope, one, 0));
+            }
+        });
+    }
+
+    fn if_installed(&mut self, scope: &Scope, one: &ServiceTarget, write: impl FnOnce(&mut Self)) {
+        let Some(test) = &one.service.optional else {
+            return write(self);
+        };
+        let inner = Scope {
+            frame: one.frame(&scope.frame.place, "status"),
+            ..scope.clone()
+        };
+        let line = self
+            .builder
+            .resolver
+            .evaluate(&inner, |it, frame| it.command_line(frame, test));
+        let call = line
+            .ok()
+            .and_then(|line| self.call(scope, &(&Command::new(scope, line, true)).into()).ok());
+        match call {
+            Some(call) => {
+                self.line(format!("if installed {call}; then"));
+                self.nested(write);
+                self.line("fi");
+            }
+            None => self.gap(&format!("a run measures whether {} is installed", one.name())),
+        }
+    }
+
+    /// A service with `after start` has better proof than its status.
+    fn check_running(&mut self, scope: &Scope, one: &ServiceTarget, patience: u32) {
+        if !one.service.after_start.is_empty() {
+            return;
+        }
+        for status in self
+            .builder
+            .resolver
+            .service_commands(scope, one, ServiceAction::Status)
+        {
+            let (item, helper) = self.with_units(&status, "");
+            match self.call(scope, &item) {
+                Ok(call) => self.line(format!("running {patience} {helper}{call}")),
+                Err((_, why)) => self.gap(why),
+            }
+        }
+    }
+
+    fn reboot(&mut self, scope: &Scope, command: &Command, arguments: &Arguments) {
+        if !scope.in_outage {
+            self.comment("guard: the cluster can do without all services of this node");
+            self.ask("check", scope, |_| "reboot take-out=no".to_owned());
+        }
+        let limit = match arguments.named.iter().find(|(name, _)| name.node == "limit") {
+            Some((_, limit)) => match self.builder.resolver.value(scope, limit) {
+                Some(Value::Duration(limit)) => write_duration(limit),
+                _ => return self.gap("a run measures the time limit of this reboot"),
+            },
+            None => "15m".to_owned(),
+        };
+        let wait = self.statement(scope, |_| {
+            format!("wait up to {limit} until base.booted-since \"BOOT_ID\" every 5s")
+        });
+        let read = CommandLine::from_quoted("cat /proc/sys/kernel/random/boot_id");
+        let read = self.call(scope, &(&Command::new(scope, read, true)).into());
+        let (wait, read) = match (wait, read) {
+            (Ok(wait), Ok(read)) => (wait, read),
+            (Err(why), _) | (_, Err((_, why))) => return self.gap(why),
+        };
+        // A login may print a banner first. Without the right id, the wait would pass before the node goes down.
+        self.line(format!(
+            "boot=$({read} | grep -Ex '[0-9a-f-]{{36}}') || stop 'the boot id is unknown'"
+        ));
+        self.send(scope, &command.into(), "accept '0 255' ");
+        let text = wait.word().replace("BOOT_ID", "'\"$boot\"'");
+        self.line(format!("await {text}{}", wait.limit_word()));
+    }
+}
+
+fn taken_down<'r, 'p: 'r>(parts: impl Iterator<Item = &'r Part<'p>>) -> Vec<&'r ServiceTarget> {
+    let targets = parts.filter_map(|part| match part {
+        Part::TakeDown(one) | Part::CheckAgain(one) => Some(one),
+        _ => None,
+    });
+    targets.collect()
+}
+
+/// Escapes and flags differ, and the anchors of `grep` are those of a line.
+fn means_the_same_to_grep(pattern: &str) -> bool {
+    !pattern.contains(['\\', '^', '$', '\n']) && !pattern.contains("(?")
+}

@@ -1,0 +1,268 @@
+//! The steps of a script: guards, waits, questions, branches and cleanups.
+
+use super::super::english::is_condition;
+use super::super::text::{Target, write_here};
+use super::super::{PreviewItem, When, mask_items};
+use super::{Debt, Writer, word};
+use crate::diagnostic::Spanned;
+use crate::plan::resolve::{Part, Resolved, Role, Scope};
+use crate::plan::{Step, StepId, StepKind};
+use crate::syntax::{Expression, SimpleWord, Test};
+use crate::value::Value;
+
+impl<'p> Writer<'p> {
+    pub(super) fn steps(&mut self, steps: &[Resolved<'p>]) {
+        steps.iter().for_each(|step| self.step(step));
+    }
+
+    fn step(&mut self, resolved: &Resolved<'p>) {
+        let Resolved { step, scope, parts } = resolved;
+        if let Some(heading) = step.heading() {
+            return self.comment(&format!("== {heading}"));
+        }
+        let program = &self.builder.resolver.plan.program;
+        let cluster = &self.hosts.inventory.name;
+        match &step.kind {
+            StepKind::On(on) => return self.on(resolved, on),
+            StepKind::If(condition, ..) if matches!(parts.first(), Some(Part::Body(Role::Branch(_), ..))) => {
+                return self.branches(resolved, condition);
+            }
+            StepKind::For(..) if matches!(parts[..], [Part::Body(Role::Measured, ..)]) => {
+                return self.unfilled(resolved, "a run measures what this loop goes through");
+            }
+            StepKind::Verb { verb, .. } if program.is_summarised(&verb.module) => {
+                return self.unfilled(resolved, "this step calls the API of another system");
+            }
+            StepKind::Verb { verb, .. } if verb.module == "files" && verb.name == "copy" => {
+                return self.copy(parts);
+            }
+            StepKind::Undo(..) | StepKind::Finally(_)
+                if &*scope.frame.module == "files" || program.is_summarised(&scope.frame.module) =>
+            {
+                return;
+            }
+            StepKind::Undo(..) | StepKind::Finally(_) => self.cleanup(resolved),
+            StepKind::Let { name, value, source } => {
+                if source.is_none() && !parts.is_empty() && is_condition(&value.node) {
+                    self.remember(scope, name, value);
+                }
+                if !step.acts() {
+                    return;
+                }
+            }
+            StepKind::Require(test, _) => {
+                self.comment(&format!("guard: {}", self.about(scope, test)));
+                self.ask("check", scope, |it| format!("require {}", it.test(&test.node)));
+            }
+            StepKind::Wait { .. } => self.wait(scope, step),
+            StepKind::Confirm { text, .. } => self.confirm(scope, "yes", "", text),
+            StepKind::Manual { text, .. } => self.confirm(scope, "done", "Do this by hand: ", text),
+            StepKind::Outage { why, .. } => self.confirm(scope, cluster, "OUTAGE, without guards: ", why),
+            StepKind::Verb { verb, .. } if verb.irreversible => {
+                let question = format!("`{}` cannot be undone.", verb.name);
+                self.line(format!("confirm {} {}", word(cluster), word(&question)));
+            }
+            StepKind::Within(limit, _) => return self.within(resolved, limit),
+            StepKind::Simple(SimpleWord::Fail, why) => {
+                self.line(format!(
+                    "stop {}",
+                    word(&self.masked(&self.builder.message(scope, why)))
+                ));
+            }
+            // The steps that a certain `skip` leaves out are not resolved at all.
+            StepKind::Simple(SimpleWord::Skip, why) if scope.when != When::Always => {
+                self.gap(&format!(
+                    "a run skips this node: {}",
+                    self.builder.message(scope, why)
+                ));
+            }
+            _ => {}
+        }
+        self.parts(resolved);
+    }
+
+    fn about(&self, scope: &Scope, test: &Spanned<Test>) -> String {
+        let english = self.builder.english(scope);
+        match &test.node {
+            Test::Guard(call) => english.guard(call).unwrap_or_else(|| english.call(call)),
+            Test::Condition(condition) => english.condition(condition),
+        }
+    }
+
+    fn wait(&mut self, scope: &Scope, step: &Step) {
+        let StepKind::Wait {
+            limit,
+            test,
+            holding,
+            every,
+            as_long_as,
+            ..
+        } = &step.kind
+        else {
+            return;
+        };
+        match self.builder.is_pause(scope, &test.node) {
+            true => self.comment("pause"),
+            false => self.comment(&format!("wait: {}", self.about(scope, test))),
+        }
+        self.ask("await", scope, |it| {
+            let mut text = format!("wait up to {} until {}", it.value(limit), it.test(&test.node));
+            for (keyword, length) in [("holding", holding), ("every", every)] {
+                text.extend(
+                    length
+                        .iter()
+                        .map(|length| format!(" {keyword} {}", it.value(length))),
+                );
+            }
+            text.extend(
+                as_long_as
+                    .iter()
+                    .map(|test| format!(" as long as {}", it.test(&test.node))),
+            );
+            text
+        });
+    }
+
+    fn confirm(&mut self, scope: &Scope, answer: &str, title: &str, text: &Spanned<Expression>) {
+        let question = self.masked(&format!("{title}{}", self.builder.message(scope, text)));
+        match self.builder.resolver.value(scope, text) {
+            Some(_) => self.line(format!("confirm {} {}", word(answer), word(&question))),
+            None => self.gap(&format!(
+                "this question needs a value that a run measures: {question}"
+            )),
+        }
+    }
+
+    fn within(&mut self, resolved: &Resolved<'p>, limit: &Spanned<Expression>) {
+        let number = self.variable();
+        match self.builder.resolver.value(&resolved.scope, limit) {
+            Some(Value::Duration(length)) => {
+                self.line(format!(
+                    "deadline_{number}=$(($(date +%s) + {}))",
+                    length.as_secs()
+                ));
+            }
+            _ => self.gap("a run measures this time limit"),
+        }
+        self.deadlines.push(number);
+        self.parts(resolved);
+        self.deadlines.pop();
+    }
+
+    /// Measures `let NAME = CONDITION` where a run does. A name that is defined twice could mean another value later.
+    fn remember(&mut self, scope: &Scope, name: &str, condition: &Spanned<Expression>) {
+        let definitions = self
+            .builder
+            .resolver
+            .plan
+            .all_steps()
+            .filter(|step| match &step.kind {
+                StepKind::Let { name: other, .. } => other == name,
+                StepKind::For(other, ..) => other.node == name,
+                StepKind::Verb { verb, .. } => verb.parameters.iter().any(|it| it.name == name),
+                _ => false,
+            });
+        let is_unique = definitions.count() == 1;
+        self.conditions.remove(name);
+        if is_unique && let Ok(number) = self.decide(scope, condition) {
+            self.conditions.insert(name.to_owned(), number);
+        }
+    }
+
+    fn branches(&mut self, resolved: &Resolved<'p>, condition: &Spanned<Expression>) {
+        let Resolved { step, scope, parts } = resolved;
+        let begun = self.lines.len();
+        self.comment(&format!(
+            "{}:",
+            self.builder.english(scope).branch(condition, true)
+        ));
+        let remembered = match (&condition.node, parts.len()) {
+            // With one branch only, the `if` appears again around a cleanup that it has registered.
+            (_, 1) => self.branches.get(&step.id),
+            (Expression::Variable(variable), _) => self.conditions.get(&variable.name.node),
+            _ => None,
+        };
+        let number = match remembered.copied() {
+            Some(number) => Ok(number),
+            None if parts.len() == 1 => Err("this cleanup depends on a value that a run measures"),
+            None => self.decide(scope, condition),
+        };
+        let number = match number {
+            Ok(number) => number,
+            Err(why) => {
+                self.lines.truncate(begun);
+                self.branches.remove(&step.id);
+                return self.unfilled(resolved, why);
+            }
+        };
+        self.branches.insert(step.id, number);
+        self.each_branch(number, parts, Self::steps);
+    }
+
+    fn each_branch(&mut self, number: usize, parts: &[Part<'p>], write: impl Fn(&mut Self, &[Resolved<'p>])) {
+        for part in parts {
+            if let Part::Body(Role::Branch(is_met), _, body) = part
+                && !body.is_empty()
+            {
+                let answer = if *is_met { "yes" } else { "no" };
+                self.line(format!("if [ \"$answer_{number}\" = {answer} ]; then"));
+                self.nested(|it| write(it, body));
+                self.line("fi");
+            }
+        }
+    }
+
+    /// Keeps what a failure leaves to do from where a cleanup is written until its block ends.
+    fn cleanup(&mut self, resolved: &Resolved<'p>) {
+        let Resolved { step, scope, parts } = resolved;
+        match (&step.kind, &parts[..]) {
+            (_, [Part::Body(Role::AfterFailure, _, body)]) => self.owe_steps(step.id, body),
+            (StepKind::Finally(steps), []) => {
+                self.owe_steps(step.id, &self.builder.resolver.resolve(scope.clone(), steps));
+            }
+            (StepKind::Finally(_), _) => self.comment("finally:"),
+            _ => self.release(resolved),
+        }
+    }
+
+    /// A condition that the script has measured is decided here, not left to the reader.
+    fn owe_steps(&mut self, cleanup: StepId, steps: &[Resolved<'p>]) {
+        let Some(Resolved { step, scope, parts }) = steps.first() else {
+            return;
+        };
+        if let (StepKind::If(condition, ..), 1) = (&step.kind, steps.len())
+            && let Expression::Variable(variable) = &condition.node
+            && let Some(number) = self.conditions.get(&variable.name.node).copied()
+        {
+            return self.each_branch(number, parts, |it, body| it.owe_steps(cleanup, body));
+        }
+        let lines = self.list(scope, self.builder.steps(steps));
+        self.owe(Debt::Cleanup(cleanup), &lines);
+    }
+
+    pub(super) fn release(&mut self, resolved: &Resolved<'p>) {
+        let debt = Debt::Cleanup(resolved.step.id);
+        self.settle(&debt);
+        self.owed.retain(|(it, _)| *it != debt);
+    }
+
+    /// Stops before a step, and shows it as comments. A step without any line, such as a `note`, needs no stop.
+    pub(super) fn unfilled(&mut self, resolved: &Resolved<'p>, why: &str) {
+        let items = self.builder.steps(std::slice::from_ref(resolved));
+        if !items.is_empty() {
+            self.gap(why);
+            for line in self.list(&resolved.scope, items) {
+                self.comment(line.strip_prefix("# ").unwrap_or(&line));
+            }
+        }
+    }
+
+    /// Commands for a person to read, each with its `ssh`.
+    fn list(&self, scope: &Scope, mut items: Vec<PreviewItem>) -> Vec<String> {
+        mask_items(&mut items, self.hosts.inventory.secrets());
+        let mut lines = Vec::new();
+        let target = scope.node().map_or(Target::ThisMachine, Target::Node);
+        write_here(&items, target, "", self.hosts, &mut lines);
+        lines
+    }
+}
