@@ -74,7 +74,7 @@ impl Checker<'_, '_> {
                 what: what.to_owned(),
                 takes,
                 at: extra.span,
-                help: Some("delete it; a text of several words is quoted".to_owned()),
+                help: Some("delete it, or quote text that contains spaces".to_owned()),
             });
         }
         for word in words {
@@ -263,9 +263,7 @@ impl Checker<'_, '_> {
                 near.or_else(|| {
                     Some(match declared.services.names().next() {
                         Some(_) => format!("declare it, with its guards: `service {} < … >`", name.node),
-                        None => "`quorate modules` lists the systems whose services quorate can restart safely: write `use NAME` \
-                                 with yours at the top of the script. For any other systemd service, \
-                                 `quorate runbooks systemd-rolling-restart` shows a runbook"
+                        None => "`quorate modules` lists the supported systems; if yours is there, add `use NAME` at the top of the script. For any other systemd service, see `quorate runbooks systemd-rolling-restart`"
                             .to_owned(),
                     })
                 })
@@ -359,7 +357,7 @@ impl Checker<'_, '_> {
                 }
             }
             (Type::String, None) | (Type::List(_), None) => {}
-            (kind, None) => self.wrong_type("what stands here", "a service", &kind, word.span, None),
+            (kind, None) => self.wrong_type("this value", "a service", &kind, word.span, None),
         }
     }
 

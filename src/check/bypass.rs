@@ -296,7 +296,7 @@ impl Bypass {
             BypassTarget::Services(services, action) => ServiceError::GoesRoundService {
                 service: list_plainly(services),
                 help: format!(
-                    "write `{action} {}`: the same command, guarded",
+                    "write `{action} {}`: it runs the same command, with guards",
                     services.join(" ")
                 ),
                 at,

@@ -360,8 +360,7 @@ impl Checker<'_, '_> {
             }),
             NodeInHand::Local => self.findings.push(NodeError::NodeOutsideOn {
                 at,
-                help: "this is `locally`; name the node where its `on` begins, \
-                       `on each server of …`, and write `$server`"
+                help: "this is inside `locally`; name the node in the enclosing `on`, as in `on each server of …`, and write `$server`"
                     .to_owned(),
             }),
         }

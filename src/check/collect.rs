@@ -478,7 +478,7 @@ pub(super) fn read_type(written: &Spanned<TypeExpression>, findings: &mut Findin
                             .unwrap_or_else(|| {
                                 let known: Vec<&str> = Type::NAMES.iter().map(|(known, _)| *known).collect();
                                 format!(
-                                    "there are {}, `[a b c]` and `table(column: type)`",
+                                    "the types are {}, `[a b c]` and `table(column: type)`",
                                     known.join(", ")
                                 )
                             }),

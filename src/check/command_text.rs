@@ -101,7 +101,7 @@ impl Checker<'_, '_> {
             Expression::Word(word) => self.findings.push(CommandError::NotCommand {
                 given: format!("`{word}`"),
                 at,
-                help: format!("a command is one text, in quotes: \"{word} …\""),
+                help: format!("a command is one quoted string: \"{word} …\""),
             }),
             _ => {
                 let kind = self.infer(written);
@@ -113,10 +113,10 @@ impl Checker<'_, '_> {
                 }
                 let help = match &written.node {
                     Expression::Variable(variable) => format!(
-                        "declare `{0}` as `command`, or write a command text with it: \"… ${0}\"",
+                        "declare `{0}` as `command`, or use it inside a command string: \"… ${0}\"",
                         variable.name.node
                     ),
-                    _ => "write a command text, in quotes".to_owned(),
+                    _ => "write the command in quotes".to_owned(),
                 };
                 self.findings.push(CommandError::NotCommand {
                     given: name_type(&kind),
@@ -494,7 +494,7 @@ fn judge_change(
     };
     let unlisted = match names_client(reading, &bypasses.programs) {
         true => {
-            "; a client counts as changing unless a module's `program` line lists the subcommand. If this one only reads, give --override acts_while_looking=WHY"
+            "; a client's subcommand counts as a change unless a module's `program` line lists it. If this one is read-only, pass --override acts_while_looking=WHY"
         }
         false => "",
     };
@@ -528,7 +528,7 @@ fn hidden_status(sign: &'static str, at: Span) -> CommandError {
         "filter in the language: `probe \"…\" | lines | where $it matches /…/`, or write the first \
          command's output to a file"
     } else {
-        "write `&&` for `;`, or two statements"
+        "replace `;` with `&&`, or write two statements"
     };
     CommandError::HiddenStatus { sign, at, help }
 }

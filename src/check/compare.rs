@@ -55,7 +55,7 @@ impl Checker<'_, '_> {
             let help = if is_measure(&one) && is_measure(&two) {
                 Some("write both with the same unit".to_owned())
             } else if is_text(&one) || is_text(&two) {
-                Some("join texts by writing them as one: \"$one$two\"".to_owned())
+                Some("join strings by interpolation: \"$one$two\"".to_owned())
             } else if matches!(one, Type::Table(_) | Type::List(_))
                 || matches!(two, Type::Table(_) | Type::List(_))
             {
@@ -192,7 +192,7 @@ impl Checker<'_, '_> {
             Quantifier::Exactly(number) | Quantifier::AtLeast(number) | Quantifier::AtMost(number) => {
                 let kind = self.infer(number);
                 if !matches!(kind, Type::Int | Type::Percent | Type::Any) {
-                    self.wrong_type("how many of them", "a number", &kind, number.span, None);
+                    self.wrong_type("the count", "a number", &kind, number.span, None);
                 }
             }
             Quantifier::All | Quantifier::None | Quantifier::Some => {}
@@ -201,7 +201,7 @@ impl Checker<'_, '_> {
         let mark = self.scope.mark();
         let has_rows = self.enter_rows(&kind, table.span);
         if !has_rows {
-            self.wrong_type("what stands after `of`", "a table", &kind, table.span, None);
+            self.wrong_type("the value after `of`", "a table", &kind, table.span, None);
         }
         self.condition(condition);
         self.rows.pop();

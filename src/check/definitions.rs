@@ -91,7 +91,7 @@ impl Checker<'_, '_> {
                 && matches!(entry.item.kind, Type::Table(_))
             {
                 let help = Some("split it into rows: `| columns`, `| match \"…\"`".to_owned());
-                self.wrong_type("what this fact gives", "a table", &kind, last.span, help);
+                self.wrong_type("the value of this fact", "a table", &kind, last.span, help);
             }
             self.close(mark);
         }
@@ -166,8 +166,8 @@ impl Checker<'_, '_> {
             if let Some(last) = model.body.last()
                 && !matches!(kind, Type::String | Type::Any)
             {
-                let help = Some("make one text of it: `| join \"\\n\"`".to_owned());
-                self.wrong_type("what a command prints", "a text", &kind, last.span, help);
+                let help = Some("join it into one string: `| join \"\\n\"`".to_owned());
+                self.wrong_type("the output of a command", "a text", &kind, last.span, help);
             }
             self.close(mark);
         }
@@ -397,12 +397,11 @@ pub(super) fn check_groups(
         let groups = list_names(inventory.group_names().take(MOST_GROUPS), "and");
         let help = match group == name.node {
             true => format!(
-                "it has the groups {groups}; choose one where module {module} is used, `with \
-                 {group}=GROUP`, or add `{group}` to the inventory{}",
+                "the groups are {groups}; pick one by adding `with {group}=GROUP` to `use {module}`, or add `{group}` to the inventory{}",
                 hint_at_own_cluster(inventory, Some(module))
             ),
             false => format!(
-                "`with {}={group}` names it; it has the groups {groups}{}",
+                "the name comes from `with {}={group}`; the groups are {groups}{}",
                 name.node,
                 hint_at_own_cluster(inventory, Some(module))
             ),
@@ -449,7 +448,7 @@ fn report_rings(declared: &Declared, learned: &Learned, findings: &mut Findings)
         let chain = if between.is_empty() {
             String::new()
         } else {
-            format!(", by way of {}", between.join(" and "))
+            format!(", through {}", between.join(" and "))
         };
         findings.push(EffectError::Recursion {
             what: word,

@@ -43,17 +43,17 @@ impl CommandPattern {
     pub fn read(text: &str) -> Result<CommandPattern, String> {
         let words: Vec<Word> = text.split_whitespace().map(read_word).collect::<Result<_, _>>()?;
         if let Some(letter) = text.chars().find(|letter| SHELL.contains(letter)) {
-            return Err(format!("has a `{letter}`, which is for the shell"));
+            return Err(format!("contains the shell character `{letter}`"));
         }
         match words.first() {
-            None => return Err("has no words".to_owned()),
+            None => return Err("is empty".to_owned()),
             Some(Word::Part { .. }) => return Err("must begin with the name of a program".to_owned()),
             Some(Word::Whole(_)) => {}
         }
         let pattern = CommandPattern(words);
         let mut names = BTreeSet::new();
         if let Some(twice) = pattern.names().find(|name| !names.insert(*name)) {
-            return Err(format!("has two parts of the name `{twice}`"));
+            return Err(format!("has two placeholders named `{twice}`"));
         }
         Ok(pattern)
     }
@@ -107,7 +107,7 @@ fn read_word(word: &str) -> Result<Word, String> {
         ));
     }
     if behind.contains(['{', '}']) {
-        return Err(format!("has two parts in the one word `{word}`"));
+        return Err(format!("has two placeholders in the word `{word}`"));
     }
     Ok(Word::Part {
         before: before.to_owned(),
@@ -145,16 +145,16 @@ mod tests {
     #[test]
     fn what_is_no_pattern_is_told() {
         for (text, why) in [
-            ("", "no words"),
+            ("", "is empty"),
             ("{all} list", "must begin"),
-            ("ctl {a} {a}", "two parts of the name `a`"),
+            ("ctl {a} {a}", "two placeholders named `a`"),
             ("ctl {a", "without its `}`"),
-            ("ctl {a}{b}", "two parts in the one word"),
+            ("ctl {a}{b}", "two placeholders in the word"),
             ("ctl {}", "letters, digits"),
-            ("ctl {a}}", "two parts in the one word"),
+            ("ctl {a}}", "two placeholders in the word"),
             ("ctl a}", "without its `{`"),
-            ("ctl 'a b'", "for the shell"),
-            ("ctl a | cat", "for the shell"),
+            ("ctl 'a b'", "the shell character"),
+            ("ctl a | cat", "the shell character"),
         ] {
             let error = CommandPattern::read(text).expect_err(text);
             assert!(error.contains(why), "{text}: {error}");

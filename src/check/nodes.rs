@@ -69,12 +69,12 @@ impl Checker<'_, '_> {
             return;
         }
         let help = match kind {
-            Type::Table(_) => Some("take its column with the nodes: `(… | get host)`".to_owned()),
-            Type::Row(_) => Some("take its column with the node: `$row.host`".to_owned()),
+            Type::Table(_) => Some("select the column that holds the nodes: `(… | get host)`".to_owned()),
+            Type::Row(_) => Some("select the column that holds the node: `$row.host`".to_owned()),
             _ => None,
         };
         self.findings.push(TypeError::WrongType {
-            what: "what stands after `on`".to_owned(),
+            what: "the value after `on`".to_owned(),
             wanted: "nodes".to_owned(),
             given: name_type(kind),
             at,
@@ -141,12 +141,12 @@ impl Checker<'_, '_> {
             Some(format!("did you mean `${name}`?"))
         } else if let Some((module, _)) = needed_by {
             Some(format!(
-                "module {module} needs it; add the group `{name}` to the inventory (Ansible: `[{name}:children]`, and the name of your group in the next line){}",
+                "module {module} needs it; add the group `{name}` to the inventory (Ansible: `[{name}:children]`, with your group's name on the next line){}",
                 hint_at_own_cluster(self.inventory, Some(module))
             ))
         } else if self.declared.services.get(&self.module, name).is_some() {
             Some(format!(
-                "`{name}` is a service; `on` takes the nodes that it runs on"
+                "`{name}` is a service; `on` expects the nodes that it runs on"
             ))
         } else {
             let mut groups = self.inventory.group_names();
@@ -158,7 +158,7 @@ impl Checker<'_, '_> {
                     let groups: Vec<&str> = self.inventory.group_names().take(8).collect();
                     let groups = super::findings::list_names(groups, "and");
                     format!(
-                        "it has the groups {groups}{}",
+                        "the groups are {groups}{}",
                         hint_at_own_cluster(self.inventory, None)
                     )
                 },

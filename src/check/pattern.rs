@@ -38,7 +38,7 @@ impl CommandShape {
             match &part.node {
                 TemplatePart::Text(part) => text.push_str(part),
                 TemplatePart::Variable(_) => {
-                    return Err("has a value in it; write `*` for a part that varies");
+                    return Err("contains a variable; write `*` for a part that varies");
                 }
             }
         }

@@ -106,7 +106,7 @@ impl Checker<'_, '_> {
             let help = self
                 .findings
                 .suggest(&name.node, filter_names())
-                .unwrap_or_else(|| "a shell's pipe belongs in the quotes of a command text".to_owned());
+                .unwrap_or_else(|| "a shell pipe belongs inside the command's quotes".to_owned());
             self.findings.push(NameError::UnknownFilter {
                 name: name.node.clone(),
                 at: name.span,
@@ -126,7 +126,7 @@ impl Checker<'_, '_> {
                     what: format!("filter `{}`", name.node),
                     takes: "less".to_owned(),
                     at: word.span,
-                    help: Some("delete it; a text of several words is quoted".to_owned()),
+                    help: Some("delete it, or quote text that contains spaces".to_owned()),
                 });
                 return Type::Any;
             };
@@ -201,7 +201,10 @@ impl Checker<'_, '_> {
         match (filter.gives)(flows_in, arguments) {
             Ok(kind) => kind,
             Err(why) => {
-                let why = why.replace(&flows_in.to_string(), &name_type(flows_in));
+                let why = why.replace(
+                    &format!("not {flows_in}"),
+                    &format!("not {}", name_type(flows_in)),
+                );
                 self.wrong_filter(name, &why);
                 Type::Any
             }

@@ -126,7 +126,7 @@ pub(super) fn collect_service(
     });
     if seen.contains_key("command") && !says_action {
         findings.push(missing(
-            "where `stop` and `start` go in its command",
+            "`$action` in its command",
             "command \"service NAME $action\"",
         ));
     }

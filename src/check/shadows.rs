@@ -34,7 +34,7 @@ pub(super) fn check_mapped_groups(module: &Module, inventory: &Inventory, findin
                 cluster: inventory.name.clone(),
                 name: own.node.clone(),
                 at: own.span,
-                help: help.or_else(|| Some("a group of the inventory is named here".to_owned())),
+                help: help.or_else(|| Some("name a group from the inventory here".to_owned())),
             });
         }
     }
@@ -80,9 +80,9 @@ fn report_hidden<T>(
         let module = hidden.module.clone();
         let help = match what {
             "service" | "verb" => {
-                format!("use the one of {module}, which has guards, or choose another name")
+                format!("use the one from {module}, which has guards, or choose another name")
             }
-            "guard" => format!("use the one of {module}, or choose another name"),
+            "guard" => format!("use the one from {module}, or choose another name"),
             _ => "choose another name here".to_owned(),
         };
         findings.push(NameError::ShadowedDefinition {

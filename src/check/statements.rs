@@ -51,7 +51,7 @@ impl Checker<'_, '_> {
                         what: "`reboot`".to_owned(),
                         takes: "`limit` only".to_owned(),
                         at: extra.span,
-                        help: Some("say where: `on NODES < reboot >`".to_owned()),
+                        help: Some("name the nodes: `on NODES < reboot >`".to_owned()),
                     });
                 }
             }
@@ -256,7 +256,7 @@ impl Checker<'_, '_> {
                 word: "holding",
                 wanted: "shorter than the wait's limit",
                 at: holding.span,
-                help: "it must hold for that long before the limit ends; wait longer, or shorten the hold",
+                help: "the `holding` time must fit within the limit; raise the limit or shorten it",
             });
         }
     }

@@ -43,7 +43,7 @@ impl Checker<'_, '_> {
             Expression::Negative(inner) => match self.infer(inner) {
                 kind @ (Type::Int | Type::Percent | Type::Any) => kind,
                 other => {
-                    self.wrong_type("what stands after `-`", "a number", &other, inner.span, None);
+                    self.wrong_type("the value after `-`", "a number", &other, inner.span, None);
                     Type::Any
                 }
             },
@@ -408,12 +408,10 @@ fn help_for(given: &Type, wanted: &Type) -> Option<String> {
             Some("take one column of it: `… | get COLUMN`".to_owned())
         }
         (Type::Row(_), Type::Nodes | Type::Node) => {
-            Some("take its column with the node: `$row.host`".to_owned())
+            Some("select the column that holds the node: `$row.host`".to_owned())
         }
         (Type::Table(_) | Type::List(_), Type::Int) => Some("count it: `… | count`".to_owned()),
-        (Type::List(_), _) => {
-            Some("take one of them: `… | only`, or go through them: `for x in …`".to_owned())
-        }
+        (Type::List(_), _) => Some("pick one with `… | only`, or loop over them: `for x in …`".to_owned()),
         _ => None,
     }
 }

@@ -48,7 +48,7 @@ pub(super) fn refuse_in_session(declaration: &Declaration, at: Span, findings: &
             "promise",
             "check the guard with `require`, or `:watch` it".to_owned(),
         ),
-        Declaration::Simulate(_) => ("simulate", "write it into a module, and `use` that".to_owned()),
+        Declaration::Simulate(_) => ("simulate", "put it in a module and `use` that".to_owned()),
         Declaration::Runbook(_) => ("runbook", "leave it out".to_owned()),
         Declaration::Module(_) => (
             "module",

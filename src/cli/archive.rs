@@ -15,7 +15,7 @@ pub(super) fn archive_runs(flags: &ArchiveFlags) -> Result<Exit, Stop> {
         .find(|it| !flags.dry_run && runs.is_alive(it))
     {
         return Err(Stop::Usage(format!(
-            "{} is going on; archive when it has ended",
+            "{} is still running; archive after it ends",
             alive.run
         )));
     }
@@ -38,7 +38,7 @@ pub(super) fn archive_runs(flags: &ArchiveFlags) -> Result<Exit, Stop> {
     }
     if finished.is_empty() || flags.dry_run {
         say(&format!(
-            "finished and begun before {before}: {}; nothing was moved\n",
+            "finished runs that started before {before}: {}; nothing was moved\n",
             count(finished.len())
         ));
         return Ok(Exit::Done);

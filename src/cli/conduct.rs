@@ -122,7 +122,7 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
     }
     let window = &report_options.window;
     if let (Some((_, until)), true) = (&window.until, is_human) {
-        say(&format!("the run parks by {until}\n"));
+        say(&format!("the run will park by {until} at the latest\n"));
     }
     let pause_file = journaled
         .as_ref()
@@ -202,7 +202,7 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
     // A report of files has named the cause, and the user wrote no runbook to point to.
     let is_of_files = is_human && matches!(report_options.subject, Subject::Files(_));
     if let Some(failure) = ending.failure.as_ref().filter(|_| !is_of_files) {
-        say(&project.render_failure(failure, style));
+        say(&project.render_run_failure(failure, &options, style));
     }
     tell_passed_over(&passed_over);
     if let Some(told) = &told {
@@ -263,7 +263,7 @@ fn tell_end(notifier: Notifier, ended: &Result<Ending, ProjectError>, has_parked
         Err(error) => notifier.send("failed", json!({"message": error.to_string()})),
     }
     for why in notifier.finish() {
-        say(&format!("warning: the command of [notify] failed: {why}\n"));
+        say(&format!("warning: the [notify] command failed: {why}\n"));
     }
 }
 
@@ -286,7 +286,7 @@ fn close_journaled(
     let is_kept = match &closed {
         _ if is_quiet => String::new(),
         Ok(()) => format!("full record: quorate show {name}\n"),
-        Err(_) => format!("record up to that point: quorate show {name}\n"),
+        Err(_) => format!("partial record: quorate show {name}\n"),
     };
     match (exit_code, again) {
         _ if !is_human => {}

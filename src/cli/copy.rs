@@ -35,11 +35,11 @@ pub(super) fn copy_files(flags: &CopyFlags, color: Color) -> Result<Exit, Stop> 
     }
     if files.len() > 1 && !target.ends_with('/') && target != "~" {
         return Err(Stop::Usage(format!(
-            "several files need a folder: end {place} with a /"
+            "to copy several files, the destination must be a folder: end {place} with a /"
         )));
     }
     if let Some(missing) = files.iter().find(|file| !Path::new(file).exists()) {
-        return Err(Stop::Usage(format!("there is no {missing} on this machine")));
+        return Err(Stop::Usage(format!("{missing} does not exist on this machine")));
     }
     let mut project = flags.cluster.open(InventoryChoice::Found)?;
     let nodes = read_limit(nodes, project.inventory())?;
@@ -79,7 +79,7 @@ pub(super) fn fetch_files(flags: &FetchFlags, color: Color) -> Result<Exit, Stop
     let (folder, places) = flags.files.split_last().expect("there are two at least");
     if folder.contains(":/") {
         return Err(Stop::Usage(format!(
-            "{folder}: the last word is the folder of this machine where the files go"
+            "{folder}: the last argument must be the local destination folder"
         )));
     }
     let mut project = flags.cluster.open(InventoryChoice::Found)?;

@@ -18,7 +18,7 @@ pub(super) fn write_documentation(flags: &DocFlags, color: Color) -> Result<Exit
         is_outline: true,
         ..PlanRequest::read(&runbook)?
     };
-    let opened = open_or_simulate(&runbook, "described on the simulated cluster")?;
+    let opened = open_or_simulate(&runbook, "using the simulated cluster")?;
     let prepared = prepare_plan(opened, request, error_style(color))?;
     let (project, plan) = (&prepared.project, &prepared.plan);
     let file = flags.file.to_string_lossy();

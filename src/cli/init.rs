@@ -14,7 +14,7 @@ pub(super) fn write_inventory(flags: &InitFlags) -> Result<Exit, Stop> {
     let (file, is_printed) = (&flags.output, flags.output == Path::new("-"));
     if !is_printed && file.exists() {
         return Err(Stop::Usage(format!(
-            "{} exists already; name another file with -o, or print the inventory with `-o -`",
+            "{} already exists; name another file with -o, or print the inventory with `-o -`",
             file.display()
         )));
     }
@@ -25,7 +25,8 @@ pub(super) fn write_inventory(flags: &InitFlags) -> Result<Exit, Stop> {
                 .is_some_and(|ending| ending.eq_ignore_ascii_case("toml")) =>
         {
             return Err(Stop::Usage(
-                "-i takes an inventory of another tool, such as Ansible; the file to write is -o".to_owned(),
+                "-i reads another tool's inventory, such as Ansible's; use -o for the file to write"
+                    .to_owned(),
             ));
         }
         Some(other) => InventoryChoice::File(other.clone()),
@@ -47,7 +48,7 @@ pub(super) fn write_inventory(flags: &InitFlags) -> Result<Exit, Stop> {
         let hosts = flags.inventory.as_ref().map(|other| seen_from(file, other));
         let text = found.to_inventory(&name, hosts.as_deref());
         match found.summary().join("; ").as_str() {
-            "" => say("found no system that has a module; `systemd-rolling-restart` works with any unit\n"),
+            "" => say("found no supported system; `systemd-rolling-restart` works with any unit\n"),
             systems => say(&format!("found {systems}\n")),
         }
         if is_printed {

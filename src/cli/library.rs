@@ -21,7 +21,7 @@ pub(super) fn tell_runbooks(flags: &RunbooksFlags) -> Result<Exit, Stop> {
     for name in &flags.names {
         let known = [RUNBOOKS, MODULES, CLUSTERS].map(|all| Shipped::find(all, name));
         let Some(known) = known.into_iter().flatten().next() else {
-            let why = "does not come with quorate; `quorate runbooks` lists what does";
+            let why = "is not shipped with quorate; `quorate runbooks` lists what is";
             return Err(Stop::Usage(format!("`{name}` {why}")));
         };
         match (&flags.to, list_module(known.name)) {
@@ -103,7 +103,7 @@ pub(super) fn write_template(flags: &NewFlags) -> Result<Exit, Stop> {
             .chars()
             .all(|letter| letter.is_ascii_lowercase() || letter.is_ascii_digit() || letter == '-');
     if !is_name {
-        let why = "a name has small letters, digits and dashes, such as restart-mds";
+        let why = "a name may contain lowercase letters, digits and dashes, such as restart-mds";
         return Err(Stop::Usage(format!("`{}`: {why}", flags.name)));
     }
     let choice = match &flags.inventory {
@@ -142,9 +142,9 @@ fn write_new(path: &Path, text: &str) -> Result<(), Stop> {
             say(&format!("wrote {shown}\n"));
             Ok(())
         }
-        Err(error) if error.kind() == ErrorKind::AlreadyExists => Err(Stop::Usage(format!(
-            "{shown} already exists, and is left as it is"
-        ))),
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+            Err(Stop::Usage(format!("{shown} already exists and was not changed")))
+        }
         Err(error) => Err(Stop::Usage(format!("{shown} cannot be written: {error}"))),
     }
 }

@@ -61,7 +61,7 @@ pub fn run_command_line() -> ExitCode {
         // The thread has said on standard error what went wrong.
         Ok(Err(_)) => ExitCode::FAILURE,
         Err(error) => {
-            streams::say(&format!("error: no thread can be started: {error}\n"));
+            streams::say(&format!("error: cannot start a thread: {error}\n"));
             ExitCode::FAILURE
         }
     }

@@ -29,7 +29,7 @@ const PIPES: &str = "check::hidden_status=a person reads the output";
 pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> {
     if let Some(flag) = flags.misplaced_flag() {
         return Err(Stop::Usage(format!(
-            "`{flag}` stands after the command and would be a part of it: write it before the nodes; if the command has such a flag, put the whole command in quotes"
+            "`{flag}` comes after the command and would be passed to it: put it before the nodes; if it belongs to the command, quote the whole command"
         )));
     }
     let mut project = flags.cluster.apply(open_cluster(flags)?);

@@ -19,14 +19,14 @@ pub(super) fn pause_run(flags: &PauseFlags) -> Result<Exit, Stop> {
         (_, []) => {
             let folder = folder.display();
             return Err(Stop::Usage(format!(
-                "no run is going on in {folder}; pause a run as its user, on its machine"
+                "no active run in {folder}; run `quorate pause` as the same user and on the same machine as the run"
             )));
         }
         (None, [only]) => &only.run,
         (None, several) => {
             let names = Vec::from_iter(several.iter().map(|it| it.run.as_str())).join(", ");
             return Err(Stop::Usage(format!(
-                "several runs are going on; name one of {names}"
+                "several runs are active; name one of {names}"
             )));
         }
         (Some(name), _) => &find_run(&alive, Some(name))?.run,
@@ -48,7 +48,7 @@ pub(super) fn pause_run(flags: &PauseFlags) -> Result<Exit, Stop> {
     });
     written.map_err(|error| Stop::Usage(format!("{} cannot be written: {error}", file.display())))?;
     say(&format!(
-        "{run} parks before its next host, once every service runs; follow it with: quorate watch {run}\n"
+        "{run} will park before its next host, once all services are running; follow it with: quorate watch {run}\n"
     ));
     Ok(Exit::Done)
 }

@@ -52,7 +52,8 @@ impl Pipes {
             None if flags.act => None,
             None => {
                 let spool = tempfile::tempdir().or_else(|_| tempfile::tempdir_in("/var/tmp"));
-                let spool = spool.map_err(|error| Stop::Usage(format!("no room for the output: {error}")))?;
+                let spool =
+                    spool.map_err(|error| Stop::Usage(format!("cannot store the output: {error}")))?;
                 Some(Destination::Folder(pipes.spool.insert(spool).path().to_owned()))
             }
         };
@@ -126,7 +127,7 @@ impl Pipes {
             return exit;
         };
         let lost = passthrough.input.as_ref().and_then(|input| input.failure());
-        let lost = lost.map(|why| format!("the command got only a part of standard input: {why}"));
+        let lost = lost.map(|why| format!("the command received only part of standard input: {why}"));
         let unprinted = self
             .flush()
             .map(|why| format!("standard output cannot be written: {why}"));

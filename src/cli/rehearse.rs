@@ -88,8 +88,8 @@ pub(super) fn rehearse_script(flags: &RehearseFlags, color: Color) -> Result<Exi
 fn survey(flags: &RehearseFlags, file: &Path, style: Style) -> Result<(), Stop> {
     let runbook = &flags.runbook;
     if runbook.file == Path::new("-") {
-        let why =
-            "--from-live reads the runbook twice, so standard input will not do; name its file".to_owned();
+        let why = "--from-live reads the runbook twice, so it cannot come from standard input; name a file"
+            .to_owned();
         return Err(Stop::from(ProjectError::Given(why)));
     }
     let (project, problems) =
@@ -106,7 +106,7 @@ fn survey(flags: &RehearseFlags, file: &Path, style: Style) -> Result<(), Stop> 
     }
     Project::write_text(file, &shape)?;
     say(&format!(
-        "{} was read and written to {}\n",
+        "saved the current state of {} to {}\n",
         project.inventory().name,
         file.display()
     ));
@@ -210,7 +210,7 @@ fn tell(
         count => format!("; {count} commands were not judged"),
     };
     print(&format!(
-        "{}: {verdict}, on a model of the cluster{not_judged}\n",
+        "{}: {verdict}, on a simulated cluster{not_judged}\n",
         flags.runbook.file.display()
     ))?;
     print(&describe_coverage(coverage, project.sources(), schedule))?;

@@ -45,7 +45,7 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
         may_repeat = list_edited_steps(&interrupted, &plan, &step_names);
         if !flags.accept_changes && !flags.dry_run {
             return Err(Stop::Usage(format!(
-                "run {run}: the above has changed since the run began, so it is not resumed; --accept-changes continues anyway"
+                "run {run} was not resumed because of the changes listed above; --accept-changes continues anyway"
             )));
         }
     }
@@ -65,9 +65,9 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
         answers: &answers,
         is_dry_run: flags.dry_run,
     };
-    let repeats = "the new steps may repeat what the unmatched steps did; run them anyway?";
+    let repeats = "the new steps may repeat the work of the old steps listed above. Run them anyway?";
     if (!flags.dry_run && !ask_for_exported(&interrupted, &project, &report_options.connection, &answers)?)
-        || (may_repeat && !confirmations.ask("anew-edit", repeats)?)
+        || (may_repeat && !confirmations.ask(crate::transport::resume_names::RUN_NEW_STEPS, repeats)?)
     {
         return Ok(Exit::Run(8));
     }
@@ -93,7 +93,7 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
         ..RunOptions::default()
     };
     if interrupted.is_elsewhere() {
-        say("the run was handed over: make sure that nobody else continues it\n");
+        say("this run was exported or imported: make sure that nobody else resumes it\n");
     }
     tell_where(&interrupted, &left_out);
     if flags.dry_run {
@@ -187,7 +187,7 @@ fn choose_run(flags: &ResumeFlags) -> Result<String, Stop> {
         ))),
         Choice::None => Err(Stop::Usage(match accounts.first() {
             Some(newest) => format!(
-                "there is nothing to resume: the newest run, {}, is over ({})",
+                "there is nothing to resume: the newest run, {}, has ended ({})",
                 newest.opening.run,
                 newest.state.words()
             ),
@@ -264,14 +264,14 @@ fn prepare(flags: &ResumeFlags, interrupted: &Interrupted, style: Style) -> Resu
     let opening = interrupted.opening();
     if !interrupted.has_file() {
         say(&format!(
-            "note: {} is not here; using the text in the journal\n",
+            "note: {} was not found; using the copy in the journal\n",
             opening.script
         ));
     }
     let outdated = interrupted.outdated_files().join(", ");
     if !outdated.is_empty() {
         say(&format!(
-            "note: the run continues with its stored text of {outdated}; only a new run gets the corrections of this version\n"
+            "note: the run continues with its stored copy of {outdated}; the fixes in this version apply only to new runs\n"
         ));
     }
     let mut given = Settings::read(&flags.set_or_read, &flags.set)?;
@@ -325,7 +325,7 @@ fn tell_where(interrupted: &Interrupted, left_out: &NodeSet) {
             write_duration(act.may_run),
         );
         say(&format!(
-            "  `{}` on {node} may still be running for up to {left}; a no counts only after that\n",
+            "  `{}` on {node} may still be running; quorate waits up to {left} before it treats the step as not done\n",
             neutralise_text(&CommandLine::from_quoted(act.command.as_str()).to_string())
         ));
     }
@@ -351,7 +351,7 @@ fn list_done_steps(interrupted: &Interrupted, anew: &[StepPath]) {
     hosts.sort_by(|one, other| one.1.first().cmp(&other.1.first()));
     for (steps, nodes) in hosts {
         say(&format!(
-            "  {nodes}: done, and skipped: {}\n",
+            "  {nodes}: already done, will be skipped: {}\n",
             neutralise_text(&steps)
         ));
     }
@@ -361,7 +361,7 @@ fn list_done_steps(interrupted: &Interrupted, anew: &[StepPath]) {
             act.path.parts().next_back().unwrap_or_default(),
         );
         say(&format!(
-            "  {node}: unknown; unless the host shows that it was done, the resume asks: {}\n",
+            "  {node}: outcome unknown; quorate checks the host, and asks you if it cannot tell: {}\n",
             neutralise_text(step)
         ));
     }

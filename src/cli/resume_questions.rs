@@ -7,7 +7,7 @@ use crate::inventory::NodeSet;
 use crate::plan::{Plan, StepNames, describe_step, steps_within};
 use crate::project::Project;
 use crate::report::neutralise_text;
-use crate::transport::{Answers, Question, QuestionKind, StepPath};
+use crate::transport::{Answers, Question, QuestionKind, StepPath, resume_names};
 
 /// Asks before a run goes on here that was exported, since it may have been finished elsewhere; whether it may.
 pub(super) fn ask_for_exported(
@@ -22,14 +22,14 @@ pub(super) fn ask_for_exported(
     let run = &interrupted.opening().run;
     let ended = match project.find_end(run, connection) {
         Some((who, when)) => format!("{who} finished it elsewhere at {when}, according to its nodes"),
-        None => "somebody with that file may have finished it".to_owned(),
+        None => "someone with the exported file may have finished it".to_owned(),
     };
     let question = Question {
         // `--yes` is said of the questions of the runbook, and does not answer it.
         kind: QuestionKind::Irreversible,
-        name: "anew-exported".to_owned(),
+        name: resume_names::CONTINUE_EXPORTED.to_owned(),
         text: format!(
-            "{run} was exported here at {} by {}: {ended}, and what was done there would be repeated. Continue here?",
+            "{run} was exported from this machine at {} by {}: {ended}, and resuming here would repeat that work. Continue anyway?",
             handed.when, handed.who
         ),
         node: None,
@@ -39,7 +39,7 @@ pub(super) fn ask_for_exported(
     let is_wanted = ask_person(project, answers, &question)?;
     if !is_wanted {
         say(&format!(
-            "nothing was started: {}\nto bring back what was done elsewhere: quorate export {run} -o FILE there, and quorate \
+            "nothing was started: {}\nto import the work done elsewhere: quorate export {run} -o FILE there, and quorate \
              resume --from FILE here; if nobody has continued it: --answer {}=yes\n",
             question.text, question.name
         ));
@@ -58,12 +58,12 @@ pub(super) fn list_edited_steps(interrupted: &Interrupted, plan: &Plan, names: &
         .collect();
     if !added.is_empty() {
         say(&format!(
-            "these steps are new, and count as not done; a host that has finished their block skips them:\n{added}"
+            "these steps are new and will run, except on hosts that have already finished their block:\n{added}"
         ));
     }
     let unmatched = interrupted.unmatched_changes(names);
     if !unmatched.is_empty() {
-        say("these steps were done, and match no step of the new text:\n");
+        say("these steps were done, but match no step in the edited runbook:\n");
     }
     for (step, hosts) in &unmatched {
         let hosts = if hosts.is_empty() {
@@ -101,10 +101,14 @@ impl Confirmations<'_> {
         });
         for block in &stuck {
             let text = format!(
-                "`{block}` has made changes since the cause of its failure, so a resume fails there again. --skip leaves the host out. Start the block again, and repeat all its steps?"
+                "`{block}` would fail again: it made changes after it read the value that caused the failure. You can leave the host out with --skip. Repeat the whole block from its first step?"
             );
             // Nothing was undone, so `--yes` is not enough.
-            if !self.ask_as(QuestionKind::Irreversible, "anew-failed", &text)? {
+            if !self.ask_as(
+                QuestionKind::Irreversible,
+                resume_names::REPEAT_FAILED_BLOCK,
+                &text,
+            )? {
                 return Ok(None);
             }
         }
@@ -153,21 +157,21 @@ impl Confirmations<'_> {
         let mut anew = interrupted.taken_back().bodies;
         anew.retain(|body| !body.node().is_some_and(is_left_out));
         for (number, block) in (1..).zip(&anew) {
-            let text = format!(
-                "what was done in `{block}` failed and was undone as far as its undo goes; start it again from its first step?"
-            );
-            if !self.ask(&format!("anew-{number}"), &text)? {
+            let text =
+                format!("`{block}` failed, and its cleanup steps have run. Repeat it from its first step?");
+            if !self.ask(&format!("{}{number}", resume_names::REPEAT_UNDONE), &text)? {
                 return Ok(None);
             }
         }
         for reverted in interrupted.reverted_steps(plan, names) {
             let steps = Vec::from_iter(reverted.set_up.iter().map(|(_, words)| words.as_str())).join("; ");
             let then = match steps.is_empty() {
-                true => "no finished step seems to belong to it, so none is repeated; continue?".to_owned(),
+                true => "it does not seem to have reverted any step, so nothing will be repeated. Continue?"
+                    .to_owned(),
                 false => format!("repeat `{steps}` and continue?"),
             };
             if !self.ask(
-                "anew-finally",
+                resume_names::REPEAT_SETUP,
                 &format!("the runbook's `finally` has run `{}`; {then}", reverted.finally),
             )? {
                 return Ok(None);

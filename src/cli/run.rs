@@ -103,6 +103,7 @@ pub(super) fn check_answers(named: &BTreeMap<String, bool>, plan: &Plan) -> Resu
     let Some(unknown) = named.keys().find(|name| {
         !(names.contains(name.as_str())
             || crate::run::RESUME_QUESTIONS.contains(&name.as_str())
+            || crate::transport::resume_names::former_name(name).is_some()
             || ["undo-", "step-", "anew-", "done-"]
                 .iter()
                 .any(|known| name.starts_with(known)))
@@ -111,8 +112,11 @@ pub(super) fn check_answers(named: &BTreeMap<String, bool>, plan: &Plan) -> Resu
     };
     let help = match nearest(unknown, names.iter().copied()) {
         Some(near) => messages::did_you_mean(&near),
-        None if names.is_empty() => "it asks nothing".to_owned(),
-        None => format!("it asks {}", names.into_iter().collect::<Vec<&str>>().join(", ")),
+        None if names.is_empty() => "it has no questions".to_owned(),
+        None => format!(
+            "its questions are {}",
+            names.into_iter().collect::<Vec<&str>>().join(", ")
+        ),
     };
     Err(Stop::Usage(format!(
         "--answer {unknown}: the script has no such question; {help}"

@@ -56,17 +56,14 @@ fn verify() -> Result<Exit, Stop> {
     );
     let files = match found.files {
         0 => String::new(),
-        count => format!(
-            ", and {}",
-            noun(count, "file of long output", "files of long output")
-        ),
+        count => format!(", and {}", noun(count, "output file", "output files")),
     };
     let whole = match found.seal {
         SealState::Compared => "the database is byte for byte unchanged",
         SealState::WrittenSince => {
-            "the database as a whole was not compared: a run is writing to it, or the last one was interrupted"
+            "the database file was not checked against its seal: a run is writing to it, or the last one was interrupted"
         }
-        SealState::NoneYet => "the database as a whole was not compared: no run has come to its end yet",
+        SealState::NoneYet => "the database file was not checked against its seal: no run has finished yet",
         SealState::Missing => {
             "but journal.seal, which a run writes at its end, is missing beside the database: the last entries or whole runs may have been removed with it"
         }
@@ -74,12 +71,12 @@ fn verify() -> Result<Exit, Stop> {
     let elsewhere = match found.files_elsewhere {
         0 => String::new(),
         count => format!(
-            "\n{} not checked, on the machines that the runs came from",
-            noun(count, "file of long output was", "files of long output were")
+            "\n{} not checked (stored on the machines that the runs came from)",
+            noun(count, "output file was", "output files were")
         ),
     };
     let nothing = match found.seal {
-        SealState::Missing => "what is there is unaltered",
+        SealState::Missing => "the remaining entries are unaltered",
         _ => "nothing was altered",
     };
     print(&format!(
@@ -120,7 +117,7 @@ pub(super) fn find_run<'a>(headings: &'a [RunHeading], wanted: Option<&str>) -> 
             [heading] => return Ok(heading),
             _ => {
                 let names = join_names(meant.into_iter().map(name));
-                return Err(Stop::Usage(format!("`{wanted}` may be any of {names}")));
+                return Err(Stop::Usage(format!("`{wanted}` matches several runs: {names}")));
             }
         }
     }
@@ -188,7 +185,7 @@ mod tests {
         }
         let refused = [
             // what is typed, what is said
-            ("20261127", "may be any of"),
+            ("20261127", "matches several runs"),
             (
                 "update-nodse",
                 "did you mean `20261128T073105Z-update-nodes-k3f9`, `",

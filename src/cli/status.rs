@@ -73,7 +73,7 @@ fn describe(status: &Status) -> String {
     if systems.is_empty() {
         systems.push((
             "none".to_owned(),
-            "the inventory names no system whose health can be measured".to_owned(),
+            "the inventory lists no system with a health check".to_owned(),
         ));
     }
     let mut hosts: BTreeMap<String, NodeSet> = BTreeMap::new();

@@ -57,15 +57,14 @@ fn choose_run(runs: &RunList, flags: &WatchFlags) -> Result<Account, Stop> {
 fn introduce(account: &Account) -> String {
     let opening = &account.opening;
     let who = format!("{}@{}", opening.who, opening.host);
-    let run = neutralise_text(&format!("{}, begun by {who} at {}", opening.run, opening.when));
+    let run = neutralise_text(&format!("{}, started by {who} at {}", opening.run, opening.when));
     if account.state == RunState::Alive {
-        return format!("watching {run}; Ctrl-C ends the watching, not the run\n");
+        return format!("watching {run}; Ctrl-C stops watching; the run continues\n");
     }
     let (user, host) = describe_self();
     let folder = journal_folder().map_or_else(|_| String::new(), |folder| folder.display().to_string());
     format!(
-        "no process carries out {run}\nonly the runs in {folder} can be seen, which are those of {user} on {host}: other \
-         accounts and machines have journals of their own\n"
+        "no process is running {run}\nonly the runs of {user} on {host} are visible, in {folder}; other accounts and machines have their own journals\n"
     )
 }
 
@@ -127,7 +126,7 @@ impl Watch<'_> {
                     if let Some(text) = &question {
                         let who = format!("{}@{}", opening.who, opening.host);
                         terminal.tell(&neutralise_text(&format!(
-                            "the run waits for {who} to answer: {text}"
+                            "the run is waiting for {who} to answer: {text}"
                         )));
                     }
                     asked = question;
@@ -141,7 +140,7 @@ impl Watch<'_> {
                 Life::Gone => {
                     let after = write_duration(Duration::from_secs(self.run.age().as_secs()));
                     terminal.tell(&format!(
-                        "the process of the run is gone, and it has not come to its end (seen {after} after its start)\n\
+                        "the run's process exited before the run finished (noticed {after} after it started)\n\
                          continue with: quorate resume {}",
                         opening.run
                     ));
@@ -149,7 +148,7 @@ impl Watch<'_> {
                 }
                 Life::Elsewhere(host) => {
                     terminal.tell(&neutralise_text(&format!(
-                        "the run went on on {host}, and its journal is there: run `quorate watch` on {host}"
+                        "the run continued on {host}, and its journal is there: run `quorate watch` on {host}"
                     )));
                     return Ok(Some(Exit::Run(self.judge_end())));
                 }

@@ -199,7 +199,7 @@ impl Vocabulary {
         let mut found = Vec::new();
         if let Some(verb) = self.program.verb(module, name) {
             let cannot = if verb.irreversible {
-                "; cannot be taken back"
+                "; cannot be undone"
             } else {
                 ""
             };

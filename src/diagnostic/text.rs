@@ -105,6 +105,32 @@ pub fn neutralise_text(text: &str) -> String {
     clean
 }
 
+/// `1 node`, `2 nodes`.
+pub(crate) fn write_count(count: usize, noun: &str) -> String {
+    match count {
+        1 => format!("1 {noun}"),
+        _ => format!("{count} {noun}s"),
+    }
+}
+
+/// Replaces each `$_name` in the words of a step. Such variables are internal to a module or runbook, so they mean
+/// nothing to the reader. `replace` gets the name with its underscore.
+pub(crate) fn replace_internal_names(words: &str, replace: impl Fn(&str) -> Option<String>) -> String {
+    let mut parts = words.split("$_");
+    let mut written = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let end = part.find(|letter: char| !letter.is_ascii_alphanumeric() && !"-_".contains(letter));
+        let name = part[..end.unwrap_or(part.len())].trim_end_matches('-');
+        // `$_` alone is the last value at the prompt, and `\$_name` belongs to the remote shell.
+        let is_variable = !name.is_empty() && !written.ends_with('\\');
+        let name = format!("_{name}");
+        let new = replace(&name).filter(|_| is_variable);
+        written.push_str(&new.unwrap_or_else(|| format!("${name}")));
+        written.push_str(&part[name.len() - 1..]);
+    }
+    written
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -134,5 +160,21 @@ mod tests {
             decode_text(b"a\nb\xe9".to_vec()),
             Err(NotText::Utf8 { line: 2, byte: 0xe9 })
         );
+    }
+
+    #[test]
+    fn only_internal_names_are_replaced() {
+        let cases = [
+            ("restore $_path now", "restore <_path> now"),
+            ("$_old-id-$_new.kind", "<_old-id>-<_new>.kind"),
+            ("$path $_ | count", "$path $_ | count"),
+            ("echo \\$_own", "echo \\$_own"),
+        ];
+        for (words, expected) in cases {
+            assert_eq!(
+                replace_internal_names(words, |name| Some(format!("<{name}>"))),
+                expected
+            );
+        }
     }
 }

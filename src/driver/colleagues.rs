@@ -16,7 +16,7 @@ use crate::journal::{
 use crate::lock::{DONE, Notice, NoticeBoard, Notices, RUNNING};
 use crate::report::neutralise_text;
 use crate::run::Ending;
-use crate::transport::{Answer, Person, Question, QuestionKind, StepPath, Terminal, name_user};
+use crate::transport::{Answer, Person, Question, QuestionKind, StepPath, Terminal, name_user, resume_names};
 
 /// How many unfinished runs a new run names.
 const MOST_NAMED: usize = 3;
@@ -122,7 +122,7 @@ impl<'a> Announcement<'a> {
         }
         for notice in &since {
             terminal.tell(&neutralise_text(&format!(
-                "note: has worked here since this run stopped: {}",
+                "note: another run has worked on this cluster since this one stopped: {}",
                 notice.describe()
             )));
         }
@@ -141,11 +141,11 @@ impl<'a> Announcement<'a> {
             rival,
         ) {
             (Some(copy), _) => (
-                "anew-exported",
+                resume_names::CONTINUE_EXPORTED,
                 format!("a copy of this run has continued elsewhere ({})", copy.describe()),
             ),
             (_, Some(rival)) => (
-                "anew-others",
+                resume_names::CONTINUE_AFTER_OTHERS,
                 format!(
                     "{} has run {} here since this run stopped",
                     rival.owner, own.runbook
@@ -176,7 +176,7 @@ impl<'a> Announcement<'a> {
             kind: RunFailureKind::Parked,
             message: format!("{found}; nothing was started"),
             help: Some(format!(
-                "if the work is done, leave this run; otherwise resume with --answer {}=yes, and --skip the hosts that are done",
+                "if the work is done, do not resume this run; otherwise resume with --answer {}=yes, and --skip the finished hosts",
                 question.name
             )),
             at: Span::default(),

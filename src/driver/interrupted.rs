@@ -111,8 +111,8 @@ impl Interrupted {
         let reverted = past.last_cleanups();
         if reverted.iter().any(|it| it.keyword() != "finally") {
             return refuse(
-                "the runbook itself undid its changes at the end, by `undo`",
-                "run the runbook again; `--limit` leaves out nodes that are done, which `quorate show` lists",
+                "the runbook's `undo` steps have rolled its changes back",
+                "run the runbook again; `quorate show` lists the finished nodes, which you can exclude with `--limit`",
             );
         }
         reverted.iter().for_each(|it| past.begin_anew(it));
@@ -271,7 +271,7 @@ impl Interrupted {
         let (version, now) = (&self.opening().version, env!("CARGO_PKG_VERSION"));
         if version != now {
             changes.told.push_str(&format!(
-                "it was started by quorate {version}, and this is {now}\n"
+                "the run was started with quorate {version}; this is quorate {now}\n"
             ));
         }
         let texts = project.texts();

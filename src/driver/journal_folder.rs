@@ -59,8 +59,8 @@ pub fn journal_folder() -> Result<PathBuf, ProjectError> {
         .map(PathBuf::from)
         .or_else(|| Some(state_folder()?.join("journal")));
     folder.ok_or_else(|| ProjectError::NotKept {
-        path: "the folder for state".to_owned(),
-        why: "the user has no home".to_owned(),
+        path: "the state folder".to_owned(),
+        why: "the user has no home folder".to_owned(),
     })
 }
 

@@ -214,7 +214,7 @@ fn open_run(mut opening: Opening, inventory: &Inventory) -> Result<JournaledRun,
     let liveness_lock =
         LivenessLock::begin(journal.folder(), &opening.run)?.ok_or_else(|| ProjectError::NotKept {
             path: journal.folder().display().to_string(),
-            why: format!("there is a run called {} already", opening.run),
+            why: format!("a run called {} already exists", opening.run),
         })?;
     Ok(JournaledRun {
         journal: Rc::new(RefCell::new(

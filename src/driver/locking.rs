@@ -169,7 +169,7 @@ impl<'a> RunLock<'a> {
         if self.kind == HolderKind::Prompt
             && let Some(help) = &mut help
         {
-            help.push_str("\n(at the prompt: leave it, and give that to `quorate repl`)");
+            help.push_str("\n(at the prompt: quit, and pass that flag to `quorate repl`)");
         }
         RunFailure {
             kind: RunFailureKind::Locked,
@@ -231,7 +231,7 @@ impl<'a> RunLock<'a> {
             findings.push(OverriddenFinding {
                 code: code.to_owned(),
                 finding,
-                why: why.clone().unwrap_or_else(|| "it is this run's own".to_owned()),
+                why: why.clone().unwrap_or_else(|| "it belongs to this run".to_owned()),
                 at: Span::default(),
             });
         };
@@ -246,7 +246,7 @@ impl<'a> RunLock<'a> {
         }
         if let Some(seats) = taken.degraded {
             let (held, all) = (seats.held, seats.seat_count);
-            let mut finding = format!("{held} of {all} seats of the maintenance lock answered");
+            let mut finding = format!("{held} of {all} lock nodes answered");
             for (seat, why) in &seats.silent {
                 finding.push_str(&format!("; {seat}: {}", why.replace('\n', " ")));
             }

@@ -63,7 +63,7 @@ impl Interrupted {
         let mut open = self.past().open_acts().into_iter();
         if open.any(|act| act.is_kept && act.path == path && act.node.as_deref() == node) {
             return Err(ProjectError::Given(format!(
-                "--mark: what `{path}` printed is used by the runbook and cannot be entered here; repeat the step: when `quorate resume` asks at a terminal whether it was done, answer `not`"
+                "--mark: the runbook needs the output of `{path}`, so the step must run again: resume at a terminal, and answer `not` when quorate asks whether it was done"
             )));
         }
         Ok(path)
@@ -130,7 +130,7 @@ impl Interrupted {
             ),
             (true, true) => (
                 format!("the run has not reached a step `{step}` {on}"),
-                "; give its line in the runbook, or its words as `quorate show` prints them".to_owned(),
+                "; give its line number in the runbook, or its text as `quorate show` prints it".to_owned(),
             ),
         };
         ProjectError::Given(format!("--mark: {why}{help}"))

@@ -82,7 +82,7 @@ pub(super) async fn check_installation(
         .collect();
     (!faults.is_empty()).then(|| RunFailure {
         kind: RunFailureKind::Refused,
-        message: format!("the inventory does not fit the hosts, so nothing was changed:\n{}", faults.join("\n")),
+        message: format!("the inventory does not match the hosts, so nothing was changed:\n{}", faults.join("\n")),
         help: Some(format!("`quorate init HOSTS -o -` prints the settings that it finds; --override {INSTALLATION}=WHY skips this check")),
         at: Span::default(),
         node: None,
@@ -192,7 +192,7 @@ impl NodeCheck<'_, '_> {
                 root_commands.push(command);
             } else if needs_root && !may_manage {
                 return Some(format!(
-                    "`{command}` needs root; set `become = true` in cluster.toml, or give --become"
+                    "`{command}` needs root; set `become = true` in cluster.toml, or pass --become"
                 ));
             }
         }

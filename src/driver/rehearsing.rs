@@ -13,7 +13,7 @@ use crate::simulator::{Shape, Sight};
 use crate::transport::{Answers, Io, SystemClock, Terminal};
 
 /// Begins each line that tells what could not be seen.
-pub const NOT_SEEN: &str = "# Not seen, and as in the built-in cluster:";
+pub const NOT_SEEN: &str = "# Not measured, so taken from the built-in cluster:";
 
 /// What is rehearsed beside the plan.
 #[derive(Debug, Clone, Default)]
@@ -60,7 +60,7 @@ impl Project {
         let (last, count) = (schedule.last(), replay.coverage.points);
         if last > count {
             return Err(ProjectError::Given(format!(
-                "this run has {count} points, and none of the number {last}; the schedule belongs to another runbook or an earlier version of it"
+                "this run has no point {last} (it has {count}); the schedule belongs to another runbook or an earlier version of it"
             )));
         }
         if let Some((planned, what)) = &replay.misfit {
@@ -104,7 +104,7 @@ impl Project {
         let inventory = self.inventory();
         if sight.silent.len() == inventory.nodes().count() {
             let name = &inventory.name;
-            return Err(ProjectError::Given(format!("no node of {name} answers")));
+            return Err(ProjectError::Given(format!("no node of {name} answered")));
         }
         let shape = Shape::as_seen(inventory, &sight).map_err(not_simulated)?;
         Ok(write_seen(&inventory.name, &shape, &sight))
@@ -139,7 +139,8 @@ fn for_simulated_hosts(plan: &Plan) -> Plan {
 
 /// A shape, and above it what it is and what could not be seen for it.
 fn write_seen(cluster: &str, shape: &Shape, sight: &Sight) -> String {
-    let mut text = format!("# How {cluster} was seen; a simulated cluster of this shape begins so.\n");
+    let mut text =
+        format!("# The measured state of {cluster}. A simulation that reads this file starts from it.\n");
     for (fact, why) in sight.unseen() {
         let why = why.replace('\n', " ");
         text.push_str(&format!("{NOT_SEEN} {fact}: {why}\n"));

@@ -195,7 +195,7 @@ impl<'a> InFlight<'a> {
             }
         };
         let help = (!self.begun.is_empty()).then(|| {
-            "check there before you do anything else; pending undo and finally steps did not run".to_owned()
+            "check the affected nodes before you do anything else; pending undo and finally steps did not run".to_owned()
         });
         let failure = RunFailure {
             kind,

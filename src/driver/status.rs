@@ -116,7 +116,7 @@ impl Project {
                 .map(|it| it.file.as_str());
             match board.post(&notice, &Vec::from_iter(files)).await {
                 true => Ok(notice.run),
-                false => wrong("no node of the lock has taken the change"),
+                false => wrong("no lock node accepted the change"),
             }
         })?
     }
@@ -194,7 +194,7 @@ impl Status {
                 self.problems.push(Fault {
                     nodes: system.obstacles.keys().cloned().collect(),
                     message: format!(
-                        "if {0} runs, check these in [systems.{0}]: {settings}",
+                        "if {0} is running, check these settings in [systems.{0}]: {settings}",
                         system.name
                     ),
                 });

@@ -131,7 +131,7 @@ impl Context<'_> {
             } => {
                 let (found, wanted) = (self.evaluate(frame, left)?, self.evaluate(frame, right)?);
                 let words = operator.node.words();
-                format!("{} is {found}; wanted: {words} {wanted}", describe(&left.node))
+                format!("{} is {found}; expected: {words} {wanted}", describe(&left.node))
             }
             Expression::Quantified {
                 quantifier,
@@ -192,7 +192,7 @@ impl Context<'_> {
         }
         let words = describe_quantifier(quantifier);
         let mut text = format!(
-            "{} of {} of {what} have {rule}; wanted: {words}",
+            "{} of {} in {what} match `{rule}`; expected: {words}",
             counted.yes.len(),
             counted.total
         );

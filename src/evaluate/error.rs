@@ -11,7 +11,7 @@ pub enum EvaluateError {
     #[error("{}", messages::not_measured(what, why))]
     #[diagnostic(
         code(evaluate::unknown),
-        help("see why it cannot be measured, then run the step again")
+        help("find out why it cannot be measured, then run the step again")
     )]
     Unknown {
         /// What was asked for.
@@ -41,7 +41,7 @@ pub enum EvaluateError {
         /// What it says.
         why: String,
         /// Where it stands.
-        #[label("said here")]
+        #[label("raised here")]
         at: Span,
     },
     /// A filter could not do its work.
@@ -63,7 +63,7 @@ pub enum EvaluateError {
     #[error("{}", messages::other_columns(fact, wanted, found))]
     #[diagnostic(
         code(evaluate::other_columns),
-        help("declare the columns by the words of the header, in lower case")
+        help("name the columns after the words in the header, in lowercase")
     )]
     OtherColumns {
         /// The fact.
@@ -73,7 +73,7 @@ pub enum EvaluateError {
         /// Those that were read.
         found: String,
         /// Where it is asked.
-        #[label("asked here")]
+        #[label("used here")]
         at: Span,
     },
     /// A probe ran and failed.

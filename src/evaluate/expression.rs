@@ -110,7 +110,7 @@ impl Context<'_> {
                 }
                 _ => {
                     let what =
-                        "a body that is measured has only `let`, `if`, `probe`, `on`, `fail` and a value"
+                        "the body of a fact may contain only `let`, `if`, `probe`, `on`, `fail` and a value"
                             .to_owned();
                     return Err(EvaluateError::Arguments {
                         what,
@@ -219,7 +219,7 @@ impl Context<'_> {
         let name = variable.name.node.as_str();
         let mut value = match frame.scope.find(name) {
             Some(Some(value)) => value.clone(),
-            Some(None) => return Err(unknown(name, "only the run knows it", at)),
+            Some(None) => return Err(unknown(name, "it is known only at run time", at)),
             None => self.outer_variable(frame, name, at)?,
         };
         for field in &variable.fields {
@@ -269,7 +269,7 @@ impl Context<'_> {
 
     fn inventory_value(&self, name: &str, text: &str, at: Span) -> Result<Value, Stop> {
         match self.inventory.withholds_secrets && self.inventory.secrets().is_secret(name, text) {
-            true => Err(unknown(name, "only the run knows it", at)),
+            true => Err(unknown(name, "it is known only at run time", at)),
             false => Ok(Value::text(text)),
         }
     }

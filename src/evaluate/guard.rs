@@ -86,8 +86,8 @@ impl Context<'_> {
                     }
                 }
                 _ => {
-                    let what =
-                        "a guard has only `let`, `check`, `require`, `steady`, `if` and `for`".to_owned();
+                    let what = "a guard may contain only `let`, `check`, `require`, `steady`, `if` and `for`"
+                        .to_owned();
                     return Err(EvaluateError::Arguments {
                         what,
                         at: statement.span,

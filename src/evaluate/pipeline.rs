@@ -259,7 +259,7 @@ fn apply_filter(
             .into()
         }),
         Apply::ByEvaluator => {
-            let why = "it wants a condition or an expression".to_owned();
+            let why = "it expects a condition or an expression".to_owned();
             Err(EvaluateError::Filter {
                 filter: name.to_owned(),
                 why,

@@ -155,7 +155,7 @@ mod tests {
             ),
             (
                 r#""!f" @too_long_name("255")"#,
-                r#""!fa name has more than 255 letters""#,
+                r#""!fa name has more than 255 characters""#,
             ),
             (
                 r#""!f" @not_measured(@whether_among(it), "a(" why)"#,

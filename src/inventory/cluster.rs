@@ -330,10 +330,10 @@ pub(super) fn why_not_a_name(name: &str, signs: &str) -> Option<String> {
         .chars()
         .find(|letter| !letter.is_alphanumeric() && !signs.contains(*letter));
     if name.is_empty() {
-        return Some("a name has at least one letter".to_owned());
+        return Some("a name cannot be empty".to_owned());
     }
     if name.starts_with('-') {
-        return Some("commands would take it for an option".to_owned());
+        return Some("commands would read it as an option".to_owned());
     }
     odd.map(|letter| messages::not_in_names(&letter))
 }
@@ -553,17 +553,17 @@ mod tests {
             (
                 vec![plain("")],
                 "",
-                "a node cannot be called ``: a name has at least one letter",
+                "a node cannot be called ``: a name cannot be empty",
             ),
             (
                 vec![plain("-rf")],
                 "",
-                "a node cannot be called `-rf`: commands would take it for an option",
+                "a node cannot be called `-rf`: commands would read it as an option",
             ),
             (
                 vec![plain("node1")],
                 "node2",
-                "group `g` has `node2`, which is not in the inventory",
+                "group `g` contains `node2`, which is not in the inventory",
             ),
         ];
         for (nodes, group, message) in cases {

@@ -85,7 +85,7 @@ pub enum InventoryError {
     },
 
     /// A program that is to print an inventory does not.
-    #[error("`{command}` gives no inventory: {why}")]
+    #[error("`{command}` did not print an inventory: {why}")]
     #[diagnostic(code(inventory::program_failed))]
     ProgramFailed {
         /// The program and its arguments.
@@ -98,7 +98,7 @@ pub enum InventoryError {
     },
 
     /// A key that means nothing.
-    #[error("`{key}` means nothing in {place}")]
+    #[error("unknown key `{key}` in {place}")]
     #[diagnostic(code(inventory::unknown_key))]
     UnknownKey {
         /// As written.
@@ -112,7 +112,7 @@ pub enum InventoryError {
         #[source_code]
         file: Arc<NamedSource<String>>,
         /// The key.
-        #[label("not known")]
+        #[label("unknown")]
         at: SourceSpan,
     },
 
@@ -150,7 +150,7 @@ pub enum InventoryError {
     },
 
     /// A node is described twice.
-    #[error("`{host}` is described twice")]
+    #[error("`{host}` is defined twice")]
     #[diagnostic(
         code(inventory::duplicate_host),
         help("remove it from one of the two sets, as in node[1-9]!node5")
@@ -162,7 +162,7 @@ pub enum InventoryError {
         #[source_code]
         file: Arc<NamedSource<String>>,
         /// The first entry.
-        #[label("once here")]
+        #[label("first here")]
         first: SourceSpan,
         /// The second one.
         #[label("and again here")]
@@ -171,7 +171,7 @@ pub enum InventoryError {
 
     /// A node occurs twice in a list of nodes.
     #[error("the inventory has two nodes called `{host}`")]
-    #[diagnostic(code(inventory::duplicate_host), help("give each node a name of its own"))]
+    #[diagnostic(code(inventory::duplicate_host), help("give each node a unique name"))]
     SameHost {
         /// The node.
         host: String,
@@ -194,7 +194,7 @@ pub enum InventoryError {
         #[source_code]
         file: Arc<NamedSource<String>>,
         /// The key.
-        #[label("of all of them")]
+        #[label("shared by all of them")]
         at: SourceSpan,
     },
 
@@ -220,7 +220,7 @@ pub enum InventoryError {
     },
 
     /// A group names a node that is not in the inventory.
-    #[error("group `{group}` has `{host}`, which is not in the inventory")]
+    #[error("group `{group}` contains `{host}`, which is not in the inventory")]
     #[diagnostic(code(inventory::unknown_host))]
     UnknownHost {
         /// The group.
@@ -239,7 +239,7 @@ pub enum InventoryError {
     },
 
     /// Groups that hold each other.
-    #[error("group `{group}` holds itself, by way of {chain}")]
+    #[error("group `{group}` contains itself, through {chain}")]
     #[diagnostic(code(inventory::cyclic_group), help("list the nodes in one of them"))]
     CyclicGroup {
         /// The group.

@@ -200,8 +200,8 @@ mod tests {
     fn odd_sets_are_refused_at_their_place() {
         let cases = [
             ("n[1-3", "`[` is never closed", 1),
-            ("n1-3]", "`]` closes nothing", 4),
-            ("n[1-[2]]", "`[` inside of brackets", 4),
+            ("n1-3]", "`]` has no matching `[`", 4),
+            ("n[1-[2]]", "brackets cannot be nested", 4),
             ("n[5-1]", "`5-1` runs backwards; write 1-5", 2),
             ("n1,,n2", "a name is missing before `,`", 3),
             ("n1,", "a name is missing at the end", 3),
@@ -210,7 +210,7 @@ mod tests {
             ("@*", "there is no group `*`", 0),
             (
                 "n1,-rf",
-                "a name cannot begin with `-`, which commands take for an option",
+                "a name cannot begin with `-`, which commands would read as an option",
                 3,
             ),
             ("n1,@mds", "there is no group `mds`", 3),
@@ -257,7 +257,7 @@ mod tests {
             assert_eq!(read.to_string(), folded, "{text}");
         }
         for (text, why) in [
-            ("node1,x*", "no node fits `x*`"),
+            ("node1,x*", "no node matches `x*`"),
             ("@site:south", "there is no group `site:south`"),
         ] {
             let error = NodeSet::expand_with(text, &groups).unwrap_err().to_string();

@@ -192,14 +192,14 @@ mod tests {
             ("5-1", "`5-1` runs backwards; write 1-5"),
             ("1-5/0", "`1-5/0` has a step of 0"),
             ("1/2", "`1/2` has a step but no end; write first-last/step"),
-            ("a", "`a` is not a number; a range is such as 01-16"),
+            ("a", "`a` is not a number; a range looks like 01-16"),
             (
                 "01-9",
-                "`01-9` pads its ends differently; write as many digits on both",
+                "`01-9` has uneven zero padding; use the same number of digits at both ends",
             ),
             (
                 "1-09",
-                "`1-09` pads its ends differently; write as many digits on both",
+                "`1-09` has uneven zero padding; use the same number of digits at both ends",
             ),
         ];
         for (text, why) in cases {

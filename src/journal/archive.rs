@@ -27,7 +27,7 @@ pub(crate) fn archive_folder(folder: &Path, runs: &[String], archive: &Path) -> 
     };
     let io_failed = |error: std::io::Error| failed(describe_io(&error));
     if archive.exists() {
-        return Err(failed("it exists already".to_owned()));
+        return Err(failed("it already exists".to_owned()));
     }
     prepare_folder(archive).map_err(io_failed)?;
     let copied = journal

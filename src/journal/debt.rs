@@ -108,11 +108,11 @@ impl WrittenDebt {
     pub fn words(&self) -> String {
         let what = match self.kind {
             DebtKind::Stopped | DebtKind::MaybeStopped => format!("{} is stopped", self.what),
-            DebtKind::Rebooting => "the node reboots".to_owned(),
+            DebtKind::Rebooting => "the node is rebooting".to_owned(),
             DebtKind::Undo | DebtKind::Finally => format!("{}: {}", self.kind.word(), self.what),
         };
         match self.is_settled {
-            true => format!("no longer owed: {what}"),
+            true => format!("no longer pending: {what}"),
             false => what,
         }
     }

@@ -25,9 +25,7 @@ pub enum JournalError {
     #[error("the journal in `{path}` cannot be written: {why}")]
     #[diagnostic(
         code(journal::not_written),
-        help(
-            "quorate starts no change that it cannot record; free some space, or make the journal writable"
-        )
+        help("quorate makes no change that it cannot record; free some space, or make the journal writable")
     )]
     NotWritten {
         /// The folder.

@@ -49,7 +49,7 @@ impl OutputRecovery {
                         return Ok(it);
                     }
                     Ok(_) => "the probe now prints something else".to_owned(),
-                    Err(error) => format!("the probe has no answer now: {error}"),
+                    Err(error) => format!("the probe now fails: {error}"),
                 }
             }
             _ => "the command cannot safely run again".to_owned(),
@@ -58,7 +58,7 @@ impl OutputRecovery {
         self.refusal.borrow_mut().get_or_insert(RunFailure {
             kind: RunFailureKind::Unknown,
             message: format!(
-                "the run needs what `{command}` printed, which contained the old value of the secret {origin}; {why}"
+                "the run needs the output of `{command}`, which contained the old value of the secret {origin}; {why}"
             ),
             help: Some(ask_for_old_value(origin)),
             at: Span::default(),

@@ -261,7 +261,7 @@ impl Journal {
             asked.and_then(|mut asked| asked.query_row([read_hash(hash)], |row| row.get(0)).optional());
         match text {
             Ok(Some(text)) => Ok(text),
-            Ok(None) => Err(self.damaged(&format!("a text is missing, with the hash {hash}"))),
+            Ok(None) => Err(self.damaged(&format!("the stored text with hash {hash} is missing"))),
             Err(error) => Err(self.damaged(&describe(&error))),
         }
     }
@@ -546,11 +546,11 @@ pub(super) fn describe(error: &rusqlite::Error) -> String {
     match error {
         rusqlite::Error::SqliteFailure(code, said) => match code.code {
             rusqlite::ErrorCode::DiskFull => "the disk is full".to_owned(),
-            rusqlite::ErrorCode::ReadOnly => "it may only be read".to_owned(),
+            rusqlite::ErrorCode::ReadOnly => "it is read-only".to_owned(),
             rusqlite::ErrorCode::CannotOpen => "it cannot be opened".to_owned(),
-            rusqlite::ErrorCode::NotADatabase => "it is no database".to_owned(),
-            rusqlite::ErrorCode::DatabaseCorrupt => "parts of the database do not fit together".to_owned(),
-            rusqlite::ErrorCode::DatabaseBusy => "another process holds it".to_owned(),
+            rusqlite::ErrorCode::NotADatabase => "it is not a database".to_owned(),
+            rusqlite::ErrorCode::DatabaseCorrupt => "the database is corrupt".to_owned(),
+            rusqlite::ErrorCode::DatabaseBusy => "another process has locked it".to_owned(),
             _ => said.clone().unwrap_or_else(|| code.to_string()),
         },
         other => other.to_string(),
@@ -569,8 +569,5 @@ fn is_damage(error: &rusqlite::Error) -> bool {
 /// What a check of the database has found, in words; it heads its list by the name that it has for the file.
 pub(super) fn describe_check(said: &str) -> String {
     let first = said.lines().find(|line| !line.starts_with("***"));
-    format!(
-        "parts of the database do not fit together ({})",
-        first.unwrap_or(said).trim()
-    )
+    format!("the database is corrupt ({})", first.unwrap_or(said).trim())
 }

@@ -71,7 +71,7 @@ pub fn verify_folder(folder: &Path) -> Result<Option<Verification>, JournalError
         Ok(Some(journal)) => journal.verify().map(Some),
         Ok(None) if folder.join(SEAL).exists() => {
             let why = format!(
-                "{} is missing, and its seal is there",
+                "{} is missing, but its seal file exists",
                 folder.join(FILE).display()
             );
             Ok(Some(Verification::of_fault(why)))
@@ -220,7 +220,7 @@ impl Journal {
         if form != Ok(FORM) {
             found
                 .faults
-                .push(format!("the form of the journal is not {FORM}"));
+                .push(format!("the journal's format version is not {FORM}"));
         }
         let tables = || -> rusqlite::Result<Vec<String>> {
             let mut asked = self
@@ -358,7 +358,7 @@ impl Journal {
         // Entries are only ever added.
         if found.runs < left.runs || found.entries < left.entries {
             found.faults.push(format!(
-                "there are {} runs and {} entries, and there were {} and {} when a run ended last: some were taken out",
+                "runs or entries were removed: found {} runs and {} entries, but there were {} and {} when the last run ended",
                 found.runs, found.entries, left.runs, left.entries
             ));
         }
@@ -377,7 +377,7 @@ impl Journal {
         if !is_same {
             found
                 .faults
-                .push(format!("{} is not byte for byte as it was left", file.display()));
+                .push(format!("{} has changed since the last run ended", file.display()));
         }
         Ok(())
     }

@@ -15,7 +15,7 @@ const AWK: &str = include_str!("awk/columns.awk");
 
 pub(super) static COLUMNS: Filter = Filter {
     name: NAME,
-    says: "Reads a table under a line of headers, each cell by its header's word in lower case.",
+    says: "Parses a table with a header line; columns are named after their headers, in lowercase.",
     parameters: &[parameter("mark"), parameter("as"), parameter("wide")],
     // Which columns there are shows when it runs; a fact declares those it wants.
     gives: |given, arguments| match given {
@@ -116,9 +116,9 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
         return Err(FilterError::NothingFound {
             filter: NAME,
             what: if layout.width == 0 {
-                "no line of headers"
+                "no header line"
             } else {
-                "no row under the headers"
+                "no rows below the header"
             }
             .to_owned(),
             shown: show_lines(&text),

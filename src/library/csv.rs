@@ -14,7 +14,7 @@ const NAME: &str = "csv";
 
 pub(super) static CSV: Filter = Filter {
     name: NAME,
-    says: "Reads comma-separated values under a line of headers; every cell is a text.",
+    says: "Parses CSV with a header line; every cell is a string.",
     parameters: &[FilterParameter {
         name: "separator",
         kind: ParameterKind::Value(Type::String),
@@ -91,8 +91,8 @@ fn read_csv(value: Value, arguments: &FilterArguments) -> Result<Value, FilterEr
     let rows: Vec<Row> = records.iter().enumerate().skip(1).map(read_row).collect();
     if rows.is_empty() && !arguments.or_none {
         let what = match width {
-            0 => "no line of headers",
-            _ => "no row under the headers",
+            0 => "no header line",
+            _ => "no rows below the header",
         };
         return Err(FilterError::NothingFound {
             filter: NAME,

@@ -21,7 +21,7 @@ pub enum FilterError {
     #[error("{}", messages::finds(filter, what))]
     #[diagnostic(
         code(library::nothing_found),
-        help("{shown}; add `or none` where finding nothing is well")
+        help("{shown}; add `or none` if an empty result is acceptable")
     )]
     NothingFound {
         /// The filter.
@@ -58,7 +58,7 @@ pub enum FilterError {
 
     /// One of none was wanted.
     #[error("{}", messages::nothing_to_choose(filter))]
-    #[diagnostic(code(library::empty), help("what comes before it gave no rows"))]
+    #[diagnostic(code(library::empty), help("its input has no rows"))]
     Empty {
         /// The filter.
         filter: &'static str,

@@ -115,7 +115,7 @@ fn convert_array(values: Vec<serde_json::Value>) -> Value {
         };
         let cells = columns.iter().map(|column| match row.get(&column.name) {
             Some(cell) => cell.clone(),
-            None => Value::unknown(format!("there is no `{}` in this one", column.name)),
+            None => Value::unknown(format!("this object has no `{}`", column.name)),
         });
         Some(Row {
             columns: own_columns,

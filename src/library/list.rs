@@ -43,7 +43,7 @@ const AWK: &str = include_str!("awk/list.awk");
 
 pub(super) static SORT: Filter = Filter {
     name: "sort",
-    says: "Puts rows in order, by one column after the other; `down` puts the greatest first.",
+    says: "Sorts rows by one or more columns; `down` sorts in descending order.",
     parameters: &[FilterParameter {
         name: "by",
         kind: ParameterKind::SortKeys,
@@ -59,7 +59,7 @@ pub(super) static SORT: Filter = Filter {
             Ok(given.clone())
         }
         Type::List(_) if !arguments.keys.is_empty() => {
-            Err("sorts a list by its values; drop the `by`".to_owned())
+            Err("sorts a list by its values; remove the `by`".to_owned())
         }
         other => keep_type(other, arguments),
     },
@@ -149,7 +149,7 @@ fn with_rows(table: &Table, rows: Vec<Row>, or_more: Option<Arc<str>>) -> Value 
 
 pub(super) static FIRST: Filter = Filter {
     name: "first",
-    says: "Gives the first row or value.",
+    says: "Returns the first row or value.",
     parameters: &[],
     gives: one_type,
     examples: &[("[3 1 2] | first", "3")],
@@ -159,7 +159,7 @@ pub(super) static FIRST: Filter = Filter {
 
 pub(super) static LAST: Filter = Filter {
     name: "last",
-    says: "Gives the last row or value.",
+    says: "Returns the last row or value.",
     parameters: &[],
     gives: one_type,
     examples: &[("[3 1 2] | last", "2")],
@@ -187,7 +187,7 @@ fn pick(
 
 pub(super) static ONLY: Filter = Filter {
     name: "only",
-    says: "Gives the one row or value, and fails unless there is exactly one.",
+    says: "Returns the only row or value, and fails unless there is exactly one.",
     parameters: &[],
     gives: one_type,
     examples: &[(r#""ID\n7" | columns | only"#, "id 7"), ("[7] | only", "7")],
@@ -215,7 +215,7 @@ pub(super) static ONLY: Filter = Filter {
 
 fn not_one(count: usize, shown: Vec<String>) -> FilterError {
     let shown = match count {
-        0 => "what comes before it gave no rows".to_owned(),
+        0 => "its input has no rows".to_owned(),
         _ => format!("they are\n{}", list_some(&shown)),
     };
     FilterError::NotOne { count, shown }
@@ -236,7 +236,7 @@ fn list_some(texts: &[String]) -> String {
 
 pub(super) static SAME: Filter = Filter {
     name: "same",
-    says: "Gives the one value that all have, and fails when they differ, naming who has which.",
+    says: "Returns the value that all rows share; if they differ, fails and lists the values.",
     parameters: &[FilterParameter {
         name: "column",
         kind: ParameterKind::Column,
@@ -314,7 +314,7 @@ fn nodes_of_rows(value: &Value) -> Option<Vec<crate::inventory::NodeName>> {
 
 pub(super) static UNIQUE: Filter = Filter {
     name: "unique",
-    says: "Drops rows and values that were there before.",
+    says: "Removes duplicate rows or values.",
     parameters: &[],
     gives: keep_type,
     examples: &[("[1 2 1] | unique", "1 2")],
@@ -376,7 +376,7 @@ fn hash_values<'a>(values: impl Iterator<Item = &'a Value>) -> u64 {
 
 pub(super) static REVERSE: Filter = Filter {
     name: "reverse",
-    says: "Puts the last first.",
+    says: "Reverses the order.",
     parameters: &[],
     gives: |given, arguments| match given {
         Type::Nodes => Ok(Type::List(Box::new(Type::Node))),
@@ -396,7 +396,7 @@ pub(super) static REVERSE: Filter = Filter {
 
 pub(super) static JOIN: Filter = Filter {
     name: "join",
-    says: "Writes the values one after another as one text, a blank or the given text between.",
+    says: "Joins the values into one string, separated by a space or the given text.",
     parameters: &[FilterParameter {
         name: "separator",
         kind: ParameterKind::Value(Type::String),

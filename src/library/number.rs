@@ -12,7 +12,7 @@ const AWK: &str = include_str!("awk/number.awk");
 
 pub(super) static COUNT: Filter = Filter {
     name: "count",
-    says: "Gives how many rows, values or nodes there are.",
+    says: "Counts rows, values or nodes.",
     parameters: &[],
     gives: |given, _| match given {
         Type::Table(_) | Type::List(_) | Type::Nodes => Ok(Type::Int),
@@ -44,7 +44,7 @@ const COLUMN: &[FilterParameter] = &[FilterParameter {
 
 pub(super) static SUM: Filter = Filter {
     name: "sum",
-    says: "Adds up numbers, durations, sizes or percentages; of none, it is 0.",
+    says: "Adds up numbers, durations, sizes or percentages; an empty list gives 0.",
     parameters: COLUMN,
     gives: |given, arguments| match item_type(given, arguments)? {
         kind @ (Type::Int | Type::Duration | Type::Size | Type::Percent | Type::Any) => Ok(kind),
@@ -107,7 +107,7 @@ fn add(one: &Value, two: &Value) -> Result<Value, FilterError> {
 
 pub(super) static MIN: Filter = Filter {
     name: "min",
-    says: "Gives the least of the values.",
+    says: "Returns the smallest value.",
     parameters: COLUMN,
     gives: item_type,
     examples: &[("[3 1 2] | min", "1"), ("[1h 20m] | min", "20m")],
@@ -117,7 +117,7 @@ pub(super) static MIN: Filter = Filter {
 
 pub(super) static MAX: Filter = Filter {
     name: "max",
-    says: "Gives the greatest of the values.",
+    says: "Returns the largest value.",
     parameters: COLUMN,
     gives: item_type,
     examples: &[("[3 1 2] | max", "3"), ("[6.0.7 6.0.10] | max", "6.0.10")],

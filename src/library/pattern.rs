@@ -69,7 +69,7 @@ pub fn write_extended(pattern: &str) -> Result<String, String> {
     })?;
     let written = write_part(&hir)?;
     if written.len() > LONGEST {
-        return Err("it is too long when its repetitions are written out".to_owned());
+        return Err("it is too long once its repetitions are expanded".to_owned());
     }
     Ok(written)
 }
@@ -78,7 +78,8 @@ fn write_part(part: &Hir) -> Result<String, String> {
     Ok(match part.kind() {
         HirKind::Empty => String::new(),
         HirKind::Literal(literal) => {
-            let text = std::str::from_utf8(&literal.0).map_err(|_| "it has a byte that is no letter")?;
+            let text =
+                std::str::from_utf8(&literal.0).map_err(|_| "it contains a byte that is not a character")?;
             text.chars()
                 .map(write_letter)
                 .collect::<Result<String, String>>()?
@@ -86,7 +87,7 @@ fn write_part(part: &Hir) -> Result<String, String> {
         HirKind::Class(class) => write_class(class)?,
         HirKind::Look(Look::Start) => "^".to_owned(),
         HirKind::Look(Look::End) => "$".to_owned(),
-        HirKind::Look(_) => return Err("it has a word boundary or an anchor of a line".to_owned()),
+        HirKind::Look(_) => return Err("it has a word boundary or a line anchor".to_owned()),
         HirKind::Repetition(repetition) => write_repetition(repetition)?,
         HirKind::Capture(capture) => match write_part(&capture.sub)? {
             empty if empty.is_empty() => empty,
@@ -142,7 +143,7 @@ fn write_repetition(repetition: &Repetition) -> Result<String, String> {
     }
     let (least, most) = (repetition.min as usize, repetition.max.map(|most| most as usize));
     if one.len() * most.unwrap_or(least).max(least) > LONGEST {
-        return Err("it is too long when its repetitions are written out".to_owned());
+        return Err("it is too long once its repetitions are expanded".to_owned());
     }
     Ok(match (least, most) {
         (0, None) => format!("{one}*"),
@@ -181,7 +182,7 @@ fn write_class(class: &Class) -> Result<String, String> {
     let has = |code: u32| ranges.iter().any(|(start, end)| (*start..=*end).contains(&code));
     let is_negated = ranges.iter().any(|(start, end)| *start <= 0x80 && *end == last);
     if !is_negated && ranges.iter().any(|(_, end)| *end >= 0x80) {
-        return Err("it has a class with letters beyond ASCII".to_owned());
+        return Err("it has a character class with non-ASCII characters".to_owned());
     }
     // No text has a zero byte, so it need not be said.
     let letters: Vec<char> = (1..0x80)
@@ -191,7 +192,7 @@ fn write_class(class: &Class) -> Result<String, String> {
     match (is_negated, letters.as_slice()) {
         (true, []) => Ok(".".to_owned()),
         (true, letters) => Ok(format!("[^{}]", write_bracket(letters))),
-        (false, []) => Err("it has a class that nothing is in".to_owned()),
+        (false, []) => Err("it has an empty character class".to_owned()),
         (false, [letter]) => write_letter(*letter),
         (false, letters) => Ok(format!("[{}]", write_bracket(letters))),
     }
@@ -251,8 +252,8 @@ mod tests {
             (r"[\\\[^-]", Ok(r"[\\[^-]")),
             (r"[-^]", Ok("[-^]")),
             (r"\^\$", Ok(r"\^[$]")),
-            (r"a\b", Err("it has a word boundary or an anchor of a line")),
-            (r"(?m)^a", Err("it has a word boundary or an anchor of a line")),
+            (r"a\b", Err("it has a word boundary or a line anchor")),
+            (r"(?m)^a", Err("it has a word boundary or a line anchor")),
             (r"a^b", Err("it has an anchor within the pattern")),
             (r"(^a)+", Err("it repeats an anchor")),
             (r"[é]", Err("Unicode not allowed here")),

@@ -13,7 +13,7 @@ const AWK: &str = include_str!("awk/table.awk");
 
 pub(super) static WHERE: Filter = Filter {
     name: "where",
-    says: "Keeps the rows that surely meet a condition; rows that cannot be told make the table `or more`.",
+    says: "Keeps the rows that meet a condition; if it is unknown for some rows, the result is marked `or more`.",
     parameters: &[FilterParameter {
         name: "condition",
         kind: ParameterKind::Condition,
@@ -34,7 +34,7 @@ pub(super) static WHERE: Filter = Filter {
 
 pub(super) static EACH: Filter = Filter {
     name: "each",
-    says: "Writes a text anew for each value, which is `$it` in it.",
+    says: "Builds a string for each value, which is available as `$it`.",
     parameters: &[FilterParameter {
         name: "text",
         kind: ParameterKind::Each,
@@ -53,7 +53,7 @@ pub(super) static EACH: Filter = Filter {
 
 pub(super) static GET: Filter = Filter {
     name: "get",
-    says: "Gives the cells of one column as a list, or the one cell of a row; `or` gives the value of absent ones.",
+    says: "Returns a table's column as a list, or a row's cell; `or` sets a default for missing cells.",
     parameters: &[
         FilterParameter {
             name: "column",
@@ -142,7 +142,7 @@ fn get_or(value: Value, name: &str, absent: &Value) -> Result<Value, FilterError
 
 pub(super) static KNOWN: Filter = Filter {
     name: "known",
-    says: "After a `where`, drops the rows that it could not judge; else those in which anything is unknown.",
+    says: "After a `where`, drops the rows for which the condition is unknown; otherwise drops rows with an unknown cell.",
     parameters: &[],
     gives: |given, _| match given {
         Type::Table(_) | Type::List(_) => Ok(given.clone()),

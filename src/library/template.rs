@@ -21,7 +21,7 @@ const AWK: &str = include_str!("awk/template.awk");
 pub(super) static MATCH: Filter = Filter {
     name: NAME,
     says: "Finds a template such as `{up: int} of {all: int}` in a text and gives a row for each match; \
-           `{word}` is one word, `{text: string}` goes on to what follows it or to the end of the line. \
+           `{word}` is one word, `{text: string}` extends to the next part of the template or the end of the line. \
            With `strict=yes` each line gives one row, which is unknown unless the line begins with the template.",
     parameters: &[
         FilterParameter {
@@ -472,8 +472,8 @@ mod tests {
                 "a}",
                 "has a `}` without `{` in its template; write }} for a brace",
             ),
-            ("{}", "has a field `{}` without a good name"),
-            ("{a: itn}", "knows no field of type `itn`; did you mean `int`?"),
+            ("{}", "has a field `{}` with an invalid name"),
+            ("{a: itn}", "has no field type `itn`; did you mean `int`?"),
         ];
         for (template, why) in cases {
             assert_eq!(read_template(template).err().as_deref(), Some(why), "{template}");

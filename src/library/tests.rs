@@ -235,7 +235,7 @@ fn same_names_the_nodes_that_differ() {
         }))
     };
     let differ = apply("same", table(&rows), &[]).unwrap_err().to_string();
-    assert_eq!(differ, "these are not the same: `3.10` on n[1-2], `4.18` on n3");
+    assert_eq!(differ, "the values differ: `3.10` on n[1-2], `4.18` on n3");
     assert_eq!(apply("same", table(&rows[..2]), &[]), Ok(Value::text("3.10")));
 }
 
@@ -246,11 +246,11 @@ fn failures_say_what_was_there() {
             r#""a\nb" | section /^X/"#,
             "`section` finds no line that matches /^X/",
         ),
-        (r#""a b" | columns"#, "`columns` finds no row under the headers"),
+        (r#""a b" | columns"#, "`columns` finds no rows below the header"),
         (r#""a\n1" | columns wide=B"#, "`columns` finds no column `B`"),
         (
             r#""a" | match "{n: int}""#,
-            "`match` finds nothing like `{n: int}`",
+            "`match` finds nothing that matches `{n: int}`",
         ),
         (
             r#""a" | json"#,
@@ -258,30 +258,30 @@ fn failures_say_what_was_there() {
         ),
         (
             r#""a\n1\n2" | columns | only"#,
-            "`only` takes exactly one, and there are 2",
+            "`only` expects exactly one item, but there are 2",
         ),
-        (r#"[] | only"#, "`only` takes exactly one, and there is none"),
-        (r#"[] | first"#, "`first` has nothing to choose from"),
+        (
+            r#"[] | only"#,
+            "`only` expects exactly one item, but there is none",
+        ),
+        (r#"[] | first"#, "`first` got no rows or values"),
         (
             r#"[6.0.7 6.0.8 6.0.7] | same"#,
-            "these are not the same: `6.0.7` twice, `6.0.8` once",
+            "the values differ: `6.0.7` twice, `6.0.8` once",
         ),
         (r#""a\n1" | columns | get b"#, "`get` finds no column `b`"),
         (
             r#"[1 2GB] | sum"#,
-            "`sum` takes numbers, durations, sizes or percentages of one kind, and this is size",
+            "`sum` takes numbers, durations, sizes or percentages, all of one type, but got size",
         ),
         (
             r#"["a"] | sum"#,
-            "`sum` takes numbers, durations, sizes or percentages of one kind, and this is string",
+            "`sum` takes numbers, durations, sizes or percentages, all of one type, but got string",
         ),
-        (
-            r#"[9223372036854775807 1] | sum"#,
-            "the sum is greater than any number of its kind",
-        ),
+        (r#"[9223372036854775807 1] | sum"#, "the sum is too large"),
         (
             r#""a" | first"#,
-            "`first` takes a table or a list, and this is string",
+            "`first` takes a table or a list, but got string",
         ),
         (
             r#""a" | section /(/"#,

@@ -13,7 +13,7 @@ const AWK: &str = include_str!("awk/text.awk");
 
 pub(super) static LINES: Filter = Filter {
     name: "lines",
-    says: "Gives the lines of a text as a list.",
+    says: "Splits a string into a list of lines.",
     parameters: &[],
     gives: |given, _| match given {
         Type::String => Ok(Type::List(Box::new(Type::String))),
@@ -32,7 +32,7 @@ pub(super) static LINES: Filter = Filter {
 
 pub(super) static SPLIT: Filter = Filter {
     name: "split",
-    says: "Cuts a text at each separator into a list; empty items are kept.",
+    says: "Splits a string into a list at each separator; empty items are kept.",
     parameters: &[FilterParameter {
         name: "separator",
         kind: ParameterKind::Value(Type::String),
@@ -72,7 +72,7 @@ fn split(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError
 
 pub(super) static TRIM: Filter = Filter {
     name: "trim",
-    says: "Drops the blanks around each line of a text, and blank lines before and after it.",
+    says: "Removes spaces around each line, and leading and trailing blank lines.",
     parameters: &[],
     gives: |given, _| match given {
         Type::String => Ok(Type::String),
@@ -100,7 +100,7 @@ fn trim(value: Value) -> Result<Value, FilterError> {
 
 pub(super) static SECTION: Filter = Filter {
     name: "section",
-    says: "Gives the lines from the first match to before the next blank line or the match of `until`.",
+    says: "Returns the lines from the first match up to the next blank line or the match of `until`.",
     parameters: &[
         FilterParameter {
             name: "from",
@@ -178,7 +178,7 @@ fn take_section(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
 
 pub(super) static PAIRS: Filter = Filter {
     name: "pairs",
-    says: "Cuts each line at the first separator into a table of `key` and `value`.",
+    says: "Splits each line at the first separator into a table of `key` and `value`.",
     parameters: &[FilterParameter {
         name: "separator",
         kind: ParameterKind::Value(Type::String),

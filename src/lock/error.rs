@@ -143,7 +143,7 @@ fn describe_silence(answered: usize, seat_count: usize, needed: usize, seats: &s
 fn advise_silence(seats: &str) -> String {
     match seats {
         IN_ETCD => {
-            "if etcd will not come back, `--degraded-lock \"why\"` continues without a lock; others can do the same, so find out first who else is at work"
+            "if etcd will not come back, `--degraded-lock \"why\"` continues without a lock; others could do the same, so first check that nobody else is working on the cluster"
                 .to_owned()
         }
         _ => messages::if_no_majority(&"--degraded-lock \"why\"")
@@ -162,7 +162,7 @@ fn describe_age(by: &Sighting) -> String {
     match by.age {
         Age::Ago(length) if is_over => messages::holder_has_died(&write_duration(length)),
         Age::Ago(length) => messages::lock_renewed(&write_duration(length)),
-        Age::OverLease => "not renewed for longer than that: its holder has probably died".to_owned(),
+        Age::OverLease => "expired: its holder has probably died".to_owned(),
     }
 }
 
@@ -190,7 +190,7 @@ impl Sighting {
         match run {
             HoldingRun::Alive(process) => {
                 return format!(
-                    "{}: process {process} on this machine runs it; or end that process and continue the run:\n  quorate resume {name}\nor {take_over}",
+                    "{}: it is process {process} on this machine; or stop that process and continue the run:\n  quorate resume {name}\nor {take_over}",
                     messages::wait_for_holder()
                 );
             }
@@ -207,7 +207,7 @@ impl Sighting {
             false => messages::wait_for_holder(),
         };
         if *run == HoldingRun::Elsewhere {
-            return format!("{first}: this run continues {place}; or {take_over}");
+            return format!("{first}: it is still running {place}; or {take_over}");
         }
         let place = if place.is_empty() {
             String::new()

@@ -88,7 +88,7 @@ fn read_certificates(settings: &LockSettings) -> Result<TlsConfig, String> {
     if let Some((path, key_path)) = &settings.certificate {
         let chain = certificates(path, &read(path)?)?;
         let key = PrivateKey::from_pem(&read(key_path)?)
-            .map_err(|error| format!("`{key_path}` holds no key: {error}"))?;
+            .map_err(|error| format!("`{key_path}` contains no key: {error}"))?;
         tls = tls.client_cert(Some(ClientCert::new_with_certs(&chain, key)));
     }
     Ok(tls.build())
@@ -101,7 +101,7 @@ fn certificates(path: &str, text: &[u8]) -> Result<Vec<Certificate<'static>>, St
     });
     let found: Vec<_> = items.collect();
     match found.is_empty() {
-        true => Err(format!("`{path}` holds no certificate")),
+        true => Err(format!("`{path}` contains no certificate")),
         false => Ok(found),
     }
 }
@@ -226,7 +226,10 @@ impl Client {
 
     fn grant_for(&self, length: Duration) -> Result<String, String> {
         let answer = self.post("lease/grant", &json!({"TTL": length.as_secs().to_string()}))?;
-        Ok(answer["ID"].as_str().ok_or("etcd grants no lease")?.to_owned())
+        Ok(answer["ID"]
+            .as_str()
+            .ok_or("etcd did not grant a lease")?
+            .to_owned())
     }
 
     /// A lease that is not revoked ends by itself.
@@ -271,7 +274,7 @@ impl Client {
 
     /// Puts a question to the addresses in turn, until one answers it.
     fn post(&self, path: &str, asked: &Value) -> Result<Value, String> {
-        let mut why = "the inventory names no etcd".to_owned();
+        let mut why = "the inventory has no etcd address".to_owned();
         for address in &self.addresses {
             match self.post_to(address, path, asked) {
                 Ok(answer) => return Ok(answer),
@@ -305,12 +308,15 @@ impl Client {
     }
 
     fn log_in(&self, address: &str) -> Result<String, String> {
-        let (user, password) = self.login.as_ref().ok_or("no user is named")?;
+        let (user, password) = self.login.as_ref().ok_or("no user is configured")?;
         let asked = json!({"name": user, "password": password.reveal()});
         let answer = self
             .send(address, "auth/authenticate", &asked, None)
             .map_err(|refusal| format!("the login as {user} failed: {}", refusal.why))?;
-        Ok(answer["token"].as_str().ok_or("etcd gives no token")?.to_owned())
+        Ok(answer["token"]
+            .as_str()
+            .ok_or("etcd returned no token")?
+            .to_owned())
     }
 
     fn send(&self, address: &str, path: &str, asked: &Value, token: Option<&str>) -> Result<Value, Refusal> {
@@ -334,7 +340,7 @@ impl Client {
         }
         let told = read["message"].as_str().or_else(|| read["error"].as_str());
         Err(Refusal {
-            why: told.map_or_else(|| format!("it answers {}", answer.status()), str::to_owned),
+            why: told.map_or_else(|| format!("it answered {}", answer.status()), str::to_owned),
             code: read["code"].as_i64(),
         })
     }

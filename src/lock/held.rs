@@ -464,7 +464,7 @@ impl<'a> MaintenanceLock<'a> {
             return Ok(());
         };
         let owner = match self.is_former(one) || (self.is_own(one) && self.claim.is_sole) {
-            true => "somebody from whom this run was taking it over",
+            true => "the previous holder",
             false => &one.holder.owner,
         };
         tell(&messages::taken_over(

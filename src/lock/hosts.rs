@@ -90,7 +90,7 @@ impl<'a> HostLocks<'a> {
                     cluster: self.claim.cluster.clone(),
                     by: Box::new(by),
                     seat_count: hosts.len(),
-                    seats: "further hosts of this run",
+                    seats: "other hosts of this run",
                 });
             } else {
                 if let Some(other) = by.holder.cluster.as_ref().filter(|_| !is_told) {

@@ -144,7 +144,7 @@ impl Notice {
             }
         };
         let progress = match finished.is_empty() {
-            true => part("; no host is finished of ", hosts),
+            true => part("; finished: none of ", hosts),
             false if finished == hosts => format!("; finished: {finished}"),
             false => format!("; finished: {finished} of {hosts}"),
         };

@@ -120,7 +120,7 @@ pub(crate) async fn find_holder(seats: &dyn Seats) -> Result<Option<Sighting>, S
     };
     match survey.sightings().into_iter().next() {
         None if survey.answered() < survey.majority() => Err(format!(
-            "{} of its {} places answer",
+            "{} of {} lock nodes answered",
             survey.answered(),
             survey.size()
         )),

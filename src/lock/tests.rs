@@ -47,7 +47,7 @@ impl Seats for MemorySeats {
     }
 
     fn kind(&self) -> &'static str {
-        "nodes of its set"
+        "lock nodes"
     }
 
     async fn ask(&self, seat: usize, ours: &str, action: &Action) -> Reply {
@@ -184,12 +184,12 @@ fn the_second_is_refused_and_told_of_the_first() {
     assert_eq!(
         refusal.to_string(),
         "pcs1 is locked for maintenance by root@a\n  runbook:  replace a disk\n  run:      a\n  reason:   none given\n  \
-         since:    2026-11-28 10:00:00Z\n  lease:    1m, renewed 12s ago\n  held on:  3 of 3 nodes of its set"
+         since:    2026-11-28 10:00:00Z\n  lease:    1m, renewed 12s ago\n  held on:  3 of 3 lock nodes"
     );
     assert_eq!(
         refusal.advice().as_deref(),
         Some(
-            "wait until it has ended; if it is your own run, continue it:\n  quorate resume a\nor take the lock over: --take-over \"why\""
+            "wait for that run to end; if it is your own run, continue it:\n  quorate resume a\nor take the lock over: --take-over \"why\""
         )
     );
     assert_eq!(place.holders(), ["a", "a", "a"]);
@@ -237,7 +237,7 @@ fn a_majority_is_enough_and_less_is_not() {
     place.switch(2..3, false);
     let refusal = place.take(&first).expect_err("two of five answer");
     let told = refusal.to_string();
-    assert!(told.starts_with("the maintenance lock of pcs1 cannot be taken: 2 of 5 nodes of its set answered, and 3 are needed\n  n1: could not"), "{told}");
+    assert!(told.starts_with("the maintenance lock of pcs1 cannot be taken: 2 of 5 lock nodes answered (needed: 3)\n  n1: could not"), "{told}");
     assert!(
         refusal
             .advice()
@@ -257,9 +257,12 @@ fn a_lock_that_lives_is_taken_over_after_a_wait() {
     assert_eq!(taken.from[0].holder.run, "a");
     let waited = place.clock.now() - began;
     assert!(waited > LEASE && waited < LEASE * 2, "{waited:?}");
-    assert!(told.borrow()[0].contains("taken over from root@a"), "{told:?}");
+    assert!(
+        told.borrow()[0].contains("took over the maintenance lock from root@a"),
+        "{told:?}"
+    );
     let lost = place.block_on(first.confirm()).expect_err("it is lost");
-    assert!(lost.to_string().contains("root@b has it"), "{lost}");
+    assert!(lost.to_string().contains("root@b holds it"), "{lost}");
     place.block_on(first.free());
     assert_eq!(place.holders(), ["b", "b", "b"]);
 }
@@ -458,7 +461,7 @@ fn a_holder_that_is_cut_off_stops() {
     let lost = place.block_on(lock.confirm()).expect_err("nobody answers");
     assert!(
         lost.to_string()
-            .contains("could not be renewed on a majority, 1 of 3"),
+            .contains("could not be renewed on a majority for 1m; 1 of 3"),
         "{lost}"
     );
 }
@@ -544,7 +547,7 @@ fn nodes_that_cannot_be_written_hold_nothing() {
         .expect_err("no node can hold it");
     let told = refusal.to_string();
     assert!(
-        told.starts_with("the maintenance lock of pcs1 could not be taken: 0 of 3")
+        told.starts_with("the maintenance lock of pcs1 could not be taken: acquired on 0 of 3")
             && told.contains("No space left"),
         "{told}"
     );

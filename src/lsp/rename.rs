@@ -20,7 +20,7 @@ struct Name<'c> {
 fn find_name(checked: &Checked, offset: usize) -> Result<Name<'_>, String> {
     let text = checked.text();
     let written = |span: Span| &text[span.start as usize..span.end as usize];
-    let named = name_at(checked, offset).ok_or("there is no name here that the file declares")?;
+    let named = name_at(checked, offset).ok_or("this is not a name that the file declares")?;
     if !checked.is_own(named.declared) {
         let name = written(named.at);
         return Err(format!("`{name}` is declared in another file; rename it there"));
@@ -44,7 +44,7 @@ fn find_name(checked: &Checked, offset: usize) -> Result<Name<'_>, String> {
             places.dedup();
             Ok(Name { name, at, places })
         }
-        _ => Err("the language gives this name".to_owned()),
+        _ => Err("this name is built in".to_owned()),
     }
 }
 
@@ -91,7 +91,7 @@ pub(super) fn rename(
         count(&after, &code) > count(checked, &code)
     };
     if let Some(problem) = after.problems.iter().find(is_new) {
-        return Err(format!("`{new}` does not fit here: {}", problem.finding));
+        return Err(format!("`{new}` cannot be used here: {}", problem.finding));
     }
     let edits = name.places.iter();
     let edits = edits.map(|place| TextEdit::new(checked.range(*place), new.to_owned()));

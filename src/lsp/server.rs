@@ -70,7 +70,7 @@ pub fn serve(choice: InventoryChoice) -> Result<(), String> {
     let written = threads.join();
     match has_ended {
         true => written.map_err(|error| error.to_string()),
-        false => Err("the editor went away without ending the session".to_owned()),
+        false => Err("the editor disconnected without ending the session".to_owned()),
     }
 }
 
@@ -146,7 +146,7 @@ impl Server {
                 Message::Request(request) => {
                     let id = request.id.clone();
                     let response = guard_against_panic(|| self.answer(request)).unwrap_or_else(|| {
-                        let text = "this request made quorate fail; that is a defect of quorate".to_owned();
+                        let text = "this request crashed; this is a bug in quorate".to_owned();
                         Response::new_err(id, ErrorCode::InternalError as i32, text)
                     });
                     (self.send)(response.into());
@@ -186,7 +186,7 @@ impl Server {
             }
             Some(Err(error)) => vec![describe_failure(error)],
             None => {
-                self.log("a check failed; that is a defect of quorate. The next change is checked again.");
+                self.log("the check crashed; this is a bug in quorate. The next change is checked again.");
                 return;
             }
         };

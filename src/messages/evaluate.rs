@@ -5,7 +5,7 @@ use super::messages;
 messages! {
     is_not(found, wanted) = "{found} is not {wanted}";
     not_measured(what, why) = "{what} cannot be measured: {why}";
-    number_of_rows() = "how many rows there are";
+    number_of_rows() = "the number of rows";
     no_nodes_left() = "none of these nodes is left";
     whether_in_set(node) = "whether {node} belongs to the set";
     whether_among(node) = "whether {node} is among them";
@@ -13,26 +13,26 @@ messages! {
     node_set() = "a set of nodes";
     row_or_node() = "a row or a node";
     regular_expression() = "a regular expression";
-    ordered_pair() = "a pair that can be ordered";
-    one_unit() = "a calculation on numbers of one unit";
+    ordered_pair() = "a pair of comparable values";
+    one_unit() = "a calculation on numbers with the same unit";
     declared_command() = "a command; declare it `command`, not `string`";
     out_of_range(calculation) = "{calculation} is out of range";
     divides_by_zero(calculation) = "{calculation} divides by zero";
     no_such_name(kind, name) = "there is no {kind} called `{name}`";
     named_in_rows() = "column, fact, group or node";
-    gave_no_cell(node, column) = "{node} gave no `{column}`";
+    gave_no_cell(node, column) = "{node} returned no `{column}`";
     missing_argument(name) = "`{name}` is missing";
     no_node_variable(node, name) = "{node} has no `{name}` in the inventory";
     needs_node(what) = "{what} needs a node";
     other_columns(fact, wanted, found) =
-        "fact `{fact}` wants the columns {wanted}, and the output has none of them: its header is {found}";
-    lagging_view(node) = "{node} is out by this run, and the view lags";
+        "fact `{fact}` expects the columns {wanted}, but the output has none of them: its header is {found}";
+    lagging_view(node) = "this run took {node} down, and the cluster does not show that yet";
     probe_printed(command, node) = "`{command}` on {node} printed";
     probe_ended_with(command, node, status) = "`{command}` on {node} ended with status {status}";
     no_answer_to(node, command, why) = "{node} did not answer `{command}`: {why}";
     probe_output_differs(command, node, pattern) =
         "the output of `{command}` on {node} does not match /{pattern}/";
     does_not_hold(condition) = "{condition} does not hold";
-    must_not_hold(condition) = "{condition} holds, and must not";
+    must_not_hold(condition) = "{condition} holds, but must not";
     no_rows(table) = "{table} has no rows, so nothing was checked";
 }

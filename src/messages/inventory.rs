@@ -4,25 +4,25 @@ use super::messages;
 
 messages! {
     not_node_set(text, why) = "`{text}` is not a set of nodes: {why}";
-    unopened_bracket() = "`]` closes nothing";
-    nested_bracket() = "`[` inside of brackets";
+    unopened_bracket() = "`]` has no matching `[`";
+    nested_bracket() = "brackets cannot be nested";
     unclosed_bracket() = "`[` is never closed";
     not_in_names(letter) = "`{letter}` cannot appear in a name";
-    dash_before_name() = "a name cannot begin with `-`, which commands take for an option";
+    dash_before_name() = "a name cannot begin with `-`, which commands would read as an option";
     missing_name(letter) = "a name is missing before `{letter}`";
     missing_last_name() = "a name is missing at the end";
     missing_group_name() = "a group's name is missing after `@`";
     joined_group() = "`@` begins a group; write `,` before it";
     no_such_group(group) = "there is no group `{group}`";
-    no_node_fits(pattern) = "no node fits `{pattern}`";
+    no_node_fits(pattern) = "no node matches `{pattern}`";
     too_many_nodes(most) = "it has more than {most} nodes";
-    too_long_name(most) = "a name has more than {most} letters";
+    too_long_name(most) = "a name has more than {most} characters";
     missing_numbers() = "a number is missing between the brackets";
     missing_range_end() = "a number is missing in the range";
     step_without_end(text) = "`{text}` has a step but no end; write first-last/step";
     step_of_zero(text) = "`{text}` has a step of 0";
     backward_range(range, last, first) = "`{range}` runs backwards; write {last}-{first}";
-    uneven_padding(range) = "`{range}` pads its ends differently; write as many digits on both";
-    not_a_range(text) = "`{text}` is not a number; a range is such as 01-16";
+    uneven_padding(range) = "`{range}` has uneven zero padding; use the same number of digits at both ends";
+    not_a_range(text) = "`{text}` is not a number; a range looks like 01-16";
     too_many_digits(text, most) = "`{text}` has more than {most} digits";
 }

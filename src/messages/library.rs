@@ -3,7 +3,7 @@
 use super::messages;
 
 messages! {
-    takes_other(filter, takes, found) = "`{filter}` takes {takes}, and this is {found}";
+    takes_other(filter, takes, found) = "`{filter}` takes {takes}, but got {found}";
     table_or_list() = "a table or a list";
     table_or_row() = "a table or a row";
     list_or_nodes() = "a list or nodes";
@@ -11,46 +11,46 @@ messages! {
     list_or_column() = "a list, or a table and a column of it";
     text_or_texts() = "text or a list of texts";
     text_or_number() = "text or a whole number";
-    ordered_values() = "values of one kind that have an order";
-    numbers_of_one_kind() = "numbers, durations, sizes or percentages of one kind";
+    ordered_values() = "comparable values of one type";
+    numbers_of_one_kind() = "numbers, durations, sizes or percentages, all of one type";
     finds(filter, what) = "`{filter}` finds {what}";
     not_blank(found, line, instead) = "{found} in `{line}`; `or none` accepts blank text only, so {instead}";
     keep_lines_first(filter) =
-        "keep the lines that it is about first: lines | where it matches /…/ | join \"\\n\" | {filter} … or none";
-    takes_exactly_one(found) = "`only` takes exactly one, and there {found}";
-    nothing_to_choose(filter) = "`{filter}` has nothing to choose from";
-    not_the_same(who) = "these are not the same: {who}";
+        "select the relevant lines first: lines | where it matches /…/ | join \"\\n\" | {filter} … or none";
+    takes_exactly_one(found) = "`only` expects exactly one item, but there {found}";
+    nothing_to_choose(filter) = "`{filter}` got no rows or values";
+    not_the_same(who) = "the values differ: {who}";
     finds_no_column(filter, column) = "`{filter}` finds no column `{column}`";
-    unnamed_column() = "needs to know of which column of the table: write its name after it";
-    unnamed_sort_column() = "needs to know by which column: write `sort by` and its name";
-    too_great_sum() = "the sum is greater than any number of its kind";
+    unnamed_column() = "needs a column: write the column name after it";
+    unnamed_sort_column() = "needs a column: write `sort by COLUMN`";
+    too_great_sum() = "the sum is too large";
     not_json(why) = "this is not JSON: {why}";
     no_such_cell() = "the row has no such cell";
-    mark_without_column() = "needs both: the mark and the column it becomes, as in mark=M as=master";
-    uneven_row(row, cells, headers) = "the row `{row}` has {cells} cells under {headers} headers";
-    several_words_in_cell() = "; if the cells of one column have several words, name it: wide=HEADER";
-    several_words_in_header() = "; a header may have several words, so read the lines with `match`";
+    mark_without_column() = "needs both a mark and a column name for it, as in mark=M as=master";
+    uneven_row(row, cells, headers) = "the row `{row}` has the wrong number of cells: {cells} instead of {headers}";
+    several_words_in_cell() = "; if a column contains spaces, name it: wide=HEADER";
+    several_words_in_header() = "; a header may contain spaces, so read the lines with `match`";
     empty_last_cell() = "the last cell of the row is empty";
     no_matching_line(pattern) = "no line that matches /{pattern}/";
     ask_whether_line_matches(pattern) =
-        "ask first whether it is there: if $text matches /{pattern}/ < … > else < \"\" >";
+        "test for it first: if $text matches /{pattern}/ < … > else < \"\" >";
     missing_separator() = "needs a separator, such as pairs \":\"";
     empty_separator() = "needs a separator that is not empty, such as split \",\"";
-    bad_csv_separator() = "takes one punctuation mark, blank or tab as its separator, such as separator=\";\"";
+    bad_csv_separator() = "takes one punctuation mark, space or tab as its separator, such as separator=\";\"";
     unclosed_quote() = "finds a quote that is never closed";
-    uneven_csv_row(number, cells, headers) = "row {number} of the CSV has {cells} cells under {headers} headers";
+    uneven_csv_row(number, cells, headers) = "row {number} of the CSV has the wrong number of cells: {cells} instead of {headers}";
     not_timestamp(text) = "`{text}` is not a time with a zone, such as 2024-05-01T12:00:00Z, or seconds since 1970";
-    nothing_like(template) = "nothing like `{template}`";
+    nothing_like(template) = "nothing that matches `{template}`";
     no_line_with(separator) = "no line with `{separator}`";
-    part_of_longer(text) = "`{text}` is a part of something longer in the text";
+    part_of_longer(text) = "`{text}` matches only part of a longer word";
     unexpected_line(line) = "the line `{line}` does not have the expected form";
     strict_is_yes_or_no() = "takes strict=yes or strict=no";
-    unnamed_field(field) = "has a field {field} without a good name";
+    unnamed_field(field) = "has a field {field} with an invalid name";
     repeated_field(field) = "has two fields called `{field}` in its template";
     joined_fields(field) = "needs some text after the field `{field}`";
     no_fields() = "needs a field in its template, such as {up: int}";
     unopened_brace() = "has a `}` without `{` in its template; write }} for a brace";
     unclosed_brace() = "has a `{` without `}` in its template; write {{ for a brace";
-    empty_choice() = "has a choice of no words in its template";
-    no_such_field_type(kind, help) = "knows no field of type `{kind}`; {help}";
+    empty_choice() = "has an empty list of choices in its template";
+    no_such_field_type(kind, help) = "has no field type `{kind}`; {help}";
 }

@@ -4,38 +4,38 @@ use super::messages;
 
 messages! {
     locked_by(cluster, owner) = "{cluster} is locked for maintenance by {owner}";
-    other_cluster(name) = ", as {name}: both have the same nodes";
+    other_cluster(name) = ", under the name {name}, which has the same nodes";
     lock_renewed(length) = "renewed {length} ago";
     holder_has_died(length) = "not renewed for {length}: its holder has probably died";
-    wait_for_holder() = "wait until it has ended";
-    check_what_is_left() = "check on the nodes what it left behind";
+    wait_for_holder() = "wait for that run to end";
+    check_what_is_left() = "check the nodes for changes that it left behind";
     continue_own_run(place, run) = "; if it is your own run, continue it{place}:\n  quorate resume {run}\nor";
     take_over(option) = "take the lock over: {option}";
-    has_it_for(owner) = "{owner} has it for";
-    seats_on_nodes() = "nodes of its set";
+    has_it_for(owner) = "{owner} holds it for";
+    seats_on_nodes() = "lock nodes";
     lock_not_answered(cluster, why) = "the maintenance lock of {cluster} cannot be taken: {why}";
     too_few_answered(answered, size, seats, needed) =
-        "{answered} of {size} {seats} answered, and {needed} are needed";
+        "{answered} of {size} {seats} answered (needed: {needed})";
     if_no_majority(option) =
-        "if no majority will come back, `{option}` takes the lock on the nodes that answer; somebody who sees only the others can do the same, so find out first who else is at work";
+        "if a majority cannot be restored, `{option}` takes the lock on the nodes that answer; someone who reaches only the other nodes could do the same, so first check that nobody else is working on the cluster";
     lock_not_taken(cluster, over, held, size, seats, needed) =
-        "the maintenance lock of {cluster} could not be taken{over}: {held} of {size} {seats} are ours, and {needed} are needed";
+        "the maintenance lock of {cluster} could not be taken{over}: acquired on {held} of {size} {seats} (needed: {needed})";
     part_was_released() =
-        "the part that was taken has been released; only the owner of a lock file or root can replace it";
+        "the partial lock has been released; only the owner of a lock file or root can replace it";
     fix_seats(option) =
-        "fix the nodes listed above; if that is the purpose of the runbook, `{option}` takes the lock on the nodes that can hold it, however few; find out first who else is at work";
+        "fix the nodes listed above; if this runbook is meant to fix them, `{option}` takes the lock on whichever nodes can hold it; first check that nobody else is working on the cluster";
     cannot_hold(why) = "it cannot hold a lock: {why}";
     seat_not_reached(why) = "could not be reached: {why}";
     seat_not_answered(why) = "did not answer: {why}";
     shared_nodes(cluster, other, limit) =
-        "somebody is working on nodes of {cluster} under the name {other}: waiting for {limit} at most";
+        "someone is working on nodes of {cluster} under the cluster name {other}; waiting up to {limit}";
     taken_over(owner, who, length) =
-        "the maintenance lock is taken over from {owner}, who may not have noticed yet: {who} waits {length} before it starts";
-    lock_lost(cluster, why) = "the maintenance lock of {cluster} was lost, so nothing more is started: {why}";
+        "took over the maintenance lock from {owner}, who may not have noticed yet: {who} waits {length} before it starts";
+    lock_lost(cluster, why) = "the maintenance lock of {cluster} was lost, so the run stops: {why}";
     find_holder() =
-        "the current step was finished; find out who holds the cluster now before you do anything else";
+        "the current step was finished; find out who holds the lock now before you do anything else";
     not_renewed(length, answered, size, seats) =
-        "for {length} it could not be renewed on a majority, {answered} of {size} {seats} answered last";
+        "it could not be renewed on a majority for {length}; {answered} of {size} {seats} answered the last attempt";
     lock_gone(gone, size, seats) =
-        "it is gone from {gone} of {size} {seats}, so somebody else may have held it meanwhile";
+        "it is gone from {gone} of {size} {seats}, so someone else may have held it in the meantime";
 }

@@ -8,20 +8,20 @@ messages! {
     not_installed() = "it is not installed here";
     unknown_presence(service, why) = "cannot tell whether {service} is installed: {why}";
     unknown_state(node, why) = "{node} did not answer: {why}";
-    already_stopped() = "it is stopped already";
-    already_running() = "it runs already";
-    still_running(service, node) = "{service} still runs on {node} after it was stopped";
+    already_stopped() = "it is already stopped";
+    already_running() = "it is already running";
+    still_running(service, node) = "{service} is still running on {node} after it was stopped";
     perhaps_running(service, node) =
-        "{service} was stopped on {node}, and its own status does not say whether it runs";
+        "{service} was stopped on {node}, but its status command does not confirm that";
     taken_down_by_command(service) = "this command restarted or stopped {service}, so it is guarded from now on";
-    canary_failed(node) = "not started: the command failed on {node}, which tried it first";
-    over_budget_already(service) = "the command has already taken {service} down, beyond its budget; check the cluster, and put the command inside `losing {service}`";
+    canary_failed(node) = "not started: the command failed on {node}, the first host to try it";
+    over_budget_already(service) = "the command has already taken down more of {service} than its budget allows; check the cluster, and put the command inside `losing {service}`";
     not_guarded(service, why, system) = "warning: {service} is not guarded: {why}. If it runs on these hosts, add `[systems.{system}]` with its settings to cluster.toml";
     no_member_up() = "none of these hosts is a running member";
     changing_state() = "starting or stopping";
     crashes(service, node) = "{service} has crashed on {node} since this run started it";
     read_its_log(node) = "see `journalctl` on {node}; --override crash-loop=WHY continues anyway";
-    down_after_losing(service, node) = "{service} does not run on {node} at the end of `losing`";
+    down_after_losing(service, node) = "{service} is not running on {node} at the end of the `losing` block";
     start_inside_losing(service) = "start it inside the block: start {service}";
     down_after_outage(services) = "still stopped at the end of the outage: {services}";
     start_inside_outage() = "start them inside the outage, or write `leave SERVICE stopped \"why\"`";
@@ -30,35 +30,35 @@ messages! {
     stays_stopped(service, why) = "{service} stays stopped: {why}";
 
     needs_other(service, needed, why) = "{service} needs {needed}: {why}";
-    not_running_here(node) = "it does not run on {node}";
+    not_running_here(node) = "it is not running on {node}";
     members_away(away, members, nodes, most) =
-        "{away} of its {members} members are away ({nodes}), {most} may be";
-    still_needed(dependent, node, service) = "{dependent} still runs on {node} and needs {service}";
+        "{away} of its {members} members are down ({nodes}), and the limit is {most}";
+    still_needed(dependent, node, service) = "{dependent} is still running on {node} and needs {service}";
 
     start_first(service) = "start {service} first";
     stop_there_first(service) = "stop {service} there first";
 
     unknown_members(service, why) =
-        "cannot tell how many members of {service} are up, so none may be taken away: {why}";
-    find_out_why() = "find out first why the state of the cluster cannot be read";
+        "cannot tell how many members of {service} are up, so none may be taken down: {why}";
+    find_out_why() = "first find out why the cluster state cannot be read";
     too_few_left(node, left, members, service) =
-        "without {node}, {left} of {members} members of {service} would run";
+        "taking {node} down would leave {left} of {members} {service} members running";
     domains_missing(node, service, away, domain) =
-        "without {node}, {service} would be missing from {away} {domain}s";
+        "taking {node} down would leave {service} with members down in {away} {domain}s";
     start_missing() = "start one of the missing members first, and wait until it is available";
     away_already(nodes) = " (already down: {nodes})";
-    away_members(nodes) = "members on {nodes}";
-    away_by_run(nodes) = "{nodes} by this run";
-    strangers_away(count) = "{count} that the inventory does not know";
-    majority_must_stay(count) = "a majority of {count} must stay";
-    none_may_be_lost() = "none may be lost";
-    most_lost(budget) = "it may lose {budget} at a time";
+    away_members(nodes) = "{nodes}";
+    away_by_run(nodes) = "{nodes} because of this run";
+    strangers_away(count) = "{count} not in the inventory";
+    majority_must_stay(count) = "a majority ({count}) must stay up";
+    none_may_be_lost() = "no member may be down";
+    most_lost(budget) = "its budget is {budget} at a time";
 
     not_compared(group, service, why) = "cannot compare {group} with the members of {service}: {why}";
     group_differs(group, service, parts) =
         "the inventory's {group} differs from the members of {service}: {parts}";
-    missing_in_group(nodes) = "{nodes} is a member and not in the group";
-    no_members(nodes) = "{nodes} is in the group and no member";
+    missing_in_group(nodes) = "{nodes} is a member but not in the group";
+    no_members(nodes) = "{nodes} is in the group but not a member";
     unknown_member(why) = "a member is not in the inventory: {why}";
-    unnamed_node() = "its node is not named";
+    unnamed_node() = "it has no host name";
 }

@@ -14,9 +14,9 @@ messages! {
     node_of_inventory() = "a node of the inventory";
     node_set_example() = "a set of nodes such as node[1-3]";
     nodes_of_inventory() = "a set of nodes of the inventory";
-    column_not_in_output(column, header) = "there is no column `{column}` in the output, which has {header}";
-    columns_differ_in_case(column) = "several columns are called `{column}`, in different letter case";
+    column_not_in_output(column, header) = "there is no column `{column}` in the output; its columns are {header}";
+    columns_differ_in_case(column) = "several columns match `{column}` and differ only in case";
     empty_cell(column) = "the cell under `{column}` is empty";
     unknown_cell(why) = "?: {why}";
-    perhaps_more_rows() = "(and perhaps more: some rows could not be read)";
+    perhaps_more_rows() = "(possibly incomplete: some rows could not be read)";
 }

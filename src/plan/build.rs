@@ -193,7 +193,7 @@ fn bind_parameter(
         .map_err(|stop| match stop {
             crate::evaluate::Stop::Fail(error) => wrong(error.to_string()),
             crate::evaluate::Stop::Need(_) => {
-                wrong("its default cannot be measured before the run".to_owned())
+                wrong("its default cannot be evaluated before the run".to_owned())
             }
         })
 }

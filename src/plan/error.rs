@@ -8,10 +8,7 @@ use crate::diagnostic::Span;
 pub enum PlanError {
     /// A parameter has no value and no default.
     #[error("parameter `{name}` has no value")]
-    #[diagnostic(
-        code(plan::missing_parameter),
-        help("give it with --set {name}=VALUE: {says}")
-    )]
+    #[diagnostic(code(plan::missing_parameter), help("set it with --set {name}=VALUE: {says}"))]
     MissingParameter {
         /// The parameter.
         name: String,

@@ -53,8 +53,8 @@ impl Project {
 pub fn write_module(name: &str) -> Result<PathBuf, ProjectError> {
     let text = stdlib(name).ok_or_else(|| ProjectError::Given(format!("there is no module `{name}`")))?;
     let folder = cache_folder().ok_or_else(|| ProjectError::NotWritten {
-        path: "the folder for caches".to_owned(),
-        why: "the user has no home".to_owned(),
+        path: "the cache folder".to_owned(),
+        why: "the user has no home folder".to_owned(),
     })?;
     // Each version has its own, so that two of them do not write over each other.
     let folder = folder.join("stdlib").join(env!("CARGO_PKG_VERSION"));

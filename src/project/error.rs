@@ -61,11 +61,11 @@ pub enum ProjectError {
     },
 
     /// It is no UTF-8.
-    #[error("`{path}` is not UTF-8 text: line {line} holds the byte 0x{byte:02x}")]
+    #[error("`{path}` is not UTF-8 text: line {line} contains the byte 0x{byte:02x}")]
     #[diagnostic(
         code(project::not_utf8),
         help(
-            "quorate reads UTF-8 and UTF-16; convert a text in a Western code page with: iconv -f cp1252 -t utf-8 FILE"
+            "quorate reads UTF-8 and UTF-16; convert a Windows-1252 file with: iconv -f cp1252 -t utf-8 FILE"
         )
     )]
     NotUtf8 {
@@ -102,7 +102,7 @@ pub enum ProjectError {
     },
 
     /// The inventory's `system` has no module.
-    #[error("inventory {inventory} is of system `{system}`, and there is no such module")]
+    #[error("inventory {inventory} names the system `{system}`, but there is no such module")]
     #[diagnostic(code(project::unknown_system))]
     UnknownSystem {
         /// The inventory's file.
@@ -130,7 +130,7 @@ pub enum ProjectError {
     Journal(#[from] JournalError),
 
     /// A run cannot be taken up while somebody carries it out.
-    #[error("run {run} is still alive: process {pid} carries it out")]
+    #[error("run {run} is still running, as process {pid}")]
     #[diagnostic(
         code(project::still_alive),
         help("wait for it, or end that process; only one process at a time can continue a run")
@@ -160,7 +160,7 @@ pub enum ProjectError {
     #[diagnostic(code(project::given))]
     Given(String),
     /// The runtime for a real run cannot be set up.
-    #[error("the run cannot begin: {why}")]
+    #[error("the run cannot start: {why}")]
     #[diagnostic(code(project::no_runtime))]
     NoRuntime {
         /// What the system said.
@@ -180,6 +180,6 @@ pub(super) struct UnguardedSystem {
     pub system: &'static str,
     pub group: String,
     pub nodes: String,
-    #[label("this does not check {system}")]
+    #[label("no guard checks {system} here")]
     pub at: crate::diagnostic::Span,
 }

@@ -14,6 +14,7 @@ use crate::inventory::Inventory;
 use crate::journal::RunFailure;
 use crate::plan::{Plan, PlanError, build_plan};
 use crate::report::RunError;
+use crate::run::RunOptions;
 use crate::simulator::Shape;
 use crate::syntax::report_unread_blocks;
 use crate::syntax::{format_page, format_script, is_page, parse_page, parse_script, split_comment};
@@ -90,7 +91,9 @@ impl Project {
     ) -> Result<(Project, Problems), ProjectError> {
         let mut project = Project::new(choice)?;
         let Some((name, text)) = texts.first() else {
-            return Err(ProjectError::Given("no text of the runbook was kept".to_owned()));
+            return Err(ProjectError::Given(
+                "the journal has no copy of the runbook".to_owned(),
+            ));
         };
         project.texts.journaled = texts.to_vec();
         project.texts.resumed = texts.to_vec();
@@ -253,18 +256,40 @@ impl Project {
 
     /// Draws what went wrong in a run, with the place in the script.
     pub fn render_failure(&self, failure: &RunFailure, style: Style) -> String {
-        // Of a block, its first line says enough.
-        let text = self.sources.text(failure.at);
-        let first = text
-            .find('\n')
-            .map_or(failure.at.end, |length| failure.at.start + length as u32);
-        let at = Span::new(failure.at.start, first);
-        let failure = RunFailure {
-            at,
-            ..failure.clone()
+        self.render_failure_from(failure, None, style)
+    }
+
+    /// The same for a run with these options: a failure inside a module points to the runbook's line first.
+    pub(crate) fn render_run_failure(
+        &self,
+        failure: &RunFailure,
+        options: &RunOptions,
+        style: Style,
+    ) -> String {
+        let callers = options.stop_requested.callers.borrow();
+        self.render_failure_from(failure, callers.find(failure.at, failure.node.as_ref()), style)
+    }
+
+    fn render_failure_from(&self, failure: &RunFailure, caller: Option<Span>, style: Style) -> String {
+        let is_in_runbook = |at: &Span| {
+            self.sources
+                .whole(at.start)
+                .is_some_and(|(_, base)| base == self.main)
         };
-        let problem = Problem::new(RunError::from(&failure));
-        render_problem(&problem, &self.sources, style)
+        let is_in_module = failure.at != Span::default() && !is_in_runbook(&failure.at);
+        let caller = caller.filter(|it| is_in_module && is_in_runbook(it));
+        let whole = caller.unwrap_or(failure.at);
+        // Of a block, its first line says enough.
+        let first = self.sources.text(whole).find('\n');
+        let end = first.map_or(whole.end, |length| whole.start + length as u32);
+        let mut error = RunError::from(&RunFailure {
+            at: Span::new(whole.start, end),
+            ..failure.clone()
+        });
+        if let Some(place) = caller.and_then(|_| self.sources.place(failure.at)) {
+            error = error.inside(&place);
+        }
+        render_problem(&Problem::new(error), &self.sources, style)
     }
 
     /// Draws why a script cannot be laid out as a plan.
@@ -372,7 +397,7 @@ impl Project {
         let mut problems = Problems::new();
         if parse_script(&formatted, base, &mut problems) != script || problems.has_errors() {
             return Err(format!(
-                "{name}: laid out, it would no longer say the same; it is left as it is (a defect of quorate)\n"
+                "{name}: not formatted, because formatting would change its meaning (this is a bug in quorate)\n"
             ));
         }
         Ok(formatted)

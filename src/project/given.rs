@@ -39,7 +39,7 @@ impl ValueFiles {
         let literal = format!("--set-literal {}", quote(&format!("{name}={typed}")));
         match self.read(file) {
             Ok(text) if text.contains('\0') && *kind != Type::Secret => Err(ProjectError::Given(format!(
-                "--set {name}: `{file}` holds a NUL byte, which no value can"
+                "--set {name}: `{file}` contains a NUL byte, which is not allowed in a value"
             ))),
             Ok(text) => {
                 // A failed export leaves an empty file, and a run with it would do nothing and succeed.
@@ -59,11 +59,11 @@ impl ValueFiles {
                 // `@daily`, `@8.8.8.8` and `@scope/pkg` are values of their own, and released versions took them so.
                 if looks_like_file(file) || *kind == Type::Nodes {
                     return Err(ProjectError::Given(format!(
-                        "{missing}; for the text itself, write {literal}"
+                        "{missing}; to pass it literally, write {literal}"
                     )));
                 }
                 warn(&format!(
-                    "warning: {missing}, so the value is the text `{typed}`; to say so, write {literal}"
+                    "warning: {missing}, so `{typed}` is used literally; to silence this warning, write {literal}"
                 ));
                 Ok(typed.to_owned())
             }

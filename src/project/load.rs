@@ -380,7 +380,7 @@ impl Loader<'_> {
                 .collect();
             let chain = match between.is_empty() {
                 true => String::new(),
-                false => format!(", by way of {}", between.join(" and ")),
+                false => format!(", through {}", between.join(" and ")),
             };
             self.problems.push(UseError::CyclicUse {
                 name: name.to_owned(),

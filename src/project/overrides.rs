@@ -125,7 +125,7 @@ pub fn check_overrides(
             .chain(RUN_FINDINGS.iter().copied());
         let help = nearest(&known.name, names).map(|near| format!("; {}", messages::did_you_mean(&near)));
         return Err(ProjectError::Given(format!(
-            "override {}: there is no such guard or finding here{}; a finding is named by its code, such as `stops_too_many`, a budget by `may-lose:SERVICE`",
+            "override {}: there is no such guard or finding here{}; use a guard's name, a finding's code such as `stops_too_many`, or `may-lose:SERVICE` for a budget",
             known.name,
             help.unwrap_or_default()
         )));

@@ -58,7 +58,7 @@ pub(crate) fn decode_file(path: String, bytes: Vec<u8>) -> Result<(String, Strin
         Err(NotText::Utf8 { line, byte }) => Err(ProjectError::NotUtf8 { path, line, byte }),
         Err(NotText::Broken(encoding)) => Err(ProjectError::NotRead {
             path,
-            why: format!("it begins as {encoding}, but is cut off or goes on in another encoding"),
+            why: format!("it starts as {encoding}, but is truncated or continues in another encoding"),
         }),
     }
 }

@@ -20,7 +20,7 @@ const PROGRAM_LIMIT: Limit = Limit {
 };
 /// Most of what it prints, in bytes.
 const MOST_BYTES: usize = 64 << 20;
-const NO_PROGRAM: &str = "a program begins with a line such as #!/usr/bin/env python3, or is no program";
+const NO_PROGRAM: &str = "an inventory script must start with a line such as #!/usr/bin/env python3; if this file is not a script, remove its execute permission";
 
 /// The files and programs of this machine, for the readers of inventories.
 pub(super) struct Machine;
@@ -61,7 +61,7 @@ impl Surroundings for Machine {
                 Err(not_read(path, "there is no such file".to_owned(), help))
             }
             Err(ProjectError::NotUtf8 { line, byte, .. }) => {
-                let why = format!("line {line} holds the byte 0x{byte:02x}, which is not UTF-8");
+                let why = format!("line {line} contains the byte 0x{byte:02x}, which is not UTF-8");
                 Err(not_read(
                     path,
                     why,
@@ -96,16 +96,16 @@ impl Surroundings for Machine {
         let why = match String::from_utf8(output) {
             _ if ended.status != 0 => format!("it ended with status {}", ended.status),
             _ if ended.is_open[0] => {
-                "it ended, and something that it started still holds its output open".to_owned()
+                "it exited, but a process that it started still holds its output open".to_owned()
             }
             Ok(text) if text.len() > MOST_BYTES => format!("it prints more than {} MiB", MOST_BYTES >> 20),
             Ok(text) => return Ok(text),
-            Err(_) => "what it prints is not UTF-8".to_owned(),
+            Err(_) => "its output is not UTF-8".to_owned(),
         };
         let said = String::from_utf8_lossy(errors.trim_ascii());
         Err(failed(
             why,
-            (!said.is_empty()).then(|| format!("it said: {said}")),
+            (!said.is_empty()).then(|| format!("it printed: {said}")),
         ))
     }
 }

@@ -269,11 +269,11 @@ impl AttemptEnd {
                 format!("it is unknown whether this was done: {}", acts.join("; "))
             }
             AttemptEnd::ResumeBlocked(RunOutcome::Diverged(acts)) => {
-                format!("it no longer reaches what was done: {}", acts.join("; "))
+                format!("it no longer leads to steps that were done: {}", acts.join("; "))
             }
             AttemptEnd::ResumeBlocked(RunOutcome::Ended(_)) => String::new(),
             AttemptEnd::Cut(Cut::Endless) => "it never ends".to_owned(),
-            AttemptEnd::Cut(_) => "it was cut".to_owned(),
+            AttemptEnd::Cut(_) => "it was cut short".to_owned(),
             AttemptEnd::WaitsForNothing => "it waits for something that cannot happen".to_owned(),
             AttemptEnd::Failed(why) => format!("quorate itself failed: {why}"),
         }

@@ -17,6 +17,7 @@ use crate::run::Ending;
 use crate::simulator::SimulatedCluster;
 use crate::simulator::pstorage::harm::count_missing;
 use crate::transport::Clock;
+use crate::value::name_command;
 
 /// After so long a cluster is well again that recovers by itself.
 const RECOVERY: Duration = Duration::from_secs(3600);
@@ -51,10 +52,10 @@ pub(super) fn judge_done(
         return None;
     }
     if let Some(why) = weakened(start, injector) {
-        let why = format!("it reports success, and {why}");
+        let why = format!("it reports success, but {why}");
         return Some(broken_promise(injector, Promise::Ending, why));
     }
-    let why = format!("it reports success, while {}", worse(start, injector, true)?);
+    let why = format!("it reports success, but {}", worse(start, injector, true)?);
     // The run itself reports services that it leaves stopped on purpose.
     let is_unreported = Ledger::of(events).left_stopped.is_empty();
     is_unreported.then(|| broken_promise(injector, Promise::Ending, why))
@@ -65,12 +66,12 @@ fn weakened(start: &Start, injector: &FaultInjector<'_>) -> Option<String> {
     let (before, now) = (start.cluster.spare(), injector.cluster.spare());
     if now.replicas < before.replicas {
         return Some(format!(
-            "new data get {} replicas instead of {}; set the replication back",
+            "new data gets {} replicas instead of {}; restore the replication setting",
             now.replicas, before.replicas
         ));
     }
     (now.metadata_servers == 0 && before.metadata_servers > 0)
-        .then(|| "no metadata server may fail any more: too few are left".to_owned())
+        .then(|| "too few metadata servers are left to survive another failure".to_owned())
 }
 
 /// What held before a run with no fault, and does not hold long after it: a setting that was not taken back.
@@ -86,7 +87,7 @@ pub(super) fn judge_habits(
     let why = usual
         .iter()
         .find_map(|usual| usual.ask(&injector.cluster, RECOVERY))?;
-    let why = format!("it reports success, and what held before holds no more: {why}");
+    let why = format!("it reports success, but a condition that held before the run no longer holds: {why}");
     Some(broken_promise(injector, Promise::Ending, why))
 }
 
@@ -208,7 +209,10 @@ fn stopped_by_undo(events: &[Arc<Event>], start: &Start, injector: &FaultInjecto
         .get(broken.progress.point.checked_sub(1)?)?
         .clone();
     point.path.is_cleanup().then(|| Broken {
-        why: format!("an `undo` or `finally` stops what ran before: `{}`", point.words),
+        why: format!(
+            "an `undo` or `finally` stops a service that was running before: `{}`",
+            name_command(&point.words)
+        ),
         ..broken
     })
 }
@@ -243,7 +247,7 @@ fn left_stopped(events: &[Arc<Event>], start: &Start, injector: &FaultInjector<'
                 continue;
             }
             let why = format!(
-                "{service} was stopped on {name} and not started again; an `undo` or `finally` after the stop does that"
+                "{service} was stopped on {name} and not started again; start it in an `undo` or `finally` after the stop"
             );
             let progress = Progress {
                 point,
@@ -343,7 +347,7 @@ fn untold(
                 || injector.is_faultless() || last_touch(&injector.done.borrow(), service, name).is_some();
             if !is_told && is_own() && !is_down_alone(start, injector, name, service) {
                 return Some(format!(
-                    "{service} does not run on {name}, and the report does not mention it"
+                    "{service} is not running on {name}, and the report does not mention it"
                 ));
             }
         }

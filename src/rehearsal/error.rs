@@ -16,7 +16,7 @@ pub struct RehearsalError {
     /// What stands at the place.
     pub label: String,
     /// Where the runbook states the promise.
-    #[label("what is promised")]
+    #[label("the promise")]
     pub promised_at: Option<Span>,
     /// How it came to that.
     #[help]

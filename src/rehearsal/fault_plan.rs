@@ -10,6 +10,7 @@ use thiserror::Error;
 use crate::inventory::NodeName;
 use crate::simulator::CommandFault;
 use crate::transport::StepPath;
+use crate::value::name_command;
 
 /// Something that goes wrong at one point of a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -164,9 +165,9 @@ impl FaultKind {
         match self {
             FaultKind::Fails => "it fails and does nothing",
             FaultKind::HalfDone => "it works, but reports a failure",
-            FaultKind::Lost => "it is done, and the connection is lost",
-            FaultKind::LostUndone => "the connection is lost, and it is not done",
-            FaultKind::Hangs => "it hangs until its limit",
+            FaultKind::Lost => "it completes, but the connection is lost",
+            FaultKind::LostUndone => "the connection is lost, and it does not run",
+            FaultKind::Hangs => "it hangs until it times out",
             FaultKind::PowerBefore => "its node loses power before it begins",
             FaultKind::PowerBeforeBack => {
                 "its node loses power before it begins, and is back after five minutes"
@@ -180,12 +181,12 @@ impl FaultKind {
                 "its node loses power right after it, and is back after five minutes"
             }
             FaultKind::Blinks => "the service starts, and crashes a minute later",
-            FaultKind::MasterMoves => "just before, another server becomes master",
-            FaultKind::DiskFails => "just before, a disk of another node fails",
-            FaultKind::HostFails => "just before, another node loses its power",
-            FaultKind::RackCut => "just before, the network of another rack is cut, for two minutes",
-            FaultKind::Declines => "the person says no",
-            FaultKind::NotDone => "the person says that it is done, but it is not",
+            FaultKind::MasterMoves => "another server becomes master just before it",
+            FaultKind::DiskFails => "a disk of another node fails just before it",
+            FaultKind::HostFails => "another node loses power just before it",
+            FaultKind::RackCut => "another rack loses its network for two minutes, starting just before it",
+            FaultKind::Declines => "the operator answers no",
+            FaultKind::NotDone => "the operator confirms it without doing it",
             FaultKind::KilledBefore => "quorate is killed before it, and the run is resumed",
             FaultKind::KilledAfter => "quorate is killed after it, and the run is resumed",
         }
@@ -334,10 +335,13 @@ impl Schedule {
             };
             let fitting: Vec<&str> = point.faults().map(FaultKind::word).collect();
             let fitting = match fitting.is_empty() {
-                true => "nothing can go wrong there".to_owned(),
-                false => format!("there it can be {}", fitting.join(", ")),
+                true => "no fault applies there".to_owned(),
+                false => format!("possible faults: {}", fitting.join(", ")),
             };
-            Some((*planned, format!("{kind} `{}` ({fitting})", point.words)))
+            Some((
+                *planned,
+                format!("{kind} `{}` ({fitting})", name_command(&point.words)),
+            ))
         })
     }
 
@@ -364,7 +368,7 @@ impl fmt::Display for Schedule {
 
 /// A text that is no schedule.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
-#[error("`{text}` is no fault of a schedule: write POINT:FAULT, such as 17:lost; the faults are {known}")]
+#[error("`{text}` is not a valid fault: write POINT:FAULT, such as 17:lost; the faults are {known}")]
 pub struct ScheduleError {
     text: String,
     known: String,

@@ -42,16 +42,16 @@ impl Promise {
     pub fn broken(&self) -> &'static str {
         match self {
             Promise::Majority => "a majority of the metadata servers is lost outside an outage",
-            Promise::Replicas => "chunks fall under their minimum of replicas outside an outage",
+            Promise::Replicas => "chunks fall below their minimum number of replicas outside an outage",
             Promise::Data => "data is lost",
             Promise::Clients => "clients hang for more than a minute outside an outage",
             Promise::Watchdog => "a watchdog reboots a node outside an outage",
-            Promise::Order => "an older server stands under a newer master",
+            Promise::Order => "a server runs an older version than its master",
             Promise::Report => "the report does not match the cluster",
-            Promise::Ending => "the run leaves the cluster worse than it was",
-            Promise::Resume => "a resume does not end well",
-            Promise::End => "the run does not come to an end",
-            Promise::Refused => "the run ends before it does anything, although nothing goes wrong",
+            Promise::Ending => "the run leaves the cluster in a worse state",
+            Promise::Resume => "the resumed run does not finish correctly",
+            Promise::End => "the run never finishes",
+            Promise::Refused => "the run stops before its first change, even without a fault",
             Promise::Unbroken => "the run fails even without a fault",
             Promise::Stated(_) => "a promise of the runbook is broken outside an outage",
         }

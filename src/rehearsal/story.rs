@@ -18,7 +18,7 @@ use crate::diagnostic::{SourceMap, keep_on_one_row};
 use crate::journal::{Event, EventKind, RunFailureKind, StepResult};
 use crate::simulator::pstorage::harm::describe_storage;
 use crate::simulator::{Inspection, PassedOver};
-use crate::value::write_duration;
+use crate::value::{name_command, write_duration};
 
 /// How many lines of a story are told.
 const MOST_LINES: usize = 12;
@@ -99,7 +99,7 @@ fn tell_fault(point: &Point, fault: FaultKind) -> StoryLine {
     StoryLine {
         at_ms: milliseconds(point.at),
         node: point.node.as_ref().map(ToString::to_string),
-        what: format!("`{}`: {}", point.words, fault.clause()),
+        what: format!("`{}`: {}", name_command(&point.words), fault.clause()),
         is_fault: true,
     }
 }
@@ -119,22 +119,22 @@ fn tell_event(event: &Event) -> Option<StoryLine> {
             holds: Some(false),
             reason,
             ..
-        } => (place.node.as_ref(), format!("`{what}` says no: {reason}")),
+        } => (place.node.as_ref(), format!("`{what}` does not hold: {reason}")),
         EventKind::Waited {
             place, what, came, ..
         } => {
-            let word = if *came { "came" } else { "did not come" };
+            let word = if *came { "held after a wait" } else { "timed out" };
             (place.node.as_ref(), format!("`{what}` {word}"))
         }
         EventKind::Answered {
             place, name, answer, ..
-        } => (place.node.as_ref(), format!("{name} is answered with {answer}")),
+        } => (place.node.as_ref(), format!("question {name}: {answer}")),
         EventKind::CleaningUp { place, what, why } => (place.node.as_ref(), format!("{what}: {why}")),
         EventKind::Outage { place, why, opens } => {
             let word = if *opens { "begins" } else { "ends" };
             (place.node.as_ref(), format!("the outage {word}: {why}"))
         }
-        EventKind::RunEnded { exit_code, .. } => (None, format!("the run ends with {exit_code}")),
+        EventKind::RunEnded { exit_code, .. } => (None, format!("the run ends with exit code {exit_code}")),
         _ => return None,
     };
     Some(StoryLine {
@@ -172,7 +172,7 @@ fn describe_cluster(cluster: &Inspection) -> Vec<String> {
         }
     }
     if lines.is_empty() {
-        lines.push("every node has power, and every service runs".to_owned());
+        lines.push("every node is up, and every service is running".to_owned());
     }
     lines
 }
@@ -187,9 +187,9 @@ pub(super) fn describe_ending(events: &[Arc<Event>]) -> String {
         Some((Some(failure), code)) if failure.kind == RunFailureKind::Refused => {
             format!("refused ({code}): {}", failure.message)
         }
-        Some((Some(failure), code)) => format!("it ends with {code}: {}", failure.message),
-        Some((None, code)) => format!("it ends with {code}"),
-        None => "it has no end".to_owned(),
+        Some((Some(failure), code)) => format!("it ends with exit code {code}: {}", failure.message),
+        Some((None, code)) => format!("it ends with exit code {code}"),
+        None => "it does not finish".to_owned(),
     }
 }
 
@@ -199,7 +199,7 @@ pub fn tell_finding(finding: &Finding, again: &str) -> RehearsalError {
     if !finding.why.is_empty() {
         lines.push(finding.why.clone());
     }
-    lines.push("how it happened, by the time since the run began:".to_owned());
+    lines.push("what happened (time since the run began):".to_owned());
     for line in &finding.story {
         let (mark, word) = if line.is_fault {
             ("!", "fault at ")
@@ -220,11 +220,11 @@ pub fn tell_finding(finding: &Finding, again: &str) -> RehearsalError {
     lines.extend(finding.cluster.iter().map(|line| format!("  {line}")));
     if finding.others > 0 {
         lines.push(format!(
-            "{} other schedules break the same promise here",
+            "other schedules that break the same promise here: {}",
             finding.others
         ));
     }
-    lines.push(format!("again: {}", keep_on_one_row(again)));
+    lines.push(format!("to reproduce: {}", keep_on_one_row(again)));
     let label = match &finding.node {
         Some(node) => format!("here, on {node}"),
         None => "here".to_owned(),
@@ -270,7 +270,7 @@ pub fn describe_coverage(coverage: &Coverage, sources: &SourceMap, schedule: Opt
         Some(schedule) if schedule.0.is_empty() => "one run without faults".to_owned(),
         Some(schedule) => format!("one run, with {schedule}"),
         None => format!(
-            "{} run{} over {} points, {} steps, {} states; {} ended early, in a state already tried",
+            "{} run{} (fault points: {}, steps: {}, states: {}); {} stopped early in a state that was already tested",
             coverage.runs,
             if coverage.runs == 1 { "" } else { "s" },
             coverage.points,
@@ -292,7 +292,7 @@ pub fn describe_coverage(coverage: &Coverage, sources: &SourceMap, schedule: Opt
     });
     let faults: Vec<String> = counts.collect();
     if !faults.is_empty() {
-        lines.push(format!("faults tried, and how often: {}", faults.join(", ")));
+        lines.push(format!("faults injected: {}", faults.join(", ")));
     }
     let reached = coverage.plan_steps - coverage.unreached.len();
     lines.push(format!(
@@ -320,7 +320,7 @@ pub fn describe_passed_over(passed_over: &PassedOver) -> Vec<String> {
     let list = |what: &str, commands: &BTreeSet<String>| {
         let shown = commands.iter().take(MOST_COMMANDS);
         let mut lines: Vec<String> = shown
-            .map(|command| format!("  {what}: `{}`", command.replace('\n', " ")))
+            .map(|command| format!("  {what}: `{}`", name_command(command).replace('\n', " ")))
             .collect();
         if let Some(left) = commands.len().checked_sub(MOST_COMMANDS).filter(|left| *left > 0) {
             lines.push(format!("  {what}: and {left} more"));

@@ -21,7 +21,7 @@ use crate::syntax::first_sentence;
 use crate::value::{Value, read_duration, write_duration};
 
 /// What is said when a look takes too long.
-const NOT_SEEN: &str = "the cluster does not answer in time";
+const NOT_SEEN: &str = "the cluster did not answer in time";
 
 /// The longest text that `:why` shows, in lines.
 const LONGEST_TEXT: usize = 5;
@@ -30,15 +30,15 @@ const LONGEST_TEXT: usize = 5;
 const EXAMPLES: &[(&str, &str)] = &[
     (
         "on NODES df -h | tail",
-        "runs a command that only looks; later ones go there, too",
+        "runs a read-only command; later commands go to the same nodes",
     ),
     (
         "on all_nodes in parallel < probe \"uptime\" >",
-        "asks every node, and prints equal output once",
+        "runs on every node, and groups identical output",
     ),
     (
         "on NODE < restart SERVICE >",
-        "shows its guards and commands, and asks",
+        "shows its guards and commands, then asks for confirmation",
     ),
     (
         "run RUNBOOK NAME=VALUE",
@@ -152,8 +152,7 @@ impl Conversation {
         }
         if refusal.is_guarded {
             text.push_str(
-                "\nto do it all the same: `:override NAME=WHY`, then the statement again. NAME is a guard, or\n\
-                 `may-lose:SERVICE` for what a service may lose.\n",
+                "\nto do it anyway, type `:override NAME=WHY` and repeat the statement. NAME is a guard, or\n`may-lose:SERVICE` for a service's budget.\n",
             );
         }
         print_paged(&text);
@@ -254,7 +253,7 @@ impl Conversation {
     fn watch(&mut self, text: &str) -> Result<(), String> {
         if text == "off" {
             self.watched.clear();
-            say!("no guard is watched");
+            say!("no guard is being watched");
             return Ok(());
         }
         wanted(text, "watch", "GUARD")?;
@@ -431,7 +430,7 @@ impl Conversation {
     fn tell_left(&self) -> Result<(), String> {
         let left = self.left_behind();
         match left.is_empty() {
-            true => say!("nothing is left behind"),
+            true => say!("this session leaves nothing behind"),
             false => print_paged(&format!("{}\n", left.join("\n"))),
         }
         Ok(())

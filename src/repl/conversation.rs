@@ -16,6 +16,7 @@ use super::speech::say;
 use super::statement_screen::StatementScreen;
 use super::words::runbook_of;
 use crate::diagnostic::Style;
+use crate::diagnostic::text::write_count;
 use crate::driver::{ConnectionOptions, JournaledRun, LockOptions, output_folder};
 use crate::inventory::NodeSet;
 use crate::project::{Project, ProjectError};
@@ -209,13 +210,13 @@ impl Conversation {
     fn greet(&self) {
         let inventory = self.session.inventory();
         let name = neutralise_text(&inventory.name);
-        let nodes = inventory.nodes().count();
+        let nodes = write_count(inventory.nodes().count(), "node");
         match self.session.is_real() {
             true => say!(
-                "cluster {name}: {nodes} nodes, from {}",
+                "cluster {name}: {nodes}, from {}",
                 self.session.project().inventory_name()
             ),
-            false => say!("cluster {name}: {nodes} nodes, SIMULATED; no real node is touched"),
+            false => say!("cluster {name}: {nodes}, SIMULATED; no real node is touched"),
         }
         if self.session.is_real() {
             say!("{}", self.session.describe_guarded());
@@ -224,10 +225,7 @@ impl Conversation {
             say!("changes are made without asking: --yes");
             self.note("changes are made without asking: --yes");
         }
-        say!(
-            "{}",
-            self.paint.faint("`:help` lists the commands; Ctrl-D leaves")
-        );
+        say!("{}", self.paint.faint("`:help` lists the commands; Ctrl-D quits"));
     }
 
     /// Waits for the next line, and looks at the cluster meanwhile; none when the person has left.
@@ -344,7 +342,7 @@ impl Conversation {
             _ if ["yes", "no", "y", "n"].contains(&text)
                 && self.session.vocabulary().explain(text).is_empty() =>
             {
-                say!("nothing is asked now");
+                say!("there is no question to answer");
             }
             _ => self.statement(line),
         }
@@ -395,7 +393,7 @@ impl Conversation {
             format!("  see the report of `{text}`, which {}", one.outcome)
         }));
         let unknown = self.done.iter().filter(|one| one.outcome == "unknown");
-        lines.extend(unknown.map(|one| format!("  of unknown outcome: {}", one.text.trim())));
+        lines.extend(unknown.map(|one| format!("  outcome unknown: {}", one.text.trim())));
         let stopped = session_state.stopped();
         lines.extend(stopped.iter().map(|one| {
             let state = if one.is_sure { "stopped" } else { "may be stopped" };
@@ -411,7 +409,7 @@ impl Conversation {
                 continue;
             }
             lines.push(format!(
-                "  counted as away until it works again: {service} on {node}"
+                "  counted as down until it works again: {service} on {node}"
             ));
         }
         for undo in session_state.undos_left() {
@@ -419,7 +417,7 @@ impl Conversation {
         }
         for (group, nodes) in session_state.groups() {
             lines.push(format!(
-                "  changed: write into the inventory: {group} = \"{nodes}\""
+                "  group changed; update the inventory: {group} = \"{nodes}\""
             ));
         }
         if !lines.is_empty() {

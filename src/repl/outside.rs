@@ -58,8 +58,8 @@ impl Conversation {
             kind: DoneKind::Act,
             outcome,
             only_here: Some(match code {
-                Some(0) => "it is a runbook of its own".to_owned(),
-                _ => "it is a runbook of its own, and may have done something before it failed".to_owned(),
+                Some(0) => "it is a separate runbook".to_owned(),
+                _ => "it is a separate runbook, and may have made changes before it failed".to_owned(),
             }),
             // Nothing was begun where it was not found, not checked, or locked out.
             is_runbook: !matches!(code, Some(2 | 3 | 7)),
@@ -106,7 +106,7 @@ impl Conversation {
                 .arg(format!("{}{node}={}", one.name, one.why));
         }
         if !self.session.is_real() {
-            say!("it runs on a simulated cluster of its own, as at its beginning");
+            say!("it runs on a fresh copy of the simulated cluster");
         }
         Ok(command.status().map_err(failed)?.code())
     }
@@ -118,7 +118,7 @@ impl Conversation {
             return Err("write `!COMMAND`: it runs on this machine".to_owned());
         }
         let ended = Command::new("sh").args(["-c", text]).status();
-        match ended.map_err(|error| format!("no shell can be started: {error}"))? {
+        match ended.map_err(|error| format!("cannot start a shell: {error}"))? {
             status if status.success() => {}
             status => say!("{status}"),
         }
@@ -134,7 +134,7 @@ impl Conversation {
         let mut all = nodes.iter();
         let (Some(node), None) = (all.next(), all.next()) else {
             return Err(format!(
-                "a shell is opened on one node, and `{text}` is {}",
+                "`:shell` needs exactly one node, but `{text}` is {}",
                 nodes.len()
             ));
         };

@@ -45,7 +45,7 @@ pub(super) fn edit_text(text: &str) -> Result<String, String> {
     let mut file = tempfile::Builder::new()
         .suffix(".runbook")
         .tempfile()
-        .map_err(|error| format!("no file can be made for it: {error}"))?;
+        .map_err(|error| format!("cannot create a temporary file: {error}"))?;
     file.write_all(text.as_bytes())
         .map_err(|error| format!("it cannot be written: {error}"))?;
     // Editors are given with their flags, and shells read those.
@@ -55,7 +55,7 @@ pub(super) fn edit_text(text: &str) -> Result<String, String> {
         .status()
         .map_err(|error| format!("`{editor}` cannot be started: {error}"))?;
     if !status.success() {
-        return Err(format!("`{editor}` ended with {status}; nothing was taken over"));
+        return Err(format!("`{editor}` ended with {status}; the text was discarded"));
     }
     crate::project::read_text(file.path())
         .map(|(_, text)| text)

@@ -21,8 +21,7 @@ use crate::transport::{
 const ATTEMPTS: usize = 3;
 
 /// Shown after a manual step that does nothing in a simulation.
-const UNCHANGED: &str = "the simulated cluster is unchanged; to simulate the step, write `rehearsed as \"simulate power-on\"`, \
-     or what else it does, after its text";
+const UNCHANGED: &str = "the simulated cluster is unchanged; to simulate the step, write `rehearsed as \"simulate power-on\"` (or another command) after its text";
 
 /// The person at the prompt.
 #[derive(Clone)]
@@ -62,10 +61,10 @@ impl PromptPerson {
     pub async fn open_shell(&self, node: &NodeName) {
         match self.shells.command(node) {
             Some(words) => {
-                say!("a shell on {node}; `exit` comes back here");
+                say!("opening a shell on {node}; type `exit` to return");
                 let ended = Command::new(&words[0]).args(&words[1..]).status().await;
                 if let Err(error) = ended {
-                    say!("no shell on {node}: {error}");
+                    say!("cannot open a shell on {node}: {error}");
                 }
             }
             None => {
@@ -74,7 +73,7 @@ impl PromptPerson {
                     write_out(&neutralise_text(&said));
                     return;
                 }
-                say!("a shell on {node}, SIMULATED; `exit` comes back here");
+                say!("opening a SIMULATED shell on {node}; type `exit` to return");
                 loop {
                     match self.keyboard.answer(format!("{node}$ ")).await {
                         Read::Line(line) if line.trim() == "exit" => break,

@@ -86,7 +86,7 @@ impl Conversation {
             .run_runbook(&plan, &options, Box::new(person), &mut recorder);
         drop(recorder);
         if let Some(failure) = &ending.failure {
-            write_out(&project.render_failure(failure, self.style()));
+            write_out(&project.render_run_failure(failure, &options, self.style()));
         }
         Ok(ending.exit_code)
     }

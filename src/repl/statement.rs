@@ -174,7 +174,7 @@ impl Conversation {
         }
         if let Some(nodes) = &self.all_left_out {
             say!(
-                "nothing to do: `:drop` or `:limit` leaves out {nodes}; `off` behind the same word ends that"
+                "nothing to do: `:drop` or `:limit` excludes {nodes}; use `:drop off` or `:limit off` to include them again"
             );
             return false;
         }

@@ -141,7 +141,10 @@ impl Conversation {
                 "name the node: {}",
                 neutralise_text(&suggestion.replacen(node, "NODE", 1))
             ),
-            false => self.offer("did you mean this? The right arrow takes it", suggestion),
+            false => self.offer(
+                "did you mean this? Press the right arrow key to accept it",
+                suggestion,
+            ),
         }
         true
     }
@@ -153,7 +156,7 @@ impl Conversation {
         write_out(&refused.render(self.style()));
         if background.accepts(&probe) {
             self.offer(
-                "quorate cannot tell whether this changes something. If it only looks, the right arrow takes",
+                "quorate cannot tell whether this changes something. If it is read-only, press the right arrow key to accept",
                 probe,
             );
         }

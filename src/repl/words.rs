@@ -7,7 +7,7 @@ pub(super) fn runbook_of(text: &str) -> Option<&str> {
 
 /// The words of a line as a shell splits them: quotes keep blanks together.
 pub(super) fn split_words(text: &str) -> Result<Vec<String>, String> {
-    shlex::split(text).ok_or_else(|| "a quote is open, or the line ends with a backslash".to_owned())
+    shlex::split(text).ok_or_else(|| "a quote is not closed, or the line ends with a backslash".to_owned())
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use super::neutralise_text;
 use super::show::{escape_markdown, wrap_html, write_fenced};
 use crate::check::ParameterDefinition;
 use crate::evaluate::describe;
-use crate::plan::{Obstacles, Plan, PreviewContext, StepKind, explain_plan, write_preview};
+use crate::plan::{Obstacles, Plan, PreviewContext, Step, StepKind, explain_plan, write_preview};
 use crate::syntax::{page_code, split_comment};
 use crate::value::quote;
 
@@ -19,6 +19,19 @@ const WHEN_IT_STOPS: &str = "\
 | the cluster is locked | talk to the person whom the message names |
 
 `quorate resume` does not repeat completed steps. `quorate show` lists what was done and what remains.
+";
+
+/// The same for a runbook with an `undo` outside any `on`.
+const WHEN_IT_STOPS_AND_UNDOES: &str = "\
+This runbook has an `undo` that rolls the whole run back. Once that `undo` has run, the run cannot be resumed.
+
+| the run ended because | then |
+|---|---|
+| a guard refused, a step failed, a node did not answer, or somebody answered no or pressed Ctrl-C | fix the cause; if the `undo` has run, start the runbook again with `quorate run`, otherwise continue with `quorate resume` |
+| somebody answered later, or quorate was killed | continue with `quorate resume` |
+| the cluster is locked | talk to the person whom the message names |
+
+The report ends with a `quorate resume` command only if the run can be resumed. `quorate show` lists what was done and what remains.
 ";
 
 /// What a page is written from.
@@ -62,6 +75,10 @@ fn compose(about: &RunbookPage<'_>, comment: &str, code: &str) -> String {
         quote(about.name),
         settings.collect::<String>()
     );
+    let when_it_stops = match undoes_whole_run(&about.plan.steps) {
+        true => WHEN_IT_STOPS_AND_UNDOES,
+        false => WHEN_IT_STOPS,
+    };
     let parts = [
         format!("# {title}"),
         comment.to_owned(),
@@ -71,16 +88,25 @@ fn compose(about: &RunbookPage<'_>, comment: &str, code: &str) -> String {
         write_fenced("quorate", code),
         write_guards(&obstacles),
         format!(
-            "## Plan\n\nOn {}. `$name` stands for a value that is given or measured.",
+            "## Plan\n\nOn {}. `$name` is a parameter or a measured value.",
             escape_markdown(about.cluster)
         ),
         write_fenced("sh", &write_preview(&items)),
-        format!("## When it stops\n\n{WHEN_IT_STOPS}"),
+        format!("## When it stops\n\n{when_it_stops}"),
         write_reasons(&obstacles, about.plan),
     ];
     let parts = parts.iter().map(|part| part.trim_end());
     let parts: Vec<&str> = parts.filter(|part| !part.is_empty()).collect();
     parts.join("\n\n") + "\n"
+}
+
+/// Whether there is an `undo` outside any `on`; a resume refuses a run that has ended with one.
+fn undoes_whole_run(steps: &[Step]) -> bool {
+    steps.iter().any(|step| match &step.kind {
+        StepKind::Undo(..) => true,
+        StepKind::On(_) => false,
+        kind => kind.bodies().into_iter().any(undoes_whole_run),
+    })
 }
 
 fn write_parameters(parameters: &[ParameterDefinition]) -> String {
@@ -98,13 +124,13 @@ fn write_parameters(parameters: &[ParameterDefinition]) -> String {
             code(&parameter.name),
             says.unwrap_or_default(),
             code(&parameter.kind.to_string()),
-            default.unwrap_or_else(|| "must be given".to_owned())
+            default.unwrap_or_else(|| "required".to_owned())
         )
     });
     let rows: String = rows.collect();
     match rows.is_empty() {
         true => rows,
-        false => format!("| parameter | what it is | type | default |\n|---|---|---|---|\n{rows}"),
+        false => format!("| parameter | description | type | default |\n|---|---|---|---|\n{rows}"),
     }
 }
 
@@ -120,7 +146,7 @@ fn write_guards(obstacles: &Obstacles) -> String {
     match rows.is_empty() {
         true => rows,
         false => format!(
-            "## Guards\n\nThe plan says where the run waits for one of these, and where it ends if one does not hold:\n\n{rows}"
+            "## Guards\n\nThe plan shows where the run waits for these guards, and where it stops if one does not hold:\n\n{rows}"
         ),
     }
 }
@@ -128,10 +154,10 @@ fn write_guards(obstacles: &Obstacles) -> String {
 fn write_reasons(obstacles: &Obstacles, plan: &Plan) -> String {
     let mut written = String::new();
     if crate::plan::steps_within(&plan.steps).any(|step| matches!(step.kind, StepKind::Undo(..))) {
-        written.push_str("After a failure, quorate itself does what the plan lists under `rollback`.\n\n");
+        written.push_str("After a failure, quorate runs the rollback steps that the plan lists.\n\n");
     }
     if !obstacles.reasons.is_empty() {
-        written.push_str("The runbook ends itself with these messages:\n\n");
+        written.push_str("The runbook can stop with these messages:\n\n");
         for reason in &obstacles.reasons {
             written.push_str(&format!("* {}\n", escape_markdown(reason)));
         }

@@ -290,7 +290,7 @@ impl Progress {
             (self.done, "done"),
             (self.skipped, "skipped"),
             (self.in_hand, "running"),
-            (to_come, "to come"),
+            (to_come, "pending"),
         ];
         let mut parts = vec![format!("on {}:", self.nodes)];
         let counts = counts.iter().filter(|(count, _)| *count > 0);
@@ -422,7 +422,7 @@ mod tests {
         let rows = present(happenings).draw(Duration::from_secs(125), 120);
         assert_eq!(
             rows,
-            ["[3/12] 2m05s on n[1-6]: 1 unknown, 1 failed, 1 done, 1 skipped, 1 running, 1 to come"]
+            ["[3/12] 2m05s on n[1-6]: 1 unknown, 1 failed, 1 done, 1 skipped, 1 running, 1 pending"]
         );
     }
 
@@ -499,7 +499,7 @@ mod tests {
                 "[4/12] 1m01s",
                 "on node[01-16]:",
                 "1 running,",
-                "15 to come",
+                "15 pending",
                 "  1m00s  node01",
                 "  stop a-service-wi…",
             ]

@@ -2,7 +2,7 @@ use miette::{Diagnostic, LabeledSpan};
 use thiserror::Error;
 
 use super::neutralise_text;
-use crate::diagnostic::Span;
+use crate::diagnostic::{SourceLocation, Span};
 use crate::journal::{RunFailure, RunFailureKind};
 
 /// What went wrong in a run, with the place in the script that asked for it.
@@ -22,7 +22,7 @@ impl From<&RunFailure> for RunError {
         let at_node = failure.node.as_ref().map(|node| format!(" on {node}"));
         let label = match failure.kind {
             RunFailureKind::Declined => "asked here".to_owned(),
-            RunFailureKind::Locked => "not begun".to_owned(),
+            RunFailureKind::Locked => "not started".to_owned(),
             RunFailureKind::Unreachable => "not reached".to_owned(),
             RunFailureKind::Unknown => "outcome unknown".to_owned(),
             kind => format!("{} here", kind.word()),
@@ -33,6 +33,17 @@ impl From<&RunFailure> for RunError {
             help: failure.help.as_deref().map(clean),
             label: format!("{label}{}", at_node.unwrap_or_default()),
             at: failure.at,
+        }
+    }
+}
+
+impl RunError {
+    /// Adds the place in a module where it has happened, if the label points to the call.
+    pub(crate) fn inside(self, place: &SourceLocation) -> RunError {
+        let file = neutralise_text(&place.file);
+        RunError {
+            label: format!("{} (in {file}:{})", self.label, place.line),
+            ..self
         }
     }
 }

@@ -1,6 +1,7 @@
 use super::ledger::{Ledger, NodeState, SetLedger};
 use super::screen::{Paint, write_length};
 use super::{OwedLedger, StoppedLedger, neutralise_text};
+use crate::diagnostic::text::write_count;
 use crate::diagnostic::{SourceMap, Span};
 use crate::inventory::NodeSet;
 use crate::journal::{CaughtBy, FanOut, RunFailure, RunFailureKind};
@@ -59,21 +60,11 @@ fn headline(ledger: &Ledger, paint: Paint) -> String {
     };
     let clients = client_hosts(ledger);
     let ending = match (ledger.exit_code, &ledger.failure) {
-        (None, _) => paint.bad("broke off"),
-        (Some(0), _) if ledger.dry_run => {
-            let acts = if ledger.held_back == 1 {
-                "change"
-            } else {
-                "changes"
-            };
-            paint.notable(&format!(
-                "dry run: {} {acts} held back, nothing was changed",
-                ledger.held_back
-            ))
-        }
+        (None, _) => paint.bad("ended abruptly"),
+        (Some(0), _) if ledger.dry_run => paint.notable("dry run finished"),
         (Some(0), _) => match ledger.done_on().difference(&clients) {
             nodes if nodes.is_empty() && ledger.is_all_left_out() => {
-                paint.notable("done on no node (--limit leaves all of them out)")
+                paint.notable("did nothing (--limit excludes every node)")
             }
             nodes if nodes.is_empty() => paint.good("done"),
             nodes => format!("{} on {nodes}", paint.good("done")),
@@ -92,9 +83,13 @@ fn headline(ledger: &Ledger, paint: Paint) -> String {
     } else {
         format!(", {}", ledger.runbook)
     };
-    let aside = match ledger.exit_code == Some(0) && !ledger.dry_run && !clients.is_empty() {
-        true => format!("; {clients} only ran a client"),
-        false => String::new(),
+    let aside = match ledger.exit_code {
+        Some(0) if ledger.dry_run => {
+            let held_back = write_count(ledger.held_back, "change");
+            format!("; {held_back} held back, nothing was changed")
+        }
+        Some(0) if !clients.is_empty() => format!("; {clients} only ran client commands"),
+        _ => String::new(),
     };
     format!(
         "{}{title}: {ending} after {}{aside}",
@@ -221,7 +216,7 @@ fn describe_failures(
     }
     for owed in &ledger.owed {
         let place = describe_place(owed.span, sources);
-        lines.push(entry(paint.bad("owed"), 4, &describe_owed(owed), &place, paint));
+        lines.push(entry(paint.bad("to do"), 5, &describe_owed(owed), &place, paint));
         let commands = owed.commands.iter();
         lines.extend(commands.map(|command| entry(String::new(), 0, &command.describe(), "", paint)));
     }
@@ -251,10 +246,13 @@ fn describe_cluster(ledger: &Ledger, paint: Paint, lines: &mut Vec<String>) {
         let text = match outage.lasted {
             Some(length) => format!("{}, {} long", outage.why, write_length(length)),
             None if ledger.open_outages().next().is_none() => {
-                format!("{}, given up; all that it stopped runs again", outage.why)
+                format!(
+                    "{}, aborted; everything that it stopped is running again",
+                    outage.why
+                )
             }
             None => format!(
-                "{}, STILL OPEN since {} into the run",
+                "{}, STILL OPEN (it began {} into the run)",
                 outage.why,
                 write_length(outage.since)
             ),
@@ -275,7 +273,7 @@ fn describe_cluster(ledger: &Ledger, paint: Paint, lines: &mut Vec<String>) {
         ));
     }
     if !ledger.rebooting.is_empty() {
-        let text = format!("{}: not seen up since", ledger.rebooting);
+        let text = format!("{}: not confirmed up since then", ledger.rebooting);
         lines.push(entry(paint.bad("rebooted"), 8, &text, "", paint));
     }
     for (service, nodes) in &ledger.still_away {

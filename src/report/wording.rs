@@ -2,8 +2,11 @@ use std::collections::HashSet;
 
 use super::gather::{Mark, ReportLine};
 use super::screen::{Paint, neutralise_text};
+use crate::diagnostic::text::replace_internal_names;
 use crate::inventory::{NodeName, name_node};
-use crate::journal::{CaughtBy, DebtKind, EventKind, RunFailure, RunFailureKind, StepPlace, StepResult};
+use crate::journal::{
+    CaughtBy, DebtKind, EventKind, NOBODY, RunFailure, RunFailureKind, StepPlace, StepResult,
+};
 
 /// Most lines of one command's output that are shown, unless all are asked for.
 pub(super) const MOST_LINES: usize = 20;
@@ -24,9 +27,10 @@ pub(super) struct Description<'e> {
 /// Describes what is said rather than done. The option that gave an answer is known only `at_run`.
 pub(super) fn describe_event(what: &EventKind, at_run: bool) -> Option<Description<'_>> {
     let (place, subject, joint, result) = match what {
-        EventKind::PassedOver { place, what, why } | EventKind::CleaningUp { place, what, why } => {
-            (place, what.clone(), ", ", format!("because {why}"))
+        EventKind::PassedOver { place, what, why } => {
+            (place, what.clone(), ": ", format!("skipped, because {why}"))
         }
+        EventKind::CleaningUp { place, what, why } => (place, what.clone(), ", ", format!("because {why}")),
         EventKind::Overridden {
             place,
             what,
@@ -47,7 +51,9 @@ pub(super) fn describe_event(what: &EventKind, at_run: bool) -> Option<Descripti
             given,
         } => {
             let answer = given.as_ref().filter(|_| at_run).unwrap_or(answer);
-            (place, format!("{text} ({name})"), ": ", answer.clone())
+            // Journals and JSON keep the released words.
+            let answer = if answer == NOBODY { "not answered" } else { answer };
+            (place, format!("{text} ({name})"), ": ", answer.to_owned())
         }
         EventKind::Outage { place, why, opens } => {
             let word = if *opens { "OUTAGE begins" } else { "outage ends" };
@@ -80,6 +86,11 @@ pub(super) fn describe_verdict(holds: Option<bool>) -> (Mark, &'static str) {
     }
 }
 
+/// Writes internal variables such as `$_pending` like any other.
+pub(super) fn write_plain_names(words: &str) -> String {
+    replace_internal_names(words, |name| Some(format!("${}", &name[1..])))
+}
+
 pub(super) fn with_reason(words: &str, reason: &str) -> String {
     match reason.is_empty() {
         true => words.to_owned(),
@@ -99,10 +110,11 @@ pub(super) fn describe_remark(event: &EventKind, at_run: bool) -> Option<(&StepP
             shown_only,
         } => {
             let (verdict, verb) = describe_verdict(*holds);
+            let what = write_plain_names(what);
             // What comes before it was held back, so today's answer is no news, be it good or bad.
             if *shown_only {
-                let now = with_reason(&format!("; now it {verb}"), reason);
-                (place, format!("{what}: will be checked then"), now)
+                let now = with_reason(&format!("; currently it {verb}"), reason);
+                (place, format!("{what}: checked here in a real run"), now)
             } else {
                 mark = verdict;
                 (place, format!("{what} {verb}"), with_reason("", reason))
@@ -110,7 +122,11 @@ pub(super) fn describe_remark(event: &EventKind, at_run: bool) -> Option<(&StepP
         }
         EventKind::Shown { place, what, value } => {
             output.clone_from(value);
-            (place, what.clone(), String::new())
+            let label = match what.strip_prefix("$_") {
+                Some(name) if !name.is_empty() && !name.contains(' ') => format!("{name}:"),
+                _ => write_plain_names(what),
+            };
+            (place, label, String::new())
         }
         // Only the runbook itself needs these; programs and `quorate show` still get them.
         EventKind::Named { name, .. } if name.starts_with('_') => return None,
@@ -120,7 +136,7 @@ pub(super) fn describe_remark(event: &EventKind, at_run: bool) -> Option<(&StepP
             (place, format!("{name} ="), String::new())
         }
         EventKind::Named { place, name, value } => (place, format!("{name} = "), shorten_line(value)),
-        EventKind::Branch { place, what } => (place, String::new(), what.clone()),
+        EventKind::Branch { place, what } => (place, String::new(), write_plain_names(what)),
         _ => match (describe_event(event, at_run)?, event) {
             // A question has its values filled in already.
             (it, EventKind::Answered { .. }) => (it.place, String::new(), it.subject + it.joint + &it.result),
@@ -197,7 +213,7 @@ pub(super) fn describe_end(
             let word = match failure.kind {
                 kind @ (RunFailureKind::Unknown | RunFailureKind::Refused) => kind.word(),
                 kind if kind.is_pause() => kind.word(),
-                RunFailureKind::Locked => "not begun",
+                RunFailureKind::Locked => "not started",
                 _ => "failed",
             };
             let why = match was_told {

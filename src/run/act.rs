@@ -316,7 +316,7 @@ impl Executor<'_> {
         let judged = self.judge_reply(context, act, replied);
         let result = match &judged {
             Ok(_) if is_marked => {
-                StepResult::Skipped("it was not sent, because it is marked or settled".to_owned())
+                StepResult::Skipped("it was not sent, because it was marked as done or skipped".to_owned())
             }
             Ok(_) | Err(Interrupt::Skipped(_) | Interrupt::GivenUp(_)) => StepResult::Done,
             Err(Interrupt::RunFailure(failure)) => StepResult::RunFailure((**failure).clone()),
@@ -420,7 +420,7 @@ impl Executor<'_> {
                     "`{}` was not started: the journal cannot be written: {why}",
                     act.command
                 );
-                let help = "make room for the journal or make it writable, then resume the run";
+                let help = "free some space for the journal or make it writable, then resume the run";
                 Err(context.fail(RunFailureKind::Failed, message).with_help(help))
             }
             Err(error @ TransportError::Unsettled { .. }) => {

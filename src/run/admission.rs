@@ -363,7 +363,10 @@ impl Candidate<'_, '_> {
             .filter(|it| group.contains(it))
             .cloned()
             .collect();
-        let why = format!("it leads {}, so it comes after {others}", role.service.module);
+        let why = format!(
+            "it is the leader of {}, so it goes after {others}",
+            role.service.module
+        );
         Ok(self
             .obstacle(LEADER_FIRST.to_owned(), why)
             .filter(|_| !others.is_empty()))

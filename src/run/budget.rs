@@ -260,7 +260,7 @@ impl Executor<'_> {
                     place,
                     what: what.clone(),
                     reason: format!(
-                        "{} was taken away by this run, and another may replace it",
+                        "{} was taken down by this run, and another member may replace it",
                         self.tokens_of(target)
                     ),
                     is_holding: false,
@@ -419,7 +419,7 @@ impl Executor<'_> {
                     "correct the inventory, or start the missing members if they are only stopped"
                 }
             };
-            let help = format!("{cure}; or give --override inventory-differs=\"why\"");
+            let help = format!("{cure}; or pass --override inventory-differs=\"why\"");
             self.refuse(&context.at(acting.step), "inventory-differs", message, Some(help))?;
         }
         Ok(())

@@ -4,12 +4,14 @@ use std::sync::Arc;
 
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
+use crate::diagnostic::text::replace_internal_names;
 use crate::journal::{
     BLOCK_ENDED, CaughtBy, Debt, DebtKind, EventKind, OwedCommand, RunFailure, RunFailureKind, StepPlace,
 };
 use crate::messages;
 use crate::plan::{Step, describe_step, describe_undo};
 use crate::transport::{Answer, Decision, Question, QuestionKind};
+use crate::value::Value;
 
 /// The undos and finallys of a body, oldest first.
 pub(super) type Cleanups = RefCell<Vec<Cleanup>>;
@@ -82,7 +84,10 @@ impl Executor<'_> {
             // Only a failure brings it about, so that it is shown here or never.
             (true, Due::AfterFailure) => self.record(EventKind::Branch {
                 place: place.clone(),
-                what: format!("undo if a later step fails: {}", debt.what),
+                what: format!(
+                    "undo if a later step fails: {}",
+                    fill_in_internal(&debt.what, context)
+                ),
             }),
             (false, _) => {
                 debt.commands = self.commands_of(context, steps);
@@ -226,14 +231,23 @@ impl Executor<'_> {
     }
 }
 
+/// The words of a step with the values of its internal variables, where these are short texts.
+fn fill_in_internal(words: &str, context: &ExecutionContext) -> String {
+    replace_internal_names(words, |name| match context.frame.scope.get(name)? {
+        Value::Text(text) if !text.contains('\n') => Some(text.to_string()),
+        Value::Node(node) => Some(node.to_string()),
+        _ => None,
+    })
+}
+
 /// Combines a failure with a second one, from the `undo` or `finally` that ran because of it.
 ///
 /// The first failure is reported first and sets the exit code, unless the second is worse than a
 /// failed step: a lost lock, an interrupt, an unreachable node or an unknown outcome.
 fn after_cleanup(first: RunFailure, second: RunFailure, what: &str) -> RunFailure {
     let (decides, also) = match second.kind > first.kind && second.kind > RunFailureKind::Failed {
-        true => (second, format!("`{what}` ran because of this: {}", first.message)),
-        false => (first, format!("`{what}` failed as well: {}", second.message)),
+        true => (second, format!("`{what}` ran because: {}", first.message)),
+        false => (first, format!("`{what}` also failed: {}", second.message)),
     };
     let help = match &decides.help {
         Some(help) => format!("{help}; {also}"),

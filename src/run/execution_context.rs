@@ -65,6 +65,8 @@ pub(super) struct ExecutionContext {
     pub step: StepId,
     /// Where it is written.
     pub span: Span,
+    /// The statement of the runbook itself that has led here, perhaps through verbs and hooks of modules.
+    pub caller: Span,
     /// Whether replies become values that a resume must not measure again: of a `let`, a list or an order of
     /// nodes.
     pub is_kept: bool,

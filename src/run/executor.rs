@@ -244,7 +244,7 @@ impl Executor<'_> {
         let nowhere = || {
             context.fail(
                 RunFailureKind::Failed,
-                "this step needs a node, and there is none here",
+                "this step needs a node, but it is outside any `on` block",
             )
         };
         context.node().ok_or_else(nowhere)
@@ -294,6 +294,9 @@ impl Executor<'_> {
         });
         for (step, path) in steps.iter().zip(paths.iter()) {
             (context.step, context.span) = (step.id, step.span);
+            if *context.frame.module == *self.plan.program.module {
+                context.caller = step.span;
+            }
             self.check_interrupt(context)?;
             context.path = path.clone();
             if self.skip_on_finished_host(context, step) {
@@ -310,10 +313,16 @@ impl Executor<'_> {
             }
             last = loop {
                 match self.execute_or_insert(context, step, cleanups).await {
-                    Err(interrupt) => match self.decide(context, step, interrupt).await? {
-                        Next::Again => {}
-                        Next::Further => break Value::text(""),
-                    },
+                    Err(interrupt) => {
+                        if let Interrupt::RunFailure(failure) = &interrupt {
+                            let mut callers = self.options.stop_requested.callers.borrow_mut();
+                            callers.record(failure.at, failure.node.as_ref(), path, context.caller);
+                        }
+                        match self.decide(context, step, interrupt).await? {
+                            Next::Again => {}
+                            Next::Further => break Value::text(""),
+                        }
+                    }
                     outcome => break outcome?,
                 }
             };
@@ -462,7 +471,7 @@ impl Executor<'_> {
                 }
             }
             None if self.has_held_back() && !is_constant(value) => {
-                Value::unknown("unknown in a dry run: it depends on a change that was not made")
+                Value::unknown("it depends on a change that a dry run does not make")
             }
             None => self.value(&context.keeping_replies(), value).await?,
         };
@@ -498,7 +507,7 @@ impl Executor<'_> {
                 self.record(EventKind::Branch {
                     place: context.place(),
                     what: format!(
-                        "if {} (decided when run)",
+                        "if {} (decided in a real run)",
                         crate::evaluate::describe(&condition.node)
                     ),
                 });

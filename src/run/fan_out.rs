@@ -155,7 +155,7 @@ impl Executor<'_> {
         self.record(EventKind::PassedOver {
             place: context.place(),
             what: steps.join("; "),
-            why: format!("the limit leaves out {left_out}"),
+            why: format!("--limit excludes {left_out}"),
         });
     }
 

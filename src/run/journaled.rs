@@ -134,17 +134,17 @@ impl RunOutcome {
                     acts.join("\n")
                 );
                 let help = format!(
-                    "check there, then answer at a terminal: quorate resume {run}; or, if it was done: {example}"
+                    "check the nodes, then resume at a terminal and answer the question: quorate resume {run}; or, if the step was done: {example}"
                 );
                 (RunFailureKind::Unknown, message, help)
             }
             RunOutcome::Diverged(acts) => {
                 let message = format!(
-                    "the runbook no longer reaches steps that were done, so nothing more was started: {}",
+                    "the runbook no longer leads to some steps that were already done, so nothing more was started: {}",
                     acts.join("; ")
                 );
                 let help =
-                    "settle a step of unknown outcome with `--mark`; otherwise resume with the old runbook and inventory, or with --accept-changes if those steps no longer matter"
+                    "use `--mark` for a step whose outcome is unknown; otherwise resume with the old runbook and inventory, or with --accept-changes if those steps no longer matter"
                         .to_owned();
                 (RunFailureKind::Unknown, message, help)
             }

@@ -15,7 +15,7 @@ use crate::transport::{Purpose, Request, TransportError};
 use crate::value::{Secret, Type, Value, masked_facts};
 
 /// Why a value is unknown of which only the beginning was kept: half a table is not the cluster's state.
-pub(super) const CUT: &str = "it printed more than a megabyte, which is the most that a value can hold";
+pub(super) const CUT: &str = "it printed more than 1 MB, the limit for a value";
 
 /// One attempt to evaluate. Other nodes may change groups and masks while probes are answered for the next one.
 struct Round {

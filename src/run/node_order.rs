@@ -193,7 +193,7 @@ impl Executor<'_> {
             }
             let difference = Difference {
                 found: format!(
-                    "{node} is `{}` now and should be last, but this run has already begun there",
+                    "{node} has become `{}` and should go last, but this run has already started work on it",
                     fact.node
                 ),
                 finding: STATE_DIFFERS,

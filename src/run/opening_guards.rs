@@ -91,7 +91,7 @@ impl Executor<'_> {
                 continue;
             }
             let found = format!(
-                "the run began with this guard, and now {}",
+                "this guard held when the run started, but now {}",
                 refusal(&what, verdict)
             );
             let (place, holds, reason) = (there.place(), verdict.truth.known(), verdict.reason.clone());
@@ -109,8 +109,8 @@ impl Executor<'_> {
                 found,
                 finding: &name_of(&guard.test.node),
                 name: OWN_WORK,
-                question: "Is this run's own work the only cause, so that it may continue?",
-                effect: "if this run's own work is the only cause",
+                question: "Continue only if this run's own changes are the only cause. Continue?",
+                effect: "if this run's own changes are the only cause",
             };
             self.ask_about(&there, difference).await?;
         }
@@ -143,9 +143,7 @@ impl Executor<'_> {
                 let what = describe_test(&guard.test.node);
                 self.record(EventKind::Note {
                     place: guard.context.further(FALSE_AT_THE_END).place(),
-                    text: format!(
-                        "`{what}` no longer holds; a resume will count that as this run's own work"
-                    ),
+                    text: format!("`{what}` no longer holds; a resume will assume that this run caused that"),
                 });
             }
         }
@@ -270,13 +268,13 @@ impl Executor<'_> {
                 services
                     .any(|it| it.name == *name && self.is_about(&guard.context, &guard.test, measured, it))
             })?;
-        Some(format!("this run has {name} down on {node}"))
+        Some(format!("this run has taken {name} down on {node}"))
     }
 
     fn explain_by_note(&self, guard: &OpeningGuard) -> Option<String> {
         let noted = guard.context.further(FALSE_AT_THE_END).place();
         let count = self.past.as_ref()?.count_told(&(noted.path, noted.node));
-        (count > 0).then(|| "it was already so when the run stopped".to_owned())
+        (count > 0).then(|| "it was already false when the run stopped".to_owned())
     }
 
     /// The guards of the standard modules describe a cluster at rest. `context` is the next change.
@@ -287,7 +285,7 @@ impl Executor<'_> {
         };
         let is_about_a_system = !measured.facts.is_empty() && measured.facts.iter().all(is_standard);
         (is_about_a_system && !self.is_between_hosts(context))
-            .then(|| "this run is in the middle of its work".to_owned())
+            .then(|| "this run's changes are still incomplete".to_owned())
     }
 
     /// Whether the next change is the first on a host of the run's only block, and the run owes nothing.
@@ -365,5 +363,5 @@ impl Executor<'_> {
 }
 
 fn excused(guard: &str) -> String {
-    format!("{guard} no longer holds, and the resume continues")
+    format!("{guard} (which no longer holds)")
 }

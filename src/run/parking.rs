@@ -60,7 +60,7 @@ impl Executor<'_> {
             .filter(|most| self.pace.started.get() >= *most);
         let reason = parking
             .pause()
-            .or_else(|| Some(format!("--stop-after {} is reached", hosts?)))
+            .or_else(|| Some(format!("--stop-after {} was reached", hosts?)))
             .or_else(|| {
                 let spent = match self.is_replaying() {
                     true => Duration::ZERO,
@@ -72,9 +72,11 @@ impl Executor<'_> {
                 let (until, longest) = (&parking.until.as_ref()?.1, self.pace.longest.get());
                 let took = write_duration(Duration::from_secs(longest.as_secs() + 1));
                 match left.is_zero() {
-                    true => Some(format!("--until {until} is reached")),
+                    true => Some(format!("--until {until} was reached")),
                     false => (longest > left).then(|| {
-                        format!("a host has taken up to {took}, so the next would end after {until}")
+                        format!(
+                            "hosts have taken up to {took} each, so the next one would finish after {until}"
+                        )
                     }),
                 }
             })?;

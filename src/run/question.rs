@@ -48,7 +48,7 @@ impl Executor<'_> {
         let option = self.io.person.option_for(&question);
         let given = option
             .zip(counts_as)
-            .map(|(option, word)| format!("{option} answers `{word}`"));
+            .map(|(option, word)| format!("answered `{word}` by {option}"));
         let (name, text) = (question.name.clone(), question.text.clone());
         self.record(EventKind::Answered {
             place,
@@ -68,7 +68,7 @@ impl Executor<'_> {
             }
             Answer::CouldNot(why) => interrupt(
                 RunFailureKind::Failed,
-                format!("the person could not do it: {}: {why}", question.text),
+                format!("the manual step could not be done: {}: {why}", question.text),
             ),
             Answer::Nobody => {
                 let help = match question.kind {

@@ -118,7 +118,7 @@ impl Executor<'_> {
         let given: Vec<String> = given.collect();
         let other = (!given.is_empty()).then(|| {
             format!(
-                "the override of `{}` does not cover this refusal, whose name is `{name}`",
+                "the override of `{}` does not cover this refusal; override `{name}` instead",
                 given.join("`, `")
             )
         });
@@ -166,7 +166,7 @@ impl Executor<'_> {
             return refused;
         }
         let also = format!(
-            "these refuse as well, and need an override, too: {}",
+            "these guards also refuse, and each needs an override: {}",
             names.join(", ")
         );
         let help = failure.help.iter().cloned().chain([also]);

@@ -53,12 +53,12 @@ impl Executor<'_> {
         for (state, there, node, target) in measured.buffered(self.fan_out()).collect::<Vec<_>>().await {
             let text = match state {
                 Some(UnitState::Stopped) => format!(
-                    "{} is stopped on {node}, although this run has started it",
+                    "{} is stopped on {node}, although this run started it",
                     target.name()
                 ),
                 Some(state) if state.serves() => continue,
                 _ => format!(
-                    "{} is not known to run on {node}, although this run has started it",
+                    "cannot confirm that {} is running on {node}, although this run started it",
                     target.name()
                 ),
             };
@@ -198,7 +198,7 @@ impl Executor<'_> {
         let service = stopped.join(", ");
         let difference = Difference {
             found: format!(
-                "the edit puts this step before the stop of {service}, and this run has already stopped it on {node}"
+                "the edited runbook runs this step before it stops {service}, but this run has already stopped it on {node}"
             ),
             finding: STATE_DIFFERS,
             name: OUT_OF_ORDER,
@@ -260,10 +260,10 @@ impl Executor<'_> {
         ) {
             return Ok(());
         }
-        let found = format!("{name} runs on {node}, although this run has stopped it");
+        let found = format!("{name} is running on {node}, although this run stopped it");
         if progress == Progress::Behind {
             let help = format!(
-                "the edit puts a step before others that are done here; restore the former text, or start a new run; --override {STATE_DIFFERS}=\"why\" continues while it runs"
+                "the edit inserts a step before others that are already done here; restore the previous runbook, or start a new run; --override {STATE_DIFFERS}=\"why\" continues with the service running"
             );
             return self.refuse(&there, STATE_DIFFERS, found, Some(help));
         }
@@ -272,7 +272,7 @@ impl Executor<'_> {
             finding: STATE_DIFFERS,
             name: STOP_AGAIN,
             question: "Work that was done on its files may be out of date. Stop it again and continue?",
-            effect: "to stop it under its guards, as the next step expects",
+            effect: "to stop it again (guards apply), as the next step expects",
         };
         self.record_state(&one.target, node, true);
         let consent = self.ask_about(&there, difference).await;

@@ -11,7 +11,7 @@ use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
 use crate::journal::{Progress, RunFailureKind};
 use crate::plan::ServiceTarget;
-use crate::transport::{Question, QuestionKind, StepPath};
+use crate::transport::{Question, QuestionKind, StepPath, resume_names};
 
 /// A difference between the journal and the cluster, about which a person must decide.
 pub(super) struct Difference<'d> {
@@ -112,14 +112,14 @@ impl Executor<'_> {
         there.path = context.path.comparing();
         let question = Question {
             kind: QuestionKind::Irreversible,
-            name: "anew-secret".to_owned(),
+            name: resume_names::RESEND_STEP.to_owned(),
             text: format!("{found}. Send it anyway?"),
             node: there.node().cloned(),
             rehearsed_as: None,
             path: there.path.clone(),
         };
         let help =
-            "resume with the former inventory and runbook; --answer anew-secret=yes sends the step anyway";
+            "resume with the previous inventory and runbook; --answer resend-step=yes sends the step anyway";
         let refuse = |_| {
             there
                 .fail(RunFailureKind::Parked, found)
@@ -261,7 +261,7 @@ impl Executor<'_> {
         match self.question(there, question).await {
             Ok(()) => Ok(Consent::Answered),
             Err(_) => Err(refused.with_help(format!(
-                "resume with --answer {name}=yes {effect}; --override {finding}=\"why\" continues as things are"
+                "resume with --answer {name}=yes {effect}; --override {finding}=\"why\" continues without changing anything"
             ))),
         }
     }

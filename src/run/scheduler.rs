@@ -358,7 +358,10 @@ impl Scheduler<'_, '_> {
             let left = write_duration(Duration::from_secs((end - now).as_secs().div_ceil(60) * 60));
             executor.record(EventKind::Note {
                 place: self.context.place(),
-                text: format!("waiting up to {left} until {node} is safe: {}", obstacle.why),
+                text: format!(
+                    "waiting up to {left} until {node} is safe to take down: {}",
+                    obstacle.why
+                ),
             });
         }
         true
@@ -435,7 +438,7 @@ impl Scheduler<'_, '_> {
         let (mut reasons, mut names) = (Vec::<(String, NodeSet)>::new(), Vec::new());
         for node in self.queue.waiting.iter() {
             let obstacle = self.obstacles.get(node).map(|(it, _)| it);
-            let why = obstacle.map_or("it comes after the other hosts", |it| &it.why);
+            let why = obstacle.map_or("it must go after the other hosts", |it| &it.why);
             match reasons.iter_mut().find(|(known, _)| known == why) {
                 Some((_, nodes)) => nodes.insert(node.clone()),
                 None => reasons.push((why.to_owned(), NodeSet::from_iter([node.clone()]))),
@@ -453,7 +456,7 @@ impl Scheduler<'_, '_> {
         let overrides = match names.is_empty() {
             true => String::new(),
             false => format!(
-                "; to accept a risk, give --override NAME=\"why\" with {}",
+                "; to accept the risk, pass --override NAME=\"why\", where NAME is {}",
                 names.join(" or ")
             ),
         };
@@ -463,7 +466,7 @@ impl Scheduler<'_, '_> {
                 false => RunFailureKind::Refused,
             },
             message: format!(
-                "it was never safe to take {} down:\n{}",
+                "it did not become safe to take {} down:\n{}",
                 self.queue.waiting,
                 lines.join("\n")
             ),

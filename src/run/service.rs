@@ -445,7 +445,7 @@ impl Executor<'_> {
             self.record(EventKind::TokenTaken {
                 service,
                 node,
-                sum: format!("{away} of {members} members away"),
+                sum: format!("{away} of {members} members down"),
             });
         }
     }

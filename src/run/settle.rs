@@ -89,11 +89,11 @@ impl Executor<'_> {
         let name = target.name();
         loop {
             let found = match self.status(context, &node, target).await {
-                Ok(Some(true)) => (Some(should_run), format!("{name} runs on {node}")),
+                Ok(Some(true)) => (Some(should_run), format!("{name} is running on {node}")),
                 Ok(Some(false)) => (Some(!should_run), format!("{name} is stopped on {node}")),
                 Ok(None) => (
                     None,
-                    format!("the status of {name} on {node} does not say whether it runs"),
+                    format!("the status of {name} on {node} does not show whether it is running"),
                 ),
                 Err(interrupt) => (None, describe_halt(&interrupt)),
             };
@@ -135,7 +135,7 @@ impl Executor<'_> {
                 };
                 // A bare condition gives no reason.
                 let by = match verdict.reason.is_empty() {
-                    true => format!("as `{}` says", describe_test(&test.node)),
+                    true => format!("according to `{}`", describe_test(&test.node)),
                     false => verdict.reason,
                 };
                 (is_done, by)
@@ -162,9 +162,9 @@ impl Executor<'_> {
         };
         loop {
             match self.boot_id(context, &node).await {
-                Ok(now) if now != before => return (Some(true), format!("{node} has another boot id")),
+                Ok(now) if now != before => return (Some(true), format!("{node} has a new boot id")),
                 Ok(_) if self.now() >= end => {
-                    return (Some(false), format!("{node} still has the boot id it had"));
+                    return (Some(false), format!("{node} still has the same boot id"));
                 }
                 Err(why) if self.now() >= last_look => {
                     return (None, format!("the boot id of {node} cannot be read: {why}"));
@@ -202,10 +202,10 @@ impl Executor<'_> {
                     if matches!(act.settles, CompletionCheck::Repetition(_))
                         && self.wait_until(end).await =>
                 {
-                    break (Some(false), "it is repeated behind its guards");
+                    break (Some(false), "it is repeated after its guards are checked");
                 }
                 _ if why.is_empty() => {
-                    break (None, "neither its status nor a person can tell");
+                    break (None, "its status is inconclusive, and nobody confirmed it");
                 }
                 _ => break (None, why),
             }
@@ -237,12 +237,12 @@ fn describe_unsettled(act: &Act, why: &str, left: Duration) -> String {
     let still = match seconds {
         0 => String::new(),
         seconds => format!(
-            "; it may still be running for up to {}: after `not`, quorate waits that long and asks again",
+            "; it may still be running for up to {}: if you answer `not`, quorate waits that long and asks again",
             write_duration(Duration::from_secs(seconds))
         ),
     };
     format!(
-        "the run was interrupted during `{}`, and it is unknown whether that was done{measured}{still}",
+        "the run was interrupted during `{}`, and it is unknown whether that step completed{measured}{still}",
         act.command
     )
 }

@@ -217,7 +217,7 @@ impl Models {
     /// says why. The model's own commands read `input`.
     pub fn answer(&self, shell: &Shell, asked: &Asked<'_>, input: String) -> Outcome {
         if shell.asked.contains(&asked.number) {
-            return fail("the model of this command asks for itself");
+            return fail("the `simulate` block of this command calls itself");
         }
         let node = NodeName::from(shell.world.borrow().hosts[shell.host].name.as_str());
         let groups = Groups::default();
@@ -238,7 +238,7 @@ impl Models {
                 ..Outcome::nothing()
             },
             Err(Stop::Fail(error)) => fail(&error.to_string()),
-            Err(Stop::Need(_)) => fail("the model of this command waits for an answer"),
+            Err(Stop::Need(_)) => fail("the `simulate` block of this command waits for an answer"),
         }
     }
 }

@@ -438,19 +438,19 @@ impl Shape {
         let cluster = &self.cluster;
         if !["6.0", "7", "4.7"].contains(&cluster.edition.as_str()) {
             return Err(flaw(
-                format!("no edition `{}`", cluster.edition),
+                format!("unknown edition `{}`", cluster.edition),
                 "write 6.0, 7 or 4.7",
             ));
         }
         if !["disk", "host", "rack"].contains(&cluster.failure_domain.as_str()) {
-            let why = format!("no failure domain `{}`", cluster.failure_domain);
+            let why = format!("unknown failure domain `{}`", cluster.failure_domain);
             return Err(flaw(why, "write disk, host or rack"));
         }
         match read_ratio(&cluster.replication) {
             Ok((normal, least)) if least >= 1 && normal >= least => {}
             _ => {
                 return Err(flaw(
-                    format!("`{}` is no replication", cluster.replication),
+                    format!("`{}` is not a valid replication setting", cluster.replication),
                     "write 3:2",
                 ));
             }
@@ -458,7 +458,7 @@ impl Shape {
         if let Some(full) = &cluster.full
             && self.fullness().is_none()
         {
-            return Err(flaw(format!("`{full}` is no part of a whole"), "write 82%"));
+            return Err(flaw(format!("`{full}` is not a valid fraction"), "write 82%"));
         }
         let mut seen = NodeSet::default();
         for set in self.nodes.keys() {
@@ -516,7 +516,7 @@ impl Shape {
         }
         if let Some(id) = ids.last().filter(|id| **id > GREATEST_ID) {
             return Err(flaw(
-                format!("{id} is too great for the id of a chunk server"),
+                format!("{id} is too large for a chunk server id"),
                 "write ids such as 1025",
             ));
         }
@@ -529,7 +529,7 @@ impl Shape {
             if change.at.is_some() {
                 return Err(flaw(
                     "a [[state]] has an `at`".to_owned(),
-                    "what happens later is an [[event]]",
+                    "use an [[event]] for something that happens later",
                 ));
             }
             self.faults(change)?;

@@ -7,7 +7,7 @@ use crate::diagnostic::Span;
 #[derive(Debug, Error, Diagnostic)]
 pub enum SyntaxError {
     /// A file nobody wrote by hand.
-    #[error("the script has {bytes} bytes; at most {limit} are read")]
+    #[error("the script has {bytes} bytes; the limit is {limit}")]
     #[diagnostic(code(syntax::too_large), help("split it into modules and `use` them"))]
     TooLarge {
         /// Its size.
@@ -43,7 +43,7 @@ pub enum SyntaxError {
         at: Span,
     },
     /// One endless expression.
-    #[error("one expression holds more than {limit} operators")]
+    #[error("this expression has more than {limit} operators")]
     #[diagnostic(
         code(syntax::too_long),
         help("name parts of it with `let`, or put the words in a list: `status in [a b c]`")
@@ -56,7 +56,7 @@ pub enum SyntaxError {
         at: Span,
     },
     /// A byte that no editor shows.
-    #[error("the text holds a control character ({name})")]
+    #[error("the file contains a control character ({name})")]
     #[diagnostic(
         code(syntax::control_character),
         help("remove it; in quotes, write `{escape}`")
@@ -71,7 +71,7 @@ pub enum SyntaxError {
         at: Span,
     },
     /// A character between the words that no editor shows.
-    #[error("the text holds {name} (U+{code:04X}), which most editors do not show")]
+    #[error("the file contains {name} (U+{code:04X}), which most editors do not show")]
     #[diagnostic(
         code(syntax::hidden_character),
         help("remove it; in quotes, write `\\u{{{code:x}}}`")
@@ -86,10 +86,10 @@ pub enum SyntaxError {
         at: Span,
     },
     /// A string that never ends.
-    #[error("the text in quotes never ends")]
+    #[error("this string is never closed")]
     #[diagnostic(
         code(syntax::unclosed_quote),
-        help("close it with `{quote}`; a `{quote}` that is meant as a letter {escape}")
+        help("close it with `{quote}`; a literal `{quote}` {escape}")
     )]
     UnclosedQuote {
         /// `"` or `'`.
@@ -101,7 +101,7 @@ pub enum SyntaxError {
         at: Span,
     },
     /// A regular expression that does not end on its line.
-    #[error("the regular expression never ends")]
+    #[error("this regular expression is never closed")]
     #[diagnostic(
         code(syntax::unclosed_regex),
         help("close it with `/` on the same line; a `/` inside it is `\\/`")
@@ -123,11 +123,11 @@ pub enum SyntaxError {
         #[label("opened here")]
         at: Span,
         /// A hint at the culprit, when the layout gives one away.
-        #[label("going by its indentation, this one closes an outer block")]
+        #[label("judging by its indentation, this one closes an outer block")]
         suspect: Option<Span>,
     },
     /// A closing bracket without its opening one.
-    #[error("nothing is open that `{close}` could close")]
+    #[error("unmatched `{close}`")]
     #[diagnostic(code(syntax::stray_close), help("{help}"))]
     StrayClose {
         /// The bracket.
@@ -135,14 +135,14 @@ pub enum SyntaxError {
         /// What to do.
         help: &'static str,
         /// Where.
-        #[label("closes nothing")]
+        #[label("nothing to close")]
         at: Span,
     },
     /// `( … >`
     #[error("`{open}` is closed by `{close}`")]
     #[diagnostic(
         code(syntax::mismatched),
-        help("write `{wanted}` before it, or drop the `{open}`")
+        help("write `{wanted}` before it, or remove the `{open}`")
     )]
     Mismatched {
         /// The bracket that is open.
@@ -167,7 +167,7 @@ pub enum SyntaxError {
         /// What to write.
         instead: String,
         /// Where.
-        #[label("this is another shell's")]
+        #[label("shell syntax, not quorate syntax")]
         at: Span,
     },
     /// Something else was expected.
@@ -186,7 +186,7 @@ pub enum SyntaxError {
         at: Span,
     },
     /// `require quorum and healthy`
-    #[error("a condition is written here like a guard with arguments")]
+    #[error("this condition reads as a guard call with arguments")]
     #[diagnostic(
         code(syntax::bare_condition),
         help("put the condition in parentheses: `{condition}`")
@@ -199,11 +199,11 @@ pub enum SyntaxError {
         at: Span,
     },
     /// `\q`
-    #[error("`{written}` is no escape")]
+    #[error("`{written}` is not a valid escape")]
     #[diagnostic(
         code(syntax::unknown_escape),
         help(
-            "write `\\{written}` for a backslash; known are \\n \\t \\r \\e \\0 \\\\ \\\" \\' \\$ and \\u{{1f4a9}}; text in '...' is literal"
+            "write `\\{written}` for a backslash; the escapes are \\n \\t \\r \\e \\0 \\\\ \\\" \\' \\$ and \\u{{1f4a9}}; text in '...' is literal"
         )
     )]
     UnknownEscape {
@@ -214,7 +214,7 @@ pub enum SyntaxError {
         at: Span,
     },
     /// A `$` in a text without a name after it.
-    #[error("`$` in a text names a value, and no name follows")]
+    #[error("`$` in a string must be followed by a variable name")]
     #[diagnostic(code(syntax::lone_dollar), help("{help}"))]
     LoneDollar {
         /// What to write.
@@ -240,7 +240,9 @@ pub enum SyntaxError {
     #[error("this word ends with a comma")]
     #[diagnostic(
         code(syntax::comma),
-        help("only blanks separate words: `[a b c]`; quote the word if the comma belongs to it")
+        help(
+            "words are separated by spaces, not commas: `[a b c]`; quote the word if the comma belongs to it"
+        )
     )]
     Comma {
         /// Where.

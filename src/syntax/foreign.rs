@@ -17,11 +17,11 @@ impl Foreign {
 }
 
 const REDIRECTION: (&str, &str) = (
-    "there is no redirection between commands",
+    "redirection is not supported outside a command",
     "put it inside the command's quotes, `run \"... 2>/dev/null\"`, or take the output as a value: `let x = locally < probe \"...\" >`",
 );
 const SUBSTITUTION: (&str, &str) = (
-    "there is no command substitution",
+    "command substitution is not supported",
     "write `let x = locally < probe \"...\" >` (or `on any NODES < probe \"...\" >`), then `$x`",
 );
 
@@ -54,8 +54,8 @@ pub(super) fn foreign_token(bytes: &[u8], at: usize, depth: usize) -> Option<(us
             (
                 1,
                 Foreign::new(
-                    "nothing runs in the background",
-                    "let nodes work side by side with `on NODES in parallel < ... >`",
+                    "background jobs are not supported",
+                    "to work on nodes at the same time, write `on NODES in parallel < ... >`",
                 ),
             )
         }
@@ -67,7 +67,7 @@ pub(super) fn foreign_token(bytes: &[u8], at: usize, depth: usize) -> Option<(us
         b'<' if next == Some(b'<') => (
             2,
             Foreign::new(
-                "there are no here-documents",
+                "here-documents are not supported",
                 "give the text as `input=\"...\"`; text in quotes may span lines",
             ),
         ),
@@ -98,7 +98,7 @@ pub(super) fn foreign_token(bytes: &[u8], at: usize, depth: usize) -> Option<(us
         b'{' => (
             length_until(rest, b'}'),
             Foreign::new(
-                "there is no brace expansion",
+                "brace expansion is not supported",
                 "write a list, `[a b c]`, or quote the text",
             ),
         ),
@@ -112,19 +112,22 @@ pub(super) fn foreign_token(bytes: &[u8], at: usize, depth: usize) -> Option<(us
                     "a line that begins with `|` or `else` continues the one before; so does anything in `( )`, `[ ]` or quotes",
                 ),
                 _ => Foreign::new(
-                    "a backslash means nothing outside quotes",
+                    "a backslash is not allowed outside quotes",
                     "quote the text that needs it",
                 ),
             },
         ),
         0xe2 if rest.starts_with("“".as_bytes()) || rest.starts_with("”".as_bytes()) => (
             3,
-            Foreign::new("a typographic quote is not a quote", "write the plain `\"`"),
+            Foreign::new(
+                "a curly quote does not start or end a string",
+                "write the plain `\"`",
+            ),
         ),
         0xe2 if rest.starts_with("‘".as_bytes()) || rest.starts_with("’".as_bytes()) => (
             3,
             Foreign::new(
-                "a typographic quote is not a quote",
+                "a curly quote does not start or end a string",
                 "write the plain `'`, or `\"` for text with values in it",
             ),
         ),
@@ -135,7 +138,7 @@ pub(super) fn foreign_token(bytes: &[u8], at: usize, depth: usize) -> Option<(us
 
 fn comparison(written: &str, instead: &str) -> Foreign {
     Foreign::new(
-        format!("`{written}` does not compare"),
+        format!("`{written}` is not a comparison operator"),
         format!("write `{instead}`"),
     )
 }
@@ -214,7 +217,7 @@ pub(super) fn foreign_statement(text: &str) -> Option<Foreign> {
         };
         let value = if value.is_empty() { "..." } else { value };
         return Some(Foreign::new(
-            "values are named with `let`",
+            "variables are declared with `let`",
             format!(
                 "write `let {} = \"{value}\"`; it is evaluated once and used as `${0}`",
                 name.to_lowercase().replace('_', "-")
@@ -236,10 +239,10 @@ pub(super) fn foreign_statement(text: &str) -> Option<Foreign> {
         ),
         "echo" | "printf" => (
             "there is no `echo`",
-            "write `note \"text\"` to tell the operator, `show VALUE` to show a value, or `run \"echo ...\"` to do it on a node",
+            "write `note \"text\"` to print a message, `show VALUE` to show a value, or `run \"echo ...\"` to do it on a node",
         ),
         "export" | "local" | "declare" | "readonly" => (
-            "values are named with `let`",
+            "variables are declared with `let`",
             "write `let name = \"value\"`, then `$name`",
         ),
         "fi" | "done" | "esac" => (
@@ -259,7 +262,7 @@ pub(super) fn foreign_statement(text: &str) -> Option<Foreign> {
             "write `if $x is \"a\" < ... > else if $x is \"b\" < ... >`",
         ),
         "while" => (
-            "there are no endless loops",
+            "unbounded loops are not supported",
             "write `wait up to 10m until GUARD`, `retry 3 times every 10s < ... >` or `for x in LIST < ... >`",
         ),
         "exit" | "return" => (
@@ -271,7 +274,7 @@ pub(super) fn foreign_statement(text: &str) -> Option<Foreign> {
             "write what to wait for: `wait up to 5m until GUARD`",
         ),
         "source" | "import" | "include" => (
-            "modules are brought in with `use`",
+            "modules are loaded with `use`",
             "write `use NAME`, or `use \"other.runbook\"`",
         ),
         "ssh" => (
@@ -279,14 +282,14 @@ pub(super) fn foreign_statement(text: &str) -> Option<Foreign> {
             "write `on NODE < run \"command\" >`",
         ),
         "sudo" => (
-            "the `on` decides who runs a command",
+            "the `on` line sets the user that runs a command",
             "write `on NODES serially, as root < run \"command\" >`",
         ),
         "if" if rest.starts_with('[') || ends_like(rest, "then") => (
             "`if` takes a condition in words, then a block",
             "write `if $x is \"a\" < ... > else < ... >`",
         ),
-        "if" if rest.starts_with('!') => ("`!` does not negate", "write `if not CONDITION < ... >`"),
+        "if" if rest.starts_with('!') => ("`!` is not an operator", "write `if not CONDITION < ... >`"),
         "for" if ends_like(rest, "do") || !rest.contains('<') && rest.contains(" in ") => (
             "`for` takes a list, then a block",
             "write `for x in [a b c] < ... >`, with `$x` in it",

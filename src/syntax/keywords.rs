@@ -9,11 +9,11 @@ pub const KEYWORDS: &[(&str, &str)] = &[
     ("locally", "runs steps on this machine: locally < … >"),
     ("run", "runs a command that changes something: run \"COMMAND\""),
     ("probe", "runs a command that changes nothing: probe \"COMMAND\""),
-    ("stop", "stops services, if their guards let it: stop SERVICE"),
+    ("stop", "stops services, if their guards allow it: stop SERVICE"),
     ("start", "starts services: start SERVICE"),
     (
         "restart",
-        "restarts services, if their guards let it: restart SERVICE",
+        "restarts services, if their guards allow it: restart SERVICE",
     ),
     ("status", "shows whether services run: status SERVICE"),
     ("reboot", "reboots a node and waits until it is back"),
@@ -21,7 +21,10 @@ pub const KEYWORDS: &[(&str, &str)] = &[
         "losing",
         "takes a node out of services during a block: losing SERVICE < … >",
     ),
-    ("leave", "stops services for good: leave SERVICE stopped \"WHY\""),
+    (
+        "leave",
+        "stops services and leaves them stopped: leave SERVICE stopped \"WHY\"",
+    ),
     ("require", "continues only if a guard holds: require GUARD"),
     (
         "wait",
@@ -41,7 +44,7 @@ pub const KEYWORDS: &[(&str, &str)] = &[
     ("retry", "tries again: retry 3 times every 10s < … >"),
     (
         "within",
-        "starts nothing more after a time limit: within 10m < … >",
+        "starts no further step after a time limit: within 10m < … >",
     ),
     ("undo", "undoes earlier steps if a later one fails: undo < … >"),
     ("finally", "runs however the block ends: finally < … >"),

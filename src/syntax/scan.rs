@@ -357,10 +357,10 @@ impl Scanner<'_> {
                 self.flat[at] = REPORTED;
                 let help = match close {
                     b'>' => {
-                        "drop it; a block is written `< ... >`, a comparison in words (`more than 3`), and a command's redirection belongs inside its quotes"
+                        "remove it; a block is written `< ... >`, a comparison in words (`more than 3`), and a command's redirection belongs inside its quotes"
                     }
-                    b'}' => "drop it; a block that begins with `<` ends with `>`",
-                    _ => "drop it, or quote the text it belongs to",
+                    b'}' => "remove it; a block that begins with `<` ends with `>`",
+                    _ => "remove it, or quote the text it belongs to",
                 };
                 let at = self.span(at, at + 1);
                 self.problems.push(SyntaxError::StrayClose {
@@ -391,7 +391,7 @@ impl Scanner<'_> {
             let escape = if quote == b'"' {
                 "is written `\\\"`"
             } else {
-                "needs the text in \"...\""
+                "needs a string in \"...\""
             };
             let span = self.span(at, at + 1);
             self.problems.push_incomplete(SyntaxError::UnclosedQuote {
@@ -494,7 +494,7 @@ fn hidden_character(letter: char) -> Option<&'static str> {
         '\u{200b}' => "a zero-width space",
         '\u{2060}' | '\u{feff}' => "a zero-width no-break space",
         '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => {
-            "a mark that turns the direction of writing"
+            "a text-direction mark"
         }
         _ => return None,
     };

@@ -67,7 +67,7 @@ fn start(command: &mut Command) -> io::Result<Child> {
         .stdout(Stdio::piped())
         .stderr(Stdio::null());
     let started = command.process_group(0).spawn();
-    started.map_err(|error| io::Error::other(format!("`tar` does not start: {error}")))
+    started.map_err(|error| io::Error::other(format!("`tar` cannot be started: {error}")))
 }
 
 /// How many bytes a file has, or the files in a folder, or some of them.
@@ -115,7 +115,7 @@ impl Unpacked {
     pub fn keep(mut self, place: &Path) -> io::Result<()> {
         drop(self.tar.stdin.take());
         if !self.tar.wait()?.success() {
-            return Err(io::Error::other("`tar` cannot unpack what has come"));
+            return Err(io::Error::other("`tar` cannot unpack the received data"));
         }
         let all = self.aside.path().join("all");
         match place.is_dir() {

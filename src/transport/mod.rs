@@ -5,6 +5,7 @@
 
 mod archive;
 mod backlog;
+mod callers;
 mod capture;
 mod clock;
 mod daemon;
@@ -44,6 +45,7 @@ pub(crate) use operator::decision::{
 };
 pub use operator::notify::Notifier;
 pub use operator::person::{Answers, InTurn, QuestionListener, TerminalPerson, read_answer, write_question};
+pub(crate) use operator::resume_names;
 pub use operator::secrets::{NoSecrets, TerminalSecrets};
 pub use operator::terminal::{Screen, Terminal, Turn};
 pub(crate) use passthrough::{Destination, Passthrough};

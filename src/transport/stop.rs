@@ -6,6 +6,7 @@ use std::time::{Duration, SystemTime};
 use tokio::sync::Notify;
 
 use super::Terminal;
+use super::callers::Callers;
 
 /// When a run parks between two hosts.
 #[derive(Debug, Clone, Default)]
@@ -40,6 +41,8 @@ pub struct StopRequest {
     pub(crate) parking: RefCell<Parking>,
     /// Whether the run has parked between two hosts.
     pub(crate) has_parked: Cell<bool>,
+    /// Which lines of the runbook have led to the failures of the run.
+    pub(crate) callers: RefCell<Callers>,
     pub(crate) terminal: OnceCell<Terminal>,
 }
 

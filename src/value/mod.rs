@@ -14,7 +14,7 @@ mod value;
 
 pub(crate) use masking::masked_facts;
 pub use order::compare_values;
-pub(crate) use quote::{CommandKind, Privilege, Transfer};
+pub(crate) use quote::{CommandKind, Privilege, Transfer, name_command};
 pub use quote::{CommandLine, as_root_anywhere, as_root_text, quote, with_environment};
 pub use secret::Secret;
 pub(crate) use secret::receive_secret;

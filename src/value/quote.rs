@@ -120,13 +120,14 @@ impl CommandLine {
 
 impl fmt::Display for CommandLine {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // A long command may say in its first line what it does.
-        let title = self
-            .text
-            .strip_prefix(": ")
-            .and_then(|rest| rest.split_once('\n'));
-        out.write_str(title.map_or(&self.text, |(title, _)| title))
+        out.write_str(name_command(&self.text))
     }
+}
+
+/// A command as people read it: a long one may have a title in its first line, `: WORDS`.
+pub(crate) fn name_command(text: &str) -> &str {
+    let title = text.strip_prefix(": ").and_then(|rest| rest.split_once('\n'));
+    title.map_or(text, |(title, _)| title)
 }
 
 #[cfg(test)]

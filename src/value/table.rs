@@ -258,7 +258,7 @@ mod tests {
         let declared = [Column::new("b", Type::Int), Column::new("a", Type::Int)];
         let table = table.convert(&declared, &|_| None);
         assert_eq!(table.rows[0].get("a"), Some(&Value::Int(1)));
-        let why = Value::unknown("there is no column `b` in the output, which has `a`");
+        let why = Value::unknown("there is no column `b` in the output; its columns are `a`");
         assert_eq!(table.rows[0].get("b"), Some(&why));
     }
 }

@@ -195,13 +195,13 @@ fn wrong_settings_are_named_before_the_first_change() {
             3,
             "cluster.toml:4: the module `kv` has no setting `prot`",
         ),
-        ("port = 'many'", 3, "`port` of [systems.kv] is wrong"),
-        ("engine = 'lxc'", 3, "`engine` of [systems.kv] is wrong"),
+        ("port = 'many'", 3, "`port` in [systems.kv] is invalid"),
+        ("engine = 'lxc'", 3, "`engine` in [systems.kv] is invalid"),
         ("client = ''", 3, "must not be empty"),
         (
             "password = 'plain'",
             3,
-            "a secret must not stand in the inventory",
+            "a secret must not be written in the inventory",
         ),
         ("password = { vault = 'x' }", 2, "node-file"),
         ("nodes.n9.port = 1", 2, "no node `n9`"),
@@ -326,7 +326,7 @@ fn status_reports_hosts_and_the_lock() {
 #[test]
 fn init_writes_what_a_module_detects() {
     let site = Site::new("");
-    site.expect("quorate init -i hosts.ini", 2, "exists already");
+    site.expect("quorate init -i hosts.ini", 2, "already exists");
     site.expect(
         "quorate init -i hosts.ini --system kv -o new.toml",
         0,

@@ -199,11 +199,11 @@ fn what_one_host_wants_is_refused_only_there() {
         ("ansible_connection=winrm", "it is reached by `winrm`"),
         (
             "ansible_host='{{ name }}.example.com'",
-            "its `ansible_host` is a template of Ansible",
+            "its `ansible_host` is an Ansible template",
         ),
         (
             "ansible_port='{{ port }}'",
-            "its `ansible_port` is a template of Ansible",
+            "its `ansible_port` is an Ansible template",
         ),
     ];
     for (variable, expected) in cases {
@@ -234,7 +234,11 @@ fn what_one_host_wants_is_refused_only_there() {
     }
     let told =
         read_inventory("hosts.ini", "[etcd]\n10.0.0.5:2222\n10.0.0.5:2223\n").expect_err("two servers");
-    assert!(told.to_string().contains("has the ports 2222 and 2223"), "{told}");
+    assert!(
+        told.to_string()
+            .contains("is listed with two ports, 2222 and 2223"),
+        "{told}"
+    );
 }
 
 #[test]
@@ -242,7 +246,7 @@ fn a_value_that_only_ansible_can_read_is_withheld() {
     let text = "[web]\na rack='{{ zone }}' site=x\nb rack=r1\n";
     let inventory = read_inventory("hosts.ini", text).expect("it reads");
     let (node, what) = inventory.withheld("rack").expect("one is withheld");
-    assert_eq!((node.name.as_str(), what), ("a", "a template of Ansible"));
+    assert_eq!((node.name.as_str(), what), ("a", "an Ansible template"));
     assert!(inventory.withheld("site").is_none());
     let place = tempfile::tempdir().expect("a folder");
     let file = place.path().join("hosts.ini");
@@ -254,7 +258,7 @@ fn a_value_that_only_ansible_can_read_is_withheld() {
     ] {
         let problems = project.check_text("script.runbook", script);
         let told = project.render_plain(&problems);
-        let expected = "`rack` of `a` in the inventory is a template of Ansible";
+        let expected = "`rack` of `a` in the inventory is an Ansible template";
         assert!(told.contains(expected), "{told}");
     }
 }

@@ -286,9 +286,13 @@ fn a_run_that_is_alive_is_not_taken_up() {
     place
         .run(&["resume", &name])
         .ends(2)
-        .says("is still alive")
+        .says("is still running")
         .says(&child.id().to_string());
-    place.run(&["resume"]).ends(2).says("is still alive").says(&name);
+    place
+        .run(&["resume"])
+        .ends(2)
+        .says("is still running")
+        .says(&name);
     place.run(&["history"]).ends(0).says("alive");
     place.write("go", "");
     assert_eq!(child.wait().expect("it is ours").code(), Some(0));
@@ -455,10 +459,7 @@ fn a_run_whose_own_undo_has_run_is_not_taken_up() {
     let place = Place::new("undo < locally < run \"echo gone >> log\" > >\non a < run \"test -e fine\" >\n");
     place.run(&["run", "a.runbook", "-i", "hosts.ini"]).ends(1);
     let name = place.name();
-    place
-        .run(&["resume", &name])
-        .ends(2)
-        .says("undid its changes at the");
+    place.run(&["resume", &name]).ends(2).says("`undo` steps have");
     place.run(&["show"]).ends(0).lacks("quorate resume");
 }
 
@@ -569,9 +570,11 @@ fn what_is_taken_out_of_the_journal_is_missed() {
         .execute_batch("DELETE FROM run; DELETE FROM entry")
         .expect("it can be altered");
     drop(connection);
-    verify(&place).ends(1).says("some were taken out");
+    verify(&place).ends(1).says("entries were removed");
     fs::remove_file(place.path("journal/journal.db")).expect("it is there");
-    verify(&place).ends(1).says("is missing, and its seal is there");
+    verify(&place)
+        .ends(1)
+        .says("is missing, but its seal file exists");
     let place = failed("");
     fs::remove_file(place.path("journal/journal.seal")).expect("it is there");
     verify(&place)
@@ -585,7 +588,7 @@ fn an_altered_file_of_long_output_is_found() {
     let place = Place::new("on a < run \"seq 300000\" >\n");
     place.run(&["run", "a.runbook", "-i", "hosts.ini"]).ends(0);
     let verify = || place.run(&["show", "--verify"]);
-    verify().ends(0).says("1 file of long output");
+    verify().ends(0).says("1 output file");
     let file = format!("journal/output/{}/0001-a.txt", place.name());
     let text = place.read(&file);
     place.write(&file, &text.replacen('1', "2", 1));
@@ -649,7 +652,7 @@ fn a_damaged_journal_lets_nothing_begin() {
     place
         .run(&["run", "a.runbook", "-i", "hosts.ini"])
         .ends(2)
-        .says("it is no database")
+        .says("it is not a database")
         .says("nothing was started");
     assert!(!place.path("begun").exists());
 }
@@ -745,7 +748,7 @@ fn a_run_of_the_first_release_is_resumed() {
     let words = ["resume", "-i", "hosts.ini", "--yes"];
     place.run(&words).ends(3).says("check::look_alike");
     let words = [&words[..], &["--override", "look_alike=the letter is meant"]].concat();
-    place.run(&words).ends(8).says("was exported here");
+    place.run(&words).ends(8).says("was exported from this machine");
     place
         .run(&[&words[..], &["--answer", "anew-exported=yes"]].concat())
         .ends(0);

@@ -7,15 +7,13 @@ use regex::Regex;
 use crate::sources::{product_code, sources};
 
 /// Runs of words that stand in a library and in other code all the same.
-const BY_CHANCE: [&str; 14] = [
+const BY_CHANCE: [&str; 12] = [
     // Parts of messages that only one of them prints.
-    "by this run",
     "cannot be read",
     "cannot be written",
     "correct the inventory",
     "ended with status",
     "has no value",
-    "in the runbook",
     "leave SERVICE stopped",
     "on this machine",
     "the outcome of",

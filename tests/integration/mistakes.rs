@@ -80,9 +80,9 @@ fn read_finding(said: &str) -> Option<String> {
     found.extend(more.map(str::to_owned));
     let help = lines.skip_while(|line| !line.starts_with("help: "));
     let why: Vec<&str> = help
-        .take_while(|line| !line.contains("how it happened") && !line.is_empty())
+        .take_while(|line| !line.contains("what happened (") && !line.is_empty())
         .collect();
-    if said.contains("how it happened") && !why.is_empty() {
+    if said.contains("what happened (") && !why.is_empty() {
         found.push(format!("({})", why.join(" ").trim_start_matches("help: ")));
     }
     Some(found.join(" "))

@@ -317,7 +317,7 @@ fn peers_of_a_member_that_is_down_are_not_touched() {
             night.code == 4
                 && night
                     .failure()
-                    .contains("db1: without db1, 1 of 3 members of etcd"),
+                    .contains("db1: taking db1 down would leave 1 of 3 etcd members"),
             "{}",
             night.failure()
         );

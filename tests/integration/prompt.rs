@@ -321,7 +321,7 @@ fn begin_serially(prompt: &mut Prompt) {
     });
     prompt.terminal.press("yes\r");
     prompt.terminal.until("the nodes that are running", |screen| {
-        screen.contains("1 running, 1 to come")
+        screen.contains("1 running, 1 pending")
     });
 }
 
@@ -417,7 +417,7 @@ fn whatever_is_pasted_ends_nothing() {
         .terminal
         .press(&format!("\u{1b}[200~{binary}\u{1b}[201~\r"));
     prompt.terminal.until("what is wrong with it", |screen| {
-        screen.contains("the text holds a control character") && screen.trim_end().ends_with("SIMULATED>")
+        screen.contains("the file contains a control character") && screen.trim_end().ends_with("SIMULATED>")
     });
     let screen = prompt.say("mds-count");
     assert!(screen.lines().any(|row| row.trim() == "5"), "{screen}");

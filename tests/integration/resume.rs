@@ -35,7 +35,7 @@ fn start_by_hand(place: &Place) {
 fn resume_stops_a_service_again_that_was_started_by_hand() {
     let place = failed_offline(r#"stop kv; run "sh work old $node"; start kv"#);
     start_by_hand(&place);
-    place.run(&["resume", "--yes"]).ends(9).says("kv runs on b");
+    place.run(&["resume", "--yes"]).ends(9).says("kv is running on b");
     place.write("leads-b", "");
     place
         .run(&["resume", "--answer", "stop-again=yes"])

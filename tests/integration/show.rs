@@ -67,7 +67,7 @@ fn without_options(printed: &str) -> String {
     let mut text = printed.to_owned();
     for option in ["--yes", "--answer"] {
         for (word, kept) in [("done", "yes"), ("yes", "yes"), ("no", "no")] {
-            text = text.replace(&format!("{option} answers `{word}`"), kept);
+            text = text.replace(&format!("answered `{word}` by {option}"), kept);
         }
     }
     text

@@ -88,7 +88,7 @@ fn a_wait_shows_what_was_measured_last() {
     run.let_go("part2");
     let (code, screen) = run.end();
     assert_eq!(code, Some(0), "{screen}");
-    assert!(screen.contains("✓ ready, after a wait"), "{screen}");
+    assert!(screen.contains("✓ waited for ready"), "{screen}");
 }
 
 #[test]
@@ -141,11 +141,11 @@ fn an_interrupted_run_finishes_what_is_in_hand() {
     );
     let mut run = Run::start(80, &script, &[]);
     run.until("the nodes that are running", |screen| {
-        screen.contains("1 running, 1 to come")
+        screen.contains("1 running, 1 pending")
     });
     run.press("\u{3}");
     let screen = run.until("a word about it", |screen| screen.contains("stopping after"));
-    assert!(screen.contains("press again to stop at once"), "{screen}");
+    assert!(screen.contains("press Ctrl-C again to stop now"), "{screen}");
     run.until("the nodes that are still running", |screen| {
         screen.contains("1 running")
     });
@@ -194,7 +194,7 @@ fn a_terminal_that_goes_away_does_not_break_a_node_off() {
     );
     let mut run = Run::start(80, &script, &[]);
     run.until("the nodes that are running", |screen| {
-        screen.contains("1 running, 1 to come")
+        screen.contains("1 running, 1 pending")
     });
     // The reader holds the terminal as well: the system tells the run as if the line was cut.
     run.hang_up();
@@ -279,7 +279,7 @@ fn a_wait_that_begins_after_the_key_is_part_of_the_node_in_hand() {
     );
     let mut run = Run::start(80, &script, &[]);
     run.until("the nodes that are running", |screen| {
-        screen.contains("1 running, 1 to come")
+        screen.contains("1 running, 1 pending")
     });
     run.press("\u{3}");
     run.until("a word about it", |screen| screen.contains("stopping after"));
@@ -305,10 +305,10 @@ fn a_run_can_be_watched_from_another_terminal() {
     );
     let mut run = Run::start(100, &script, &[]);
     run.until("the nodes that are running", |screen| {
-        screen.contains("1 running, 1 to come")
+        screen.contains("1 running, 1 pending")
     });
     let mut other = watch(&run);
-    let screen = other.until("the same", |screen| screen.contains("1 running, 1 to come"));
+    let screen = other.until("the same", |screen| screen.contains("1 running, 1 pending"));
     assert!(screen.contains("watching "), "{screen}");
     run.let_go("go");
     run.until("the question", |screen| screen.contains("Is a fine? [yes/no]"));
@@ -332,10 +332,10 @@ fn whoever_watches_hears_that_the_process_is_gone() {
     let script = format!("on web serially < run \"{}\" >\n", wait_for("go"));
     let mut run = Run::start(80, &script, &[]);
     run.until("the nodes that are running", |screen| {
-        screen.contains("1 running, 1 to come")
+        screen.contains("1 running, 1 pending")
     });
     let mut other = watch(&run);
-    other.until("the same", |screen| screen.contains("1 running, 1 to come"));
+    other.until("the same", |screen| screen.contains("1 running, 1 pending"));
     run.kill();
     let (code, screen) = other.end();
     run.let_go("go");
@@ -344,6 +344,6 @@ fn whoever_watches_hears_that_the_process_is_gone() {
         Some(6),
         "a command was sent, and nobody knows what became of it: {screen}"
     );
-    assert!(screen.contains("the process of the run is gone"), "{screen}");
+    assert!(screen.contains("the run's process exited"), "{screen}");
     assert!(screen.contains("continue with: quorate resume "), "{screen}");
 }

@@ -206,7 +206,7 @@ fn the_second_is_refused(yard: &Yard) -> Result<(), Failed> {
             if yard.etcd.is_some() {
                 "held in:  etcd"
             } else {
-                "held on:  3 of 3 nodes of its set"
+                "held on:  3 of 3 lock nodes"
             },
             "quorate resume ",
             "--take-over",
@@ -260,7 +260,7 @@ fn slept(yard: &Yard) -> Result<(), Failed> {
     let ended = first.end();
     assert_eq!(ended.code, 7, "{}", ended.said);
     assert!(
-        ended.said.contains("was lost, so nothing more is started"),
+        ended.said.contains("was lost, so the run stops"),
         "{}",
         ended.said
     );
@@ -454,7 +454,7 @@ fn script_takes_over() -> Result<(), Failed> {
             ended.said, over.said
         );
         assert!(
-            ended.said.contains("was lost, so nothing more is started"),
+            ended.said.contains("was lost, so the run stops"),
             "{shell}: {}",
             ended.said
         );
@@ -533,7 +533,9 @@ fn another_name() -> Result<(), Failed> {
     for refused in [yard.run(&[]), by_script] {
         assert_eq!(refused.code, 7, "{}", refused.said);
         assert!(
-            refused.said.contains("as pcs1: both have the same nodes"),
+            refused
+                .said
+                .contains("under the name pcs1, which has the same nodes"),
             "{}",
             refused.said
         );
@@ -577,7 +579,7 @@ fn degraded() -> Result<(), Failed> {
     let refused = yard.run(&[]);
     assert_eq!(refused.code, 7, "{}", refused.said);
     for words in [
-        "1 of 3 nodes of its set answered",
+        "1 of 3 lock nodes answered",
         "n1: could not be reached",
         "--degraded-lock",
     ] {
@@ -587,7 +589,7 @@ fn degraded() -> Result<(), Failed> {
     let refused = read_end(script.output()?);
     assert_eq!(refused.code, 7, "{}", refused.said);
     assert!(
-        refused.said.contains("1 of 3 nodes of its set answered"),
+        refused.said.contains("1 of 3 lock nodes answered"),
         "{}",
         refused.said
     );

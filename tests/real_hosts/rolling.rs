@@ -94,8 +94,8 @@ fn stop_one_by_one() -> Result<(), Failed> {
     etcd.service(etcd.site.host("n2"), "stop");
     let ran = etcd.site.run_lines(&stopping("n1 + n3"));
     assert_eq!(ran.code, 4, "{}", ran.said);
-    let sentence = "without n3, 2 of 5 members of etcd would run; a majority of 3 must stay \
-                    (already down: n1 by this run, members on n2)";
+    let sentence = "taking n3 down would leave 2 of 5 etcd members running; a majority (3) must stay up \
+                    (already down: n1 because of this run, members on n2)";
     for told in [sentence, "done          n1", "failed        n3"] {
         assert!(ran.said.contains(told), "no `{told}`: {}", ran.said);
     }

@@ -81,7 +81,7 @@ fn a_sudo_that_wants_a_terminal_is_named() {
     let mut request = request("127.0.0.1", "true");
     request.as_root = true;
     let ended = describe(reach.carry_out(request));
-    assert_begins("requiretty", &ended, "unreachable: sudo wants a terminal here");
+    assert_begins("requiretty", &ended, "unreachable: sudo requires a terminal");
     assert!(reach.knows.asked.borrow().is_empty(), "no password helps");
 }
 
@@ -107,12 +107,12 @@ fn root_is_reached_by_sudo() {
         let reach = log_in(&server, "ops", is_openssh_forced, None);
         assert_eq!(
             as_root(&reach, None),
-            "unreachable: sudo wants a password, and none was given: sudo: a password is required"
+            "unreachable: sudo requires a password, and none was given: sudo: a password is required"
         );
         let reach = log_in(&server, "ops", is_openssh_forced, Some("wrong"));
         let refused = as_root(&reach, None);
         assert!(
-            refused.starts_with("unreachable: sudo refuses the password: sudo: "),
+            refused.starts_with("unreachable: sudo rejected the password: sudo: "),
             "{refused}"
         );
         assert_eq!(
@@ -150,7 +150,7 @@ fn a_password_for_sudo_rs_keeps_the_input() {
         assert_begins(
             "a wrong one",
             &run("wrong"),
-            "unreachable: sudo refuses the password: sudo-rs: Maximum 3 incorrect",
+            "unreachable: sudo rejected the password: sudo-rs: Maximum 3 incorrect",
         );
     }
 }
@@ -207,7 +207,7 @@ fn root_is_reached_by_doas_where_there_is_no_sudo() {
         assert_begins(
             user,
             &as_root(user),
-            "unreachable: doas refuses, and takes no password",
+            "unreachable: doas refused, and cannot read a password",
         );
     }
 }

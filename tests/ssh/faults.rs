@@ -59,16 +59,16 @@ fn a_server_that_does_not_answer_is_given_up() {
         ),
         (
             closing,
-            format!("unreachable: no connection within 1s: 127.0.0.1:{closing} turned "),
+            format!("unreachable: no connection within 1s: 127.0.0.1:{closing} closed "),
         ),
         (
             busy,
-            format!("unreachable: no connection within 1s: 127.0.0.1:{busy} turned "),
+            format!("unreachable: no connection within 1s: 127.0.0.1:{busy} closed "),
         ),
         (
             half,
             format!(
-                "unreachable: no connection within 1s: 127.0.0.1:{half} sends its greeting and nothing more"
+                "unreachable: no connection within 1s: 127.0.0.1:{half} sent its ssh banner and then nothing"
             ),
         ),
         (web, "unreachable: no connection within 1s: ".to_owned()),
@@ -108,7 +108,7 @@ fn a_name_without_an_address_is_told() {
     assert_begins(
         "no address",
         &ended,
-        "unreachable: the name nowhere.invalid has no address: ",
+        "unreachable: cannot resolve nowhere.invalid: ",
     );
 }
 
@@ -120,7 +120,7 @@ fn a_configuration_that_cannot_be_read_is_told() {
     assert_begins(
         "a bad line",
         &ended,
-        "unreachable: `ssh -G` does not tell how it is reached: ",
+        "unreachable: `ssh -G` cannot resolve its configuration: ",
     );
     assert!(
         ended.contains("config: line 1: Bad configuration option: nosuchoption"),

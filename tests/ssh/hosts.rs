@@ -86,8 +86,7 @@ fn another_host_is_refused() {
             "a new key",
             String::new(),
             format!(
-                "unreachable: its host key is not known: ssh-ed25519 {shown}; compare it with what \
-                 `ssh-keygen -lf` says on the host, then add it: ssh-keyscan -p {port} 127.0.0.1 >> {file}"
+                "unreachable: its host key is not known: ssh-ed25519 {shown}; compare it with the output of `ssh-keygen -lf` on the host, then add it: ssh-keyscan -p {port} 127.0.0.1 >> {file}"
             ),
         ),
         (
@@ -161,21 +160,21 @@ fn an_authority_speaks_for_its_hosts() {
             "authority",
             "127.0.0.9",
             &[],
-            "unreachable: its host certificate is not good: it is for 127.0.0.9, not for 127.0.0.1",
+            "unreachable: its host certificate is not valid: it is for 127.0.0.9, not for 127.0.0.1",
         ),
         (
-            "its time has passed",
+            "it has expired",
             "authority",
             "127.0.0.1",
             &["-V", "20200101:20200102"],
-            "unreachable: its host certificate is not good: its time has passed",
+            "unreachable: its host certificate is not valid: it has expired",
         ),
         (
             "another authority",
             "stranger",
             "127.0.0.1",
             &[],
-            "unreachable: its host certificate is not good: ssh-ed25519 SHA256:",
+            "unreachable: its host certificate is not valid: ssh-ed25519 SHA256:",
         ),
     ];
     for (what, with, names, more, expected) in cases {

@@ -101,7 +101,7 @@ fn a_key_on_a_device_does_not_end_the_login() {
     let reach = server.reach(&first);
     assert_begins("no device here", &reach.run("127.0.0.1", "true"), "unreachable: ");
     let told = reach.told.borrow().join("\n");
-    assert!(told.contains("is on a device"), "{told}");
+    assert!(told.contains("is on a hardware token"), "{told}");
 }
 
 #[test]
@@ -127,7 +127,7 @@ fn a_wrong_key_is_refused() {
     assert_begins(
         "no key",
         &none,
-        "unreachable: no key to log in as ops: there is no agent",
+        "unreachable: no key to log in as ops: no ssh agent is running",
     );
 }
 
@@ -152,8 +152,7 @@ fn a_passphrase_is_asked_for_once() {
         (
             Some("wrong"),
             format!(
-                "unreachable: the login as ops was refused; tried: {0}/user; {0}/locked (not usable: the \
-                 passphrase does not fit)",
+                "unreachable: the login as ops was refused; tried: {0}/user; {0}/locked (not usable: the passphrase is wrong)",
                 server.at().display()
             ),
         ),
@@ -161,7 +160,7 @@ fn a_passphrase_is_asked_for_once() {
             None,
             format!(
                 "unreachable: the login as ops was refused; tried: {0}/user; {0}/locked (not usable: it has a \
-                 passphrase, and none was given: put it into the agent with ssh-add)",
+                 passphrase, and none was given: add it to the agent with ssh-add)",
                 server.at().display()
             ),
         ),

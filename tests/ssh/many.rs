@@ -31,7 +31,7 @@ fn no_session_at_all_is_told() {
     let server = Server::start("MaxSessions 0");
     let ended = server.reach("").run("127.0.0.1", "true");
     assert!(
-        ended.starts_with("unreachable: the host opens no session: "),
+        ended.starts_with("unreachable: the host refused to open a session: "),
         "{ended}"
     );
 }

@@ -71,8 +71,7 @@ fn the_ledger_tells_the_ends_apart() {
 fn the_reason_of_the_other_way_is_told_when_asked() {
     let server = Server::start("");
     let script = "on 127.0.0.1 < probe \"echo here\" >";
-    let told =
-        "127.0.0.1: uses the system's ssh: its configuration needs the agent on the host (ForwardAgent)";
+    let told = "127.0.0.1: uses the system's ssh: its configuration needs agent forwarding (ForwardAgent)";
     let (code, said) = run_script(&server, "ForwardAgent yes", script, &["-v"]);
     assert_eq!((code, said.contains(told)), (0, true), "{said}");
     let (code, said) = run_script(&server, "ForwardAgent yes", script, &[]);

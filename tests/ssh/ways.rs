@@ -50,18 +50,18 @@ fn hosts_behind_others_are_reached() {
     }
     let lost = reach.run("127.0.0.5", "true");
     assert!(
-        lost.starts_with("unreachable: by its jump host lost: 127.0.0.1:"),
+        lost.starts_with("unreachable: through its jump host lost: 127.0.0.1:"),
         "{lost}"
     );
     assert!(lost.ends_with(": connection refused"), "{lost}");
     let ended = reach.run("127.0.0.7", "true");
     assert_eq!(
         ended,
-        "unreachable: its ProxyCommand ended before the server's greeting: the gate is closed"
+        "unreachable: its ProxyCommand ended before the server's ssh banner: the gate is closed"
     );
     let circle = reach.run("circle", "true");
     assert!(
-        circle.contains("the jump hosts lead in a circle (ProxyJump)"),
+        circle.contains("the jump hosts form a loop (ProxyJump)"),
         "{circle}"
     );
     assert!(reach.told.borrow().is_empty(), "nothing is left to ssh");
@@ -73,7 +73,7 @@ fn what_is_not_covered_is_left_to_ssh_and_says_why() {
     let cases = [
         (
             "ForwardAgent yes",
-            "its configuration needs the agent on the host (ForwardAgent)",
+            "its configuration needs agent forwarding (ForwardAgent)",
         ),
         (
             "KexAlgorithms sntrup761x25519-sha512@openssh.com",
@@ -81,7 +81,7 @@ fn what_is_not_covered_is_left_to_ssh_and_says_why() {
         ),
         (
             "AddressFamily inet",
-            "its configuration needs one kind of addresses (AddressFamily)",
+            "its configuration needs a fixed address family (AddressFamily)",
         ),
     ];
     for (first, why) in cases {

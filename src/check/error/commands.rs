@@ -7,7 +7,7 @@ use crate::diagnostic::Span;
 #[derive(Debug, Clone, Error, Diagnostic, PartialEq, Eq)]
 pub enum CommandError {
     /// `$node.rack` in a text, where the dot is text.
-    #[error("in a text `${name}.{field}` is `${name}` and then the plain text `.{field}`")]
+    #[error("inside a string, `${name}.{field}` means `${name}` followed by the literal `.{field}`")]
     #[diagnostic(code(check::field_in_text), help("write `${{{name}.{field}}}`"))]
     FieldInText {
         /// The value.
@@ -24,19 +24,19 @@ pub enum CommandError {
     #[diagnostic(
         code(check::quoted_value),
         help(
-            "drop the quotes: a value always becomes one quoted word; to pass a `$` to the remote shell, write `\\$`"
+            "remove the quotes: quorate quotes every value itself; to pass a `$` to the remote shell, write `\\$`"
         )
     )]
     QuotedValue {
         /// Without the `$`.
         name: String,
         /// The value.
-        #[label("is quoted by itself")]
+        #[label("quoted automatically")]
         at: Span,
     },
 
     /// A word of a command that is the name of a loop's variable.
-    #[error("`{name}` is the plain word here, not the loop's value")]
+    #[error("`{name}` is a literal word here, not the loop variable")]
     #[diagnostic(code(check::forgotten_dollar), help("did you mean `${name}`?"))]
     ForgottenDollar {
         /// The name.
@@ -50,10 +50,10 @@ pub enum CommandError {
     },
 
     /// A character that no command line can hold.
-    #[error("a command cannot hold the character NUL, which `\\0` is in quotes")]
+    #[error("a command cannot contain a NUL character, and `\\0` in quotes is one")]
     #[diagnostic(
         code(check::nul_in_command),
-        help("for the shell's own `\\033` write `\\\\033`; for the escape itself `\\e`")
+        help("to pass `\\033` to the shell, write `\\\\033`; for the escape character, write `\\e`")
     )]
     NulInCommand {
         /// Where.
@@ -62,24 +62,24 @@ pub enum CommandError {
     },
 
     /// A text that no shell can read.
-    #[error("a shell cannot read this command: {why}")]
+    #[error("this command is not valid shell: {why}")]
     #[diagnostic(
         code(check::unreadable_command),
-        help("close what is open, and quote special characters that are plain text")
+        help("close any open quotes or brackets, and quote special characters that are meant literally")
     )]
     Unreadable {
         /// What is wrong.
         why: String,
         /// Where.
-        #[label("it stops here")]
+        #[label("syntax error here")]
         at: Span,
     },
 
     /// A text that no node can begin.
-    #[error("this command is {length} bytes long, and a node takes no more than 131071")]
+    #[error("this command is {length} bytes long; the limit is 131071")]
     #[diagnostic(
         code(check::command_too_long),
-        help("pass the bulk as `input=`, or copy it to the node as a file first")
+        help("pass the data as `input=`, or copy it to the node as a file first")
     )]
     TooLong {
         /// Its length.
@@ -90,7 +90,7 @@ pub enum CommandError {
     },
 
     /// A letter outside of quotes that looks like another one.
-    #[error("a shell takes this {name} (U+{code:04X}) for an ordinary letter")]
+    #[error("a shell treats this {name} (U+{code:04X}) as an ordinary character")]
     #[diagnostic(
         code(check::look_alike),
         help("write {plain} instead; if it is plain text, quote it")
@@ -108,16 +108,16 @@ pub enum CommandError {
     },
 
     /// `set -o pipefail`, which not every `sh` knows.
-    #[error("not every `sh` knows `pipefail`: dash, the `sh` of Debian and Ubuntu, ends here")]
+    #[error("not every `sh` supports `pipefail`: dash, the `sh` of Debian and Ubuntu, exits here")]
     #[diagnostic(
         code(check::pipefail),
         help(
-            "filter in the language: `probe \"…\" | lines | where $it matches /…/`; or, where nodes have it, write `bash -c 'set -o pipefail; …'`"
+            "filter in the language: `probe \"…\" | lines | where $it matches /…/`; or, if the nodes have bash, write `bash -c 'set -o pipefail; …'`"
         )
     )]
     Pipefail {
         /// Where.
-        #[label("commands go to `sh`")]
+        #[label("commands run in `sh`")]
         at: Span,
     },
 
@@ -126,14 +126,14 @@ pub enum CommandError {
     #[diagnostic(
         code(check::bad_pattern),
         help(
-            "write the command's name and the words that must be in it, in their order: `stands for \"pkill mdsd\" \"rm /pstorage/*-mds\"`"
+            "write the command's name and the words that it must contain, in order: `stands for \"pkill mdsd\" \"rm /pstorage/*-mds\"`"
         )
     )]
     BadShape {
         /// What is wrong with it.
         why: &'static str,
         /// Where.
-        #[label("not the words of a command")]
+        #[label("not a command pattern")]
         at: Span,
     },
 
@@ -157,7 +157,7 @@ pub enum CommandError {
         /// With its article.
         given: String,
         /// Where.
-        #[label("not a command text")]
+        #[label("not a command string")]
         at: Span,
         /// What to write.
         help: String,
@@ -173,7 +173,7 @@ pub enum CommandError {
         /// Without the `$`.
         name: String,
         /// Where.
-        #[label("on a command line, in a text or in a log")]
+        #[label("on a command line, in a string or in a log")]
         at: Span,
     },
 }

@@ -7,7 +7,7 @@ use crate::diagnostic::Span;
 #[derive(Debug, Clone, Error, Diagnostic, PartialEq, Eq)]
 pub enum EffectError {
     /// A block without a statement.
-    #[error("nothing is done here")]
+    #[error("this block is empty")]
     #[diagnostic(code(check::empty_block), help("fill it in, or delete the `{word}`"))]
     EmptyBlock {
         /// The word that opens it.
@@ -18,7 +18,7 @@ pub enum EffectError {
     },
 
     /// A text where a statement should stand.
-    #[error("this text does nothing")]
+    #[error("this string does nothing")]
     #[diagnostic(
         code(check::idle_text),
         severity(Warning),
@@ -26,7 +26,7 @@ pub enum EffectError {
     )]
     IdleText {
         /// Where.
-        #[label("no statement")]
+        #[label("not a statement")]
         at: Span,
     },
 
@@ -58,7 +58,7 @@ pub enum EffectError {
     #[error("`{word}` cannot appear in {place}")]
     #[diagnostic(
         code(check::waits_while_looking),
-        help("a guard answers yes or no at once; write `{word}` where the guard is used")
+        help("a guard must answer immediately; move `{word}` to where the guard is used")
     )]
     WaitsWhileLooking {
         /// `wait`, `retry`.
@@ -84,14 +84,14 @@ pub enum EffectError {
     },
 
     /// A statement in a guard by which nothing is decided.
-    #[error("a guard decides through `check` and `require`; this decides nothing")]
+    #[error("this has no effect: only `check` and `require` decide a guard's result")]
     #[diagnostic(
         code(check::decides_nothing),
         help("write `check (CONDITION) else \"why\"`, or delete it")
     )]
     DecidesNothing {
         /// Where.
-        #[label("decides nothing")]
+        #[label("no effect")]
         at: Span,
     },
 
@@ -110,7 +110,7 @@ pub enum EffectError {
     },
 
     /// An act at the top of a module.
-    #[error("a module only declares; it cannot act by itself")]
+    #[error("a module can contain only declarations, not steps")]
     #[diagnostic(code(check::acts_in_module), help("put it in a verb: `verb NAME < … >`"))]
     ActsInModule {
         /// Where.
@@ -119,7 +119,7 @@ pub enum EffectError {
     },
 
     /// A promise in a module.
-    #[error("a module cannot make promises")]
+    #[error("a module cannot contain a `promise`")]
     #[diagnostic(
         code(check::promise_in_module),
         help("state it in the runbook that uses the module: `promise GUARD`")
@@ -144,7 +144,7 @@ pub enum EffectError {
         /// What is wrong with it.
         why: String,
         /// Where.
-        #[label("not the words of a command")]
+        #[label("not a command pattern")]
         at: Span,
     },
 
@@ -155,7 +155,7 @@ pub enum EffectError {
         /// The word.
         word: &'static str,
         /// Where.
-        #[label("not at the head of a verb")]
+        #[label("not at the start of a verb")]
         at: Span,
         /// What to write.
         help: &'static str,

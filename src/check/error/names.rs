@@ -8,7 +8,7 @@ use crate::inventory::Inventory;
 #[derive(Debug, Clone, Error, Diagnostic, PartialEq, Eq)]
 pub enum NameError {
     /// A `$name` that nothing defines.
-    #[error("there is no `${name}` here")]
+    #[error("`${name}` is not defined here")]
     #[diagnostic(code(check::unknown_variable))]
     UnknownVariable {
         /// Without the `$`.
@@ -41,7 +41,7 @@ pub enum NameError {
     #[error("`{name}` of `{node}` in the inventory is {what}")]
     #[diagnostic(
         code(check::withheld_variable),
-        help("write the value out in the inventory, for every node that has it")
+        help("write a literal value in the inventory, for every node that has it")
     )]
     WithheldVariable {
         /// The variable.
@@ -51,7 +51,7 @@ pub enum NameError {
         /// What its value is: `a template of Ansible`.
         what: String,
         /// Where it is used.
-        #[label("not known here")]
+        #[label("value unavailable")]
         at: Span,
     },
 
@@ -78,7 +78,7 @@ pub enum NameError {
         /// As written.
         name: String,
         /// Where.
-        #[label("not known")]
+        #[label("unknown")]
         at: Span,
         /// What was meant.
         #[help]
@@ -92,7 +92,7 @@ pub enum NameError {
         /// As written.
         name: String,
         /// Where.
-        #[label("not known")]
+        #[label("unknown")]
         at: Span,
         /// What was meant.
         #[help]
@@ -106,7 +106,7 @@ pub enum NameError {
         /// As written.
         name: String,
         /// Where.
-        #[label("not known")]
+        #[label("unknown")]
         at: Span,
         /// What was meant.
         #[help]
@@ -166,7 +166,7 @@ pub enum NameError {
         /// As written.
         name: String,
         /// Where.
-        #[label("not known")]
+        #[label("unknown")]
         at: Span,
         /// What was meant.
         #[help]
@@ -200,7 +200,7 @@ pub enum NameError {
         /// `` `etcd.healthy` or `pstorage.healthy` ``.
         choices: String,
         /// Where.
-        #[label("which of them?")]
+        #[label("ambiguous")]
         at: Span,
     },
 
@@ -221,10 +221,10 @@ pub enum NameError {
     },
 
     /// A name that hides another one.
-    #[error("`${name}` would hide another `${name}`")]
+    #[error("`${name}` would shadow another `${name}`")]
     #[diagnostic(
         code(check::shadowed_name),
-        help("a name keeps its value; choose another name here")
+        help("variables cannot be reassigned; choose another name")
     )]
     ShadowedName {
         /// Without the `$`.
@@ -238,7 +238,7 @@ pub enum NameError {
     },
 
     /// A definition that has the name of a used module's.
-    #[error("this {what} `{name}` would hide that of module `{module}`")]
+    #[error("this {what} `{name}` would shadow the one in module `{module}`")]
     #[diagnostic(code(check::shadowed_name), help("{help}"))]
     ShadowedDefinition {
         /// `service`, `guard`, …
@@ -258,7 +258,7 @@ pub enum NameError {
     },
 
     /// A name that the language sets itself.
-    #[error("`${name}` is set by the language")]
+    #[error("`${name}` is a built-in variable")]
     #[diagnostic(code(check::shadowed_name), help("choose another name here"))]
     ReservedName {
         /// Without the `$`.

@@ -18,7 +18,7 @@ pub enum NodeError {
     },
 
     /// Something that needs a node, outside of `on`.
-    #[error("{what} needs a node, and there is none here")]
+    #[error("{what} needs a node, but it is outside any `on` block")]
     #[diagnostic(code(check::needs_node), help("{help}"))]
     NeedsNode {
         /// `` `stop` ``, `` guard `mounted` ``.
@@ -34,17 +34,17 @@ pub enum NodeError {
     #[error("`$node` is ambiguous here")]
     #[diagnostic(
         code(check::ambiguous_node),
-        help("name the node where its `on` begins: `on each server of …`, then write `$server`")
+        help("name the node in its `on` line: `on each server of …`, then write `$server`")
     )]
     AmbiguousNode {
         /// Where.
-        #[label("of which `on`?")]
+        #[label("could belong to either `on`")]
         at: Span,
         /// The outer one.
-        #[label("this one's")]
+        #[label("this one")]
         outer: Span,
         /// The inner one.
-        #[label("or this one's")]
+        #[label("or this one")]
         inner: Span,
     },
 
@@ -58,7 +58,7 @@ pub enum NodeError {
         /// `` group `s3_nodes` ``, `this set`.
         what: String,
         /// Where.
-        #[label("not one node")]
+        #[label("empty")]
         at: Span,
     },
 
@@ -75,7 +75,7 @@ pub enum NodeError {
 
     /// A service is acted upon where it does not run.
     #[error("{service} runs on none of these nodes")]
-    #[diagnostic(code(check::not_its_nodes), help("it runs on {members}, the group `{group}`"))]
+    #[diagnostic(code(check::not_its_nodes), help("it runs on {members} (group `{group}`)"))]
     NotItsNodes {
         /// The service.
         service: String,

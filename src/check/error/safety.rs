@@ -33,7 +33,7 @@ pub enum SafetyError {
     #[diagnostic(
         code(check::guard_race),
         severity(Warning),
-        help("work `serially`, or give {service} a budget with `may lose`")
+        help("use `serially`, or give {service} a budget with `may lose`")
     )]
     GuardRace {
         /// How many nodes are at work at once.
@@ -47,7 +47,7 @@ pub enum SafetyError {
 
     /// The same inside a standard verb. No released runbook can have it, so it is an error.
     #[error("this verb works on one node at a time, but {count} nodes would pass its guard together")]
-    #[diagnostic(code(check::guard_race), help("call it in an `on` that works `serially`"))]
+    #[diagnostic(code(check::guard_race), help("call it inside `on … serially`"))]
     VerbRace {
         /// How many nodes are at work at once.
         count: usize,
@@ -57,7 +57,7 @@ pub enum SafetyError {
     },
 
     /// A service goes while another one that needs it still runs.
-    #[error("this stops {service} while {by}, which needs it, still runs{where_}")]
+    #[error("this stops {service} while {by}, which needs it, is still running{where_}")]
     #[diagnostic(code(check::needed), help("{help}"))]
     Needed {
         /// The service that is stopped.
@@ -129,7 +129,7 @@ pub enum SafetyError {
     },
 
     /// A service whose start a `skip` passes over, and that nothing else starts.
-    #[error("{service} stays stopped where a `skip` comes before its start")]
+    #[error("{service} stays stopped if this `skip` runs before it is started")]
     #[diagnostic(
         code(check::may_stay_stopped),
         severity(Warning),
@@ -165,7 +165,7 @@ pub enum SafetyError {
     #[error("`{verb}` cannot be undone, and nothing guards it")]
     #[diagnostic(
         code(check::unconfirmed),
-        help("put a `require GUARD` or a `confirm \"question\"` before it")
+        help("add `require GUARD` or `confirm \"question\"` before it")
     )]
     Unconfirmed {
         /// The verb.
@@ -185,7 +185,7 @@ pub enum SafetyError {
         #[label("irreversible")]
         at: Span,
         /// The `retry`.
-        #[label("may do it again")]
+        #[label("may repeat it")]
         retry: Span,
     },
 }

@@ -42,7 +42,7 @@ pub enum ServiceError {
     },
 
     /// A clause of a service that is missing.
-    #[error("service `{service}` does not give {what}")]
+    #[error("service `{service}` does not declare {what}")]
     #[diagnostic(code(check::missing_clause), help("add the line `{example}`"))]
     MissingClause {
         /// The service.
@@ -71,11 +71,11 @@ pub enum ServiceError {
     },
 
     /// `members are` that names no fact and column.
-    #[error("`members are` does not name the column with the nodes")]
+    #[error("`members are` does not say which column holds the nodes")]
     #[diagnostic(
         code(check::bad_members),
         help(
-            "write a fact, its rows if need be, and the column: `members are (mds | get host)`; `up when` has a line of its own"
+            "write a fact, an optional filter, and the column: `members are (mds | get host)`; `up when` goes on a separate line"
         )
     )]
     BadMembers {
@@ -85,18 +85,15 @@ pub enum ServiceError {
     },
 
     /// Services that wait for each other.
-    #[error("these services depend on each other in a circle: {chain}")]
-    #[diagnostic(
-        code(check::cyclic_order),
-        help("none of them could come first; remove one `{word}`")
-    )]
+    #[error("these services have a circular dependency: {chain}")]
+    #[diagnostic(code(check::cyclic_order), help("break the cycle: remove one `{word}`"))]
     CyclicOrder {
         /// `a → b → a`.
         chain: String,
         /// `needs`, `starts after`, `stops after`.
         word: &'static str,
         /// One of them.
-        #[label("part of the circle")]
+        #[label("part of the cycle")]
         at: Span,
     },
 
@@ -144,7 +141,7 @@ pub enum ServiceError {
     #[error("this bypasses the guards of verb `{verb}`")]
     #[diagnostic(
         code(check::goes_round_verb),
-        help("write `{verb} …`, which does the same behind its guards")
+        help("write `{verb} …`, which does the same after checking its guards")
     )]
     GoesRoundVerb {
         /// The verb.

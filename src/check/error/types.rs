@@ -7,7 +7,7 @@ use crate::diagnostic::Span;
 #[derive(Debug, Clone, Error, Diagnostic, PartialEq, Eq)]
 pub enum TypeError {
     /// A value of the wrong type.
-    #[error("{what} must be {wanted}, and this is {given}")]
+    #[error("{what} must be {wanted}, but this is {given}")]
     #[diagnostic(code(check::wrong_type))]
     WrongType {
         /// What it is for: `` `limit` ``, `a condition`.
@@ -25,7 +25,7 @@ pub enum TypeError {
     },
 
     /// A constant text that cannot be read as what is wanted.
-    #[error("{what} must be {wanted}, and `{text}` is not")]
+    #[error("{what} must be {wanted}, but `{text}` is not")]
     #[diagnostic(code(check::wrong_type))]
     BadValue {
         /// What it is for.
@@ -43,7 +43,7 @@ pub enum TypeError {
     },
 
     /// Two values that cannot be compared.
-    #[error("{left} and {right} cannot be compared by `{operator}`")]
+    #[error("{left} and {right} cannot be compared with `{operator}`")]
     #[diagnostic(code(check::wrong_type))]
     CannotCompare {
         /// With its article.
@@ -64,7 +64,7 @@ pub enum TypeError {
     },
 
     /// Two values that cannot be calculated with.
-    #[error("{left} {operator} {right} means nothing")]
+    #[error("cannot calculate {left} {operator} {right}")]
     #[diagnostic(code(check::wrong_type))]
     CannotCalculate {
         /// With its article.
@@ -85,7 +85,7 @@ pub enum TypeError {
     },
 
     /// A filter that cannot be used on what flows in, or is misused.
-    #[error("`{filter}` cannot be used so: {why}")]
+    #[error("`{filter}` cannot be used this way: {why}")]
     #[diagnostic(code(check::wrong_filter))]
     WrongFilter {
         /// The filter.
@@ -121,7 +121,7 @@ pub enum TypeError {
     },
 
     /// More arguments than parameters.
-    #[error("{what} takes {takes}, and this is one too many")]
+    #[error("{what} takes {takes}; this argument is extra")]
     #[diagnostic(code(check::too_many_arguments))]
     TooManyArguments {
         /// `` verb `rm-cs` ``.

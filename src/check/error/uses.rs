@@ -15,7 +15,7 @@ pub enum UseError {
         /// `` , by way of `other` `` or nothing.
         chain: String,
         /// The line that closes the ring.
-        #[label("closes the circle")]
+        #[label("completes the cycle")]
         at: Span,
     },
 
@@ -50,7 +50,7 @@ pub enum UseError {
     },
 
     /// A `with` that stands for nothing.
-    #[error("module `{module}` needs no group `{group}`")]
+    #[error("module `{module}` does not use a group `{group}`")]
     #[diagnostic(code(check::unknown_group))]
     UnknownModuleGroup {
         /// The module.
@@ -58,7 +58,7 @@ pub enum UseError {
         /// As written.
         group: String,
         /// Where.
-        #[label("not a group of it")]
+        #[label("not a group of this module")]
         at: Span,
         /// What there is.
         #[help]
@@ -86,13 +86,13 @@ pub enum UseError {
     },
 
     /// A version of the language that this program does not speak.
-    #[error("this is language 1, and the script needs language {wanted}")]
+    #[error("the script needs language version {wanted}, but this quorate supports version 1")]
     #[diagnostic(code(check::language), help("use a newer quorate, or write `language 1`"))]
     Language {
         /// As written.
         wanted: i64,
         /// Where.
-        #[label("not known here")]
+        #[label("value unavailable")]
         at: Span,
     },
 
@@ -109,13 +109,13 @@ pub enum UseError {
     },
 
     /// What only a file can say.
-    #[error("`{what}` has no meaning at the prompt")]
+    #[error("`{what}` cannot be used at the prompt")]
     #[diagnostic(code(check::not_in_session))]
     NotInSession {
         /// The word.
         what: &'static str,
         /// Where.
-        #[label("a session has no such thing")]
+        #[label("only valid in a file")]
         at: Span,
         /// What to write instead.
         #[help]

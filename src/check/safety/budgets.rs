@@ -26,7 +26,7 @@ impl SafetyAnalysis<'_, '_> {
         state.is_confirmed = true;
         let at = Span::new(at.start, services_end(at, body));
         let before = state.clone();
-        *state = self.take_away(&services, "takes away", at, state, flow);
+        *state = self.take_away(&services, "takes down", at, state, flow);
         self.block(body, state, flow);
         if !state.is_over {
             self.report_halted(&services, &before, state);
@@ -287,7 +287,7 @@ impl SafetyAnalysis<'_, '_> {
                 need,
                 help: if here {
                     let names = self.running_above(service, nodes, state).join(" ");
-                    format!("name all that need it in one line, which keeps the right order: `stop {names}`")
+                    format!("stop them in one statement, which uses the right order: `stop {names}`")
                 } else {
                     format!("stop {by} on all its nodes first")
                 },
@@ -405,11 +405,11 @@ impl SafetyAnalysis<'_, '_> {
                 ),
                 Budget::Domains(_, domain) => (
                     format!("{} in {} {domain}s", role.name, loss.count),
-                    format!("it may lose {}", budget.node),
+                    format!("its budget is {}", budget.node),
                 ),
                 _ => (
                     format!("{} on {} of {members} nodes", role.name, loss.count),
-                    format!("it may lose {}", budget.node),
+                    format!("its budget is {}", budget.node),
                 ),
             };
             let help = match (loss.does, &role.until) {
@@ -420,10 +420,12 @@ impl SafetyAnalysis<'_, '_> {
                     "start it again in the same block, `wait … until {until}` in between, or write `outage \"why\"`"
                 ),
                 ("stops", None) => "start it again in the same block, or write `outage \"why\"`".to_owned(),
-                _ => "take fewer at a time, such as `on … serially < … >`, or write `outage \"why\"`"
-                    .to_owned(),
+                _ => {
+                    "work on fewer nodes at a time, such as `on … serially < … >`, or write `outage \"why\"`"
+                        .to_owned()
+                }
             };
-            let label = format!("{} would be away", self.places.fold(&loss.away));
+            let label = format!("{} would be down", self.places.fold(&loss.away));
             self.findings.push(SafetyError::StopsTooMany {
                 does: loss.does,
                 what,

@@ -37,11 +37,13 @@ pub(super) enum CommandWarning {
         #[label("no rule of this runbook allows it")]
         at: Span,
     },
-    #[error("this copies the data of {service} while it runs, so the copy can be torn or stale")]
+    #[error(
+        "this copies the data of {service} while it is running, so the copy may be inconsistent or stale"
+    )]
     #[diagnostic(
         code(check::live_copy),
         severity(Warning),
-        help("copy after `stop {service}`, or copy a second time there")
+        help("copy after `stop {service}`, or copy again after the stop")
     )]
     LiveCopy {
         service: String,

@@ -229,7 +229,7 @@ impl SafetyAnalysis<'_, '_> {
             Statement::Losing { services, body } => self.losing(services, body, at, state, flow),
             Statement::Reboot(_) => {
                 let all: Vec<usize> = (0..self.roles.len()).collect();
-                self.take_away(&all, "takes away", at, state, flow);
+                self.take_away(&all, "takes down", at, state, flow);
             }
             Statement::Verb(call) => self.verb(call, state, flow),
             Statement::Confirm { .. } => state.is_confirmed = true,

@@ -107,7 +107,7 @@ impl SafetyAnalysis<'_, '_> {
             RiskScope::Cluster if !self.is_on_its_hosts(risk, state, flow) => None,
             RiskScope::Cluster if risk.is_lasting() => lasts_beyond(None).then(|| {
                 (
-                    ", and no later step ends that".to_owned(),
+                    ", and no later step reverts it".to_owned(),
                     "revert it in a `finally`",
                 )
             }),
@@ -118,7 +118,7 @@ impl SafetyAnalysis<'_, '_> {
                 (!is_confirmed).then(|| {
                     (
                         String::new(),
-                        "if you mean that, put a `confirm` before it, or an `outage` around it",
+                        "if that is intended, add a `confirm` before it or wrap it in an `outage`",
                     )
                 })
             }
@@ -147,7 +147,7 @@ impl SafetyAnalysis<'_, '_> {
                         is_over.then(|| match (adds_up && at_once.count() < 2, risk.scope) {
                             (false, _) => (
                                 format!(", on {count} of {all} hosts at once"),
-                                "work `serially`, or write an `outage` around it",
+                                "use `serially`, or wrap it in an `outage`",
                             ),
                             (true, RiskScope::Rolling) => (
                                 format!(", on {count} of {all} hosts without a check in between"),

@@ -16,7 +16,7 @@ pub(in crate::check) enum SettingError {
         help: String,
     },
 
-    #[error("{place}: `{name}` of [systems.{module}] is wrong: {why}")]
+    #[error("{place}: `{name}` in [systems.{module}] is invalid: {why}")]
     #[diagnostic(code(check::wrong_setting))]
     WrongValue {
         place: String,

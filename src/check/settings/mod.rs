@@ -229,7 +229,7 @@ impl Reader<'_> {
                 Ok(self.module.text[offset(written.span.start)..offset(written.span.end)].to_owned())
             }
             _ => Err(SettingError::declaration(
-                "this value must be written out",
+                "this value must be a literal",
                 written.span,
             )),
         }
@@ -249,7 +249,7 @@ impl Reader<'_> {
         };
         match (value, kind) {
             (SettingValue::Secret(_), Type::Secret) => Ok(command_value(format!("\"${}\"", secret_variable(&self.module.name, name)))),
-            (_, Type::Secret) => Err(r#"a secret must not stand in the inventory; write { command = "…" }, { env = "…" }, { file = "…" } or { node-file = "…" }"#.to_owned()),
+            (_, Type::Secret) => Err(r#"a secret must not be written in the inventory; write { command = "…" }, { env = "…" }, { file = "…" } or { node-file = "…" }"#.to_owned()),
             (SettingValue::List(texts), Type::List(kind)) => texts.iter().map(|text| read(text, kind)).collect::<Result<_, _>>().map(Value::list),
             (SettingValue::Text(text), Type::List(kind)) => Ok(Value::list(vec![read(text, kind)?])),
             (SettingValue::Text(text), _) => read(text, kind),

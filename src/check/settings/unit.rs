@@ -183,7 +183,7 @@ impl Reader<'_> {
                 "unit-aliases",
                 words,
                 Value::list(Vec::new()),
-                "other names by which a command could manage",
+                "other unit names for",
             ),
             ("container", Type::String, Value::text(""), "the container of"),
             (
@@ -243,7 +243,7 @@ impl Reader<'_> {
                 TemplatePart::Text(text) => usual.push_str(text),
                 TemplatePart::Variable(variable) if variable.name.node == "action" => usual.push_str(action),
                 TemplatePart::Variable(_) => {
-                    let why = "the command of a service with a `unit` line can use no value but `$action`";
+                    let why = "in a service with a `unit` line, the command may use only `$action`";
                     return Err(SettingError::declaration(why, part.span));
                 }
             }

@@ -4,25 +4,25 @@ use super::shared::{ClusterFlags, LockFlags, ReportFlags, SshFlags};
 
 #[derive(Debug, Default, Args)]
 pub(in crate::cli) struct CopyFlags {
-    /// The files or folders, and last NODES:PATH, where they go; a / at the end of the path keeps their names.
+    /// Local files or folders, then the destination as NODES:PATH; end PATH with / to copy into that folder.
     #[arg(required = true, num_args = 2.., value_names = ["FILE", "NODES:PATH"])]
     pub files: Vec<String>,
-    /// The owner of the copies, such as app or app:web; by default that of the file that is replaced.
+    /// The owner of the copies, such as app or app:web; by default a replaced file keeps its owner.
     #[arg(long)]
     pub owner: Option<String>,
-    /// The mode of the copies, such as 640 or go-w; by default that of the file that is replaced. Files in a folder keep theirs.
+    /// The mode of the copies, such as 640 or go-w; by default a replaced file keeps its mode. Files inside a folder keep their own.
     #[arg(long)]
     pub mode: Option<String>,
-    /// Copy as root, by sudo or doas.
+    /// Copy as root, through sudo or doas.
     #[arg(long)]
     pub as_root: bool,
-    /// Do not ask first.
+    /// Do not ask for confirmation.
     #[arg(long)]
     pub yes: bool,
-    /// Show what would change, with the differences, and change nothing.
+    /// Show what would change, with diffs, and change nothing.
     #[arg(long)]
     pub dry_run: bool,
-    /// With --dry-run, also show the differences in files that not everyone can read.
+    /// With --dry-run, also show diffs of files that are not world-readable.
     #[arg(long, requires = "dry_run")]
     pub show_private: bool,
     /// Copy to at most this many nodes at once.
@@ -40,10 +40,10 @@ pub(in crate::cli) struct CopyFlags {
 
 #[derive(Debug, Default, Args)]
 pub(in crate::cli) struct FetchFlags {
-    /// NODES:PATH of files, folders or patterns, and last the folder where they go, each as FOLDER/NODE/NAME.
+    /// Remote files, folders or patterns as NODES:PATH, then a local folder; each is saved as FOLDER/NODE/NAME.
     #[arg(required = true, num_args = 2.., value_names = ["NODES:PATH", "FOLDER"])]
     pub files: Vec<String>,
-    /// Read as root, by sudo or doas.
+    /// Read as root, through sudo or doas.
     #[arg(long)]
     pub as_root: bool,
     /// Fetch from at most this many nodes at once.

@@ -9,7 +9,7 @@ pub(in crate::cli) struct InitFlags {
     /// The hosts, as ssh knows them: db1 db2, or 'db[1-3]'.
     #[arg(required_unless_present = "inventory", conflicts_with = "inventory")]
     pub hosts: Vec<String>,
-    /// Take the hosts from this inventory of Ansible or ClusterShell.
+    /// Read the hosts from this Ansible or ClusterShell inventory.
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Option<PathBuf>,
     /// The name of the cluster.
@@ -18,7 +18,7 @@ pub(in crate::cli) struct InitFlags {
     /// The file to write; - prints it.
     #[arg(short, long, value_name = "FILE", default_value = "cluster.toml")]
     pub output: PathBuf,
-    /// Also look for the system of your module NAME.runbook.
+    /// Also detect the system that your module NAME.runbook describes.
     #[arg(long, value_name = "NAME")]
     pub system: Vec<String>,
     #[command(flatten)]
@@ -29,7 +29,7 @@ pub(in crate::cli) struct InitFlags {
 pub(in crate::cli) struct StatusFlags {
     #[command(flatten)]
     pub cluster: ClusterFlags,
-    /// Take a run that nobody will continue off the list of unfinished runs.
+    /// Remove an abandoned run from the list of unfinished runs.
     #[arg(long, value_name = "RUN")]
     pub forget: Option<String>,
     #[command(flatten)]

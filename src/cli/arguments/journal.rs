@@ -7,7 +7,7 @@ use super::shared::{LockFlags, OutputFlags, ReportFlags, SshFlags, WindowFlags, 
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct ResumeFlags {
-    /// The run's name or a part of it; by default the newest run that can be resumed.
+    /// The run's name or a part of it; by default the newest run. An older run must be named.
     pub run: Option<String>,
     /// Read the run from a file written by `quorate export`.
     #[arg(long, value_name = "FILE", conflicts_with = "run")]
@@ -32,7 +32,7 @@ pub(in crate::cli) struct ResumeFlags {
     /// The inventory, if it has moved.
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Option<PathBuf>,
-    /// Pass a secret again, or a parameter that the runbook has gained since.
+    /// Pass a secret again, or a parameter that was added to the runbook.
     #[arg(long = "set", value_name = "NAME=VALUE")]
     pub set_or_read: Vec<String>,
     /// Like --set, but a leading @ is part of the value.
@@ -57,19 +57,19 @@ pub(in crate::cli) struct ResumeFlags {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct PauseFlags {
-    /// The run's name or a part of it; by default the only run that is going on.
+    /// The run's name or a part of it; by default the only active run.
     pub run: Option<String>,
-    /// Why; the run prints it, and `quorate status` shows it.
+    /// The reason for the pause; the run prints it, and `quorate status` shows it.
     #[arg(long, value_name = "WHY", value_parser = read_reason)]
     pub reason: Option<String>,
 }
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct ArchiveFlags {
-    /// Take the runs that began longer ago than this, such as 90d.
+    /// Archive runs older than this, such as 90d.
     #[arg(long, value_name = "DURATION", value_parser = read_timeout)]
     pub older_than: Duration,
-    /// Count the runs, and move none.
+    /// Count the runs without moving them.
     #[arg(long)]
     pub dry_run: bool,
 }
@@ -85,7 +85,7 @@ pub(in crate::cli) struct ExportFlags {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct WatchFlags {
-    /// The run's name or a part of it; by default the newest run that is going on.
+    /// The run's name or a part of it; by default the newest active run.
     pub run: Option<String>,
     #[command(flatten)]
     pub report: ReportFlags,
@@ -95,7 +95,7 @@ pub(in crate::cli) struct WatchFlags {
 pub(in crate::cli) struct HistoryFlags {
     #[command(flatten)]
     pub output: OutputFlags,
-    /// Show at most this many.
+    /// Show at most this many runs.
     #[arg(short = 'n', long, value_name = "COUNT")]
     pub last: Option<usize>,
     /// Show only runs on this cluster.
@@ -120,7 +120,7 @@ pub(in crate::cli) struct ShowFlags {
     /// Show everything that commands printed.
     #[arg(short, long)]
     pub verbose: bool,
-    /// Check the whole journal for alterations; shows no run.
+    /// Check the whole journal for tampering, instead of showing a run.
     #[arg(long, conflicts_with_all = ["run", "format", "verbose"])]
     pub verify: bool,
 }

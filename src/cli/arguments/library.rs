@@ -7,9 +7,9 @@ use super::OutputFlags;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct NewFlags {
-    /// The runbook's name, in small letters, digits and dashes; its file is NAME.runbook.
+    /// The runbook's name, in lowercase letters, digits and dashes; its file is NAME.runbook.
     pub name: String,
-    /// The inventory of the cluster that it is for.
+    /// The inventory of the target cluster.
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Option<PathBuf>,
 }
@@ -39,6 +39,6 @@ pub(in crate::cli) struct CompletionFlags {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct ManFlags {
-    /// The folder; it exists.
+    /// An existing folder.
     pub folder: PathBuf,
 }

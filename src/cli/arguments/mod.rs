@@ -43,14 +43,14 @@ a restart after the command has ended, or a system that the inventory does not m
 
 const INVENTORIES: &str = "\
 Formats:
-  cluster.toml             quorate's own: name, system, groups, nodes
+  cluster.toml             quorate's format: name, system, groups, nodes
   NAME.ini, NAME           Ansible's sections: [web], [web:vars], [all:children]
   NAME.yml, NAME.json      Ansible's groups, each with hosts, children and vars
   a program                prints Ansible's JSON when it is given --list
   groups.d/NAME.yaml, groups.d, groups.conf, groups
                            ClusterShell's groups in files
-  NAME                     hosts or sets such as node[01-16], one a line
-  a folder                 of Ansible's inventories, laid over each other
+  NAME                     hosts or sets such as node[01-16], one per line
+  a folder                 of Ansible inventories, merged
 
 Example: quorate inventory show -i hosts.ini --format json";
 
@@ -69,7 +69,7 @@ pub(super) struct Arguments {
         default_value = "auto"
     )]
     pub color: Color,
-    /// At a terminal, no command opens the prompt.
+    /// Without a command, quorate opens the prompt if it runs at a terminal.
     #[command(subcommand)]
     pub command: Option<Command>,
 }
@@ -84,7 +84,7 @@ pub(super) enum Color {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
-    /// Look at hosts, changing nothing, and write their inventory.
+    /// Inspect hosts (read-only) and write an inventory for them.
     #[command(after_help = "Example: quorate init 'db[1-3]' --name shop")]
     Init(InitFlags),
     /// Show each system's health, the hosts that can be taken down, unfinished runs, and the lock.
@@ -118,7 +118,7 @@ pub(super) enum Command {
     Fetch(FetchFlags),
     /// Continue an interrupted run without repeating completed steps.
     #[command(
-        after_help = "Examples:\n  quorate resume                              the newest run that can be resumed\n  quorate resume update-nodes --mark done \"run \\\"yum -y update\\\"\" node2 \"done by hand\"\n  quorate resume --from run.json -i cluster.toml"
+        after_help = "Examples:\n  quorate resume                              the newest run, if it is unfinished\n  quorate resume update-nodes --mark done \"run \\\"yum -y update\\\"\" node2 \"done by hand\"\n  quorate resume --from run.json -i cluster.toml"
     )]
     Resume(ResumeFlags),
     /// Park a run after its current hosts, from another terminal.
@@ -130,7 +130,7 @@ pub(super) enum Command {
     /// List past runs, newest first.
     #[command(after_help = "Example: quorate history --cluster pcs1 -n 10")]
     History(HistoryFlags),
-    /// Move old finished runs out of the journal, into a journal of their own.
+    /// Move old finished runs out of the journal, into a separate one.
     #[command(after_help = "Example: quorate archive --older-than 90d")]
     Archive(ArchiveFlags),
     /// Show a run: its plan, what happened, and what remains.
@@ -138,7 +138,7 @@ pub(super) enum Command {
     Show(ShowFlags),
     /// Follow a run from another terminal, until it ends.
     #[command(
-        after_help = "Examples:\n  quorate watch                the newest run that is going on\n  quorate watch update-nodes\n\nThe exit code is that of the run."
+        after_help = "Examples:\n  quorate watch                the newest active run\n  quorate watch update-nodes\n\nThe exit code is that of the run."
     )]
     Watch(WatchFlags),
     /// Check runbooks for mistakes; no node is contacted.
@@ -146,17 +146,17 @@ pub(super) enum Command {
     Check(CheckFlags),
     /// Rehearse a runbook: every fault at every step, on a simulated cluster.
     #[command(
-        after_help = "Examples:\n  quorate rehearse update.runbook --sim              every single fault\n  quorate rehearse update.runbook --sim --faults 2   every pair of faults\n  quorate rehearse update.runbook --sim --time 60s   then random combinations\n  quorate rehearse update.runbook -i cluster.toml --from-live now.toml   from the present state of the cluster\n\nExit codes: 0 no broken promise, 4 a broken promise, 2 usage, 3 the script has errors."
+        after_help = "Examples:\n  quorate rehearse update.runbook --sim              every single fault\n  quorate rehearse update.runbook --sim --faults 2   every pair of faults\n  quorate rehearse update.runbook --sim --time 60s   then random combinations\n  quorate rehearse update.runbook -i cluster.toml --from-live now.toml   from the cluster's current state\n\nExit codes: 0 no broken promise, 4 a broken promise, 2 usage, 3 the script has errors."
     )]
     Rehearse(RehearseFlags),
     /// Show what a runbook will do, as plain commands with comments; no node is contacted.
     #[command(
-        after_help = "Examples:\n  quorate plan update-nodes -i cluster.toml\n  quorate plan update-nodes --commands > steps.sh   ssh commands with checks; read it, then: sh steps.sh\n  quorate plan update-nodes --measure               with the present answers of guards and facts"
+        after_help = "Examples:\n  quorate plan update-nodes -i cluster.toml\n  quorate plan update-nodes --commands > steps.sh   ssh commands with checks; read it, then: sh steps.sh\n  quorate plan update-nodes --measure               with current results of guards and facts"
     )]
     Plan(PlanFlags),
-    /// Write a page about a runbook: purpose, parameters, guards, plan, and what to do when it stops.
+    /// Write a documentation page for a runbook: purpose, parameters, guards, plan, and what to do when it stops.
     #[command(
-        after_help = "Examples:\n  quorate doc update-nodes -i cluster.toml > update-nodes.md     a page that `quorate run` takes, too\n  quorate doc update-nodes --format html > update-nodes.html"
+        after_help = "Examples:\n  quorate doc update-nodes -i cluster.toml > update-nodes.md     a page that `quorate run` can also run\n  quorate doc update-nodes --format html > update-nodes.html"
     )]
     Doc(DocFlags),
     /// Compare two versions of a runbook; weakened protection comes first.
@@ -165,17 +165,17 @@ pub(super) enum Command {
     )]
     Diff(DiffFlags),
     /// Turn a runbook into a standalone POSIX shell script that does the same.
-    #[command(after_help = "Example: quorate expand update.runbook -i cluster.toml > update.sh")]
+    #[command(after_help = "Examples:\n  quorate expand update.runbook -i cluster.toml --dir update   three files, for a review\n  quorate expand update.runbook -i cluster.toml > update.sh    one file")]
     Expand(ExpandFlags),
-    /// Start a runbook of your own from a template that works.
+    /// Create a new runbook from a working template.
     #[command(after_help = "Example: quorate new restart-mds")]
     New(NewFlags),
     /// List the runbooks and example clusters that come with quorate, or copy them.
     #[command(
-        after_help = "Examples:\n  quorate runbooks                         list them\n  quorate runbooks update-nodes --to .     copy one, to change it\n  quorate run update-nodes --sim           run one as it is"
+        after_help = "Examples:\n  quorate runbooks                         list them\n  quorate runbooks update-nodes --to .     copy one to edit it\n  quorate run update-nodes --sim           run one as it is"
     )]
     Runbooks(RunbooksFlags),
-    /// List the systems that quorate knows, with their services and runbooks.
+    /// List the supported systems, with their services and runbooks.
     #[command(
         after_help = "Examples:\n  quorate modules              list them\n  quorate modules kafka        find one\n  quorate runbooks zookeeper   list the guards, services, verbs and facts of one"
     )]
@@ -183,7 +183,7 @@ pub(super) enum Command {
     /// Format runbooks.
     #[command(after_help = "Example: quorate fmt --check *.runbook")]
     Fmt(FormatFlags),
-    /// Serve an editor: findings while you type, completion, explanations (Language Server Protocol).
+    /// Start the language server (LSP): diagnostics, completion and hover help for editors.
     #[command(
         after_help = "Example: quorate lsp -i cluster.toml\n\nEditors start it; docs/editors.md has their settings."
     )]
@@ -224,7 +224,7 @@ pub(super) struct RunFlags {
     /// Answer yes to every `confirm`; on the simulated cluster, to every question.
     #[arg(long)]
     pub yes: bool,
-    /// Answer a question in advance, by its name after `as`, or confirm-1, manual-1, outage-1.
+    /// Answer a question in advance. NAME is the name after `as` in the runbook, or a default such as confirm-1, manual-1 or outage-1.
     #[arg(long, value_name = "NAME=yes|no")]
     pub answer: Vec<String>,
     /// Work on at most this many nodes at once.
@@ -233,7 +233,7 @@ pub(super) struct RunFlags {
     /// Ask before each change.
     #[arg(long)]
     pub step: bool,
-    /// The time limit of commands that have none of their own; 5m by default.
+    /// The time limit for commands that do not set one; 5m by default.
     #[arg(long, value_name = "DURATION", value_parser = read_timeout)]
     pub timeout: Option<Duration>,
     /// Measure everything and change nothing.
@@ -337,7 +337,7 @@ pub(super) struct ExpandFlags {
     /// Work on at most this many nodes at once.
     #[arg(short, long, value_name = "COUNT", value_parser = clap::value_parser!(u16).range(1..))]
     pub fanout: Option<u16>,
-    /// The time limit of commands that have none of their own; 5m by default.
+    /// The time limit for commands that do not set one; 5m by default.
     #[arg(long, value_name = "DURATION", value_parser = read_timeout)]
     pub timeout: Option<Duration>,
     /// The ssh configuration file that the script uses instead of all others.

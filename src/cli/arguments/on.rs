@@ -10,16 +10,16 @@ use super::shared::{ClusterFlags, Format, LockFlags, OutputFlags, SshFlags, read
 pub(in crate::cli) struct OnFlags {
     /// The nodes: names, sets such as node[1-5], groups.
     pub nodes: String,
-    /// The command; the shell of each node reads it. Flags of quorate go before it.
+    /// The shell command to run on each node. Put quorate's flags before it.
     #[arg(required = true, trailing_var_arg = true, allow_hyphen_values = true)]
     pub command: Vec<String>,
-    /// The command changes something: ask first, take the maintenance lock, apply the guards of `run`, and keep a journal.
+    /// Treat the command as a change: ask for confirmation, take the maintenance lock, apply the guards of `run`, and keep a journal.
     #[arg(long)]
     pub act: bool,
-    /// Run it as root, by sudo or doas.
+    /// Run it as root, through sudo or doas.
     #[arg(long)]
     pub as_root: bool,
-    /// With --act, do not ask first.
+    /// With --act, do not ask for confirmation.
     #[arg(long, requires = "act")]
     pub yes: bool,
     /// Show what would run where, and send nothing.
@@ -28,13 +28,13 @@ pub(in crate::cli) struct OnFlags {
     /// Do not pass standard input to the command.
     #[arg(short, long)]
     pub no_input: bool,
-    /// Ask at most this many nodes at once.
+    /// Run on at most this many nodes at once.
     #[arg(short, long, value_name = "COUNT", value_parser = clap::value_parser!(u16).range(1..))]
     pub fanout: Option<u16>,
     /// How long the command may take on each node.
     #[arg(long, value_name = "DURATION", value_parser = read_timeout)]
     pub timeout: Option<Duration>,
-    /// Write the output of each node to a file of its name in this folder.
+    /// Write each node's output to FOLDER/NODE.
     #[arg(long, value_name = "FOLDER", conflicts_with = "act")]
     pub output: Option<PathBuf>,
     #[command(flatten)]

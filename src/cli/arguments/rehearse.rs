@@ -11,7 +11,7 @@ use crate::rehearsal::Schedule;
 pub(in crate::cli) struct RehearseFlags {
     #[command(flatten)]
     pub runbook: RunbookFlags,
-    /// Start from the present state of the real cluster, and write that state to FILE.
+    /// Start from the current state of the real cluster, and write that state to FILE.
     #[arg(long, value_name = "FILE", conflicts_with = "sim")]
     pub from_live: Option<PathBuf>,
     #[command(flatten)]
@@ -22,13 +22,13 @@ pub(in crate::cli) struct RehearseFlags {
     /// Then try random combinations of faults for this long.
     #[arg(long, value_name = "DURATION", value_parser = read_timeout)]
     pub time: Option<std::time::Duration>,
-    /// The seed of random schedules: the same number gives the same schedules.
+    /// The seed for random schedules: the same number gives the same schedules.
     #[arg(long, value_name = "NUMBER", default_value_t = 1)]
     pub seed: u64,
     /// Replay one schedule, as a finding prints it: 17:lost,23:host-fails, or none.
     #[arg(long, value_name = "SCHEDULE", value_parser = read_schedule)]
     pub replay: Option<Schedule>,
-    /// Exit with 6 if a command was not judged, or if no run reached a step that changes something.
+    /// Exit with 6 if the simulation does not know what a command does (not judged), or if no run reached a step that changes something.
     #[arg(long)]
     pub strict: bool,
     #[command(flatten)]

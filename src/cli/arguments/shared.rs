@@ -28,7 +28,7 @@ pub(in crate::cli) struct ClusterFlags {
     /// The inventory; default: $QUORATE_INVENTORY, ./cluster.toml, then /etc/quorate/cluster.toml.
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Option<PathBuf>,
-    /// Simulate the cluster: the one that FILE describes, the nodes of -i, or a built-in one; also --sim FILE.toml.
+    /// Use a simulated cluster: the one that FILE describes, one with the nodes of -i, or a built-in one. --sim FILE.toml also works.
     #[arg(long, value_name = "FILE", num_args = 0..=1, require_equals = true)]
     #[expect(
         clippy::option_option,
@@ -124,7 +124,7 @@ pub(in crate::cli) struct LockFlags {
     /// Take the maintenance lock from its holder, who is shown the reason.
     #[arg(long, value_name = "WHY", value_parser = read_reason)]
     pub take_over: Option<String>,
-    /// Take the maintenance lock on the nodes that answer when no majority does.
+    /// If no majority of nodes answers, take the maintenance lock on those that do.
     #[arg(long, value_name = "WHY", value_parser = read_reason)]
     pub degraded_lock: Option<String>,
 }
@@ -147,10 +147,10 @@ impl LockFlags {
 /// For a run that must fit into a maintenance window.
 #[derive(Debug, Clone, Default, Args)]
 pub(in crate::cli) struct WindowFlags {
-    /// Park between two hosts after this many; `quorate resume` continues.
+    /// Park the run after this many hosts; `quorate resume` continues.
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..))]
     pub stop_after: Option<u32>,
-    /// Park rather than start a host that, by the times so far, would end after this local time.
+    /// Park the run if, judging by the hosts so far, the next host would finish after this local time.
     #[arg(long, value_name = "HH:MM", value_parser = read_until)]
     pub until: Option<(SystemTime, String)>,
     /// Start each line of the report with the time in UTC, for logs.
@@ -199,7 +199,7 @@ pub(in crate::cli) struct ReportFlags {
     /// Show more: all output of commands, and which hosts use the system's ssh.
     #[arg(short, long)]
     pub verbose: bool,
-    /// Show less: failures, what the runbook itself shows, and the closing summary.
+    /// Show less: failures, the runbook's own output, and the final summary.
     #[arg(short, long, conflicts_with = "verbose")]
     pub quiet: bool,
     /// Where outputs differ, show the most common one and how the others differ from it.

@@ -135,7 +135,7 @@ impl Discovery {
                 Login::Root => {}
                 Login::Sudo => self.root.insert(node.clone()),
                 Login::Unprivileged(why) => self.note(
-                    format!("the login cannot become root, so settings may be missing: {why}"),
+                    format!("the ssh user cannot become root, so settings may be missing: {why}"),
                     node,
                 ),
                 Login::Unreachable(why) => {

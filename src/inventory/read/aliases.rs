@@ -79,7 +79,7 @@ impl<'a> WithAliasLimit<'a> {
             let is_copy = is_alias || (anchor > 0 && value.has_anchor);
             let why = match is_alias && open.len() + value.depth > DEEPEST {
                 true => Some(format!(
-                    "with this alias, values lie more than {DEEPEST} deep in each other"
+                    "with this alias, values are nested more than {DEEPEST} levels deep"
                 )),
                 false => is_copy.then(|| self.repeat(value)).flatten(),
             };

@@ -31,8 +31,8 @@ impl Sources {
         place: &SourceRange,
     ) -> Result<&mut BTreeMap<String, Group>, InventoryError> {
         if self.sources.iter().any(|(known, _)| known == source) {
-            let why = format!("the source `{source}` is described in two files");
-            return Err(place.refuse(why, "ClusterShell takes one of them only; join the two"));
+            let why = format!("the source `{source}` is defined in two files");
+            return Err(place.refuse(why, "ClusterShell uses only one of them; merge the two"));
         }
         self.sources.push((source.to_owned(), BTreeMap::new()));
         let last = self.sources.last_mut().expect("one was just added");
@@ -71,8 +71,8 @@ impl Sources {
             }
             let place = source.place_of(line);
             let Some((name, set)) = line.split_once(':') else {
-                let why = format!("`{line}` is no group");
-                return Err(place.refuse(why, "write a group a line: NAME: SET"));
+                let why = format!("`{line}` is not a group definition");
+                return Err(place.refuse(why, "write one group per line: NAME: SET"));
             };
             let set = set.trim();
             let sets = vec![(set.to_owned(), source.place_of(set))];
@@ -88,7 +88,7 @@ impl Sources {
                 )
                 .is_some()
             {
-                let why = format!("the group `{name}` is described twice");
+                let why = format!("the group `{name}` is defined twice");
                 return Err(place.refuse(why, "write its nodes in one line"));
             }
         }
@@ -115,7 +115,7 @@ impl Sources {
                 continue;
             }
             let Some((key, value)) = line.split_once([':', '=']) else {
-                return Err(place.refuse(format!("`{line}` means nothing here"), "write KEY: VALUE"));
+                return Err(place.refuse(format!("cannot parse `{line}`"), "write KEY: VALUE"));
             };
             let (key, value) = (key.trim(), value.trim());
             match (section, key) {
@@ -124,7 +124,7 @@ impl Sources {
                 ("Main", "confdir" | "groupsdir") => {
                     folders.extend(value.split_whitespace().map(|path| (path, ".conf")));
                 }
-                ("Main", _) => return Err(place.refuse(format!("`{key}` means nothing in [Main]"), "")),
+                ("Main", _) => return Err(place.refuse(format!("unknown key `{key}` in [Main]"), "")),
                 _ if value.contains("$CFGDIR/groups") && key == "map" => {
                     // The packaged configuration reads the second one where the first does not exist.
                     for file in ["groups", "groups.d/local.cfg"] {
@@ -139,8 +139,8 @@ impl Sources {
                 _ if value.contains("$CFGDIR/groups") => {}
                 _ => {
                     return Err(place.refuse(
-                        format!("the source `{section}` asks a command for its groups"),
-                        "only groups in files are read here: write what it prints to a file in groups.d",
+                        format!("the source `{section}` gets its groups from a command"),
+                        "quorate reads groups only from files: save the command's output to a file in groups.d",
                     ));
                 }
             }
@@ -198,9 +198,7 @@ impl Sources {
                 None => {
                     let known: Vec<&str> = self.sources.iter().map(|(name, _)| name.as_str()).collect();
                     let help = format!("there are {}", known.join(", "));
-                    return Err(
-                        place.refuse(format!("there is no source `{default}`, the default one"), help)
-                    );
+                    return Err(place.refuse(format!("the default source `{default}` does not exist"), help));
                 }
             },
             None => match self.sources.first() {
@@ -252,7 +250,7 @@ fn read_sets(group: &str, value: &Tree) -> Result<Vec<(String, SourceRange)>, In
     };
     sets.ok_or_else(|| {
         let why = format!(
-            "group `{group}` must be a set of nodes, and this is {}",
+            "group `{group}` must be a set of nodes, but this is {}",
             value.describe()
         );
         value.place.refuse(

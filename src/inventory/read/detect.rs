@@ -78,7 +78,7 @@ fn detect_text(path: &str, source: &Source, is_called_groups: bool) -> Result<Fo
     let Some(first) = lines(text).next() else {
         return Err(source.beginning().refuse(
             "this file names no host",
-            "write a host a line, or an inventory in one of the formats of `quorate inventory show --help`",
+            "write one host per line, or an inventory in one of the formats of `quorate inventory show --help`",
         ));
     };
     let is_toml = |line: &str| {
@@ -140,8 +140,8 @@ fn detect_text(path: &str, source: &Source, is_called_groups: bool) -> Result<Fo
     let odd = lines(text).find(|line| is_group(line) || line.contains('='));
     match odd {
         Some(line) if groups > 0 => Err(source.place_of(line).refuse(
-            "this line is a group, as in ClusterShell's file of groups, and other lines are not",
-            "write a group a line, NAME: SET, or a host a line",
+            "this line defines a ClusterShell group, but other lines do not",
+            "write one group per line, NAME: SET, or one host per line",
         )),
         _ => Ok(Format::Plain),
     }
@@ -153,13 +153,13 @@ fn detect_tree(path: &str, source: &Source) -> Result<Format, InventoryError> {
         return Err(source.beginning().refuse("this file is empty", ""));
     };
     let Kind::Table(entries) = &tree.kind else {
-        let why = format!("an inventory must be a table, and this is {}", tree.describe());
+        let why = format!("an inventory must be a table, but this is {}", tree.describe());
         return Err(tree.place.refuse(why, "write `all:` with `hosts:` below it"));
     };
     if let Some(plugin) = tree.get("plugin").and_then(Tree::to_text) {
         return Err(tree.place.refuse(
-            format!("this is the configuration of Ansible's plugin `{plugin}`, and no inventory"),
-            "let Ansible ask it: give -i a program that runs `ansible-inventory --list` on this file",
+            format!("this is the configuration of Ansible's plugin `{plugin}`, not an inventory"),
+            "let Ansible read it: give -i a program that runs `ansible-inventory --list` on this file",
         ));
     }
     if tree.get("_meta").is_some() {
@@ -183,9 +183,8 @@ fn detect_tree(path: &str, source: &Source) -> Result<Format, InventoryError> {
         // A source of ClusterShell's would not be called as Ansible's group of everything.
         if sources.len() == entries.len() && tree.get("all").is_none() {
             return Err(key.place.refuse(
-                format!("`{name}` could be a group of Ansible's, or a source of ClusterShell's"),
-                "for Ansible write each host on a line of its own, with a colon; for ClusterShell give the group \
-                 another name than `hosts`, `children` or `vars`",
+                format!("`{name}` could be an Ansible group or a ClusterShell source"),
+                "for Ansible write each host on a line of its own, with a colon; for ClusterShell give the group a name other than `hosts`, `children` or `vars`",
             ));
         }
     }

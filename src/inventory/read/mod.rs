@@ -64,7 +64,7 @@ fn read_any(
     let source = Source::new(path, text.as_str());
     match detect_format(path, &source, surroundings)? {
         Format::Native if is_imported => {
-            let help = "`hosts` takes an inventory of Ansible or ClusterShell, or a list of hosts";
+            let help = "`hosts` takes an Ansible or ClusterShell inventory, or a list of hosts";
             return Err(source
                 .beginning()
                 .refuse("one cluster.toml cannot take its hosts from another", help));
@@ -208,7 +208,7 @@ fn read_folder(
     if read == 0 {
         return Err(InventoryError::NotRead {
             path: folder.to_owned(),
-            why: "no inventory is in this folder".to_owned(),
+            why: "this folder contains no inventory".to_owned(),
             help: None,
         });
     }
@@ -239,7 +239,7 @@ fn read_folder_into(
             Found::Folder(_) if depth >= DEEPEST => {
                 return Err(InventoryError::NotRead {
                     path,
-                    why: format!("it lies more than {DEEPEST} folders deep"),
+                    why: format!("it is nested more than {DEEPEST} folders deep"),
                     help: None,
                 });
             }

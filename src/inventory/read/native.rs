@@ -348,7 +348,7 @@ impl<'a> File<'a> {
     fn wrong_value(&self, value: &Value<'a>, what: &str, wanted: &str) -> InventoryError {
         let found = match value.get_ref() {
             DeValue::String(_) => "text",
-            DeValue::Boolean(_) => "a truth value",
+            DeValue::Boolean(_) => "a boolean",
             DeValue::Integer(_) | DeValue::Float(_) => "a number",
             DeValue::Datetime(_) => "a date",
             DeValue::Array(_) => "a list",
@@ -457,7 +457,7 @@ aliases = ["n3.example"]
             ),
             (
                 "name = 'a'\nnods = 1",
-                "`nods` means nothing in an inventory",
+                "unknown key `nods` in an inventory",
                 "nods",
             ),
             ("name = 1", "`name` must be text in quotes", "1"),
@@ -488,12 +488,12 @@ aliases = ["n3.example"]
             ),
             (
                 "name = 'a'\n[groups]\nx = '@y'\ny = '@x'",
-                "group `x` holds itself, by way of x, y",
+                "group `x` contains itself, through x, y",
                 "'@x'",
             ),
             (
                 "name = 'a'\n[nodes.'n[1-3]']\nrack = 'r'\n[nodes.n2]\nrack = 's'",
-                "`n2` is described twice",
+                "`n2` is defined twice",
                 "'n[1-3]'",
             ),
             (
@@ -503,7 +503,7 @@ aliases = ["n3.example"]
             ),
             (
                 "name = 'a'\n[nodes.n1]\nadress = 'r'",
-                "`adress` means nothing in a node",
+                "unknown key `adress` in a node",
                 "adress",
             ),
             (
@@ -513,17 +513,17 @@ aliases = ["n3.example"]
             ),
             (
                 "name = 'a'\n[notify]\ncomand = 'x'",
-                "`comand` means nothing in `notify`",
+                "unknown key `comand` in `notify`",
                 "comand",
             ),
             (
                 "name = 'a'\n[lock]\nectd = 'x'",
-                "`ectd` means nothing in `lock`",
+                "unknown key `ectd` in `lock`",
                 "ectd",
             ),
             (
                 "name = 'a'\n[lock]\netcd = ['http://a:1', 'b:2']",
-                "an address of etcd is written as",
+                "write an etcd address as",
                 "'b:2'",
             ),
             ("name = 'a'\n[lock]\netcd = []", "`etcd` names no address", "[]"),
@@ -535,12 +535,12 @@ aliases = ["n3.example"]
             ("name = 'a'\n[lock]\nlease = 5", "`lease` must be text", "5"),
             (
                 "name = 'a'\n[lock]\nkey = 'x'",
-                "`certificate` and `key` are named together",
+                "`certificate` and `key` must be set together",
                 "key",
             ),
             (
                 "name = 'a'\n[environment]\nA-B = 'x'",
-                "a variable of the environment cannot be called `A-B`",
+                "an environment variable cannot be called `A-B`",
                 "A-B",
             ),
             (

@@ -46,7 +46,7 @@ impl Tree {
     pub fn describe(&self) -> &'static str {
         match self.kind {
             Kind::Null => "nothing",
-            Kind::Truth(_) => "a truth value",
+            Kind::Truth(_) => "a boolean",
             Kind::Number(_) => "a number",
             Kind::Text(_) | Kind::PlainText(_) => "text",
             Kind::Encrypted => "encrypted",
@@ -70,7 +70,7 @@ impl Tree {
     pub fn unreadable(&self) -> Option<&'static str> {
         match &self.kind {
             Kind::Text(text) if ["{{", "{%", "{#"].iter().any(|mark| text.contains(mark)) => {
-                Some("a template of Ansible")
+                Some("an Ansible template")
             }
             Kind::Encrypted => Some("encrypted by ansible-vault"),
             Kind::List(values) => values.iter().find_map(Tree::unreadable),
@@ -135,7 +135,7 @@ pub(super) fn read_yaml(source: &Source) -> Result<Option<Tree>, InventoryError>
             Event::DocumentStart(_) if whole.is_some() => {
                 return Err(reader.place(span).refuse(
                     "a second document begins here",
-                    "write one document a file, without further `---`",
+                    "write one document per file, without further `---`",
                 ));
             }
             Event::DocumentStart(_) => {
@@ -251,13 +251,13 @@ impl<'a> Reader<'a> {
         let place = self.place(span);
         self.charge(1, &place)?;
         if depth > DEEPEST {
-            return Err(place.refuse(format!("values lie more than {DEEPEST} deep in each other"), ""));
+            return Err(place.refuse(format!("values are nested more than {DEEPEST} levels deep"), ""));
         }
         let before = self.left;
         let (kind, anchor) = match event {
             Event::Alias(anchor) => {
                 let Some((tree, size)) = self.anchors.get(&anchor).cloned() else {
-                    return Err(place.refuse("an alias cannot appear in the value that it names", ""));
+                    return Err(place.refuse("an alias cannot refer to itself", ""));
                 };
                 self.charge(size, &place)?;
                 return Ok(tree);
@@ -318,8 +318,8 @@ impl<'a> Reader<'a> {
                 place: key.place,
             };
             if known.insert(key.text.clone(), ()).is_some() {
-                let why = format!("the key `{}` stands here twice", key.text);
-                return Err(key.place.refuse(why, "join the two, or take one out"));
+                let why = format!("the key `{}` appears twice", key.text);
+                return Err(key.place.refuse(why, "merge the two, or remove one"));
             }
             entries.push((key, value));
         }
@@ -362,8 +362,8 @@ impl<'a> Reader<'a> {
             (false, "vault" | "vault-encrypted") => Kind::Encrypted,
             (false, "unsafe") => Kind::PlainText(text.to_owned()),
             _ => {
-                let why = format!("the tag `{tag}` is not known here");
-                return Err(place.refuse(why, "take it out"));
+                let why = format!("the tag `{tag}` is not supported");
+                return Err(place.refuse(why, "remove it"));
             }
         })
     }

@@ -89,7 +89,7 @@ impl Session {
             .collect();
         let statements = choose_statements(done);
         if statements.is_empty() {
-            return Err("nothing has been done that a runbook could do".to_owned());
+            return Err("there is nothing to save as a runbook".to_owned());
         }
         let only_here = done
             .iter()
@@ -141,7 +141,7 @@ impl Session {
         let mark = |one: &Done| {
             let mut one = one.clone();
             let changed = one.uses.iter().find(|used| !declared.contains(used));
-            let why = changed.map(|used| format!("{} was declared anew since", used.title));
+            let why = changed.map(|used| format!("{} was redeclared later", used.title));
             one.only_here = one.only_here.or(why);
             one
         };
@@ -155,7 +155,7 @@ impl Session {
             .map(|one| {
                 let (name, node) = (one.name, one.node);
                 Part::statement(format!(
-                    "on {node} < leave {name} stopped \"it was so when the session ended\" >"
+                    "on {node} < leave {name} stopped \"it was stopped when the session ended\" >"
                 ))
             })
             .collect()
@@ -222,7 +222,7 @@ fn compose(title: &str, offers: &[String], parts: &[Part]) -> (String, Vec<(usiz
             None => text.push_str(part.text.trim()),
             Some(why) => {
                 let why = why.lines().next().unwrap_or_default();
-                text.push_str(&format!("# Left out, since it does not check: {why}\n"));
+                text.push_str(&format!("# Left out because it fails the check: {why}\n"));
                 let lines: Vec<String> = part
                     .text
                     .trim()
@@ -357,7 +357,9 @@ fn offer(statements: &[String], inventory: &Inventory) -> Vec<String> {
             && let Some(group) = group_of(&nodes)
             && told.insert(nodes.to_string())
         {
-            offers.push(format!("{nodes} are all of {group}: that could be `on {group}`"));
+            offers.push(format!(
+                "{nodes} is the whole group {group}: consider `on {group}`"
+            ));
         }
         let all = blocks.entry(body).or_default();
         all.insert_all(&nodes);
@@ -368,13 +370,13 @@ fn offer(statements: &[String], inventory: &Inventory) -> Vec<String> {
             && told.insert(nodes.to_string())
         {
             offers.push(format!(
-                "the same was done on {nodes}, which are all of {group}: `on {group} serially < {body}`"
+                "the same steps ran on {nodes}, the whole group {group}; consider `on {group} serially < {body}`"
             ));
         }
     }
     for (literal, count) in literals(statements).into_iter().filter(|(_, count)| *count > 1) {
         offers.push(format!(
-            "{literal} stands {count} times: that could be a parameter, `param NAME: TYPE = {literal}`"
+            "{literal} appears {count} times; consider a parameter: `param NAME: TYPE = {literal}`"
         ));
     }
     offers

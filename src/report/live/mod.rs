@@ -15,7 +15,7 @@ use super::gather::{Gather, Gathered, Mark, ReportLine};
 use super::ledger::Ledger;
 use super::screen::{Paint, neutralise_text, write_length};
 use super::summary::draw_ledger;
-use super::wording::{describe_end, describe_remark, failure_mark, join_command};
+use super::wording::{describe_end, describe_remark, failure_mark, join_command, write_plain_names};
 use crate::diagnostic::SourceMap;
 use crate::inventory::{NodeName, NodeSet, forget_node, name_node};
 use crate::journal::{Event, EventKind, FanOut, NO_STEP, Recorder, StepResult};
@@ -276,7 +276,7 @@ impl<'a, W: Write> LiveReport<'a, W> {
         let alive = nodes.difference(left_out);
         let left = match left_out.is_empty() {
             true => String::new(),
-            false => format!("; {left_out} left out by the limit"),
+            false => format!("; {left_out} excluded by --limit"),
         };
         let whom = match alive.is_empty() {
             true => "no node".to_owned(),
@@ -313,10 +313,9 @@ impl<'a, W: Write> LiveReport<'a, W> {
         });
         if let Some((mark, word, why)) = describe_end(result, node, &self.told, self.is_dry) {
             let words = match count {
-                Some((left, all)) if all > 1 && self.sets[found.unwrap_or(0)].is_serial => match left {
-                    0 => format!("{word}, the last of {all} nodes"),
-                    _ => format!("{word}, {left} of {all} nodes left"),
-                },
+                Some((left, all)) if all > 1 && self.sets[found.unwrap_or(0)].is_serial => {
+                    format!("{word} (node {} of {all})", all - left)
+                }
                 _ => word.to_owned(),
             };
             let line = ReportLine {
@@ -424,7 +423,7 @@ impl<'a, W: Write> LiveReport<'a, W> {
             String::new()
         };
         let latest = format!("{held} ({} of {})", write_length(*waited), write_length(*limit));
-        let words = format!("waiting for {what}");
+        let words = format!("waiting for {}", write_plain_names(what));
         // What is going on shows it already.
         if self.view.is_some() {
             return;
@@ -557,9 +556,10 @@ impl<W: Write> Recorder for LiveReport<'_, W> {
                 } else {
                     format!(": {reason}")
                 };
+                let what = write_plain_names(what);
                 let (mark, words) = match came {
-                    true => (Mark::Good, format!("{what}, after a wait")),
-                    false => (Mark::Bad, format!("waited in vain for {what}")),
+                    true => (Mark::Good, format!("waited for {what}")),
+                    false => (Mark::Bad, format!("gave up waiting for {what}")),
                 };
                 let said = if *came { String::new() } else { because };
                 let line = ReportLine::of(place.step, mark, words).saying(said);

@@ -230,7 +230,7 @@ fn draw_begun(replay: &Replay, begun: &[usize], paint: Paint) -> String {
             format!("{nodes}  ")
         };
         let mark = paint.notable("?");
-        drawn.push_str(&format!("{on}{mark} {words}: begun; {known}\n"));
+        drawn.push_str(&format!("{on}{mark} {words}: started; {known}\n"));
     }
     drawn
 }
@@ -263,7 +263,7 @@ pub(super) fn describe_settled(settled: &Settled) -> String {
         "it was not done"
     };
     format!(
-        "settled: `{}`{}: {done}; {}",
+        "outcome determined: `{}`{}: {done}; {}",
         settled.command,
         on_node(settled.node.as_deref()),
         settled.by
@@ -328,13 +328,16 @@ pub(super) fn open_matters(account: &Account) -> Vec<(&'static str, String)> {
         let commands: String = commands
             .map(|command| format!("\n{}", command.describe()))
             .collect();
-        open.push(("owed", format!("{}{commands}", describe_owed(owed))));
+        open.push(("to do", format!("{}{commands}", describe_owed(owed))));
     }
-    open.extend(broken_cleanings(&replay).into_iter().map(|text| ("owed", text)));
+    open.extend(broken_cleanings(&replay).into_iter().map(|text| ("to do", text)));
     let stopped = ledger.stopped.iter();
     open.extend(stopped.map(|stopped| ("stopped", describe_stopped(stopped))));
     if !ledger.rebooting.is_empty() {
-        open.push(("rebooted", format!("{}: not seen up since", ledger.rebooting)));
+        open.push((
+            "rebooted",
+            format!("{}: not confirmed up since then", ledger.rebooting),
+        ));
     }
     for (service, nodes) in &ledger.still_away {
         let is_left = ledger.left_stopped.iter().any(|(known, _, _)| known == service);
@@ -394,7 +397,7 @@ fn broken_cleanings(replay: &Replay) -> Vec<String> {
     }
     let describe = |cleaning: Cleaning| {
         let on = on_node(cleaning.node.map(NodeName::as_str));
-        format!("{}{on}: the run was interrupted in it", cleaning.what)
+        format!("{}{on}: the run was interrupted during it", cleaning.what)
     };
     begun.into_iter().map(describe).collect()
 }

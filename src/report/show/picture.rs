@@ -79,8 +79,8 @@ pub(super) fn draw_picture(account: &Account) -> String {
     let whole = scale.bottom + 52.0;
     let mut drawn = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {WHOLE} {whole}\" role=\"img\" \
-         aria-labelledby=\"picture-title picture-text\">\n<title id=\"picture-title\">The run in its time</title>\n\
-         <desc id=\"picture-text\">A row for the script and for each node, with a bar for each step; the timeline below has the same in words.</desc>\n"
+         aria-labelledby=\"picture-title picture-text\">\n<title id=\"picture-title\">Timeline of the run</title>\n\
+         <desc id=\"picture-text\">A row for the script and for each node, with a bar for each step; the table below lists the same events.</desc>\n"
     );
     for (index, row) in rows.iter().enumerate() {
         scale.draw_stripe(index, row, account.opening.is_session, &mut drawn);
@@ -415,7 +415,7 @@ fn draw_legend(y: f64, drawn: &mut String) {
     let bars = [
         ("good", "done"),
         ("bad", "failed or refused"),
-        ("notable", "not known"),
+        ("notable", "unknown"),
         ("passed", "skipped"),
         ("plain", "a wait"),
         ("outage", "an outage"),
@@ -437,7 +437,7 @@ fn draw_legend(y: f64, drawn: &mut String) {
     let answers = [
         (Tone::Good, "a guard holds"),
         (Tone::Bad, "a guard refuses"),
-        (Tone::Notable, "not known, overridden"),
+        (Tone::Notable, "unknown or overridden"),
         (Tone::Plain, "a person answers"),
     ];
     let (mut x, y) = (LEFT, y + 18.0);

@@ -29,7 +29,7 @@ pub(super) fn tell_story(account: &Account) -> Document {
     let tables = [
         (
             "Timeline",
-            "Each line has the time at which the step ended. Nodes that did the same at once share a line.",
+            "Each row shows when the step ended. Nodes that ran the same step at the same time share a row.",
             tell_timeline(&replay),
         ),
         (
@@ -93,8 +93,8 @@ fn summary(account: &Account, replay: &Replay) -> Table {
     let resumptions = replay.moments.iter().filter(|moment| is_resumption(&moment.what));
     match resumptions.count() {
         0 => {}
-        1 => took.push_str(", less an interruption"),
-        count => took.push_str(&format!(", less {count} interruptions")),
+        1 => took.push_str(", not counting one interruption"),
+        count => took.push_str(&format!(", not counting {count} interruptions")),
     }
     rows.push(vec![Cell::plain("took"), Cell::plain(took)]);
     rows.push(vec![
@@ -132,7 +132,7 @@ fn add_open(account: &Account, blocks: &mut Vec<Block>) {
             .map(|(word, text)| vec![Cell::toned(word, Tone::Notable), Cell::plain(text)]);
         blocks.push(Block::Table(Table {
             caption: "What remains to be done",
-            head: &["What", "Of what"],
+            head: &["What", "Details"],
             rows: rows.collect(),
         }));
     }
@@ -183,7 +183,7 @@ fn add_failures(ledger: &Ledger, sources: &SourceMap, blocks: &mut Vec<Block>) {
     }
     // What was only not done yet stands under what is open.
     for owed in ledger.owed.iter().filter(|owed| owed.failure.is_some()) {
-        let what = format!("{} is owed: {}", owed.what, owed.why());
+        let what = format!("{} did not complete: {}", owed.what, owed.why());
         add(owed.nodes.to_string(), what, None, owed.span, Tone::Bad);
     }
     if !rows.is_empty() {

@@ -165,7 +165,7 @@ pub(super) fn tell_timeline(replay: &Replay) -> Table {
     }
     Table {
         caption: "What happened, in order",
-        head: &["Time (UTC)", "Into the run", "Nodes", "What", "Result", "Took"],
+        head: &["Time (UTC)", "Elapsed", "Nodes", "What", "Result", "Took"],
         rows: lines.rows(true),
     }
 }
@@ -201,7 +201,7 @@ pub(super) fn tell_guards(replay: &Replay) -> Table {
     }
     Table {
         caption: "Guards and waits, with what was measured",
-        head: &["Time (UTC)", "Into the run", "Nodes", "Guard", "Answer"],
+        head: &["Time (UTC)", "Elapsed", "Nodes", "Guard", "Answer"],
         rows: lines.rows(false),
     }
 }
@@ -229,7 +229,7 @@ pub(super) fn tell_decisions(replay: &Replay) -> Table {
     }
     Table {
         caption: "What people decided, and why",
-        head: &["Time (UTC)", "Into the run", "Nodes", "What", "Answer or reason"],
+        head: &["Time (UTC)", "Elapsed", "Nodes", "What", "Answer or reason"],
         rows: lines.rows(false),
     }
 }
@@ -247,7 +247,10 @@ pub(super) fn describe_guard(what: &EventKind) -> Option<TimelineEntry> {
             let (_, word) = describe_verdict(*holds);
             let tone = holds.map_or(Tone::Notable, |it| if it { Tone::Good } else { Tone::Bad });
             let (word, tone) = match shown_only {
-                true => (format!("only shown; now it {word}"), Tone::Passed),
+                true => (
+                    format!("not enforced in a dry run; currently it {word}"),
+                    Tone::Passed,
+                ),
                 false => (word.to_owned(), tone),
             };
             TimelineEntry::of(Some(place), what, with_reason(&word, reason), tone)
@@ -261,7 +264,7 @@ pub(super) fn describe_guard(what: &EventKind) -> Option<TimelineEntry> {
             limit,
             ..
         } => {
-            let word = format!("waits ({} of {})", write_length(*waited), write_length(*limit));
+            let word = format!("waiting ({} of {})", write_length(*waited), write_length(*limit));
             TimelineEntry::of(Some(place), what, with_reason(&word, reason), Tone::Plain)
         }
         EventKind::Waited {
@@ -272,8 +275,8 @@ pub(super) fn describe_guard(what: &EventKind) -> Option<TimelineEntry> {
             waited,
         } => {
             let (word, tone) = match came {
-                true => ("came after", Tone::Good),
-                false => ("waited in vain", Tone::Bad),
+                true => ("held after", Tone::Good),
+                false => ("gave up after", Tone::Bad),
             };
             let word = format!("{word} {}", write_length(*waited));
             TimelineEntry::of(Some(place), what, with_reason(&word, reason), tone).taking(*waited)
@@ -300,7 +303,7 @@ fn describe_moment(moment: &Moment, is_unfinished: bool) -> Option<TimelineEntry
                     .or_else(|| describe_remark(what));
             }
         },
-        ReplayEvent::BrokenOff => TimelineEntry::of(None, "the run is interrupted", "broken off", Tone::Bad),
+        ReplayEvent::BrokenOff => TimelineEntry::of(None, "the run was interrupted", "broken off", Tone::Bad),
         ReplayEvent::Resumed(resumption) => {
             let accepted = match resumption.accepted {
                 Some(_) => "the changes were accepted",
@@ -314,7 +317,7 @@ fn describe_moment(moment: &Moment, is_unfinished: bool) -> Option<TimelineEntry
             ..TimelineEntry::of(None, describe_settled(settled), "settled", Tone::Notable)
         },
         ReplayEvent::BegunAnew(anew) => {
-            TimelineEntry::of(None, describe_begun_anew(anew), "begun anew", Tone::Notable)
+            TimelineEntry::of(None, describe_begun_anew(anew), "started again", Tone::Notable)
         }
         ReplayEvent::Marked(marked) => TimelineEntry {
             node: marked.node.as_deref().map(NodeName::from),
@@ -362,7 +365,7 @@ fn describe_done(what: &EventKind) -> Option<TimelineEntry> {
         } => {
             let left = match left_out.is_empty() {
                 true => String::new(),
-                false => format!("{left_out} left out by the limit"),
+                false => format!("{left_out} excluded by --limit"),
             };
             let what = format!("on {}, {mode}", nodes.difference(left_out));
             TimelineEntry::of(Some(place), what, left, Tone::Plain)
@@ -427,9 +430,7 @@ fn describe_remark(what: &EventKind) -> Option<TimelineEntry> {
     match what {
         EventKind::Note { .. } => entry.tone = Tone::Plain,
         EventKind::Answered { answer, .. } if answer == "yes" => entry.tone = Tone::Plain,
-        EventKind::PassedOver { .. } => {
-            (entry.result, entry.tone) = (format!("skipped, {}", entry.result), Tone::Passed)
-        }
+        EventKind::PassedOver { .. } => entry.tone = Tone::Passed,
         // In these two, the row of the failed step has the reason.
         EventKind::CleaningUp { what, .. } if what == DebtKind::Undo.word() => {
             entry.result = "after the failure".to_owned()

@@ -68,11 +68,11 @@ fn explain_majority(cluster: &Inspection) -> Vec<String> {
         ),
         (
             nodes(&|server| !server.is_running),
-            "metadata servers that do not run",
+            "metadata servers that are not running",
         ),
         (
             nodes(&|server| server.is_running && !server.is_stale),
-            "metadata servers that run and are cut off, or were started and have not caught up yet",
+            "metadata servers that are running but unreachable, or were started and have not caught up yet",
         ),
     ];
     let groups = groups.into_iter().filter(|(nodes, _)| !nodes.is_empty());
@@ -87,8 +87,8 @@ fn explain_replicas(cluster: &Inspection) -> Vec<String> {
     let away: NodeSet = away.map(|server| NodeName::from(server.node.as_str())).collect();
     vec![match away.len() {
         0 => "chunk servers were dropped before their data was copied elsewhere".to_owned(),
-        1 => format!("chunk servers that are away: {away}"),
-        _ => format!("chunk servers are away at the same time: {away}"),
+        1 => format!("chunk servers that are down: {away}"),
+        _ => format!("chunk servers are down at the same time: {away}"),
     }]
 }
 
@@ -110,9 +110,9 @@ pub(crate) fn count_missing(cluster: &Inspection) -> [(usize, &'static str); 4] 
     [
         (
             silent.count(),
-            "of the metadata servers do not answer, or are not in step",
+            "of the metadata servers do not answer, or are out of sync",
         ),
-        (away.count(), "of the chunk servers do not run"),
+        (away.count(), "of the chunk servers are not running"),
         (
             without_disk.count(),
             "of the chunk servers run on a disk that is no longer mounted",
@@ -126,7 +126,7 @@ pub(crate) fn count_missing(cluster: &Inspection) -> [(usize, &'static str); 4] 
 
 pub(crate) fn describe_storage(cluster: &Inspection) -> [String; 2] {
     let servers = format!(
-        "metadata servers: {} of {} in step, master on {}",
+        "metadata servers: {} of {} in sync, master on {}",
         cluster.answering,
         cluster.metadata_servers.len(),
         cluster.master.as_deref().unwrap_or("nobody")

@@ -219,8 +219,11 @@ fn data_are_gone_that_are_removed() {
 fn shapes_that_make_no_sense_are_refused() {
     let cases = [
         ("[cluster]\nnmae = \"x\"", "unknown field `nmae`"),
-        ("[cluster]\nedition = \"5\"", "no edition `5`"),
-        ("[cluster]\nreplication = \"2:3\"", "`2:3` is no replication"),
+        ("[cluster]\nedition = \"5\"", "unknown edition `5`"),
+        (
+            "[cluster]\nreplication = \"2:3\"",
+            "`2:3` is not a valid replication setting",
+        ),
         ("[[state]]\nnode = \"node9\"\npower = \"off\"", "no node `node9`"),
         ("[[state]]\nnode = \"node1\"", "changes nothing"),
         (

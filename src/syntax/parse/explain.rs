@@ -129,11 +129,11 @@ impl<'a> Reader<'a> {
         let (says, at) = if written.is_empty() {
             let end = from + self.flat[from..to].trim_end().len();
             let place = self.at(end.saturating_sub(1).max(from), end);
-            (format!("the statement ends where {expected} is expected"), place)
+            (format!("expected {expected}, but the statement ends here"), place)
         } else {
             let place = self.at(start, start + written.len());
             (
-                format!("`{}` stands where {expected} should", shorten(written)),
+                format!("expected {expected}, found `{}`", shorten(written)),
                 place,
             )
         };
@@ -212,7 +212,7 @@ fn expected_of(wanted: &[Rule]) -> Option<String> {
         let is_value = [
             "a set of nodes",
             "a name",
-            "a text in quotes",
+            "a quoted string",
             "`$name`",
             "a number with its unit",
             "`(`",
@@ -232,7 +232,7 @@ fn expected_of(wanted: &[Rule]) -> Option<String> {
     names.sort_by_key(|name| name.starts_with('`') && name != "`<`");
     if names.len() > 6 {
         names.truncate(4);
-        names.push("something alike".to_owned());
+        names.push("something similar".to_owned());
     }
     let last = names.pop()?;
     if names.is_empty() {
@@ -268,14 +268,14 @@ fn name_of(rule: Rule) -> Option<String> {
         Rule::colon => "`:`",
         Rule::pipe => "`|`",
         Rule::alone_statement => "a statement",
-        Rule::alone_clause => "a line of a service such as `may lose 1 node`",
+        Rule::alone_clause => "a service clause such as `may lose 1 node`",
         Rule::EOI | Rule::end => "the end of the statement",
         Rule::nodes | Rule::host | Rule::folded => "a set of nodes",
         Rule::name | Rule::name_path | Rule::field_name => "a name",
-        Rule::string => "a text in quotes",
+        Rule::string => "a quoted string",
         Rule::variable | Rule::dollar | Rule::braced => "`$name`",
         Rule::number => "a number with its unit",
-        Rule::regex => "a regular expression, `/.../`",
+        Rule::regex => "a regular expression (`/.../`)",
         Rule::expression | Rule::pipeline | Rule::row_condition | Rule::quantified | Rule::call => "a value",
         Rule::on | Rule::locally | Rule::command | Rule::holds | Rule::succeeds | Rule::row | Rule::truth => {
             "a value"
@@ -286,8 +286,8 @@ fn name_of(rule: Rule) -> Option<String> {
         Rule::gap => "a blank",
         Rule::positional | Rule::bare | Rule::run_of_text | Rule::item => "a word",
         Rule::budget => "`a minority`, `1 node` or `none`",
-        Rule::parameter | Rule::parameters => "a parameter, `name: type`",
-        Rule::column => "a column, `name: type`",
+        Rule::parameter | Rule::parameters => "a parameter (`name: type`)",
+        Rule::column => "a column (`name: type`)",
         Rule::serially | Rule::in_parallel | Rule::in_batches | Rule::by_domain | Rule::by_budgets => {
             "a mode such as `serially`"
         }
@@ -310,7 +310,7 @@ fn help_for(statement: &str, said: &str, found: &str, is_clause: bool) -> Option
             "`else` belongs to `if`, `try`, `wait` (with a block) and to `require`, `check` (with a text)"
         }
         ("else", _) => "`else` follows the `>` of an `if`, `try` or `wait`, or a `require` or `check`",
-        ("simulate", "") => "say what it prints: `simulate \"etcdctl member list\" < \"...\" >`",
+        ("simulate", "") => "add its output: `simulate \"etcdctl member list\" < \"...\" >`",
         ("simulate", _) => "it gives the output of a command: `simulate \"etcdctl member list\" < \"...\" >`",
         ("on", "parallel" | "parallely" | "parallelly" | "concurrently" | "together") => {
             "write `on NODES in parallel < ... >`"
@@ -328,13 +328,9 @@ fn help_for(statement: &str, said: &str, found: &str, is_clause: bool) -> Option
         ("on", _) if last == "locally" => "write `locally < ... >` for the machine that runs the script",
         ("on", "") if is_clause => "name the group that has the service: `on mds_nodes`",
         ("on", "") => "write what to do there: `on NODES < stop NAME >`",
-        ("let", _) if found.starts_with('$') => {
-            "drop the `$`: a name is written without it where it is given, `let x = ...`"
-        }
+        ("let", _) if found.starts_with('$') => "remove the `$` when you declare a variable: `let x = ...`",
         ("let", _) if said.split_whitespace().count() == 2 => "write `let NAME = VALUE`",
-        ("for", _) if found.starts_with('$') => {
-            "drop the `$`: a name is written without it where it is given, `for x in ...`"
-        }
+        ("for", _) if found.starts_with('$') => "remove the `$` when you declare a variable: `for x in ...`",
         ("check" | "if", "|") => "put the pipeline in parentheses: `(mds | count) is 3`",
         ("require" | "promise", "|") => "put the condition in parentheses: `require ((mds | count) is 3)`",
         ("if" | "check" | "require" | "promise", "=") => "`=` names arguments; compare with `is`",
@@ -352,20 +348,22 @@ fn help_for(statement: &str, said: &str, found: &str, is_clause: bool) -> Option
             "`=` names arguments; compare with `is`"
         }
         (_, "=") if last != "let" && statement != "let" => {
-            "`=` names arguments, `key=value` without blanks; compare with `is`"
+            "`=` names arguments, `key=value` without spaces; compare with `is`"
         }
         ("run" | "probe", _) if last == statement => {
-            "the command is one text: `run \"umount $mount\"`; each value in it becomes one quoted word"
+            "a command is one quoted string: `run \"umount $mount\"`; each value in it becomes one quoted word"
         }
-        ("wait", _) if last == "wait" => "every wait has a limit: `wait up to 10m until GUARD`",
+        ("wait", _) if last == "wait" => "every wait needs a time limit: `wait up to 10m until GUARD`",
         ("if" | "check", "contains") => "write `\"a\" in $list`, or `matches /a/`",
         ("note" | "fail" | "skip" | "manual" | "confirm" | "outage", _) if last == statement => {
             "put the text in quotes"
         }
         ("leave", "") => "add the reason: `leave NAME stopped \"why\"`",
-        ("outage", "") => "write what to do meanwhile: `outage \"why\" < ... >`",
-        (_, "&") => "nothing runs in the background; use `on NODES in parallel < ... >`",
-        (_, ",") => "only blanks separate words; put the text in quotes if the comma belongs to it",
+        ("outage", "") => "add a block with the steps: `outage \"why\" < ... >`",
+        (_, "&") => "background jobs are not supported; use `on NODES in parallel < ... >`",
+        (_, ",") => {
+            "words are separated by spaces, not commas; put the text in quotes if the comma belongs to it"
+        }
         _ => return None,
     };
     Some(help.to_owned())

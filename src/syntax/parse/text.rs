@@ -3,8 +3,9 @@ use crate::diagnostic::{Span, Spanned};
 use crate::syntax::scan::TRIPLE;
 use crate::syntax::{Expression, Quoting, SyntaxError, Template, TemplatePart, Variable};
 
-const COMMAND_IN_TEXT: &str = "take the output as a value first, `let x = locally < probe \"...\" >`, then write `$x`; for the remote shell's own, write `\\$(`";
-const PLAIN_DOLLAR: &str = "write `\\$` for the sign itself, or for a `$` that the remote shell should see";
+const COMMAND_IN_TEXT: &str = "take the output as a value first, `let x = locally < probe \"...\" >`, then write `$x`; to have the remote shell substitute it, write `\\$(`";
+const PLAIN_DOLLAR: &str =
+    "write `\\$` for a literal dollar sign, or for a `$` that the remote shell should see";
 
 impl<'a> Reader<'a> {
     /// A text in any kind of quotes.

@@ -13,8 +13,8 @@ use crate::transport::{Answer, Decision, Failure, Person, Question, TerminalPers
 pub(crate) const CHOICES_EXPLAINED: &str = "  retry  repeats the step
   skip   skips this node (without a node: this step) and continues
   shell  opens a shell on the node, and asks again
-  undo   starts nothing more, and undoes what the statement did
-  stop   starts nothing more, and leaves everything as it is";
+  undo   stops, and undoes what the statement did
+  stop   stops, and leaves everything as it is";
 
 /// What a person types after a failure.
 pub(crate) enum Reaction<'f> {
@@ -39,7 +39,7 @@ impl Reaction<'_> {
 pub(crate) fn describe_failed_step(failure: &Failure) -> String {
     let place = failure.node.as_ref().map(|node| format!("{node}: "));
     let warning = match failure.is_unknown {
-        true => "\nit may have happened anyway: check before you try again",
+        true => "\nthe step may have run anyway: check before you try again",
         false => "",
     };
     format!("{}{}{warning}", place.unwrap_or_default(), failure.message)
@@ -71,10 +71,13 @@ pub(crate) struct FailureDialog {
 impl FailureDialog {
     async fn open_shell(&self, node: &NodeName) -> String {
         let words = shell_command(&self.inventory, self.ssh_config.as_ref(), node);
-        let _ = writeln!(std::io::stderr(), "a shell on {node}; `exit` comes back here");
+        let _ = writeln!(
+            std::io::stderr(),
+            "opening a shell on {node}; type `exit` to return"
+        );
         match Command::new(&words[0]).args(&words[1..]).status().await {
             Ok(_) => String::new(),
-            Err(error) => format!("no shell on {node}: {error}\n"),
+            Err(error) => format!("cannot open a shell on {node}: {error}\n"),
         }
     }
 }

@@ -3,5 +3,6 @@
 pub(super) mod decision;
 pub(super) mod notify;
 pub(super) mod person;
+pub(crate) mod resume_names;
 pub(super) mod secrets;
 pub(super) mod terminal;

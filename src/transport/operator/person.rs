@@ -5,6 +5,7 @@ use std::rc::Rc;
 use async_trait::async_trait;
 use serde_json::json;
 
+use super::resume_names::former_name;
 use super::terminal::Typed;
 use crate::inventory::NodeName;
 use crate::messages;
@@ -24,10 +25,18 @@ pub struct Answers {
     pub simulated: bool,
 }
 
+impl Answers {
+    /// The answer under a question's name or its former one. If they disagree, it is no.
+    fn given_for(&self, name: &str) -> Option<bool> {
+        let former = former_name(name).and_then(|former| self.named.get(&former));
+        self.named.get(name).into_iter().chain(former).copied().min()
+    }
+}
+
 #[async_trait(?Send)]
 impl Person for Answers {
     async fn ask(&self, question: &Question) -> Answer {
-        match self.named.get(&question.name) {
+        match self.given_for(&question.name) {
             Some(true) => Answer::Yes,
             Some(false) => Answer::No,
             None if self.yes && (self.simulated || question.kind == QuestionKind::Confirm) => Answer::Yes,
@@ -36,7 +45,7 @@ impl Person for Answers {
     }
 
     fn option_for(&self, question: &Question) -> Option<&'static str> {
-        match self.named.contains_key(&question.name) {
+        match self.given_for(&question.name).is_some() {
             true => Some("--answer"),
             false if self.yes && (self.simulated || question.kind == QuestionKind::Confirm) => Some("--yes"),
             false => None,
@@ -161,7 +170,7 @@ impl Person for TerminalPerson {
             }
             let then = match attempt == ATTEMPTS {
                 true => messages::counts_as(&format!("`{counts_as}`")),
-                false => "the question again:".to_owned(),
+                false => "try again:".to_owned(),
             };
             let _ = writeln!(shown, "{}; {then}", messages::not_an_answer());
         }
@@ -183,10 +192,10 @@ pub fn write_question(question: &Question, cluster: &str, resumes: bool) -> Stri
         QuestionKind::Confirm => format!("{place}{text} [yes/no] "),
         QuestionKind::Manual if !resumes => format!("{place}{text}\ntype `done`, or `no` to give up: "),
         QuestionKind::Manual => {
-            format!("{place}{text}\ntype `done`, `no` to give up, or `later` to stop here and resume: ")
+            format!("{place}{text}\ntype `done`, `no` to give up, or `later` to stop here and resume later: ")
         }
         QuestionKind::Unsettled => format!(
-            "{place}{text}\ntype `done` if it was done, `not` if it was not and is to be done now, `later` to stop: "
+            "{place}{text}\ntype `done` if the step completed, `not` to run it now, or `later` to stop: "
         ),
         QuestionKind::Outage => format!("{place}outage: {text}\n{}", type_cluster()),
         QuestionKind::Irreversible => format!(

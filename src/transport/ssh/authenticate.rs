@@ -217,7 +217,7 @@ impl Attempt<'_> {
                 partial_success: true,
                 ..
             } => Err(Failure::LeftToClient(
-                "the host wants another login method besides a key".to_owned(),
+                "the host requires another login method in addition to a key".to_owned(),
             )),
             AuthResult::Failure {
                 remaining_methods, ..
@@ -243,7 +243,9 @@ impl Attempt<'_> {
         };
         let hash = self.hash_for(&algorithm).await?;
         let Some(agent) = &mut self.agent else {
-            return Err(Failure::Unreachable("the agent has gone".to_owned()));
+            return Err(Failure::Unreachable(
+                "the connection to the agent was lost".to_owned(),
+            ));
         };
         let answer = match identity {
             AgentIdentity::PublicKey { key, .. } => {
@@ -265,7 +267,7 @@ impl Attempt<'_> {
                     remaining_methods: MethodSet::empty(),
                     partial_success: false,
                 },
-                format!("{what} (the agent does not sign: {error})"),
+                format!("{what} (the agent refused to sign: {error})"),
             )),
         }
     }
@@ -334,15 +336,15 @@ impl Attempt<'_> {
             (
                 "hostbasedauthentication",
                 MethodKind::HostBased,
-                "this machine's word (HostbasedAuthentication)",
+                "host-based authentication (HostbasedAuthentication)",
             ),
         ];
         if let Some(path) = &self.on_device {
-            return Failure::LeftToClient(format!("the key {} is on a device", path.display()));
+            return Failure::LeftToClient(format!("the key {} is on a hardware token", path.display()));
         }
         for (key, kind, what) in others {
             if configuration.is_on(key) && self.left.contains(&kind) {
-                return Failure::LeftToClient(format!("the host takes {what}, and no key"));
+                return Failure::LeftToClient(format!("the host accepts {what}, but not keys"));
             }
         }
         let user = &self.user;
@@ -354,7 +356,7 @@ impl Attempt<'_> {
                 .collect();
             let agent = match &covered.agent {
                 Some(socket) => format!("the agent at {} has no key", socket.display()),
-                None => "there is no agent".to_owned(),
+                None => "no ssh agent is running".to_owned(),
             };
             return Failure::Unreachable(format!(
                 "no key to log in as {user}: {agent}, and none of these files exists: {}",
@@ -367,7 +369,7 @@ impl Attempt<'_> {
             .any(|kind| self.left.contains(kind));
         let help = match takes_password {
             true => {
-                "; the host takes a password as well, but quorate logs in with keys only: ssh-copy-id installs one"
+                "; the host also accepts passwords, but quorate logs in with keys only: ssh-copy-id installs one"
             }
             false => "",
         };

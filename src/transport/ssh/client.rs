@@ -104,14 +104,14 @@ impl Client {
         }
         let said = String::from_utf8_lossy(&output.stderr);
         let said = said.trim().replace('\n', "; ");
-        Err(format!("`ssh -G` does not tell how it is reached: {said}"))
+        Err(format!("`ssh -G` cannot resolve its configuration: {said}"))
     }
 }
 
 /// Why the program `ssh` does not start.
 pub(super) fn describe_missing(error: &std::io::Error) -> String {
     match error.kind() {
-        std::io::ErrorKind::NotFound => "there is no program `ssh` here; install openssh-client".to_owned(),
-        _ => format!("`ssh` does not start: {error}"),
+        std::io::ErrorKind::NotFound => "`ssh` is not installed; install openssh-client".to_owned(),
+        _ => format!("`ssh` cannot be started: {error}"),
     }
 }

@@ -117,9 +117,9 @@ impl Connection {
             .await;
         match opened {
             Ok(channel) => Ok(channel.into_stream()),
-            Err(russh::Error::ChannelOpenFailure(_)) => {
-                Err(format!("it cannot reach {host} port {port} or may not"))
-            }
+            Err(russh::Error::ChannelOpenFailure(_)) => Err(format!(
+                "it cannot connect to {host} port {port}, or forwarding is not allowed"
+            )),
             Err(error) => Err(describe_loss(&error)),
         }
     }
@@ -186,7 +186,7 @@ impl Connection {
                     attempt += 1;
                     if attempt == CHANNEL_ATTEMPTS {
                         return Err(Lost::NotRun(format!(
-                            "the host opens no session: {why:?}; does its server allow commands (MaxSessions)?"
+                            "the host refused to open a session: {why:?}; does its server allow commands (MaxSessions)?"
                         )));
                     }
                     // The server may not have done with the one before.
@@ -273,7 +273,7 @@ impl Connection {
                 Some(ChannelMsg::ExtendedData { data, ext: 1 }) => reply.errors.push(&data),
                 Some(ChannelMsg::Failure) => {
                     return Err(Lost::NotRun(
-                        "the host's server carries no commands out".to_owned(),
+                        "the host's ssh server does not run commands".to_owned(),
                     ));
                 }
                 Some(ChannelMsg::ExitStatus { exit_status }) => {

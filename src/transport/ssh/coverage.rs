@@ -58,16 +58,16 @@ const ONLY_OFF: [(&str, &str); 9] = [
     // the key, what it asks for
     (
         "proxyusefdpass",
-        "a program that hands its connection over (ProxyUseFdpass)",
+        "a proxy that passes a file descriptor (ProxyUseFdpass)",
     ),
     ("checkhostip", "host keys by address (CheckHostIP)"),
     ("verifyhostkeydns", "host keys in the DNS (VerifyHostKeyDNS)"),
     (
         "nohostauthenticationforlocalhost",
-        "no host keys for this machine (NoHostAuthenticationForLocalhost)",
+        "skipping host key checks for localhost (NoHostAuthenticationForLocalhost)",
     ),
-    ("forwardagent", "the agent on the host (ForwardAgent)"),
-    ("forwardx11", "windows of the host (ForwardX11)"),
+    ("forwardagent", "agent forwarding (ForwardAgent)"),
+    ("forwardx11", "X11 forwarding (ForwardX11)"),
     (
         "permitlocalcommand",
         "a command on this machine (PermitLocalCommand)",
@@ -83,14 +83,14 @@ const ONLY_ABSENT: [(&str, &str); 10] = [
         "host keys from a command (KnownHostsCommand)",
     ),
     ("revokedhostkeys", "a file of revoked keys (RevokedHostKeys)"),
-    ("pkcs11provider", "keys on a card (PKCS11Provider)"),
-    ("bindaddress", "an address of its own (BindAddress)"),
-    ("bindinterface", "an interface of its own (BindInterface)"),
+    ("pkcs11provider", "smart card keys (PKCS11Provider)"),
+    ("bindaddress", "a source address (BindAddress)"),
+    ("bindinterface", "a source interface (BindInterface)"),
     ("localforward", "forwarded ports (LocalForward)"),
     ("remoteforward", "forwarded ports (RemoteForward)"),
     ("dynamicforward", "forwarded ports (DynamicForward)"),
-    ("remotecommand", "a command of its own (RemoteCommand)"),
-    ("addressfamily", "one kind of addresses (AddressFamily)"),
+    ("remotecommand", "a remote command (RemoteCommand)"),
+    ("addressfamily", "a fixed address family (AddressFamily)"),
 ];
 
 /// Looks through a configuration.
@@ -114,7 +114,7 @@ pub(super) fn cover(configuration: &Configuration, home: &str) -> Result<Covered
     check_authentication(configuration)?;
     let expand = |written: &str| {
         let path = configuration.path(written, home);
-        path.map_err(|sign| format!("the sign {sign} in `{written}`"))
+        path.map_err(|sign| format!("the token {sign} in `{written}`"))
     };
     let all = |texts: Vec<&str>| {
         texts
@@ -177,7 +177,7 @@ fn read_way(configuration: &Configuration, home: &str) -> Result<Route, String> 
             let command = configuration.expand(command, home);
             command
                 .map(Route::Program)
-                .map_err(|sign| format!("the sign {sign} in its ProxyCommand"))
+                .map_err(|sign| format!("the token {sign} in its ProxyCommand"))
         }
         None => Ok(Route::Direct),
     }
@@ -245,7 +245,7 @@ fn choose_algorithms(configuration: &Configuration) -> Result<(Preferred, Vec<Al
         mac::Name::try_from(name).ok().filter(|name| *name != mac::NONE)
     });
     if macs.is_empty() {
-        return Err(none("message codes (MACs)"));
+        return Err(none("MAC algorithms (MACs)"));
     }
     let wanted = configuration.list("hostkeyalgorithms");
     let keys = pick(&wanted, read_algorithm);
@@ -339,9 +339,9 @@ mod tests {
             ("", Ok(())),
             ("proxycommand nc %h %p", Ok(())),
             ("requesttty false", Ok(())),
-            ("proxycommand nc %h %C", Err("the sign %C in its ProxyCommand")),
-            ("forwardagent yes", Err("the agent on the host (ForwardAgent)")),
-            ("bindaddress 10.0.0.1", Err("an address of its own (BindAddress)")),
+            ("proxycommand nc %h %C", Err("the token %C in its ProxyCommand")),
+            ("forwardagent yes", Err("agent forwarding (ForwardAgent)")),
+            ("bindaddress 10.0.0.1", Err("a source address (BindAddress)")),
             (
                 "kexalgorithms sntrup761x25519-sha512",
                 Err("key exchanges (KexAlgorithms) that quorate does not support"),
@@ -352,7 +352,7 @@ mod tests {
             ),
             (
                 "macs umac-64@openssh.com",
-                Err("message codes (MACs) that quorate does not support"),
+                Err("MAC algorithms (MACs) that quorate does not support"),
             ),
             (
                 "hostkeyalgorithms sk-ssh-ed25519@openssh.com",
@@ -367,7 +367,7 @@ mod tests {
                 Err("login methods other than keys (PreferredAuthentications)"),
             ),
             ("preferredauthentications password,publickey", Ok(())),
-            ("identityfile ~/%C", Err("the sign %C in `~/%C`")),
+            ("identityfile ~/%C", Err("the token %C in `~/%C`")),
         ];
         for (line, expected) in cases {
             let covered = cover(&with(line), "/home/ops").map(|_| ());

@@ -75,11 +75,11 @@ async fn open_gate(
     match network.open(gate, chain).await {
         Ok(Link::Own(connection)) => Ok(connection),
         Ok(Link::Client(_)) => Err(Failure::LeftToClient(format!(
-            "its jump host {} is left to `ssh`",
+            "its jump host {} needs the system's ssh",
             gate.host
         ))),
         Err(why) => Err(Failure::Unreachable(format!(
-            "by its jump host {}: {why}",
+            "through its jump host {}: {why}",
             gate.host
         ))),
     }
@@ -208,7 +208,7 @@ impl Making<'_> {
             }
             if matches!(self.covered.way, Route::Program(_)) {
                 return Err(Failure::Unreachable(format!(
-                    "its ProxyCommand ended before the server's greeting{}",
+                    "its ProxyCommand ended before the server's ssh banner{}",
                     self.quote_program()
                 )));
             }
@@ -218,7 +218,7 @@ impl Making<'_> {
                 None => "; is its MaxStartups too low?".to_owned(),
             };
             self.wait_for(format!(
-                "{} turned {turned_away} connections away before its greeting{why}",
+                "{} closed {turned_away} connections before sending its ssh banner{why}",
                 self.place()
             ));
             tokio::time::sleep(pause).await;
@@ -231,7 +231,7 @@ impl Making<'_> {
         match error {
             // The client has algorithms that are not to be had here.
             russh::Error::NoCommonAlgo { kind, theirs, .. } => Failure::LeftToClient(format!(
-                "the host has no {kind:?} algorithm in common with this program; it has {}",
+                "the host has no {kind:?} algorithm in common with quorate; it offers {}",
                 theirs.join(",")
             )),
             error => Failure::Unreachable(format!(
@@ -252,13 +252,13 @@ impl Making<'_> {
                 })
             }
             Route::Program(text) => {
-                self.wait_for("its ProxyCommand does not bring the server's greeting".to_owned());
+                self.wait_for("its ProxyCommand did not deliver the server's ssh banner".to_owned());
                 Wire::over_program(text).map_err(|error| {
-                    Failure::Unreachable(format!("its ProxyCommand does not start: {error}"))
+                    Failure::Unreachable(format!("its ProxyCommand cannot be started: {error}"))
                 })
             }
             Route::Jump(gate) => {
-                let through = |why: String| format!("by its jump host {}: {why}", gate.host);
+                let through = |why: String| format!("through its jump host {}: {why}", gate.host);
                 let connection = self.gate.as_ref().expect("the way there was opened first");
                 self.wait_for(through(format!("{} does not answer", self.place())));
                 let opened = connection.open_stream(host, port).await;
@@ -291,14 +291,12 @@ impl Making<'_> {
 
     async fn look_up(&self) -> Result<Vec<SocketAddr>, Failure> {
         let (host, port) = (self.host.name.as_str(), self.host.port);
-        self.wait_for(format!("the name {host} is being looked up"));
+        self.wait_for(format!("the DNS lookup of {host} has not finished"));
         // Each look-up of a name takes a thread while it lasts.
         let _turn = self.network.lookups.acquire().await;
         match lookup_host((host, port)).await {
             Ok(addresses) => Ok(addresses.collect()),
-            Err(error) => Err(Failure::Unreachable(format!(
-                "the name {host} has no address: {error}"
-            ))),
+            Err(error) => Err(Failure::Unreachable(format!("cannot resolve {host}: {error}"))),
         }
     }
 
@@ -310,7 +308,7 @@ impl Making<'_> {
     fn describe_wait(&self) -> String {
         let waits_for = self.waits_for.borrow();
         match waits_for.strip_suffix(SAYS_NOTHING) {
-            Some(place) if self.has_greeted() => format!("{place} sends its greeting and nothing more"),
+            Some(place) if self.has_greeted() => format!("{place} sent its ssh banner and then nothing"),
             _ => format!("{waits_for}{}", self.quote_program()),
         }
     }

@@ -158,7 +158,7 @@ impl HostToCheck {
                 ))
             }
             Judgement::New => Err(Refusal::Refused(format!(
-                "its host key is not known: {shown}; compare it with what `ssh-keygen -lf` says on the host, \
+                "its host key is not known: {shown}; compare it with the output of `ssh-keygen -lf` on the host, \
                  then add it: {}",
                 self.adding(key, &file)
             ))),
@@ -191,7 +191,7 @@ impl HostToCheck {
     fn judge_certificate(&self, certificate: &Certificate, now: SystemTime) -> Result<(), Refusal> {
         let wrong = |why: String| {
             Err(Refusal::Refused(format!(
-                "its host certificate is not good: {why}"
+                "its host certificate is not valid: {why}"
             )))
         };
         let authority = PublicKey::new(certificate.signature_key().clone(), "");
@@ -202,7 +202,7 @@ impl HostToCheck {
             }
         }
         if certificate.cert_type() != CertType::Host {
-            return wrong("it is one for users".to_owned());
+            return wrong("it is a user certificate".to_owned());
         }
         let names = certificate.valid_principals();
         if !names.iter().any(|name| matches_pattern(name, &self.principal)) {
@@ -213,12 +213,12 @@ impl HostToCheck {
             ));
         }
         if certificate.critical_options().iter().next().is_some() {
-            return wrong("it has conditions that are not known here".to_owned());
+            return wrong("it has unsupported critical options".to_owned());
         }
         let signature = certificate.signature().algorithm().to_string();
         if !self.authority_signatures.is_empty() && !self.authority_signatures.contains(&signature) {
             return wrong(format!(
-                "it is signed by {signature}, which CASignatureAlgorithms leaves out"
+                "it is signed by {signature}, which CASignatureAlgorithms does not allow"
             ));
         }
         let trusted: Vec<Fingerprint> = self
@@ -228,7 +228,7 @@ impl HostToCheck {
             .collect();
         if !trusted.contains(&authority.fingerprint(HashAlg::Sha256)) {
             return wrong(format!(
-                "{} signed it, which is no @cert-authority of {}",
+                "it is signed by {}, which is not a @cert-authority for {}",
                 describe_key(&authority),
                 self.known.name
             ));
@@ -237,7 +237,7 @@ impl HostToCheck {
             .duration_since(UNIX_EPOCH)
             .map_or(0, |passed| passed.as_secs());
         if certificate.validate_at(now, &trusted).is_err() {
-            return wrong("its time has passed or has not come, or its signature is false".to_owned());
+            return wrong("it has expired, is not valid yet, or has a bad signature".to_owned());
         }
         Ok(())
     }

@@ -87,7 +87,7 @@ impl KeyFiles {
             let prompt = format!("Passphrase for the key {}: ", path.display());
             let Some(passphrase) = self.secrets.ask(&prompt).await else {
                 return Err(
-                    "it has a passphrase, and none was given: put it into the agent with ssh-add".to_owned(),
+                    "it has a passphrase, and none was given: add it to the agent with ssh-add".to_owned(),
                 );
             };
             let text = fs::read_to_string(path).map_err(|error| error.to_string())?;
@@ -97,7 +97,7 @@ impl KeyFiles {
             });
             match opened.await {
                 Ok(Ok(key)) => Ok(Arc::new(key)),
-                _ => Err("the passphrase does not fit".to_owned()),
+                _ => Err("the passphrase is wrong".to_owned()),
             }
         });
         let loaded = match opened.await {

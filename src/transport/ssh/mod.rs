@@ -262,7 +262,7 @@ impl SshTransport {
             // Taken for the command's own status, this would mean that a service is stopped.
             Ok(outcome) if may_repeat && outcome.status != 0 && lacks_password(&outcome.errors) => {
                 Err(Lost::NotRun(format!(
-                    "sudo wants a password for `{}`; list it with NOPASSWD",
+                    "sudo requires a password for `{}`; list it with NOPASSWD",
                     request.command
                 )))
             }
@@ -282,7 +282,7 @@ impl SshTransport {
         let reply = self.send(target, request, who, None).await?;
         if who == As::Root && reply.is_refused_by_doas() {
             return Err(Lost::NotRun(format!(
-                "doas refuses, and takes no password without a terminal; write `permit nopass USER` into doas.conf: {}",
+                "doas refused, and cannot read a password without a terminal; add `permit nopass USER` to doas.conf: {}",
                 last_line(&reply)
             )));
         }
@@ -291,7 +291,7 @@ impl SshTransport {
         }
         if reply.wants_terminal() {
             return Err(Lost::NotRun(format!(
-                "sudo wants a terminal here, and quorate gives it none; write `Defaults:USER !requiretty` into sudoers: {}",
+                "sudo requires a terminal, which quorate does not allocate; add `Defaults:USER !requiretty` to sudoers: {}",
                 last_line(&reply)
             )));
         }
@@ -321,7 +321,7 @@ impl SshTransport {
             .await?;
         if reply.is_refused_by_sudo() {
             return Err(Lost::NotRun(format!(
-                "sudo refuses the password: {}",
+                "sudo rejected the password: {}",
                 last_line(&reply)
             )));
         }
@@ -343,7 +343,7 @@ impl SshTransport {
             let mut said = last_line(refusal);
             for _ in 0..ATTEMPTS {
                 let Some(password) = self.secrets.ask("Password for sudo on the nodes: ").await else {
-                    return Err(format!("sudo wants a password, and none was given: {said}"));
+                    return Err(format!("sudo requires a password, and none was given: {said}"));
                 };
                 match self.try_password(target, request, &password).await {
                     Ok(None) => {
@@ -352,16 +352,16 @@ impl SshTransport {
                     }
                     Ok(Some(why)) => said = why,
                     Err(Lost::Stale(why) | Lost::NotRun(why) | Lost::Unknown(why)) => return Err(why),
-                    Err(Lost::Late) => return Err("sudo does not answer in time".to_owned()),
+                    Err(Lost::Late) => return Err("sudo did not answer in time".to_owned()),
                 }
             }
-            Err(format!("sudo refuses the password: {said}"))
+            Err(format!("sudo rejected the password: {said}"))
         });
         let password = asked.await.clone().map_err(Lost::NotRun)?;
         let is_proved = self.proved.borrow().contains(&target.host);
         if !is_proved {
             if let Some(why) = self.try_password(target, request, &password).await? {
-                return Err(Lost::NotRun(format!("sudo refuses the password: {why}")));
+                return Err(Lost::NotRun(format!("sudo rejected the password: {why}")));
             }
             self.proved.borrow_mut().insert(target.host.clone());
         }
@@ -423,7 +423,7 @@ impl SshTransport {
         );
         if sent.len() > LONGEST {
             return Err(Lost::NotRun(format!(
-                "the command is {} bytes long as it is sent; a host takes {LONGEST}",
+                "the command is {} bytes long after quoting; the limit is {LONGEST}",
                 sent.len()
             )));
         }

@@ -101,7 +101,7 @@ impl Network {
         let known = match self.slots.borrow().get(target) {
             Some(Slot::Open(link)) if link.is_open() => return Ok(link.clone()),
             Some(Slot::Opening(_)) if chain.contains(target) || chain.len() > LONGEST_CHAIN => {
-                return Err("the jump hosts lead in a circle (ProxyJump)".to_owned());
+                return Err("the jump hosts form a loop (ProxyJump)".to_owned());
             }
             Some(Slot::Opening(opening)) => Some(opening.clone()),
             _ => None,
@@ -168,7 +168,9 @@ impl Network {
                 Ok(Link::Client(Rc::new(master)))
             }
             Err(Failure::Unreachable(why)) => Err(why),
-            Err(Failure::NeedsPassphrase(path)) => Err(format!("the key {} stays locked", path.display())),
+            Err(Failure::NeedsPassphrase(path)) => {
+                Err(format!("the key {} could not be unlocked", path.display()))
+            }
         }
     }
 
@@ -180,7 +182,7 @@ impl Network {
     ) -> Result<Link, Failure> {
         let left = |why: &str| Err(Failure::LeftToClient(why.to_owned()));
         if self.settings.is_openssh_forced {
-            return left("as the inventory or --ssh says");
+            return left("as set by the inventory or --ssh");
         }
         if shared_connection(configuration).is_some() {
             return left("a shared connection is open there (ControlPath)");
@@ -196,7 +198,7 @@ impl Network {
                 made => return Ok(Link::Own(Rc::new(made?))),
             }
         }
-        Err(Failure::Unreachable("its keys stay locked".to_owned()))
+        Err(Failure::Unreachable("its keys could not be unlocked".to_owned()))
     }
 
     fn limits(&self, configuration: &Configuration) -> Limits {

@@ -142,7 +142,7 @@ impl Master {
         limit: Duration,
     ) -> Result<Reply, Lost> {
         if !self.is_open().await {
-            return Err(Lost::Stale("the master of `ssh` has ended".to_owned()));
+            return Err(Lost::Stale("the `ssh` master process has exited".to_owned()));
         }
         let deadline = Instant::now() + limit;
         let session = self.session();
@@ -220,10 +220,10 @@ impl Master {
 /// What a session that did not come about means for the command.
 fn judge_refusal(error: Error) -> Lost {
     match &error {
-        Error::InvalidCommand => Lost::NotRun("the command has a zero byte in it".to_owned()),
+        Error::InvalidCommand => Lost::NotRun("the command contains a NUL byte".to_owned()),
         // The master says no before it sends anything.
         Error::SshMux(refusal @ (MuxError::RequestFailure(_) | MuxError::PermissionDenied(_))) => {
-            Lost::NotRun(format!("the host opens no session: {refusal}"))
+            Lost::NotRun(format!("the host refused to open a session: {refusal}"))
         }
         _ => Lost::Unknown(describe_error(&error)),
     }

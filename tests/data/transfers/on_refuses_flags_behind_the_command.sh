@@ -1,7 +1,7 @@
 cp cluster.toml staging.toml
 for flags in --dry-run '-i staging.toml' -istaging.toml --inventory=staging.toml '--limit n1' '-f 1' --yes '--timeout 5s'; do
     # shellcheck disable=SC2086 # several words
-    ends 2 on --act --yes n1 "touch $PWD/proof" $flags; says 'stands after the command'
+    ends 2 on --act --yes n1 "touch $PWD/proof" $flags; says 'comes after the command'
 done
 ends 2 on --act --yes n1 true --dry-run
 ends 2 on --act --yes n1 touch "$PWD/proof" -i staging.toml

@@ -13,7 +13,7 @@ fn files_that_are_no_scripts_are_told_apart() {
         // the file, the text of it
         (
             "latin.runbook",
-            "`latin.runbook` is not UTF-8 text: line 2 holds the byte 0xe9",
+            "`latin.runbook` is not UTF-8 text: line 2 contains the byte 0xe9",
         ),
         ("folder", "`folder` is a folder"),
         ("god.runbook", "there is no file `god.runbook`"),
@@ -109,7 +109,7 @@ fn modules_are_followed() {
     place
         .run(&["check", "--sim", "a.runbook"])
         .ends(3)
-        .complains("`a.runbook` uses itself, by way of `b.runbook` and `c.runbook`");
+        .complains("`a.runbook` uses itself, through `b.runbook` and `c.runbook`");
     place.write("self.runbook", "use \"self.runbook\"\n");
     place
         .run(&["check", "--sim", "self.runbook"])

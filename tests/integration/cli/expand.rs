@@ -86,7 +86,7 @@ fn what_does_not_check_is_not_expanded() {
     place.write("cluster.toml", INVENTORY);
     place.write("a.runbook", "on mds_nodes < stop pstorage-mdsd >\n");
     let told = place.run(&["expand", "a.runbook"]);
-    told.ends(3).complains("a majority of 2 must stay");
+    told.ends(3).complains("a majority (2) must stay up");
     assert_eq!(told.out, "");
     place.run(&["expand", "nowhere.runbook"]).ends(2);
     place

@@ -50,7 +50,7 @@ fn a_wrong_inventory_is_shown_with_its_line() {
     place
         .run(&["run", "a.runbook"])
         .ends(2)
-        .complains("`node3` is described twice")
+        .complains("`node3` is defined twice")
         .complains("cluster.toml:");
     place.write("cluster.toml", INVENTORY.replace("\"pstorage\"", "\"pstorge\""));
     place

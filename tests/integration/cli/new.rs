@@ -36,7 +36,7 @@ fn what_comes_with_quorate_runs_from_any_folder() {
     place
         .run(&["runbooks", "nosuch", "--to", "."])
         .ends(2)
-        .complains("does not come with quorate");
+        .complains("is not shipped with quorate");
 }
 
 #[test]
@@ -68,7 +68,10 @@ fn a_new_runbook_works_as_it_is() {
             .complains("already exists");
     }
     let place = Place::new();
-    place.run(&["new", "../evil"]).ends(2).complains("small letters");
+    place
+        .run(&["new", "../evil"])
+        .ends(2)
+        .complains("lowercase letters");
 }
 
 #[test]

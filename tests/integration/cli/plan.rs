@@ -58,10 +58,10 @@ fn a_runbook_becomes_a_page() {
     let page = place.run(&["doc", "hello", "--sim"]);
     page.ends(0)
         .prints("quorate run hello --set whom=WHOM\n")
-        .prints("| `whom` | who &#124; which | `string` | must be given |\n| `loud` |  | `bool` | `no` |\n")
+        .prints("| `whom` | who &#124; which | `string` | required |\n| `loud` |  | `bool` | `no` |\n")
         .prints("if $loud is true:\n    beep\n")
         .prints("* `healthy`: Every server is up")
-        .prints("`rollback`")
+        .prints("runs the rollback steps")
         .prints("* not \\`well\\`\n");
     place.write("hello.md", &page.out);
     let plan = |file: &str| place.run(&["plan", file, "--sim", "--set", "whom=you"]).out;
@@ -103,4 +103,22 @@ fn two_plans_are_compared() {
         .run(&["diff", "old.runbook", "new.runbook", "--sim", "--set", "other=c"])
         .ends(2)
         .complains("neither version has a parameter `other`");
+}
+
+#[test]
+fn page_warns_when_a_failed_run_cannot_be_resumed() {
+    let place = Place::new();
+    place.write(
+        "host.runbook",
+        "on node1 < run \"true\"; undo < run \"true\" > >\n",
+    );
+    place.write(
+        "whole.runbook",
+        "undo < on node1 < run \"true\" > >\non node1 < run \"true\" >\n",
+    );
+    let warns = |name: &str| {
+        let page = place.run(&["doc", name, "--sim"]);
+        page.ends(0).out.contains("the run cannot be resumed")
+    };
+    assert!(warns("whole") && !warns("host"));
 }

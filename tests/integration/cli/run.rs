@@ -186,7 +186,7 @@ fn values_and_answers_are_checked_before_the_run() {
         (&["--set", "=3"], "--set =3: write NAME=VALUE"),
         (
             &["--answer", "nogo=yes"],
-            "the script has no such question; it asks go",
+            "the script has no such question; its questions are go",
         ),
         (
             &["--answer", "go=yes", "--answer", "go=no"],
@@ -286,7 +286,7 @@ fn half_a_value_goes_nowhere() {
         match code {
             0 => assert_eq!(seen.expect("it was written").len(), length),
             _ => assert!(
-                seen.is_err() && told.err.contains("more than a megabyte"),
+                seen.is_err() && told.err.contains("more than 1 MB"),
                 "{}",
                 told.err
             ),
@@ -302,7 +302,7 @@ fn acts_are_asked_for_and_timed_as_told() {
     place
         .run(&["run", "sleep.runbook", "--sim", "--step"])
         .ends(8)
-        .complains("there is no terminal to ask on");
+        .complains("cannot ask without a terminal");
     place
         .run(&["run", "sleep.runbook", "--sim", "--step", "--yes"])
         .ends(0)
@@ -372,8 +372,8 @@ fn an_exported_run_is_asked_for_where_it_left() {
     for flags in [&[][..], &["--yes"], &["--answer", "anew-exported=no"]] {
         let told = place.run(&[&["resume"], flags].concat());
         told.ends(8)
-            .complains("was exported here at 20")
-            .complains("--answer anew-exported=yes");
+            .complains("was exported from this machine at 20")
+            .complains("--answer continue-exported=yes");
     }
     place.run(&["resume", "--answer", "anew-exported=yes"]).ends(0);
     let log = std::fs::read_to_string(place.folder.path().join("log"));
@@ -447,4 +447,85 @@ fn values_make_no_way_round_the_guards() {
         "goes_round_service=it hangs",
     ])
     .ends(0);
+}
+
+#[test]
+fn failure_inside_a_module_points_to_the_calling_line() {
+    let place = Place::new();
+    place.write(
+        "site.runbook",
+        "module site\nverb inner(ok: bool) <\n  if not $ok < fail \"not ready\" >\n>\nverb outer(ok: bool) < inner $ok >\n",
+    );
+    // The same place of the module fails twice, and the first failure is caught.
+    place.write(
+        "a.runbook",
+        "use \"site.runbook\"\non node1 <\n  try < outer no > else < note \"caught\" >\n  outer yes\n  outer no\n>\n",
+    );
+    place
+        .run(&["run", "a.runbook", "--sim"])
+        .ends(1)
+        .complains("[a.runbook:5:3]")
+        .complains("failed here on node1 (in site.runbook:3)");
+}
+
+#[test]
+fn failed_copy_points_to_the_copy() {
+    let place = Place::new();
+    place.write(
+        "a.runbook",
+        "on node[1-3] in parallel <\n  note \"a\"\n  copy \"missing\" to \"/etc/a\"\n>\n",
+    );
+    place
+        .run(&["run", "a.runbook", "--sim"])
+        .ends(1)
+        .complains("[a.runbook:3:3]")
+        .complains("(in stdlib/files.runbook:");
+}
+
+#[test]
+fn refusal_in_a_hook_points_to_the_stop() {
+    let place = Place::new();
+    place.write(
+        "site.runbook",
+        "module site\nservice app <\n  on all_nodes\n  command \"service app $action\"\n  before stop < require (1 is 2) else \"busy\" >\n>\n",
+    );
+    place.write(
+        "a.runbook",
+        "use \"site.runbook\"\non node1 <\n  note \"a\"\n  restart app\n>\n",
+    );
+    place
+        .run(&["run", "a.runbook", "--sim"])
+        .ends(4)
+        .complains("[a.runbook:4:3]")
+        .complains("refused here on node1 (in site.runbook:5)");
+}
+
+#[test]
+fn resume_questions_take_new_and_former_names() {
+    let place = Place::new();
+    place.write("cluster.toml", this_machine("former-names"));
+    place.write(
+        "a.runbook",
+        "on web < run \"echo one >> log\"; undo < run \"true\" >; run \"test -e fine\" >\n",
+    );
+    place.run(&["run", "a.runbook"]).ends(1);
+    place
+        .run(&["resume"])
+        .ends(8)
+        .complains("--answer repeat-undone-1=yes");
+    // A no wins, under either name.
+    place
+        .run(&[
+            "resume",
+            "--answer",
+            "repeat-undone-1=yes",
+            "--answer",
+            "anew-1=no",
+        ])
+        .ends(8);
+    place.run(&["resume", "--answer", "anew-1=yes"]).ends(1);
+    place.write("fine", "");
+    place.run(&["resume", "--answer", "repeat-undone-1=yes"]).ends(0);
+    let log = std::fs::read_to_string(place.folder.path().join("log"));
+    assert_eq!(log.expect("it was written"), "one\none\none\n");
 }

@@ -125,8 +125,11 @@ fn alias_bombs_are_refused() {
             nested_aliases("{k: v}", 9, 10, |copies| format!("{{<<: [{copies}]}}")),
             "1000000 values",
         ),
-        (nested_aliases("x", 100, 1, list), "64 deep"),
-        (format!("a: {}{}", "[".repeat(200), "]".repeat(200)), "64 deep"),
+        (nested_aliases("x", 100, 1, list), "64 levels deep"),
+        (
+            format!("a: {}{}", "[".repeat(200), "]".repeat(200)),
+            "64 levels deep",
+        ),
     ] {
         show(&text, "").ends(2).complains(why);
         let indented: String = text.lines().map(|line| format!("    {line}\n")).collect();

@@ -130,8 +130,7 @@ fn a_missing_file_is_text_unless_it_looks_like_a_file() {
         "@values",
     ] {
         let told = place.run(&["run", "say.runbook", "--set", &format!("word={text}")]);
-        told.ends(0)
-            .complains(&format!("so the value is the text `{text}`"));
+        told.ends(0).complains(&format!("so `{text}` is used literally"));
         assert_eq!(got(&place), text);
     }
     for file in [
@@ -145,7 +144,7 @@ fn a_missing_file_is_text_unless_it_looks_like_a_file() {
     ] {
         let told = place.run(&["run", "say.runbook", "--set", &format!("word=@{file}")]);
         told.ends(2)
-            .complains(&format!("there is no file `{file}`; for the text itself"));
+            .complains(&format!("there is no file `{file}`; to pass it literally"));
     }
 }
 
@@ -182,5 +181,5 @@ fn unusable_files_are_refused() {
     place
         .run(&["run", "-", "--set", "x=@-"])
         .ends(2)
-        .complains("standard input already");
+        .complains("standard input is already used");
 }

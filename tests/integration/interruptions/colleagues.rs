@@ -16,7 +16,10 @@ fn parked_run_shows_on_other_machines_until_it_is_done() {
             .says(&format!("by {owner}: parked"))
             .says("finished: a,b of a,b,c; reason: ticket-7");
     }
-    cluster.quorate("resume").ends(0).says("has worked here since");
+    cluster
+        .quorate("resume")
+        .ends(0)
+        .says("has worked on this cluster since");
     cluster.elsewhere("status").lacks("unfinished");
 }
 
@@ -99,7 +102,7 @@ fn archive_moves_finished_runs_and_both_journals_verify() {
         .elsewhere("show --verify")
         .ends(0)
         .says("2 runs")
-        .says("2 files of long output");
+        .says("2 output files");
     cluster.quorate("show --verify").ends(0);
     cluster.remove("journal/journal.archived");
     cluster
@@ -126,7 +129,7 @@ fn second_copy_of_an_exported_run_does_not_repeat_the_first() {
             .output();
         crate::journal::Told(third.expect("it runs"))
             .ends(9)
-            .says("anew-exported");
+            .says("continue-exported");
     }
     cluster.has_done("work-a work-b work-c");
 }

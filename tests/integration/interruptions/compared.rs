@@ -23,7 +23,7 @@ fn wait_or_guard_for_a_stopped_service_does_not_hide_that_it_runs() {
     ] {
         let cluster = Cluster::failed(&runbook, "offline", "b");
         cluster.remove("stopped-b");
-        cluster.quorate("resume --yes").ends(9).says("runs on b");
+        cluster.quorate("resume --yes").ends(9).says("is running on b");
         cluster.quorate("resume --answer stop-again=yes").ends(0);
         cluster.has_done("work-a work-b work-c");
     }
@@ -38,7 +38,7 @@ fn finished_host_that_is_down_counts_against_a_budget_without_members() {
     cluster
         .quorate("resume --override state-differs=broken")
         .ends(9)
-        .says("may lose 1 node");
+        .says("budget is 1 node");
     cluster.has_done("work-a");
 }
 
@@ -130,7 +130,10 @@ fn host_that_has_begun_and_leads_now_is_asked_about() {
     let runbook = r#"on web serially, leader last < run "sh ctl online $node work"; run "sh ctl check $node"; restart kv >"#;
     let cluster = Cluster::failed(runbook, "check", "b");
     cluster.write("leader", "b\n");
-    cluster.quorate("resume --yes").ends(9).says("b is `leader` now");
+    cluster
+        .quorate("resume --yes")
+        .ends(9)
+        .says("b has become `leader`");
     assert!(!cluster.read("sent").contains("restart b"));
     cluster.quorate("resume --answer out-of-order=yes").ends(0);
     cluster.has_done("work-a work-b work-c");
@@ -235,8 +238,8 @@ fn dry_run_shows_each_host_and_changes_nothing() {
     );
     let told = cluster.quorate("resume --dry-run");
     told.ends(0)
-        .says("a: done, and skipped: stop kv; run")
-        .says("kv runs on b")
+        .says("a: already done, will be skipped: stop kv; run")
+        .says("kv is running on b")
         .says("a backup is running");
     told.says("sh ctl offline b work")
         .says("sh ctl stop c")
@@ -326,7 +329,7 @@ fn mark_on_a_stop_does_not_answer_for_its_repair() {
     cluster
         .run(&["resume", "--mark", "done", "stop kv", "b", "by hand"])
         .ends(0);
-    cluster.quorate("resume").ends(9).says("kv runs on b");
+    cluster.quorate("resume").ends(9).says("kv is running on b");
     cluster.quorate("resume --answer stop-again=yes").ends(0);
     cluster.has_done("work-a work-b work-c");
 }
@@ -343,7 +346,7 @@ fn failure_that_only_replays_is_no_dead_end() {
     cluster
         .quorate("resume --yes")
         .ends(8)
-        .says("--answer anew-failed=yes");
+        .says("--answer repeat-failed-block=yes");
     cluster.quorate("resume --answer anew-failed=yes").ends(0);
     cluster.has_done("work-a work-b work-c");
 

@@ -17,7 +17,7 @@ fn retry_after_a_repair_in_the_shell_is_replayed_by_a_resume() {
     let mut terminal = cluster.at_terminal("run a.runbook --stop-after 2");
     answer(&mut terminal, 1, "retry");
     answer(&mut terminal, 2, "shell");
-    terminal.until("the shell", |screen| screen.contains("`exit` comes back"));
+    terminal.until("the shell", |screen| screen.contains("type `exit` to return"));
     terminal.press("rm fail-offline-a; exit\r");
     answer(&mut terminal, 3, "retry");
     assert_eq!(terminal.end().0, Some(9));
@@ -35,7 +35,7 @@ fn retry_measures_the_services_again() {
     cluster.remove("stopped-a");
     terminal.press("retry\r");
     terminal.until("the difference", |screen| {
-        screen.contains("type the name of the cluster")
+        screen.contains("type the cluster name")
     });
     terminal.press("no\r");
     assert_eq!(terminal.end().0, Some(9));
@@ -77,7 +77,10 @@ fn budgets_count_a_host_that_is_left_out() {
     for service in ["kv", "cache"] {
         let cluster = Cluster::failed(&OFFLINE.replace("kv", service), "offline", "b");
         cluster.quorate("resume --skip nobody").ends(2).says("nobody");
-        cluster.quorate("resume --skip b").ends(4).says("may lose 1 node");
+        cluster
+            .quorate("resume --skip b")
+            .ends(4)
+            .says("budget is 1 node");
         cluster.has_done("work-a");
         cluster.remove("stopped-b");
         cluster.quorate("resume").ends(0).says("skipped");
@@ -86,7 +89,7 @@ fn budgets_count_a_host_that_is_left_out() {
         let cluster = Cluster::new(&OFFLINE.replace("kv", service));
         cluster.quorate("run a.runbook --stop-after 1").ends(9);
         cluster.write("stopped-c", "");
-        cluster.quorate("resume --skip c").says("may lose 1 node");
+        cluster.quorate("resume --skip c").says("budget is 1 node");
         cluster.has_done("work-a");
     }
 }
@@ -97,6 +100,6 @@ fn host_that_is_left_out_gets_neither_undo_nor_finally() {
     let cluster = Cluster::new(runbook);
     cluster.write("crash-at", "before 3");
     cluster.run_with_pid("");
-    cluster.quorate("resume --skip b").ends(0).says("owed");
+    cluster.quorate("resume --skip b").ends(0).says("to do");
     cluster.has_done("x-a end-a x-c end-c");
 }

@@ -54,7 +54,7 @@ fn pause_parks_after_the_current_host() {
     cluster.write("after-stop-a", &format!("'{program}' pause --reason lunch"));
     cluster.quorate("run a.runbook").ends(9).says("lunch");
     cluster.has_done("work-a");
-    cluster.quorate("pause").ends(2).says("no run is going on");
+    cluster.quorate("pause").ends(2).says("no active run");
     cluster.quorate("resume").ends(0);
 }
 

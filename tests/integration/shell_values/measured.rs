@@ -328,7 +328,11 @@ fn verdicts_are_merged() {
 fn members_that_are_out_are_masked() {
     let table =
         "T\u{1e}host:n\u{1f}id:i\u{1f}state:t\u{1e}nnode1\u{1f}i1\u{1f}tup\u{1e}nnode2\u{1f}i2\u{1f}tup";
-    let masked = table.replacen("tup", "?node1 is out by this run, and the view lags", 1);
+    let masked = table.replacen(
+        "tup",
+        "?this run took node1 down, and the cluster does not show that yet",
+        1,
+    );
     check_cases(vec![Case::new(
         format!(
             "(masks[\"pstorage.mds\", \"node1\"] = 1) masked_table({}, \"pstorage.mds\")",

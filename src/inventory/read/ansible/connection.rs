@@ -46,7 +46,7 @@ pub(super) fn read_connection(node: &mut Node, known: &BTreeMap<&str, &Tree>) ->
         Some((*name, value.unreadable()?, shown))
     });
     if let Some((name, why, shown)) = unreadable {
-        let why = format!("its `{name}` is {why}{shown}, which only Ansible can read; write the value out");
+        let why = format!("its `{name}` is {why}{shown}, which only Ansible can read; write a literal value");
         node.login.refusal = Some(why);
         return Ok(());
     }
@@ -71,8 +71,9 @@ pub(super) fn read_connection(node: &mut Node, known: &BTreeMap<&str, &Tree>) ->
             "local" | "ansible.builtin.local" => node.login.is_local = true,
             known if SSH.contains(&known) => {}
             other => {
-                let why =
-                    format!("it is reached by `{other}`; quorate knows only `ssh` and `local` connections");
+                let why = format!(
+                    "it is reached by `{other}`; quorate supports only `ssh` and `local` connections"
+                );
                 node.login.refusal = Some(why);
                 return Ok(());
             }
@@ -113,8 +114,10 @@ pub(super) fn read_connection(node: &mut Node, known: &BTreeMap<&str, &Tree>) ->
         };
         // A `#` begins no comment here, so that it is put in quotes' place.
         let words = split_words(&text.replace('#', "\\#")).map_err(|why| {
-            let why = format!("`{name}` of `{host}` cannot be taken apart: {why}");
-            value.place.refuse(why, "write it as on the command line of ssh")
+            let why = format!("`{name}` of `{host}` cannot be parsed: {why}");
+            value
+                .place
+                .refuse(why, "write it as you would on the ssh command line")
         })?;
         let words = words.into_iter().map(|(word, _)| word);
         node.login.arguments.extend(words);
@@ -127,7 +130,7 @@ fn read_text(name: &str, host: &str, value: &Tree) -> Result<String, InventoryEr
         Kind::Text(text) | Kind::PlainText(text) | Kind::Number(text) => Ok(text.clone()),
         _ => {
             let why = format!(
-                "`{name}` of `{host}` must be text, and this is {}",
+                "`{name}` of `{host}` must be text, but this is {}",
                 value.describe()
             );
             Err(value.place.refuse(why, "put it in quotes"))

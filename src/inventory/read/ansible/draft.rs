@@ -103,7 +103,7 @@ impl Draft {
             Some(known) => known,
             None => {
                 if let Some(why) = why_not_a_name(name, "-_.:") {
-                    let help = "give the host a name of letters, digits, `-`, `_` and `.`, and its own as ansible_host";
+                    let help = "give the host a name of letters, digits, `-`, `_` and `.`, and put its real name in ansible_host";
                     return Err(place.refuse(format!("a host cannot be called `{name}`: {why}"), help));
                 }
                 self.hosts.push(Host {
@@ -127,8 +127,8 @@ impl Draft {
             if first.as_ref().is_some_and(|first| *first != port.to_string()) {
                 let first = first.unwrap_or_default();
                 return Err(place.refuse(
-                    format!("`{name}` is one host, and has the ports {first} and {port}"),
-                    "give each server a name of its own: NAME ansible_host=ADDRESS ansible_port=PORT",
+                    format!("`{name}` is listed with two ports, {first} and {port}"),
+                    "give each server a unique name: NAME ansible_host=ADDRESS ansible_port=PORT",
                 ));
             }
         }
@@ -138,8 +138,8 @@ impl Draft {
             let first = variables.get("ansible_host").and_then(Tree::to_text);
             if known.is_some() && first.as_deref() != Some(address) {
                 return Err(place.refuse(
-                    format!("`{name}` is one host, and stands here with another interface"),
-                    "give each host a name of its own: NAME ansible_host=ADDRESS%INTERFACE",
+                    format!("`{name}` is listed again with a different interface"),
+                    "give each host a unique name: NAME ansible_host=ADDRESS%INTERFACE",
                 ));
             }
             variables.insert("ansible_host".to_owned(), Tree { kind, place });

@@ -76,7 +76,7 @@ fn split_port(pattern: &str) -> Result<(&str, Option<u16>), String> {
     }
     let port = digits.parse().ok().filter(|port| *port > 0);
     let Some(port) = port else {
-        return Err(format!("{digits} is no port: there are 1 to 65535"));
+        return Err(format!("{digits} is not a port: ports range from 1 to 65535"));
     };
     let inner = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'));
     Ok((inner.filter(|host| is_ipv6(host)).unwrap_or(host), Some(port)))
@@ -135,12 +135,12 @@ fn read_range(text: &str) -> Result<Range, String> {
             let meant = text.replace('-', ":");
             let meant = meant.split(',').next().unwrap_or_default();
             return Err(format!(
-                "`[{text}]` is ClusterShell's way of writing; Ansible's is `[{meant}]`"
+                "`[{text}]` is ClusterShell syntax; in Ansible, write `[{meant}]`"
             ));
         }
         _ => {
             return Err(format!(
-                "`[{text}]` is no range; write [first:last] or [first:last:step]"
+                "`[{text}]` is not a range; write [first:last] or [first:last:step]"
             ));
         }
     };
@@ -149,7 +149,7 @@ fn read_range(text: &str) -> Result<Range, String> {
         let is_number = (1..=18).contains(&part.len()) && part.bytes().all(|byte| byte.is_ascii_digit());
         let number = part.parse().ok().filter(|_| is_number);
         number.ok_or_else(|| {
-            format!("`[{text}]`: `{part}` is no number, and its ends are not two letters such as [a:f]")
+            format!("`[{text}]`: `{part}` is not a number, and this is not a letter range such as [a:f]")
         })
     };
     let step = number(step)?;
@@ -162,7 +162,7 @@ fn read_range(text: &str) -> Result<Range, String> {
     {
         if first.is_ascii_lowercase() != last.is_ascii_lowercase() {
             return Err(format!(
-                "`[{text}]` runs from small to capital letters; write two ranges"
+                "`[{text}]` runs from lowercase to uppercase letters; write two ranges"
             ));
         }
         if first > last {
@@ -183,7 +183,7 @@ fn read_range(text: &str) -> Result<Range, String> {
         false => 0,
     };
     if width > 0 && last.len() != width {
-        return Err(format!("`[{text}]`: write as many digits at both ends"));
+        return Err(format!("`[{text}]`: use the same number of digits at both ends"));
     }
     let (first, last) = (number(first_text)?, number(last)?);
     if first > last {
@@ -235,32 +235,35 @@ mod tests {
         let cases = [
             (
                 "n[1-5]",
-                "`[1-5]` is ClusterShell's way of writing; Ansible's is `[1:5]`",
+                "`[1-5]` is ClusterShell syntax; in Ansible, write `[1:5]`",
             ),
             (
                 "n[5]",
-                "`[5]` is no range; write [first:last] or [first:last:step]",
+                "`[5]` is not a range; write [first:last] or [first:last:step]",
             ),
             ("n[5:1]", "`[5:1]` runs backwards; write [1:5]"),
             ("n[c:a]", "`[c:a]` runs backwards; write [a:c]"),
             (
                 "n[a:F]",
-                "`[a:F]` runs from small to capital letters; write two ranges",
+                "`[a:F]` runs from lowercase to uppercase letters; write two ranges",
             ),
             ("n[1:9:0]", "`[1:9:0]` has a step of 0"),
             ("n[1:]", "`[1:]` has no end"),
-            ("n[01:100]", "`[01:100]`: write as many digits at both ends"),
+            (
+                "n[01:100]",
+                "`[01:100]`: use the same number of digits at both ends",
+            ),
             (
                 "n[aa:bb]",
-                "`[aa:bb]`: `aa` is no number, and its ends are not two letters such as [a:f]",
+                "`[aa:bb]`: `aa` is not a number, and this is not a letter range such as [a:f]",
             ),
             ("n[1:2", "`[` is never closed in `n[1:2`"),
             (
                 "n[1:2000000]",
                 "`n[1:2000000]` stands for more than 1000000 hosts",
             ),
-            ("n:0", "0 is no port: there are 1 to 65535"),
-            ("n:70000", "70000 is no port: there are 1 to 65535"),
+            ("n:0", "0 is not a port: ports range from 1 to 65535"),
+            ("n:70000", "70000 is not a port: ports range from 1 to 65535"),
             (
                 "n:",
                 "`n:` is neither a host with a port, as in host:2222, nor an IPv6 address",

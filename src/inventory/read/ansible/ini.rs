@@ -68,7 +68,7 @@ pub(super) fn read_plain(draft: &mut Draft, source: &Source) -> Result<(), Inven
         // A colon in brackets, or before a port, is Ansible's; everything else is a set of nodes.
         let (names, port) = match line.contains(':') {
             true => expand_hosts(line)
-                .map_err(|why| place.refuse(why, "write a host a line, or a set such as node[01-16]"))?,
+                .map_err(|why| place.refuse(why, "write one host per line, or a set such as node[01-16]"))?,
             false => {
                 let set = NodeSet::expand(line).map_err(|error| place.locate(error))?;
                 (set.iter().map(ToString::to_string).collect(), None)
@@ -161,14 +161,14 @@ impl Reader<'_, '_> {
             Some("vars") => Section::Variables,
             Some("children") => Section::Children,
             Some(kind) => {
-                let help = "there are [name], [name:children] and [name:vars]";
-                return Err(place.refuse(format!("`{kind}` is no kind of section"), help));
+                let help = "the sections are [name], [name:children] and [name:vars]";
+                return Err(place.refuse(format!("`{kind}` is not a section type"), help));
             }
         };
         if name.is_empty() || name.contains(char::is_whitespace) {
             return Err(place.refuse(
                 format!("`[{inner}]` is not the name of a group"),
-                "write it without blanks: [name], [name:children] or [name:vars]",
+                "write it without spaces: [name], [name:children] or [name:vars]",
             ));
         }
         let name_place = self.source.place_of(name);
@@ -201,8 +201,8 @@ impl Reader<'_, '_> {
         let place = self.source.place_of(line);
         let words = split_words(line).map_err(|why| {
             place.refuse(
-                format!("this line cannot be taken apart: {why}"),
-                "put a value with blanks in quotes, and a backslash before a quote that is meant",
+                format!("this line cannot be parsed: {why}"),
+                "quote values that contain spaces, and escape literal quotes with a backslash",
             )
         })?;
         let Some(((pattern, _), words)) = words.split_first() else {
@@ -220,8 +220,8 @@ impl Reader<'_, '_> {
             let place = self.source.place_of(&line[at.clone()]);
             let Some((name, value)) = word.split_once('=').filter(|(name, _)| !name.is_empty()) else {
                 return Err(place.refuse(
-                    format!("`{word}` is no variable of a host"),
-                    "after the host write NAME=VALUE, without blanks round the `=`",
+                    format!("`{word}` is not a host variable"),
+                    "after the host write NAME=VALUE, without spaces around the `=`",
                 ));
             };
             let value = read_value(value, &place);
@@ -235,7 +235,7 @@ impl Reader<'_, '_> {
     fn read_variable(&mut self, line: &str) -> Result<(), InventoryError> {
         let place = self.source.place_of(line);
         let Some((name, value)) = line.split_once('=').filter(|(name, _)| !name.trim().is_empty()) else {
-            return Err(place.refuse(format!("`{line}` is no variable of a group"), "write NAME=VALUE"));
+            return Err(place.refuse(format!("`{line}` is not a group variable"), "write NAME=VALUE"));
         };
         let value = read_value(value.trim(), &place);
         self.draft.set_of_group(self.group, name.trim(), &value)
@@ -248,7 +248,7 @@ impl Reader<'_, '_> {
             let place = self.source.place_of(line);
             return Err(place.refuse(
                 format!("`{line}` is not the name of a group"),
-                "a section [name:children] has the names of groups, one a line",
+                "a section [name:children] lists group names, one per line",
             ));
         }
         match self.draft.group(name) {
@@ -273,7 +273,7 @@ impl Reader<'_, '_> {
         let known = self.declared.iter().map(String::as_str);
         let help = match crate::diagnostic::nearest(&name, known) {
             Some(known) => messages::did_you_mean(&known),
-            None => format!("declare it, if only as an empty section: [{name}]"),
+            None => format!("declare it; an empty section is enough: [{name}]"),
         };
         Err(pending.place.refuse(messages::no_such_group(&name), help))
     }
@@ -298,7 +298,7 @@ pub(super) fn split_words(line: &str) -> Result<Vec<(String, Range<usize>)>, &'s
                 '\\' if open == '"' => match letters.next() {
                     Some((_, next @ ('"' | '\\'))) => text.push(next),
                     Some((_, next)) => text.extend(['\\', next]),
-                    None => return Err("a backslash ends it"),
+                    None => return Err("it ends with a backslash"),
                 },
                 _ => text.push(letter),
             }
@@ -316,7 +316,7 @@ pub(super) fn split_words(line: &str) -> Result<Vec<(String, Range<usize>)>, &'s
             }
             '\\' => match letters.next() {
                 Some((_, next)) => word.get_or_insert_with(|| (String::new(), at)).0.push(next),
-                None => return Err("a backslash ends it"),
+                None => return Err("it ends with a backslash"),
             },
             _ => word.get_or_insert_with(|| (String::new(), at)).0.push(letter),
         }

@@ -21,7 +21,7 @@ pub(super) fn read_list(
 ) -> Result<(), InventoryError> {
     let mut hosts = Vec::new();
     let mut of_hosts = None;
-    for (key, group) in entries(tree, "what `--list` prints", "print a table of groups")? {
+    for (key, group) in entries(tree, "the output of `--list`", "print a table of groups")? {
         if key.text == "_meta" {
             let Some(table) = group.get("hostvars") else {
                 let help = "print \"_meta\": {\"hostvars\": {}}, or no `_meta`";
@@ -88,7 +88,7 @@ fn read_group(
             other => {
                 return Err(section
                     .place
-                    .refuse(format!("`{other}` means nothing in {what}"), help));
+                    .refuse(format!("unknown key `{other}` in {what}"), help));
             }
         }
     }
@@ -111,15 +111,15 @@ fn read_hosts(
 
 /// A list of names, each with its value for the place.
 fn names<'t>(tree: &'t Tree, what: &str) -> Result<Vec<(&'t str, &'t Tree)>, InventoryError> {
-    let help = "print a list of texts: [\"one\", \"two\"]";
+    let help = "print a list of strings: [\"one\", \"two\"]";
     let Kind::List(values) = &tree.kind else {
-        let why = format!("{what} must be a list, and this is {}", tree.describe());
+        let why = format!("{what} must be a list, but this is {}", tree.describe());
         return Err(tree.place.refuse(why, help));
     };
     let name = |value: &'t Tree| match &value.kind {
         Kind::Text(name) => Ok((name.as_str(), value)),
         _ => {
-            let why = format!("{what} must be texts, and this is {}", value.describe());
+            let why = format!("{what} must be strings, but this is {}", value.describe());
             Err(value.place.refuse(why, help))
         }
     };
@@ -127,7 +127,7 @@ fn names<'t>(tree: &'t Tree, what: &str) -> Result<Vec<(&'t str, &'t Tree)>, Inv
 }
 
 fn set_variables(draft: &mut Draft, host: &str, tree: &Tree) -> Result<(), InventoryError> {
-    let what = format!("what is known of `{host}`");
+    let what = format!("the variables of `{host}`");
     for (name, value) in entries(tree, &what, "print a table of variables")? {
         check_text(name, "the name of a variable")?;
         draft.set_of_host(host, &name.text, value)?;

@@ -231,7 +231,9 @@ fn check_addresses(draft: &Draft, nodes: &[Node]) -> Result<(), InventoryError> 
 /// A text that speaks of the cluster.
 fn text_of(value: &Tree, name: &str) -> Result<String, InventoryError> {
     if let Some(why) = value.unreadable() {
-        return Err(value.place.refuse(format!("`{name}` is {why}"), "write it out"));
+        return Err(value
+            .place
+            .refuse(format!("`{name}` is {why}"), "write a literal value"));
     }
     let text = value.to_text();
     text.ok_or_else(|| value.place.refuse(format!("`{name}` must be text"), ""))
@@ -296,7 +298,7 @@ fn read_marks(variables: &Variables, marks: &mut Marks) -> Result<(), InventoryE
 /// Reads the environment of a host. What only Ansible can read in it refuses this host alone.
 fn read_environment(node: &mut Node, value: &Tree) -> Result<(), InventoryError> {
     if let Some(why) = value.unreadable() {
-        let why = format!("its `{ENVIRONMENT}` is {why}, which only Ansible can read; write the value out");
+        let why = format!("its `{ENVIRONMENT}` is {why}, which only Ansible can read; write a literal value");
         node.login.refusal.get_or_insert(why);
         return Ok(());
     }

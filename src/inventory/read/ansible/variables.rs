@@ -98,7 +98,7 @@ pub(in crate::inventory::read) fn read_tree(path: &str, text: &str) -> Result<Op
     let source = Source::new(path, text);
     if text.starts_with("$ANSIBLE_VAULT") {
         return Err(source.beginning().refuse(
-            "this file is encrypted by ansible-vault, so that nothing tells what it says of its hosts",
+            "this file is encrypted with ansible-vault, so quorate cannot read its host variables",
             "let Ansible read it: give -i a program that runs `ansible-inventory --list`",
         ));
     }

@@ -59,10 +59,10 @@ fn read_group(draft: &mut Draft, key: &Key, tree: &Tree) -> Result<usize, Invent
                 let help = match nearest(other, SECTIONS) {
                     Some(known) => messages::did_you_mean(&known),
                     None => {
-                        "a group has `hosts`, `children` and `vars`; variables stand under `vars`".to_owned()
+                        "a group has `hosts`, `children` and `vars`; variables go under `vars`".to_owned()
                     }
                 };
-                let why = format!("`{other}` means nothing in {what}");
+                let why = format!("unknown key `{other}` in {what}");
                 return Err(section.place.refuse(why, help));
             }
         }
@@ -126,7 +126,7 @@ pub(super) fn entries<'t>(
         Kind::Table(entries) => Ok(entries),
         Kind::Null => Ok(&[]),
         _ => {
-            let why = format!("{what} must be a table, and this is {}", tree.describe());
+            let why = format!("{what} must be a table, but this is {}", tree.describe());
             Err(tree.place.refuse(why, help))
         }
     }
@@ -138,7 +138,7 @@ pub(super) fn check_text(key: &Key, what: &str) -> Result<(), InventoryError> {
         return Ok(());
     }
     let why = format!(
-        "{what} must be text, and YAML reads `{}` as another thing",
+        "{what} must be text, but YAML reads `{}` as another type",
         key.text
     );
     Err(key

@@ -23,9 +23,10 @@ impl<'a> File<'a> {
             let name = key.get_ref().as_ref();
             if !is_environment_name(name) {
                 return Err(InventoryError::BadName {
-                    what: "a variable of the environment".to_owned(),
+                    what: "an environment variable".to_owned(),
                     name: name.to_owned(),
-                    why: "letters, digits and `_` can stand there, and no digit first".to_owned(),
+                    why: "only letters, digits and `_` are allowed, and it cannot start with a digit"
+                        .to_owned(),
                     file: Some(self.source.clone()),
                     at: Some(span(key.span())),
                 });

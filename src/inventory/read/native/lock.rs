@@ -51,12 +51,12 @@ impl<'a> File<'a> {
         lock.certificate = both(
             certificate,
             key_file,
-            "`certificate` and `key` are named together",
+            "`certificate` and `key` must be set together",
         )?;
         lock.login = both(
             user,
             password_file,
-            "`user` and `password_file` are named together",
+            "`user` and `password_file` must be set together",
         )?;
         Ok(lock)
     }
@@ -68,7 +68,7 @@ impl<'a> File<'a> {
                 .strip_prefix("http://")
                 .or_else(|| text.strip_prefix("https://"));
             if host.is_none_or(|host| host.is_empty() || host.contains(['/', ' '])) {
-                let why = "an address of etcd is written as http://HOST:2379 or https://HOST:2379";
+                let why = "write an etcd address as http://HOST:2379 or https://HOST:2379";
                 return Err(self.refuse(at, why));
             }
             addresses.push(text.to_owned());

@@ -1,0 +1,55 @@
+//! The names of the questions that a resume asks before it repeats work.
+
+/// The run was exported, and may have continued elsewhere.
+pub(crate) const CONTINUE_EXPORTED: &str = "continue-exported";
+/// Another run of the same runbook has worked on the cluster since.
+pub(crate) const CONTINUE_AFTER_OTHERS: &str = "continue-after-others";
+/// New steps of an edited runbook may repeat old ones.
+pub(crate) const RUN_NEW_STEPS: &str = "run-new-steps";
+/// A block can only continue from its first step.
+pub(crate) const REPEAT_FAILED_BLOCK: &str = "repeat-failed-block";
+/// The runbook's `finally` has reverted steps that the rest needs.
+pub(crate) const REPEAT_SETUP: &str = "repeat-setup";
+/// A step with a secret may repeat a finished one.
+pub(crate) const RESEND_STEP: &str = "resend-step";
+/// A block was undone; its number follows.
+pub(crate) const REPEAT_UNDONE: &str = "repeat-undone-";
+
+/// The name that released versions gave to a question of a resume; `--answer` still takes it.
+pub(crate) fn former_name(name: &str) -> Option<String> {
+    let ending = match name {
+        CONTINUE_EXPORTED => "exported",
+        CONTINUE_AFTER_OTHERS => "others",
+        RUN_NEW_STEPS => "edit",
+        REPEAT_FAILED_BLOCK => "failed",
+        REPEAT_SETUP => "finally",
+        RESEND_STEP => "secret",
+        _ => name
+            .strip_prefix(REPEAT_UNDONE)
+            .filter(|number| number.parse::<usize>().is_ok())?,
+    };
+    Some(format!("anew-{ending}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::former_name;
+
+    #[test]
+    fn every_released_name_is_an_alias() {
+        let names = [
+            ("continue-exported", Some("anew-exported")),
+            ("continue-after-others", Some("anew-others")),
+            ("run-new-steps", Some("anew-edit")),
+            ("repeat-failed-block", Some("anew-failed")),
+            ("repeat-setup", Some("anew-finally")),
+            ("resend-step", Some("anew-secret")),
+            ("repeat-undone-12", Some("anew-12")),
+            ("repeat-undone-edit", None),
+            ("confirm-1", None),
+        ];
+        for (name, former) in names {
+            assert_eq!(former_name(name).as_deref(), former);
+        }
+    }
+}
