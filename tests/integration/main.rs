@@ -12,6 +12,7 @@ mod facts;
 mod failing_commands;
 mod failing_programs;
 mod file_cycles;
+mod findings;
 mod golden;
 mod golden_check;
 mod golden_run;
