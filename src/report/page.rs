@@ -69,7 +69,11 @@ fn compose(about: &RunbookPage<'_>, comment: &str, code: &str) -> String {
     let (items, obstacles) = explain_plan(about.plan, PreviewContext::default());
     let title = escape_markdown(program.title.as_deref().unwrap_or(about.name));
     let settings = program.parameters.iter().filter(|it| it.default.is_none());
-    let settings = settings.map(|it| format!(" --set {}={}", it.name, it.name.to_uppercase()));
+    let settings = settings.map(|it| match it.kind {
+        // Other users could read it in the process list.
+        crate::value::Type::Secret => format!(" --set {}=@FILE", it.name),
+        _ => format!(" --set {}={}", it.name, it.name.to_uppercase()),
+    });
     let command = format!(
         "quorate run {}{}",
         quote(about.name),
