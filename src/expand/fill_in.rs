@@ -173,16 +173,8 @@ mod tests {
 
     #[test]
     fn the_libraries_name_messages_that_exist() {
-        let features = crate::expand::ShellFeatures {
-            has_become: true,
-            has_secrets: true,
-            has_units: true,
-            with_lock: true,
-            on_simulated_hosts: false,
-            leaves_daemons: true,
-            has_environment: true,
-        };
-        let library = crate::expand::shell_library(features).concat() + &crate::expand::whole_library();
+        use crate::expand::runtime::{ShellFeatures, shell_library};
+        let library = shell_library(ShellFeatures::ALL).concat() + &crate::expand::whole_library();
         let is_name = |letter: char| letter.is_ascii_lowercase() || letter == '_';
         let named = library.split('@').skip(1).filter(|after| {
             let behind = after.trim_start_matches(is_name);
