@@ -161,7 +161,10 @@ fn check_declared(
     let is_sound = !findings.is_broken;
     let seen = std::mem::take(&mut learned.seen);
     Reading::new(
-        make_program(declared, learned, main, body, inventory),
+        Program {
+            written: modules.iter().chain([main]).cloned().collect(),
+            ..make_program(declared, learned, main, body, inventory)
+        },
         is_sound,
         seen,
     )
@@ -233,5 +236,6 @@ fn make_program(
         opacity: learned.opacity,
         suggested: declared.visibility.suggested.clone(),
         judged: Arc::default(),
+        written: Vec::new(),
     }
 }

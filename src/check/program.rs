@@ -54,6 +54,8 @@ pub struct Program {
     /// The modules that come with quorate.
     pub(super) standard_modules: HashSet<String>,
     pub(super) reads_limit: bool,
+    /// The script and its modules as written, for the comments in them.
+    pub(super) written: Vec<Module>,
     /// The modules that are loaded only because the inventory lists their systems.
     pub(crate) bystanders: HashSet<String>,
     pub(crate) settings: Settings,
@@ -115,6 +117,18 @@ pub struct FactDefinition {
     pub doc: Option<String>,
     /// Where it is declared.
     pub span: Span,
+}
+
+impl Program {
+    /// The `##` comment above a statement that begins with this keyword. A file's first comment describes the file.
+    pub(crate) fn doc_of_statement(&self, keyword: &str, at: Span) -> Option<String> {
+        self.written.iter().find_map(|module| {
+            let rest = module.text.get(at.start.checked_sub(module.base)? as usize..)?;
+            let is_first = module.script.statements.first()?.span.start == at.start;
+            let doc = || module.script.doc_of(at, &module.text, module.base);
+            (rest.starts_with(keyword) && !is_first).then(doc)?
+        })
+    }
 }
 
 /// The facts of `base` that read a clock.

@@ -151,7 +151,7 @@ pub(super) enum Command {
     Rehearse(RehearseFlags),
     /// Show what a runbook will do, as plain commands with comments; no node is contacted.
     #[command(
-        after_help = "Examples:\n  quorate plan update-nodes -i cluster.toml\n  quorate plan update-nodes --commands > steps.sh   ssh commands with checks; read it, then: sh steps.sh\n  quorate plan update-nodes --measure               with current results of guards and facts"
+        after_help = "Examples:\n  quorate plan update-nodes -i cluster.toml\n  quorate plan etcd-rolling-restart --commands > steps.sh   ssh commands with checks; read it, then: sh steps.sh\n  quorate plan update-nodes --measure                       with current results of guards and facts"
     )]
     Plan(PlanFlags),
     /// Write a documentation page for a runbook: purpose, parameters, guards, plan, and what to do when it stops.
@@ -165,7 +165,9 @@ pub(super) enum Command {
     )]
     Diff(DiffFlags),
     /// Turn a runbook into a standalone POSIX shell script that does the same.
-    #[command(after_help = "Examples:\n  quorate expand update.runbook -i cluster.toml --dir update   three files, for a review\n  quorate expand update.runbook -i cluster.toml > update.sh    one file")]
+    #[command(
+        after_help = "Examples:\n  quorate expand update.runbook -i cluster.toml --dir update   three files, for a review\n  quorate expand update.runbook -i cluster.toml > update.sh    one file"
+    )]
     Expand(ExpandFlags),
     /// Create a new runbook from a working template.
     #[command(after_help = "Example: quorate new restart-mds")]

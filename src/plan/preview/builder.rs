@@ -9,7 +9,7 @@ use crate::diagnostic::Spanned;
 use crate::evaluate::Groups;
 use crate::inventory::NodeSet;
 use crate::plan::resolve::{Part, Resolved, Resolver, Role, Scope};
-use crate::plan::{NodeLimit, Plan, StepKind, service_key};
+use crate::plan::{NodeLimit, Plan, Step, StepKind, service_key};
 use crate::syntax::{Arguments, Expression, ServiceAction, SimpleWord, Test};
 use crate::value::{Type, Value, quote};
 
@@ -248,7 +248,9 @@ impl<'p> PreviewBuilder<'p> {
                 }]
             }
             (Part::MeasuredValue(name, is), _) => {
-                let (name, is) = (name.to_string(), self.english(scope).value(is));
+                let english = self.english(scope);
+                let documented = english.documented("let", resolved.step.span);
+                let (name, is) = (name.to_string(), documented.unwrap_or_else(|| english.value(is)));
                 // A verb's parameter may have the name of its argument.
                 Vec::from_iter((is != format!("${name}")).then_some(PreviewItem::Value { name, is }))
             }
@@ -277,7 +279,7 @@ impl<'p> PreviewBuilder<'p> {
             }
             (Part::Body(role, inner, body), _) => {
                 // An `if` appears a second time, with one branch only, around the cleanups that it has registered.
-                let mut items = self.body(kind, role, inner, body);
+                let mut items = self.body(resolved.step, role, inner, body);
                 if let (Role::Branch(_), 1, [PreviewItem::Block { title, .. }]) =
                     (role, resolved.parts.len(), &mut items[..])
                 {
@@ -302,11 +304,11 @@ impl<'p> PreviewBuilder<'p> {
         }
     }
 
-    fn body(&self, kind: &StepKind, role: &Role, scope: &Scope, body: &[Resolved<'p>]) -> Vec<PreviewItem> {
+    fn body(&self, step: &Step, role: &Role, scope: &Scope, body: &[Resolved<'p>]) -> Vec<PreviewItem> {
         let program = &self.resolver.plan.program;
         let perhaps = |title| block(title, When::Perhaps, self.steps(body));
         let after_failure = |title, items| block(title, When::AfterFailure, items);
-        match (kind, role) {
+        match (&step.kind, role) {
             // A copy is shown as one command, without the cleanup that it leaves to its caller.
             (StepKind::Verb { verb, .. }, _) if verb.module == "files" && verb.name == "copy" => {
                 self.copy(scope)
@@ -331,7 +333,12 @@ impl<'p> PreviewBuilder<'p> {
                 items: self.steps(body),
             }],
             (StepKind::If(test, ..), Role::Branch(is_met)) => {
-                perhaps(self.english(scope).branch(test, *is_met))
+                let english = self.english(scope);
+                perhaps(match (english.documented("if", step.span), is_met) {
+                    (Some(clause), true) => format!("if {clause}"),
+                    (Some(clause), false) => format!("unless {clause}"),
+                    (None, _) => english.branch(test, *is_met),
+                })
             }
             (StepKind::For(name, list, _), Role::Measured) => perhaps(format!(
                 "for each ${} in {}",
@@ -391,7 +398,7 @@ impl<'p> PreviewBuilder<'p> {
 fn merge_rechecks(resolved: &Resolved<'_>, turns: &mut [Vec<PreviewItem>]) {
     let (kind, parts) = (&resolved.step.kind, &resolved.parts);
     let perhaps = if resolved.scope.node().is_none() {
-        " (any that it has)"
+        ", as far as this node runs them"
     } else {
         ""
     };
@@ -402,7 +409,7 @@ fn merge_rechecks(resolved: &Resolved<'_>, turns: &mut [Vec<PreviewItem>]) {
         if !matches!(parts.get(at + 1), Some(Part::CheckAgain(_))) && !matches!(kind, StepKind::Reboot(_)) {
             let names = std::mem::take(&mut names).join(", ");
             turns[at] = vec![remark(format!(
-                "guard: the cluster can still do without {names} on this node{perhaps}"
+                "guard: repeats the checks above for {names}{perhaps}"
             ))];
         }
     }

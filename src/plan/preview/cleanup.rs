@@ -1,6 +1,7 @@
 //! `undo` and `finally` in a preview: both appear after the steps of their block, in the order in which they would run.
 
 use super::builder::{PreviewBuilder, block, remark};
+use super::english::as_clause;
 use super::{PreviewItem, When};
 use crate::plan::StepKind;
 use crate::plan::resolve::{Part, Resolved, Role};
@@ -22,9 +23,12 @@ impl<'p> PreviewBuilder<'p> {
                     }
                     _ => "finally, also after a failure",
                 };
-                vec![remark(format!(
-                    "{when}: a script ends what was done in {module} above"
-                ))]
+                let program = &self.resolver.plan.program;
+                let doc = ["undo", "finally"]
+                    .iter()
+                    .find_map(|it| program.doc_of_statement(it, step.span));
+                let words = doc.map_or(format!("undoes the changes in {module}"), |doc| as_clause(&doc));
+                vec![remark(format!("{when}: {words}"))]
             }
             (StepKind::Undo(..), [Part::Body(Role::AfterFailure, _, body)]) => {
                 let items = self.without_guards(|| self.steps(body));

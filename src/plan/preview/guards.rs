@@ -49,7 +49,7 @@ impl PreviewBuilder<'_> {
         commands
             .filter(|command| command.len() <= LONGEST_PROBE && !command.contains(['\n', '|']))
             .filter(|command| self.explained.borrow_mut().insert(command.clone()))
-            .map(|command| format!("; measured with `{command}`"))
+            .map(|command| format!("; first command: `{command}`"))
             .collect()
     }
 

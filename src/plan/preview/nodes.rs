@@ -17,7 +17,7 @@ impl<'p> PreviewBuilder<'p> {
         if let [Part::Body(Role::Measured, _, body)] = parts {
             let mut items = self.steps(body);
             if let Some(name) = on.each.as_ref().filter(|name| needs(&items, name)) {
-                let (name, is) = (name.clone(), "$node".to_owned());
+                let (name, is) = (name.clone(), "this node".to_owned());
                 items.insert(0, PreviewItem::Value { name, is });
             }
             let described = describe_nodes(&on.nodes.node);
@@ -61,6 +61,7 @@ impl<'p> PreviewBuilder<'p> {
             OnOption::Last(fact) if nodes.len() > 1 => Some(fact.node.clone()),
             _ => None,
         });
+        let groups_differ = groups.len() > 1;
         let block_of = |alike: &NodeSet, items: &[PreviewItem]| {
             let items = match alike.first() {
                 Some(node) if alike.len() == 1 => name(items.to_vec(), node),
@@ -69,6 +70,10 @@ impl<'p> PreviewBuilder<'p> {
             let title = match (on.any, nodes.len()) {
                 (true, _) => title_block(true, &nodes, ""),
                 (false, 1) => title_block(false, alike, ""),
+                // The line about the whole sequence has the order.
+                (false, _) if alike.len() == 1 && on.mode != Mode::InParallel && groups_differ => {
+                    title_block(false, alike, ", when its turn comes")
+                }
                 (false, _) => title_block(false, alike, &manner),
             };
             PreviewItem::Block {
@@ -108,7 +113,7 @@ impl<'p> PreviewBuilder<'p> {
         }
         if found.len() > 1 && on.mode != Mode::InParallel {
             let order = format!(
-                "{nodes} take turns in one sequence; they are listed in {} groups because their steps differ",
+                "{nodes} form one sequence{manner}; they are listed in {} groups because their steps differ",
                 found.len()
             );
             found.insert(0, remark(order));

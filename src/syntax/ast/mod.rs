@@ -40,12 +40,10 @@ impl Script {
     pub fn doc_of(&self, span: Span, text: &str, base: u32) -> Option<String> {
         let mut lines = Vec::new();
         let mut below = span.start;
-        for comment in self
+        let before = self
             .comments
-            .iter()
-            .rev()
-            .filter(|comment| comment.span.end <= span.start)
-        {
+            .partition_point(|comment| comment.span.end <= span.start);
+        for comment in self.comments[..before].iter().rev() {
             let between = text.get((comment.span.end - base) as usize..(below - base) as usize)?;
             let newlines = between.bytes().filter(|byte| *byte == b'\n').count();
             if !comment.node.is_doc || comment.node.is_trailing || !between.trim().is_empty() || newlines > 1

@@ -35,12 +35,28 @@ impl<'a> English<'a> {
     /// What a variable holds.
     pub fn value(&self, written: &Written) -> String {
         let written = without_parentheses(written);
+        if matches!(&written.node, Expression::Variable(it) if it.name.node == "node" && it.fields.is_empty())
+        {
+            return "this node".to_owned();
+        }
         let words = match (is_condition(&written.node), self.fact_description(written)) {
             (true, _) => format!("true if {}", self.clause(written, false)),
             (false, Some(about)) => about,
             (false, None) => self.noun(written, false),
         };
         self.explained(words)
+    }
+
+    /// What the `##` comment above a `let` or an `if` calls its value. Other comments, such as "Drain it first", do
+    /// not fit into the sentence.
+    pub fn documented(&self, keyword: &str, at: Span) -> Option<String> {
+        let about = as_clause(&self.resolver.plan.program.doc_of_statement(keyword, at)?);
+        match (keyword, about.split_once(' ')?) {
+            ("if", ("whether", clause)) => Some(clause.to_owned()),
+            ("let", ("whether", clause)) => Some(format!("true if {clause}")),
+            ("let", ("the" | "a" | "an", _)) => Some(about),
+            _ => None,
+        }
     }
 
     /// A condition as a sentence.
@@ -82,7 +98,14 @@ impl<'a> English<'a> {
         let program = &self.resolver.plan.program;
         let guard = program.guard(&self.scope.frame.module, &call.name.node)?;
         let about = self.describe_call(guard.doc.as_deref()?, &guard.parameters, &call.arguments);
-        Some(self.explained(about))
+        let options = call.arguments.named.iter().filter_map(|(name, value)| {
+            explain_option(
+                guard.doc.as_deref()?,
+                &format!("`{}={}`", name.node, self.argument(value)),
+            )
+        });
+        let options: String = options.map(|words| format!(" ({words})")).collect();
+        Some(self.explained(about + &options))
     }
 
     /// The name of a guard and its arguments.
@@ -155,7 +178,12 @@ impl<'a> English<'a> {
                 .or(parameter.default.as_ref())
                 .filter(|_| about.contains(&name))
             {
-                about = about.replace(&name, &self.argument(value));
+                about = match self.argument(value).as_str() {
+                    "\"\"" => about
+                        .replace(&format!(" without {name}"), "")
+                        .replace(&name, "none"),
+                    words => about.replace(&name, words),
+                };
             }
         }
         about
@@ -190,7 +218,13 @@ impl<'a> English<'a> {
         };
         match is_among_rows && has_name() {
             true => None,
-            false => self.resolver.value(self.scope, written),
+            false => self
+                .resolver
+                .value(self.scope, written)
+                .map(|value| match &value {
+                    Value::Truth(truth) => truth.known().map_or(value, Value::Bool),
+                    _ => value,
+                }),
         }
     }
 
@@ -403,6 +437,13 @@ impl<'a> English<'a> {
             }
         }
     }
+}
+
+/// The part of a description, after its first sentence, that mentions an option.
+fn explain_option(doc: &str, option: &str) -> Option<String> {
+    let doc = doc.replace('\n', " ");
+    let mut parts = doc.split(". ").skip(1).flat_map(|sentence| sentence.split("; "));
+    parts.find(|part| part.contains(option)).map(as_clause)
 }
 
 fn show(value: &Value) -> String {
