@@ -74,7 +74,7 @@ impl Checker<'_, '_> {
                 what: what.to_owned(),
                 takes,
                 at: extra.span,
-                help: Some("delete it, or quote text that contains spaces".to_owned()),
+                help: Some("delete the argument, or put quotes around text that contains spaces".to_owned()),
             });
         }
         for word in words {
@@ -112,7 +112,7 @@ impl Checker<'_, '_> {
             .findings
             .suggest(&name.node, known.iter().copied())
             .unwrap_or_else(|| match known.as_slice() {
-                [] => "it takes none; delete it".to_owned(),
+                [] => "it takes no parameters; delete this argument".to_owned(),
                 known => format!("it takes {}", list_names(known.iter().copied(), "and")),
             });
         self.findings.push(NameError::UnknownParameter {
@@ -263,7 +263,7 @@ impl Checker<'_, '_> {
                 near.or_else(|| {
                     Some(match declared.services.names().next() {
                         Some(_) => format!("declare it, with its guards: `service {} < … >`", name.node),
-                        None => "`quorate modules` lists the supported systems; if yours is there, add `use NAME` at the top of the script. For any other systemd service, see `quorate runbooks systemd-rolling-restart`"
+                        None => "`quorate modules` lists the supported systems; if yours is listed, add `use NAME` at the top of the script. For any other systemd service, see `quorate runbooks systemd-rolling-restart`"
                             .to_owned(),
                     })
                 })
@@ -289,7 +289,8 @@ impl Checker<'_, '_> {
                 Expression::Variable(_) | Expression::Group(_) | Expression::Text(_)
             )
         {
-            let help = Some("write the statement twice, in an `if` and its `else`".to_owned());
+            let help =
+                Some("to choose at run time, write the statement in both branches of an `if`".to_owned());
             self.wrong_type(
                 "`take-out`",
                 "a plain `yes` or `no`",
@@ -333,7 +334,7 @@ impl Checker<'_, '_> {
                     what: format!("service `{}`", declared.services.entries[service].name),
                     takes: "no arguments".to_owned(),
                     at: word.span,
-                    help: Some("it has no instances; delete it".to_owned()),
+                    help: Some("the service has no instances; delete this argument".to_owned()),
                 }),
                 _ => *last = self.service_named(&Spanned::new(text, word.span)),
             }

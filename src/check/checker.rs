@@ -271,7 +271,7 @@ impl Checker<'_, '_> {
                 Role::Loop => ("loop variable", format!("write `${name}` to use its value")),
                 Role::Node => (
                     "node",
-                    format!("write `${name}` to use its value, or leave `each {name} of` out"),
+                    format!("write `${name}` to use its value, or remove `each {name} of`"),
                 ),
                 _ => ("value", "use it, or delete the `let`".to_owned()),
             };
@@ -360,7 +360,7 @@ impl Checker<'_, '_> {
             }),
             NodeInHand::Local => self.findings.push(NodeError::NodeOutsideOn {
                 at,
-                help: "this is inside `locally`; name the node in the enclosing `on`, as in `on each server of …`, and write `$server`"
+                help: "`locally` has no current node; write the enclosing `on` as `on each server of …`, then use `$server`"
                     .to_owned(),
             }),
         }
@@ -393,7 +393,7 @@ impl Checker<'_, '_> {
             Some(format!("write `${{{part}}}{}`", &text[part.len()..]))
         } else if parameter.is_some() {
             Some(format!(
-                "{} sees only its own parameters; add `{text}` to them and pass it",
+                "{} sees only its own parameters; declare `{text}` as a parameter and pass it in the call",
                 self.place.body.name()
             ))
         } else {
@@ -447,7 +447,7 @@ impl Checker<'_, '_> {
             }
             Type::Table(_) => {
                 self.findings.push(unknown(Some(format!(
-                    "it is a table with several rows; take one with `| only`, or a column by `| get {}`",
+                    "this is a table, not a row; select a row with `| only`, or a column with `| get {}`",
                     field.node
                 ))));
                 Type::Any

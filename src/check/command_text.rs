@@ -180,7 +180,7 @@ impl Checker<'_, '_> {
                     match self.variable(variable) {
                         Type::Secret => self.show_secret(&variable.name),
                         kind @ (Type::Table(_) | Type::Row(_) | Type::Truth) => {
-                            let help = Some("take one cell or column of it: `$row.column`".to_owned());
+                            let help = Some("select one cell or column: `$row.column`".to_owned());
                             self.wrong_type("a value in a command", "words", &kind, part.span, help);
                         }
                         _ => {}
@@ -525,7 +525,7 @@ fn find_pipefail(reading: &Reading) -> Option<Range<usize>> {
 
 fn hidden_status(sign: &'static str, at: Span) -> CommandError {
     let help = if sign == "|" {
-        "filter in the language: `probe \"…\" | lines | where $it matches /…/`, or write the first \
+        "filter with quorate instead: `probe \"…\" | lines | where $it matches /…/`, or write the first \
          command's output to a file"
     } else {
         "replace `;` with `&&`, or write two statements"

@@ -155,7 +155,7 @@ impl Checker<'_, '_> {
         };
         if !fine {
             let help = match &two {
-                Type::Table(_) => Some("take one column of it: `… | get COLUMN`".to_owned()),
+                Type::Table(_) => Some("select one column: `… | get COLUMN`".to_owned()),
                 Type::List(_) | Type::Nodes | Type::Node => None,
                 _ => Some("write a list: `in [a b]`".to_owned()),
             };

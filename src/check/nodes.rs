@@ -141,7 +141,7 @@ impl Checker<'_, '_> {
             Some(format!("did you mean `${name}`?"))
         } else if let Some((module, _)) = needed_by {
             Some(format!(
-                "module {module} needs it; add the group `{name}` to the inventory (Ansible: `[{name}:children]`, with your group's name on the next line){}",
+                "module {module} needs the group `{name}`; add it to the inventory (Ansible: `[{name}:children]`, with your group's name on the next line){}",
                 hint_at_own_cluster(self.inventory, Some(module))
             ))
         } else if self.declared.services.get(&self.module, name).is_some() {

@@ -124,9 +124,11 @@ impl Checker<'_, '_> {
             let Some(parameter) = places.next() else {
                 self.findings.push(TypeError::TooManyArguments {
                     what: format!("filter `{}`", name.node),
-                    takes: "less".to_owned(),
+                    takes: "fewer arguments".to_owned(),
                     at: word.span,
-                    help: Some("delete it, or quote text that contains spaces".to_owned()),
+                    help: Some(
+                        "delete the argument, or put quotes around text that contains spaces".to_owned(),
+                    ),
                 });
                 return Type::Any;
             };

@@ -256,7 +256,7 @@ impl Checker<'_, '_> {
                 word: "holding",
                 wanted: "shorter than the wait's limit",
                 at: holding.span,
-                help: "the `holding` time must fit within the limit; raise the limit or shorten it",
+                help: "the `holding` time must fit within the limit; raise the limit or shorten the `holding` time",
             });
         }
     }
@@ -408,7 +408,7 @@ impl Checker<'_, '_> {
         match &written.node {
             Statement::Check { .. } | Statement::Steady(_) if body != Body::Guard => {
                 let (word, help) = match written.node {
-                    Statement::Steady(_) => ("steady", "put it into the guard"),
+                    Statement::Steady(_) => ("steady", "move it into a guard"),
                     _ => ("check", "write `require (CONDITION) else \"why\"`"),
                 };
                 self.findings.push(EffectError::OnlyInGuard {
@@ -456,7 +456,7 @@ impl Checker<'_, '_> {
                 "use `probe` for a command that changes nothing; otherwise move it out of the guard"
             }
             (Body::BeforeStop, _) => "check a guard here: `require GUARD`; changes belong in a verb",
-            _ => "move it out: `require GUARD`, then the change",
+            _ => "move the change out: write `require GUARD` first, then the change",
         };
         self.findings.push(EffectError::ActsWhileLooking {
             what: what.to_owned(),
@@ -528,7 +528,7 @@ fn head_word(statement: &Statement, body: Body) -> (&'static str, &'static str) 
     let help = if body == Body::Verb {
         "move it up to the first lines of the verb"
     } else {
-        "move the step into a verb, and this into the verb's first lines"
+        "move the step into a verb, and put this line at the start of that verb"
     };
     (word, help)
 }

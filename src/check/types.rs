@@ -405,13 +405,15 @@ impl Checker<'_, '_> {
 fn help_for(given: &Type, wanted: &Type) -> Option<String> {
     match (given, wanted) {
         (Type::Table(_), Type::List(_) | Type::Nodes | Type::Node) => {
-            Some("take one column of it: `… | get COLUMN`".to_owned())
+            Some("select one column: `… | get COLUMN`".to_owned())
         }
         (Type::Row(_), Type::Nodes | Type::Node) => {
             Some("select the column that holds the node: `$row.host`".to_owned())
         }
         (Type::Table(_) | Type::List(_), Type::Int) => Some("count it: `… | count`".to_owned()),
-        (Type::List(_), _) => Some("pick one with `… | only`, or loop over them: `for x in …`".to_owned()),
+        (Type::List(_), _) => {
+            Some("select one item with `… | only`, or loop over the list: `for x in …`".to_owned())
+        }
         _ => None,
     }
 }

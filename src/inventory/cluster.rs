@@ -109,7 +109,7 @@ impl Inventory {
             return Err(InventoryError::BadName {
                 what: "a group".to_owned(),
                 name: ALL_NODES.to_owned(),
-                why: "it always means every node, and needs no entry".to_owned(),
+                why: "that group is built in and always contains every node".to_owned(),
                 file: None,
                 at: None,
             });
@@ -543,12 +543,12 @@ mod tests {
                     node("b", Some("10.0.0.1"), &[], None),
                 ],
                 "",
-                "`10.0.0.1` would be both `a` and `b`",
+                "`10.0.0.1` refers to both `a` and `b`",
             ),
             (
                 vec![plain("a"), node("b", None, &["a"], None)],
                 "",
-                "`a` would be both `a` and `b`",
+                "`a` refers to both `a` and `b`",
             ),
             (
                 vec![plain("")],

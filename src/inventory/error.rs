@@ -138,7 +138,7 @@ pub enum InventoryError {
     #[error("the inventory does not name its cluster")]
     #[diagnostic(
         code(inventory::no_name),
-        help("start it with a line such as: name = \"pcs1\"")
+        help("start the file with a line such as: name = \"pcs1\"")
     )]
     NoName {
         /// The inventory.
@@ -181,7 +181,7 @@ pub enum InventoryError {
     #[error("{count} nodes cannot share {what}")]
     #[diagnostic(
         code(inventory::shared_address),
-        help("write one entry for each of them: [nodes.\"{example}\"]")
+        help("write one entry per node: [nodes.\"{example}\"]")
     )]
     SharedByEntry {
         /// `one address`, `aliases`.
@@ -194,12 +194,12 @@ pub enum InventoryError {
         #[source_code]
         file: Arc<NamedSource<String>>,
         /// The key.
-        #[label("shared by all of them")]
+        #[label("applies to all these nodes")]
         at: SourceSpan,
     },
 
     /// Two nodes answer to the same name, so that no output can be told apart.
-    #[error("`{name}` would be both `{first}` and `{second}`")]
+    #[error("`{name}` refers to both `{first}` and `{second}`")]
     #[diagnostic(
         code(inventory::shared_address),
         help("each name, alias and address belongs to one node")
@@ -240,7 +240,10 @@ pub enum InventoryError {
 
     /// Groups that hold each other.
     #[error("group `{group}` contains itself, through {chain}")]
-    #[diagnostic(code(inventory::cyclic_group), help("list the nodes in one of them"))]
+    #[diagnostic(
+        code(inventory::cyclic_group),
+        help("break the cycle: in one of these groups, list the nodes directly")
+    )]
     CyclicGroup {
         /// The group.
         group: String,

@@ -242,8 +242,9 @@ impl<'a> Reader<'a> {
         }
         if let Some(term) = terms.iter().find(|term| !term.is_apart && term.operator != ',') {
             let sign = term.operator;
-            let why =
-                format!("`{sign}` follows a name here, and `,` or `:` elsewhere; use one form throughout");
+            let why = format!(
+                "this set mixes two notations: `{sign}` directly after a name, and `,` or `:` as a separator; use only one"
+            );
             return self.error(why, term.at, term.at + 1);
         }
         let with = |operator: char| terms.iter().filter(move |term| term.operator == operator);
@@ -489,6 +490,6 @@ mod tests {
         let read = inventory.read_set("web:w9", &groups).expect("a set");
         assert_eq!(read.nodes.to_string(), "web:w9");
         let error = inventory.read_set("web!w1:!w2", &groups).expect_err("both ways");
-        assert!(error.to_string().contains("use one form throughout"), "{error}");
+        assert!(error.to_string().contains("mixes two notations"), "{error}");
     }
 }

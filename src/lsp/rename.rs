@@ -20,7 +20,7 @@ struct Name<'c> {
 fn find_name(checked: &Checked, offset: usize) -> Result<Name<'_>, String> {
     let text = checked.text();
     let written = |span: Span| &text[span.start as usize..span.end as usize];
-    let named = name_at(checked, offset).ok_or("this is not a name that the file declares")?;
+    let named = name_at(checked, offset).ok_or("this name is not declared in this file")?;
     if !checked.is_own(named.declared) {
         let name = written(named.at);
         return Err(format!("`{name}` is declared in another file; rename it there"));
@@ -71,7 +71,7 @@ pub(super) fn rename(
     let is_unread = |problem: &Problem| problem.is_error() && problem.code().starts_with("syntax::");
     if checked.problems.iter().any(is_unread) {
         // The name may stand there, too.
-        return Err("part of the file cannot be read; correct that first".to_owned());
+        return Err("the file has syntax errors; fix them first".to_owned());
     }
     let new = new.trim().trim_start_matches('$');
     let name = find_name(checked, offset)?;

@@ -186,7 +186,7 @@ impl Server {
             }
             Some(Err(error)) => vec![describe_failure(error)],
             None => {
-                self.log("the check crashed; this is a bug in quorate. The next change is checked again.");
+                self.log("the check crashed; this is a bug in quorate. The check will run again after your next edit.");
                 return;
             }
         };

@@ -46,7 +46,7 @@ pub fn build_outline(
             Err(PlanError::MissingParameter { .. }) => None,
             bound => Some(bound?).filter(|value| given.contains_key(&parameter.name) || !is_nothing(value)),
         };
-        let value = value.unwrap_or_else(|| Value::unknown("it is given to the run"));
+        let value = value.unwrap_or_else(|| Value::unknown("it is set when the run starts"));
         arguments.push((parameter.name.clone(), value));
     }
     lay_out_plan(program, inventory, arguments)

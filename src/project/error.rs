@@ -21,7 +21,7 @@ pub enum ProjectError {
 
     /// A folder stands where a file must be.
     #[error("`{path}` is a folder")]
-    #[diagnostic(code(project::is_folder), help("name a file in it"))]
+    #[diagnostic(code(project::is_folder), help("give the path of a file in that folder"))]
     IsFolder {
         /// As given.
         path: String,
@@ -133,7 +133,9 @@ pub enum ProjectError {
     #[error("run {run} is still running, as process {pid}")]
     #[diagnostic(
         code(project::still_alive),
-        help("wait for it, or end that process; only one process at a time can continue a run")
+        help(
+            "wait for the run to finish, or end that process; only one process at a time can continue a run"
+        )
     )]
     StillAlive {
         /// The run.
@@ -170,7 +172,7 @@ pub enum ProjectError {
 
 /// A system that a reboot could take down without a check.
 #[derive(Debug, Error, Diagnostic)]
-#[error("{system} is not guarded, although the group `{group}` suggests that it runs on {nodes}")]
+#[error("{system} is not guarded, but the group name `{group}` suggests that {system} runs on {nodes}")]
 #[diagnostic(
     code(check::unguarded_system),
     severity(Warning),

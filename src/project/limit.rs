@@ -17,7 +17,7 @@ pub fn read_limit(text: &str, inventory: &Inventory) -> Result<NodeSet, ProjectE
         }
         // It may have left the cluster; it may as well be a slip of the hand.
         let why = unknown_node(stranger, inventory);
-        Terminal::new(None).tell(&format!("note: `{text}`: {why}; it removes nothing from the set"));
+        Terminal::new(None).tell(&format!("note: `{text}`: {why}, so excluding it has no effect"));
     }
     if read.nodes.is_empty() {
         return Err(ProjectError::Given(format!("`{text}`: this set is empty")));

@@ -266,7 +266,7 @@ impl Loader<'_> {
             let help = match nearest(name, stdlib_names()) {
                 Some(known) => messages::did_you_mean(&known),
                 None => format!(
-                    "write it as `{}`; `quorate modules` lists the others",
+                    "to add your own module, create `{}`; `quorate modules` lists the built-in ones",
                     beside.display()
                 ),
             };

@@ -49,7 +49,7 @@ fn read_override(text: &str, inventory: &Inventory) -> Result<Override, ProjectE
     };
     if why.trim().is_empty() {
         return Err(ProjectError::Given(format!(
-            "override {target}: give a reason; it is recorded"
+            "override {target}: give a reason for the journal"
         )));
     }
     let (name, node) = match target.split_once('@') {

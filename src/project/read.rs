@@ -58,7 +58,7 @@ pub(crate) fn decode_file(path: String, bytes: Vec<u8>) -> Result<(String, Strin
         Err(NotText::Utf8 { line, byte }) => Err(ProjectError::NotUtf8 { path, line, byte }),
         Err(NotText::Broken(encoding)) => Err(ProjectError::NotRead {
             path,
-            why: format!("it starts as {encoding}, but is truncated or continues in another encoding"),
+            why: format!("the file looks like {encoding}, but is truncated or mixes encodings"),
         }),
     }
 }
@@ -122,7 +122,7 @@ pub(crate) fn or_shipped(
             ProjectError::NoFile { path, help } => {
                 let near = nearest(&path, all.iter().map(|one| one.name));
                 let near = near.map(|near| messages::did_you_mean(&near));
-                let list = || Some("`quorate runbooks` lists what comes with quorate".to_owned());
+                let list = || Some("`quorate runbooks` lists the built-in runbooks".to_owned());
                 ProjectError::NoFile {
                     path,
                     help: help.or(near).or_else(list),

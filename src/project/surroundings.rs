@@ -44,7 +44,7 @@ impl Surroundings for Machine {
         for entry in fs::read_dir(path).map_err(|error| refuse(&error))? {
             let name = entry.map_err(|error| refuse(&error))?.file_name();
             let name = name.into_string().map_err(|name| {
-                let why = format!("a file in it has a name that is not UTF-8: {}", name.display());
+                let why = format!("it contains a file whose name is not UTF-8: {}", name.display());
                 not_read(path, why, None)
             })?;
             names.push(name);
@@ -98,7 +98,7 @@ impl Surroundings for Machine {
             _ if ended.is_open[0] => {
                 "it exited, but a process that it started still holds its output open".to_owned()
             }
-            Ok(text) if text.len() > MOST_BYTES => format!("it prints more than {} MiB", MOST_BYTES >> 20),
+            Ok(text) if text.len() > MOST_BYTES => format!("its output exceeds {} MiB", MOST_BYTES >> 20),
             Ok(text) => return Ok(text),
             Err(_) => "its output is not UTF-8".to_owned(),
         };

@@ -47,7 +47,7 @@ impl Project {
         }
         let help = match nearest(system, stdlib_names()) {
             Some(known) => messages::did_you_mean(&known),
-            None => format!("write the module as `{}`", beside.display()),
+            None => format!("to add your own module, create `{}`", beside.display()),
         };
         Err(ProjectError::UnknownSystem {
             inventory: self.inventory_name(),

@@ -353,7 +353,7 @@ fn a_script_says_which_groups_a_module_means() {
         ),
         (
             "use pstorage with mds_nodes=cs_nodes\nuse pstorage with mds_nodes=all_nodes\nnote \"x\"",
-            "`mds_nodes` of module `pstorage` would be both cs_nodes and all_nodes",
+            "group `mds_nodes` of module `pstorage` is set to both cs_nodes and all_nodes",
         ),
         (
             "use pstorage with mds_nodes=nosuch\nnote \"x\"",

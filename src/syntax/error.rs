@@ -46,7 +46,7 @@ pub enum SyntaxError {
     #[error("this expression has more than {limit} operators")]
     #[diagnostic(
         code(syntax::too_long),
-        help("name parts of it with `let`, or put the words in a list: `status in [a b c]`")
+        help("split the expression up with `let`, or put the words in a list: `status in [a b c]`")
     )]
     TooManyOperators {
         /// What is allowed.
@@ -104,7 +104,7 @@ pub enum SyntaxError {
     #[error("this regular expression is never closed")]
     #[diagnostic(
         code(syntax::unclosed_regex),
-        help("close it with `/` on the same line; a `/` inside it is `\\/`")
+        help("close it with `/` on the same line; write `\\/` for a literal slash")
     )]
     UnclosedRegex {
         /// The opening slash.
@@ -186,7 +186,7 @@ pub enum SyntaxError {
         at: Span,
     },
     /// `require quorum and healthy`
-    #[error("this condition reads as a guard call with arguments")]
+    #[error("this condition is parsed as a guard call with arguments")]
     #[diagnostic(
         code(syntax::bare_condition),
         help("put the condition in parentheses: `{condition}`")

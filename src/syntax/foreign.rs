@@ -18,7 +18,7 @@ impl Foreign {
 
 const REDIRECTION: (&str, &str) = (
     "redirection is not supported outside a command",
-    "put it inside the command's quotes, `run \"... 2>/dev/null\"`, or take the output as a value: `let x = locally < probe \"...\" >`",
+    "put it inside the command's quotes, `run \"... 2>/dev/null\"`, or store the output in a variable: `let x = locally < probe \"...\" >`",
 );
 const SUBSTITUTION: (&str, &str) = (
     "command substitution is not supported",
@@ -113,7 +113,7 @@ pub(super) fn foreign_token(bytes: &[u8], at: usize, depth: usize) -> Option<(us
                 ),
                 _ => Foreign::new(
                     "a backslash is not allowed outside quotes",
-                    "quote the text that needs it",
+                    "put the text in quotes",
                 ),
             },
         ),
@@ -128,7 +128,7 @@ pub(super) fn foreign_token(bytes: &[u8], at: usize, depth: usize) -> Option<(us
             3,
             Foreign::new(
                 "a curly quote does not start or end a string",
-                "write the plain `'`, or `\"` for text with values in it",
+                "write the plain `'`, or `\"` for text that contains variables",
             ),
         ),
         _ => return None,
@@ -267,7 +267,7 @@ pub(super) fn foreign_statement(text: &str) -> Option<Foreign> {
         ),
         "exit" | "return" => (
             "there is no `exit`",
-            "write `fail \"why\"`, or `skip \"why\"` to finish this node",
+            "write `fail \"why\"`, or `skip \"why\"` to skip the remaining steps for this node",
         ),
         "sleep" => (
             "there is no `sleep`",

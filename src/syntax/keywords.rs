@@ -15,7 +15,7 @@ pub const KEYWORDS: &[(&str, &str)] = &[
         "restart",
         "restarts services, if their guards allow it: restart SERVICE",
     ),
-    ("status", "shows whether services run: status SERVICE"),
+    ("status", "shows whether services are running: status SERVICE"),
     ("reboot", "reboots a node and waits until it is back"),
     (
         "losing",
@@ -36,18 +36,24 @@ pub const KEYWORDS: &[(&str, &str)] = &[
     ("let", "names a value: let NAME = VALUE"),
     ("show", "shows a value: show VALUE"),
     ("note", "prints a note: note \"TEXT\""),
-    ("fail", "fails: fail \"TEXT\""),
-    ("skip", "finishes the current node: skip \"WHY\""),
-    ("if", "chooses: if CONDITION < … > else < … >"),
+    ("fail", "fails with a message: fail \"TEXT\""),
+    ("skip", "skips the remaining steps for this node: skip \"WHY\""),
+    (
+        "if",
+        "runs steps if a condition holds: if CONDITION < … > else < … >",
+    ),
     ("for", "repeats for each item: for NAME in LIST < … >"),
     ("try", "handles a failure: try < … > else < … >"),
     ("retry", "tries again: retry 3 times every 10s < … >"),
     (
         "within",
-        "starts no further step after a time limit: within 10m < … >",
+        "starts no new steps once a time limit has passed: within 10m < … >",
     ),
     ("undo", "undoes earlier steps if a later one fails: undo < … >"),
-    ("finally", "runs however the block ends: finally < … >"),
+    (
+        "finally",
+        "runs when the block ends, even after a failure: finally < … >",
+    ),
     ("verb", "declares an action: verb NAME(PARAMETER: TYPE) < … >"),
     (
         "guard",
@@ -70,7 +76,7 @@ pub const KEYWORDS: &[(&str, &str)] = &[
     ),
     (
         "irreversible",
-        "marks a verb as irreversible, so that it asks first: it cannot be undone",
+        "marks a verb as irreversible, so that it needs a guard or confirmation: it cannot be undone",
     ),
     ("joins", "adds a node to a group: joins GROUP"),
     ("leaves", "removes a node from a group: leaves GROUP"),

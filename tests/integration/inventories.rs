@@ -196,7 +196,7 @@ fn what_cannot_be_read_is_refused_with_its_place() {
 #[test]
 fn what_one_host_wants_is_refused_only_there() {
     let cases = [
-        ("ansible_connection=winrm", "it is reached by `winrm`"),
+        ("ansible_connection=winrm", "its connection type is `winrm`"),
         (
             "ansible_host='{{ name }}.example.com'",
             "its `ansible_host` is an Ansible template",

@@ -434,7 +434,7 @@ fn nothing_is_renamed_beside_what_cannot_be_read() {
     let mut wanted = editor.at("a.runbook", &text, "pause:");
     wanted["newName"] = "rest".into();
     let told = editor.try_ask("textDocument/rename", wanted);
-    assert!(told.is_err_and(|told| told.contains("cannot be read")));
+    assert!(told.is_err_and(|told| told.contains("has syntax errors")));
 }
 
 /// The words of the lines that begin so, in the colours of Vim.

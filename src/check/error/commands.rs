@@ -50,7 +50,7 @@ pub enum CommandError {
     },
 
     /// A character that no command line can hold.
-    #[error("a command cannot contain a NUL character, and `\\0` in quotes is one")]
+    #[error("a command cannot contain a NUL character (`\\0` in a string)")]
     #[diagnostic(
         code(check::nul_in_command),
         help("to pass `\\033` to the shell, write `\\\\033`; for the escape character, write `\\e`")
@@ -108,11 +108,11 @@ pub enum CommandError {
     },
 
     /// `set -o pipefail`, which not every `sh` knows.
-    #[error("not every `sh` supports `pipefail`: dash, the `sh` of Debian and Ubuntu, exits here")]
+    #[error("not every `sh` supports `pipefail`: dash (`sh` on Debian and Ubuntu) would exit with an error")]
     #[diagnostic(
         code(check::pipefail),
         help(
-            "filter in the language: `probe \"…\" | lines | where $it matches /…/`; or, if the nodes have bash, write `bash -c 'set -o pipefail; …'`"
+            "filter with quorate instead: `probe \"…\" | lines | where $it matches /…/`; or, if the nodes have bash, write `bash -c 'set -o pipefail; …'`"
         )
     )]
     Pipefail {
@@ -138,7 +138,7 @@ pub enum CommandError {
     },
 
     /// A `|` or `;` that hides the status of a command before it.
-    #[error("`{sign}` hides a failure of the command before it")]
+    #[error("`{sign}` hides a failure of the preceding command")]
     #[diagnostic(code(check::hidden_status), help("{help}"))]
     HiddenStatus {
         /// `|` or `;`.

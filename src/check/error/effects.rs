@@ -8,7 +8,7 @@ use crate::diagnostic::Span;
 pub enum EffectError {
     /// A block without a statement.
     #[error("this block is empty")]
-    #[diagnostic(code(check::empty_block), help("fill it in, or delete the `{word}`"))]
+    #[diagnostic(code(check::empty_block), help("add a statement, or delete the `{word}`"))]
     EmptyBlock {
         /// The word that opens it.
         word: &'static str,
@@ -32,7 +32,7 @@ pub enum EffectError {
 
     /// A loop over a list that has no items.
     #[error("this loop has an empty list")]
-    #[diagnostic(code(check::empty_list), help("give the list an item, or delete the loop"))]
+    #[diagnostic(code(check::empty_list), help("add an item to the list, or delete the loop"))]
     EmptyList {
         /// Where.
         #[label("no items")]
@@ -122,7 +122,7 @@ pub enum EffectError {
     #[error("a module cannot contain a `promise`")]
     #[diagnostic(
         code(check::promise_in_module),
-        help("state it in the runbook that uses the module: `promise GUARD`")
+        help("move it to the runbook that uses the module: `promise GUARD`")
     )]
     PromiseInModule {
         /// Where.

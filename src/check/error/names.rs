@@ -41,7 +41,7 @@ pub enum NameError {
     #[error("`{name}` of `{node}` in the inventory is {what}")]
     #[diagnostic(
         code(check::withheld_variable),
-        help("write a literal value in the inventory, for every node that has it")
+        help("in the inventory, set this variable to a literal value wherever it is defined")
     )]
     WithheldVariable {
         /// The variable.
@@ -277,7 +277,7 @@ pub enum NameError {
         /// The name.
         name: String,
         /// Where it is given.
-        #[label("not used after this")]
+        #[label("never used")]
         at: Span,
         /// What to do.
         help: String,
@@ -287,7 +287,7 @@ pub enum NameError {
     #[error("two questions have the name `{name}`")]
     #[diagnostic(
         code(check::question_twice),
-        help("give each its own name: `--answer {name}=yes` would answer both")
+        help("give each question its own name: `--answer {name}=yes` would answer both")
     )]
     QuestionTwice {
         /// The name after `as`.

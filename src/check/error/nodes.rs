@@ -52,7 +52,7 @@ pub enum NodeError {
     #[error("{what} has no nodes")]
     #[diagnostic(
         code(check::empty_nodes),
-        help("correct the set or the inventory; if it may be empty, write `, or none` before the `<`")
+        help("correct the set or the inventory; to allow an empty set, write `, or none` before the `<`")
     )]
     EmptyNodes {
         /// `` group `s3_nodes` ``, `this set`.
@@ -84,7 +84,7 @@ pub enum NodeError {
         /// The nodes of the group, folded.
         members: String,
         /// The act.
-        #[label("runs on no node")]
+        #[label("would affect no node")]
         at: Span,
         /// The nodes.
         #[label("{nodes}")]

@@ -41,7 +41,7 @@ pub enum SafetyError {
         /// The service.
         service: String,
         /// The `require`, or the call of the verb that has it.
-        #[label("counts only the current node as lost")]
+        #[label("assumes that only the current node goes down")]
         at: Span,
     },
 
@@ -57,7 +57,7 @@ pub enum SafetyError {
     },
 
     /// A service goes while another one that needs it still runs.
-    #[error("this stops {service} while {by}, which needs it, is still running{where_}")]
+    #[error("this stops {service}, but {by} needs it and is still running{where_}")]
     #[diagnostic(code(check::needed), help("{help}"))]
     Needed {
         /// The service that is stopped.
@@ -77,7 +77,7 @@ pub enum SafetyError {
     },
 
     /// A service is started while one that it needs is away.
-    #[error("this starts {service} before {needed}, which it needs")]
+    #[error("this starts {service} before its dependency {needed}")]
     #[diagnostic(code(check::needed), help("start {needed} first"))]
     StartedTooEarly {
         /// The service that is started.
@@ -104,7 +104,7 @@ pub enum SafetyError {
         /// ` on node[1-3]`, ` at the end of the outage`.
         where_: String,
         /// The stop.
-        #[label("stopped here, and not started after")]
+        #[label("stopped here and never started again")]
         at: Span,
     },
 
@@ -113,7 +113,9 @@ pub enum SafetyError {
     #[diagnostic(
         code(check::may_stay_stopped),
         severity(Warning),
-        help("write `undo < start {service} >` after the stop: it runs if the rest of the block fails")
+        help(
+            "write `undo < start {service} >` after the stop; the `undo` runs if a later step in the block fails"
+        )
     )]
     MayStayStopped {
         /// The service.
@@ -142,10 +144,10 @@ pub enum SafetyError {
         #[label("stopped here")]
         at: Span,
         /// What passes over the start.
-        #[label("this ends the work on the node")]
+        #[label("this skips the remaining steps for the node")]
         skip: Span,
         /// The start.
-        #[label("and this is not reached")]
+        #[label("so this never runs")]
         start: Span,
     },
 
@@ -153,7 +155,7 @@ pub enum SafetyError {
     #[error("this script is too large for the safety check")]
     #[diagnostic(
         code(check::too_large),
-        help("everything after this point is unchecked; split the script, or loop over less")
+        help("everything after this point is unchecked; split the script, or shorten its loops")
     )]
     TooLargeToCheck {
         /// Where it was given up.

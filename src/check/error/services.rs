@@ -17,7 +17,7 @@ pub enum ServiceError {
         /// The service.
         service: String,
         /// The `may lose`.
-        #[label("a member that is already down does not count")]
+        #[label("ignores members that are already down")]
         at: Span,
     },
 
@@ -114,7 +114,7 @@ pub enum ServiceError {
     #[diagnostic(
         code(check::goes_round_roles),
         help(
-            "write `reboot`, which checks them and waits for the node; to switch the node off, put a `manual` step into `losing SERVICE... < ... >`"
+            "write `reboot`, which checks the guards and waits for the node; to power the node off, put a `manual` step inside `losing SERVICE... < ... >`"
         )
     )]
     GoesRoundRoles {
@@ -128,7 +128,7 @@ pub enum ServiceError {
     #[error("this removes the files of {service}, which may be running")]
     #[diagnostic(
         code(check::goes_round_service),
-        help("stop it first, with its guards: `leave {service} stopped \"why\"`")
+        help("stop the service first, so that its guards are checked: `leave {service} stopped \"why\"`")
     )]
     TakesFiles {
         /// The service.

@@ -121,7 +121,7 @@ pub enum TypeError {
     },
 
     /// More arguments than parameters.
-    #[error("{what} takes {takes}; this argument is extra")]
+    #[error("extra argument: {what} takes {takes}")]
     #[diagnostic(code(check::too_many_arguments))]
     TooManyArguments {
         /// `` verb `rm-cs` ``.

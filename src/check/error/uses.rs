@@ -66,10 +66,10 @@ pub enum UseError {
     },
 
     /// A module that is used with two groups for one of its own.
-    #[error("`{group}` of module `{module}` would be both {first} and {second}")]
+    #[error("group `{group}` of module `{module}` is set to both {first} and {second}")]
     #[diagnostic(
         code(check::given_twice),
-        help("a module is loaded once; write the same in both `use` lines")
+        help("a module is loaded only once; name the same group in both `use` lines")
     )]
     TwoGroups {
         /// The module.
@@ -81,7 +81,7 @@ pub enum UseError {
         /// What this line says.
         second: String,
         /// Where.
-        #[label("another line has {first}")]
+        #[label("another `use` line sets it to {first}")]
         at: Span,
     },
 

@@ -414,10 +414,10 @@ impl SafetyAnalysis<'_, '_> {
             };
             let help = match (loss.does, &role.until) {
                 _ if budget.node.of(members) == 0 => {
-                    "it cannot spare a member; write `outage \"why\"`".to_owned()
+                    "the service cannot spare a member; write `outage \"why\"`".to_owned()
                 }
                 ("stops", Some(until)) => format!(
-                    "start it again in the same block, `wait … until {until}` in between, or write `outage \"why\"`"
+                    "start it again in the same block and `wait … until {until}` before the next stop, or write `outage \"why\"`"
                 ),
                 ("stops", None) => "start it again in the same block, or write `outage \"why\"`".to_owned(),
                 _ => {

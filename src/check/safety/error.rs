@@ -14,7 +14,7 @@ pub(super) enum CommandWarning {
         code(check::no_canary),
         severity(Warning),
         help(
-            "run it `serially`, or add `canary=no` if it restarts nothing; with `[systems]` in cluster.toml, quorate tries it on one member first"
+            "run the command `serially`, or add `canary=no` if it restarts nothing. With `[systems]` in cluster.toml, quorate tries the command on one member first"
         )
     )]
     NoCanary {
@@ -28,13 +28,13 @@ pub(super) enum CommandWarning {
         code(check::blocked_port),
         severity(Warning),
         help(
-            "allow that port first; open connections survive, so the cluster would fail only at a later restart"
+            "allow that port first; existing connections stay open, so the cluster would not fail until a later restart"
         )
     )]
     BlockedPort {
         service: String,
         port: u16,
-        #[label("no rule of this runbook allows it")]
+        #[label("no firewall rule in this runbook allows the port")]
         at: Span,
     },
     #[error(
@@ -47,7 +47,7 @@ pub(super) enum CommandWarning {
     )]
     LiveCopy {
         service: String,
-        #[label("nothing copies it again after the stop")]
+        #[label("the data is not copied again after the stop")]
         at: Span,
     },
     #[error("this {effect}{extent}")]

@@ -253,7 +253,7 @@ impl Reader<'_> {
             (SettingValue::List(texts), Type::List(kind)) => texts.iter().map(|text| read(text, kind)).collect::<Result<_, _>>().map(Value::list),
             (SettingValue::Text(text), Type::List(kind)) => Ok(Value::list(vec![read(text, kind)?])),
             (SettingValue::Text(text), _) => read(text, kind),
-            _ => Err(format!("it takes one plain value of type {kind}")),
+            _ => Err(format!("expected a single value of type {kind}")),
         }
     }
 

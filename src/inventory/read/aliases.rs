@@ -85,7 +85,7 @@ impl<'a> WithAliasLimit<'a> {
             };
             if let Some(why) = why {
                 let at = source.text().char_indices().nth(span.start.index());
-                let help = "the limit is for all files of an inventory together; give shared values to a group instead";
+                let help = "the limit applies to the whole inventory; use group variables for shared values";
                 return Err(source.place(at.map_or(0, |(at, _)| at), 0).refuse(why, help));
             }
             if anchor > 0 {

@@ -49,7 +49,7 @@ impl Sources {
         for (source, groups) in sources {
             let Kind::Table(groups) = &groups.kind else {
                 let why = format!("the source `{}` must be a table of groups", source.text);
-                return Err(source.place.refuse(why, "below it write NAME: SET"));
+                return Err(source.place.refuse(why, "below this line, write NAME: SET"));
             };
             let known = self.add(&source.text, &source.place)?;
             for (name, value) in groups {
@@ -89,7 +89,7 @@ impl Sources {
                 .is_some()
             {
                 let why = format!("the group `{name}` is defined twice");
-                return Err(place.refuse(why, "write its nodes in one line"));
+                return Err(place.refuse(why, "list all its nodes on one line"));
             }
         }
         Ok(())

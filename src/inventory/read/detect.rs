@@ -77,7 +77,7 @@ fn detect_text(path: &str, source: &Source, is_called_groups: bool) -> Result<Fo
     let text = source.text();
     let Some(first) = lines(text).next() else {
         return Err(source.beginning().refuse(
-            "this file names no host",
+            "this file lists no hosts",
             "write one host per line, or an inventory in one of the formats of `quorate inventory show --help`",
         ));
     };
@@ -159,7 +159,7 @@ fn detect_tree(path: &str, source: &Source) -> Result<Format, InventoryError> {
     if let Some(plugin) = tree.get("plugin").and_then(Tree::to_text) {
         return Err(tree.place.refuse(
             format!("this is the configuration of Ansible's plugin `{plugin}`, not an inventory"),
-            "let Ansible read it: give -i a program that runs `ansible-inventory --list` on this file",
+            "use -i with a script that runs `ansible-inventory --list` on this file",
         ));
     }
     if tree.get("_meta").is_some() {

@@ -175,7 +175,7 @@ fn read_into(
         | Format::ClusterShellYaml(_)
         | Format::ClusterShellLines
         | Format::ClusterShellConfig => Err(source.beginning().refuse(
-            "only Ansible's inventories and lists of hosts can be read from a folder together",
+            "only Ansible inventories and host lists can be combined in a folder",
             format!("name the file itself: -i {path}"),
         )),
     }

@@ -311,12 +311,14 @@ fn help_for(statement: &str, said: &str, found: &str, is_clause: bool) -> Option
         }
         ("else", _) => "`else` follows the `>` of an `if`, `try` or `wait`, or a `require` or `check`",
         ("simulate", "") => "add its output: `simulate \"etcdctl member list\" < \"...\" >`",
-        ("simulate", _) => "it gives the output of a command: `simulate \"etcdctl member list\" < \"...\" >`",
+        ("simulate", _) => {
+            "write the command, then its output: `simulate \"etcdctl member list\" < \"...\" >`"
+        }
         ("on", "parallel" | "parallely" | "parallelly" | "concurrently" | "together") => {
             "write `on NODES in parallel < ... >`"
         }
         ("on", "serial" | "sequentially" | "one-by-one" | "series") => {
-            "write `on NODES serially < ... >`, or nothing: one node at a time is the default"
+            "write `on NODES serially < ... >`, or omit the option: one node at a time is the default"
         }
         ("on", "do" | "then" | "begin" | ":") => "a block is written `< ... >`: `on NODES < ... >`",
         ("on", "or") => "put a comma before it: `on NODES, or none < ... >`",
@@ -326,14 +328,14 @@ fn help_for(statement: &str, said: &str, found: &str, is_clause: bool) -> Option
         ("on", "last") => "put a comma before it: `on NODES serially, mds_master last < ... >`",
         ("on", "locally") => "write `locally < ... >` for the machine that runs the script",
         ("on", _) if last == "locally" => "write `locally < ... >` for the machine that runs the script",
-        ("on", "") if is_clause => "name the group that has the service: `on mds_nodes`",
-        ("on", "") => "write what to do there: `on NODES < stop NAME >`",
+        ("on", "") if is_clause => "name the group that runs the service: `on mds_nodes`",
+        ("on", "") => "add a block with the steps: `on NODES < stop NAME >`",
         ("let", _) if found.starts_with('$') => "remove the `$` when you declare a variable: `let x = ...`",
         ("let", _) if said.split_whitespace().count() == 2 => "write `let NAME = VALUE`",
         ("for", _) if found.starts_with('$') => "remove the `$` when you declare a variable: `for x in ...`",
         ("check" | "if", "|") => "put the pipeline in parentheses: `(mds | count) is 3`",
         ("require" | "promise", "|") => "put the condition in parentheses: `require ((mds | count) is 3)`",
-        ("if" | "check" | "require" | "promise", "=") => "`=` names arguments; compare with `is`",
+        ("if" | "check" | "require" | "promise", "=") => "`=` is only for named arguments; compare with `is`",
         ("param", "=" | "") => "add its type: `param NAME: int = 5`",
         ("guard" | "verb" | "service" | "fact", "," | ")") => "add its type: `name: int`",
         ("fact", "<") => "add its type: `fact NAME: table(host: node, status: string) < ... >`",
@@ -345,10 +347,10 @@ fn help_for(statement: &str, said: &str, found: &str, is_clause: bool) -> Option
             "is" | "and" | "or" | "at" | "more" | "less" | "in" | "matches" | "not" | "|",
         ) if last.ends_with(')') => "put the whole condition in parentheses: `((mds | count) is 5)`",
         (_, "=") if said.split_whitespace().any(|word| word == "where") => {
-            "`=` names arguments; compare with `is`"
+            "`=` is only for named arguments; compare with `is`"
         }
         (_, "=") if last != "let" && statement != "let" => {
-            "`=` names arguments, `key=value` without spaces; compare with `is`"
+            "`=` is only for named arguments (`key=value`, no spaces); compare with `is`"
         }
         ("run" | "probe", _) if last == statement => {
             "a command is one quoted string: `run \"umount $mount\"`; each value in it becomes one quoted word"

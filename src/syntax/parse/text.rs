@@ -3,7 +3,7 @@ use crate::diagnostic::{Span, Spanned};
 use crate::syntax::scan::TRIPLE;
 use crate::syntax::{Expression, Quoting, SyntaxError, Template, TemplatePart, Variable};
 
-const COMMAND_IN_TEXT: &str = "take the output as a value first, `let x = locally < probe \"...\" >`, then write `$x`; to have the remote shell substitute it, write `\\$(`";
+const COMMAND_IN_TEXT: &str = "store the output with `let x = locally < probe \"...\" >`, then write `$x`; for substitution in the remote shell, write `\\$(`";
 const PLAIN_DOLLAR: &str =
     "write `\\$` for a literal dollar sign, or for a `$` that the remote shell should see";
 

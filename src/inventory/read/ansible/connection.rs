@@ -72,7 +72,7 @@ pub(super) fn read_connection(node: &mut Node, known: &BTreeMap<&str, &Tree>) ->
             known if SSH.contains(&known) => {}
             other => {
                 let why = format!(
-                    "it is reached by `{other}`; quorate supports only `ssh` and `local` connections"
+                    "its connection type is `{other}`; quorate supports only `ssh` and `local` connections"
                 );
                 node.login.refusal = Some(why);
                 return Ok(());

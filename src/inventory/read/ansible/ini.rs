@@ -221,7 +221,7 @@ impl Reader<'_, '_> {
             let Some((name, value)) = word.split_once('=').filter(|(name, _)| !name.is_empty()) else {
                 return Err(place.refuse(
                     format!("`{word}` is not a host variable"),
-                    "after the host write NAME=VALUE, without spaces around the `=`",
+                    "after the host name, write NAME=VALUE, without spaces around the `=`",
                 ));
             };
             let value = read_value(value, &place);

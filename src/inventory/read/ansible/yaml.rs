@@ -26,7 +26,11 @@ fn read_group(draft: &mut Draft, key: &Key, tree: &Tree) -> Result<usize, Invent
     check_text(key, "the name of a group")?;
     let group = draft.add_group(&key.text, &key.place)?;
     let what = format!("group `{}`", key.text);
-    for (section, value) in entries(tree, &what, "below it write `hosts:`, `children:` or `vars:`")? {
+    for (section, value) in entries(
+        tree,
+        &what,
+        "below this line, write `hosts:`, `children:` or `vars:`",
+    )? {
         match section.text.as_str() {
             "vars" => {
                 for (name, value) in section_entries(&section.text, &key.text, value)? {
@@ -85,7 +89,11 @@ fn read_host(
         return Ok(());
     };
     let what = format!("host `{pattern}`");
-    for (key, value) in entries(tree, &what, "below it write its variables, NAME: VALUE")? {
+    for (key, value) in entries(
+        tree,
+        &what,
+        "below this line, write the host's variables as NAME: VALUE",
+    )? {
         check_text(key, "the name of a variable")?;
         for name in &names {
             draft.set_of_host(name, &key.text, value)?;
@@ -109,9 +117,9 @@ fn section_entries<'t>(
 ) -> Result<&'t [(Key, Tree)], InventoryError> {
     let what = format!("`{section}` of group `{group}`");
     let help = match (section, &tree.kind) {
-        ("vars", _) => "below it write NAME: VALUE",
-        (_, Kind::List(_)) => "write each with a colon and without the dash: `name:`",
-        _ => "below it write each with a colon: `name:`",
+        ("vars", _) => "below this line, write NAME: VALUE",
+        (_, Kind::List(_)) => "write each name with a colon and without the dash: `name:`",
+        _ => "below this line, write each name with a colon: `name:`",
     };
     entries(tree, &what, help)
 }
