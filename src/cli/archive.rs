@@ -15,7 +15,7 @@ pub(super) fn archive_runs(flags: &ArchiveFlags) -> Result<Exit, Stop> {
         .find(|it| !flags.dry_run && runs.is_alive(it))
     {
         return Err(Stop::Usage(format!(
-            "{} is still running; archive after it ends",
+            "run {} is still active; archive after it ends",
             alive.run
         )));
     }
@@ -34,7 +34,7 @@ pub(super) fn archive_runs(flags: &ArchiveFlags) -> Result<Exit, Stop> {
     drop(runs);
     let count = |count: usize| format!("{count} {}", if count == 1 { "run" } else { "runs" });
     if open > 0 {
-        say(&format!("kept, because they can be resumed: {}\n", count(open)));
+        say(&format!("kept {} that can still be resumed\n", count(open)));
     }
     if finished.is_empty() || flags.dry_run {
         say(&format!(

@@ -70,7 +70,7 @@ impl From<Closed> for Stop {
     fn from(closed: Closed) -> Stop {
         match closed {
             Closed::NoReader => Stop::Closed,
-            Closed::Failed(why) => Stop::Usage(format!("standard output cannot be written: {why}")),
+            Closed::Failed(why) => Stop::Usage(format!("cannot write to standard output: {why}")),
         }
     }
 }

@@ -25,7 +25,7 @@ pub(super) fn write_inventory(flags: &InitFlags) -> Result<Exit, Stop> {
                 .is_some_and(|ending| ending.eq_ignore_ascii_case("toml")) =>
         {
             return Err(Stop::Usage(
-                "-i reads another tool's inventory, such as Ansible's; use -o for the file to write"
+                "-i reads another tool's inventory, such as Ansible's; use -o to name the output file"
                     .to_owned(),
             ));
         }
@@ -48,7 +48,9 @@ pub(super) fn write_inventory(flags: &InitFlags) -> Result<Exit, Stop> {
         let hosts = flags.inventory.as_ref().map(|other| seen_from(file, other));
         let text = found.to_inventory(&name, hosts.as_deref());
         match found.summary().join("; ").as_str() {
-            "" => say("found no supported system; `systemd-rolling-restart` works with any unit\n"),
+            "" => say(
+                "found no supported system; the runbook `systemd-rolling-restart` works with any systemd unit\n",
+            ),
             systems => say(&format!("found {systems}\n")),
         }
         if is_printed {

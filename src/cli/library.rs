@@ -21,7 +21,7 @@ pub(super) fn tell_runbooks(flags: &RunbooksFlags) -> Result<Exit, Stop> {
     for name in &flags.names {
         let known = [RUNBOOKS, MODULES, CLUSTERS].map(|all| Shipped::find(all, name));
         let Some(known) = known.into_iter().flatten().next() else {
-            let why = "is not shipped with quorate; `quorate runbooks` lists what is";
+            let why = "is not shipped with quorate; run `quorate runbooks` for a list";
             return Err(Stop::Usage(format!("`{name}` {why}")));
         };
         match (&flags.to, list_module(known.name)) {
@@ -161,7 +161,7 @@ pub(super) fn print_completions(flags: &CompletionFlags) -> Result<Exit, Stop> {
 pub(super) fn write_man_pages(flags: &ManFlags) -> Result<Exit, Stop> {
     clap_mangen::generate_to(Arguments::command(), &flags.folder).map_err(|error| {
         let folder = flags.folder.display();
-        Stop::Usage(format!("the man pages cannot be written to {folder}: {error}"))
+        Stop::Usage(format!("cannot write the man pages to {folder}: {error}"))
     })?;
     Ok(Exit::Done)
 }

@@ -30,7 +30,7 @@ pub(super) fn list_modules(flags: &ModulesFlags) -> Result<Exit, Stop> {
         return Ok(Exit::Done);
     }
     if found.is_empty() {
-        let why = "no module mentions it; `quorate modules` lists all";
+        let why = "no module mentions this word; run `quorate modules` for a list";
         return Err(Stop::Usage(format!("`{word}`: {why}")));
     }
     let width = found.iter().map(|listed| listed.module.name.len()).max();

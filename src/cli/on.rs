@@ -29,7 +29,7 @@ const PIPES: &str = "check::hidden_status=a person reads the output";
 pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> {
     if let Some(flag) = flags.misplaced_flag() {
         return Err(Stop::Usage(format!(
-            "`{flag}` comes after the command and would be passed to it: put it before the nodes; if it belongs to the command, quote the whole command"
+            "`{flag}` comes after the command and would be passed to it; put the flag before the nodes, or quote the whole command if the flag is part of it"
         )));
     }
     let mut project = flags.cluster.apply(open_cluster(flags)?);

@@ -42,7 +42,7 @@ impl Settings {
         }
         if let [first, second, ..] = settings.on_standard_input()[..] {
             return Err(Stop::Usage(format!(
-                "--set {first} and --set {second} both read standard input; give one of them a file"
+                "--set {first} and --set {second} both read standard input; use a file for one of them"
             )));
         }
         Ok(settings)

@@ -130,9 +130,9 @@ impl Pipes {
         let lost = lost.map(|why| format!("the command received only part of standard input: {why}"));
         let unprinted = self
             .flush()
-            .map(|why| format!("standard output cannot be written: {why}"));
+            .map(|why| format!("cannot write to standard output: {why}"));
         let unwritten = passthrough.failures().into_iter();
-        let unwritten = unwritten.map(|(node, why)| format!("the output of {node} cannot be written: {why}"));
+        let unwritten = unwritten.map(|(node, why)| format!("cannot save the output from {node}: {why}"));
         let errors: String = lost
             .into_iter()
             .chain(unprinted)

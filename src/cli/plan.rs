@@ -97,7 +97,7 @@ fn print_script(flags: &PlanFlags, prepared: &PreparedPlan, heading: &str) -> Re
     print(&script)?;
     if gaps > 0 {
         say(
-            "warning: this script stops at steps that only `quorate run` can fill in; read it before you start it\n",
+            "warning: this script stops at steps that need `quorate run`; read the script before you run it\n",
         );
     }
     Ok(Exit::Done)

@@ -41,7 +41,7 @@ impl<'a> PlanRequest<'a> {
             flags.file.as_os_str() == "-" || flags.cluster.inventory.as_ref().is_some_and(|it| it == "-");
         if let Some(name) = given.on_standard_input().first().filter(|_| is_piped) {
             return Err(Stop::Usage(format!(
-                "--set {name}=@-: standard input is already used for the runbook or the inventory; name a file"
+                "--set {name}=@-: standard input is already used for the runbook or the inventory; use a file instead"
             )));
         }
         Ok(PlanRequest {

@@ -88,7 +88,7 @@ pub(super) fn rehearse_script(flags: &RehearseFlags, color: Color) -> Result<Exi
 fn survey(flags: &RehearseFlags, file: &Path, style: Style) -> Result<(), Stop> {
     let runbook = &flags.runbook;
     if runbook.file == Path::new("-") {
-        let why = "--from-live reads the runbook twice, so it cannot come from standard input; name a file"
+        let why = "--from-live reads the runbook twice, so the runbook must be a file, not standard input"
             .to_owned();
         return Err(Stop::from(ProjectError::Given(why)));
     }
@@ -184,7 +184,7 @@ fn tell(
     if findings.len() > MOST_DRAWN {
         let left = findings.len() - MOST_DRAWN;
         print(&format!(
-            "… and {left} more findings; --format json has all of them\n\n"
+            "… and {left} more findings; use --format json to see them all\n\n"
         ))?;
     }
     let verdict = match (findings.len(), extent) {

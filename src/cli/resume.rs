@@ -45,7 +45,7 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
         may_repeat = list_edited_steps(&interrupted, &plan, &step_names);
         if !flags.accept_changes && !flags.dry_run {
             return Err(Stop::Usage(format!(
-                "run {run} was not resumed because of the changes listed above; --accept-changes continues anyway"
+                "run {run} was not resumed because of the changes listed above; use --accept-changes to continue anyway"
             )));
         }
     }
@@ -150,7 +150,7 @@ fn read_report_options(flags: &ResumeFlags, interrupted: &Interrupted) -> Result
         options.connection.config.clone_from(&opening.ssh_config);
         check_ssh_config(opening.ssh_config.as_deref()).map_err(|stop| match stop {
             Stop::Usage(why) => Stop::Usage(format!(
-                "{why} any more, and the run started with it; name another with --ssh-config FILE"
+                "{why}; the run started with this file, so restore it or pass another with --ssh-config FILE"
             )),
             other => other,
         })?;
@@ -235,7 +235,7 @@ fn read_marks(written: &[String]) -> Result<Vec<StepMark>, Stop> {
             other => return Err(Stop::Usage(format!("--mark {other}: {FORM}"))),
         };
         if why.trim().is_empty() {
-            return Err(Stop::Usage("--mark: give a reason; it is recorded".to_owned()));
+            return Err(Stop::Usage("--mark: give a reason for the journal".to_owned()));
         }
         marks.push(StepMark {
             is_done,
@@ -271,7 +271,7 @@ fn prepare(flags: &ResumeFlags, interrupted: &Interrupted, style: Style) -> Resu
     let outdated = interrupted.outdated_files().join(", ");
     if !outdated.is_empty() {
         say(&format!(
-            "note: the run continues with its stored copy of {outdated}; the fixes in this version apply only to new runs\n"
+            "note: the run continues with its stored copy of {outdated}; fixes in this version of quorate apply only to new runs\n"
         ));
     }
     let mut given = Settings::read(&flags.set_or_read, &flags.set)?;
@@ -286,7 +286,7 @@ fn prepare(flags: &ResumeFlags, interrupted: &Interrupted, style: Style) -> Resu
         } else if new.is_some_and(|new| new != value) {
             let value = neutralise_text(recorded);
             return Err(Stop::Usage(format!(
-                "--set {name}: the run started with {name}={value} and keeps it"
+                "--set {name}: the run started with {name}={value}, which cannot be changed"
             )));
         }
     }
@@ -315,8 +315,8 @@ fn tell_where(interrupted: &Interrupted, left_out: &NodeSet) {
     let steps = if done == 1 { "step was" } else { "steps were" };
     let unknown = match open {
         0 => String::new(),
-        1 => "; the outcome of 1 step is unknown and is checked first".to_owned(),
-        open => format!("; the outcome of {open} steps is unknown and is checked first"),
+        1 => "; the outcome of 1 step is unknown and will be checked first".to_owned(),
+        open => format!("; the outcome of {open} steps is unknown and will be checked first"),
     };
     say(&format!("resuming {run}: {done} {steps} done{unknown}\n"));
     for act in open_acts.iter().filter(|act| !act.may_run.is_zero()) {
@@ -325,7 +325,7 @@ fn tell_where(interrupted: &Interrupted, left_out: &NodeSet) {
             write_duration(act.may_run),
         );
         say(&format!(
-            "  `{}` on {node} may still be running; quorate waits up to {left} before it treats the step as not done\n",
+            "  `{}` on {node} may still be running; waiting up to {left} before treating the step as not done\n",
             neutralise_text(&CommandLine::from_quoted(act.command.as_str()).to_string())
         ));
     }
@@ -361,7 +361,7 @@ fn list_done_steps(interrupted: &Interrupted, anew: &[StepPath]) {
             act.path.parts().next_back().unwrap_or_default(),
         );
         say(&format!(
-            "  {node}: outcome unknown; quorate checks the host, and asks you if it cannot tell: {}\n",
+            "  {node}: outcome unknown, will be checked (you are asked if the check is inconclusive): {}\n",
             neutralise_text(step)
         ));
     }

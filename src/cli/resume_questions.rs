@@ -21,7 +21,7 @@ pub(super) fn ask_for_exported(
     };
     let run = &interrupted.opening().run;
     let ended = match project.find_end(run, connection) {
-        Some((who, when)) => format!("{who} finished it elsewhere at {when}, according to its nodes"),
+        Some((who, when)) => format!("the nodes report that {who} finished it elsewhere at {when}"),
         None => "someone with the exported file may have finished it".to_owned(),
     };
     let question = Question {
@@ -29,7 +29,7 @@ pub(super) fn ask_for_exported(
         kind: QuestionKind::Irreversible,
         name: resume_names::CONTINUE_EXPORTED.to_owned(),
         text: format!(
-            "{run} was exported from this machine at {} by {}: {ended}, and resuming here would repeat that work. Continue anyway?",
+            "{run} was exported from this machine at {} by {}, and {ended}. Resuming here would repeat that work. Continue anyway?",
             handed.when, handed.who
         ),
         node: None,
@@ -39,8 +39,7 @@ pub(super) fn ask_for_exported(
     let is_wanted = ask_person(project, answers, &question)?;
     if !is_wanted {
         say(&format!(
-            "nothing was started: {}\nto import the work done elsewhere: quorate export {run} -o FILE there, and quorate \
-             resume --from FILE here; if nobody has continued it: --answer {}=yes\n",
+            "nothing was started: {}\nto import the work done elsewhere, run `quorate export {run} -o FILE` on that machine, then `quorate resume --from FILE` here\nif nobody has continued the run, pass --answer {}=yes\n",
             question.text, question.name
         ));
     }
@@ -101,7 +100,7 @@ impl Confirmations<'_> {
         });
         for block in &stuck {
             let text = format!(
-                "`{block}` would fail again: it made changes after it read the value that caused the failure. You can leave the host out with --skip. Repeat the whole block from its first step?"
+                "`{block}` would fail again if continued: it read the value that caused the failure and then made changes. To leave the host out, use --skip. Repeat the whole block from its first step?"
             );
             // Nothing was undone, so `--yes` is not enough.
             if !self.ask_as(
@@ -130,7 +129,7 @@ impl Confirmations<'_> {
             path: StepPath::default(),
         };
         if self.is_dry_run {
-            say(&format!("the resume would ask ({name}): {}\n", question.text));
+            say(&format!("resuming would ask ({name}): {}\n", question.text));
             return Ok(true);
         }
         let is_wanted = ask_person(self.project, self.answers, &question)?;
@@ -166,13 +165,14 @@ impl Confirmations<'_> {
         for reverted in interrupted.reverted_steps(plan, names) {
             let steps = Vec::from_iter(reverted.set_up.iter().map(|(_, words)| words.as_str())).join("; ");
             let then = match steps.is_empty() {
-                true => "it does not seem to have reverted any step, so nothing will be repeated. Continue?"
-                    .to_owned(),
+                true => {
+                    "no step seems to have been reverted, so nothing will be repeated. Continue?".to_owned()
+                }
                 false => format!("repeat `{steps}` and continue?"),
             };
             if !self.ask(
                 resume_names::REPEAT_SETUP,
-                &format!("the runbook's `finally` has run `{}`; {then}", reverted.finally),
+                &format!("the runbook's `finally` block ran `{}`; {then}", reverted.finally),
             )? {
                 return Ok(None);
             }

@@ -61,11 +61,11 @@ fn verify() -> Result<Exit, Stop> {
     let whole = match found.seal {
         SealState::Compared => "the database is byte for byte unchanged",
         SealState::WrittenSince => {
-            "the database file was not checked against its seal: a run is writing to it, or the last one was interrupted"
+            "the database file was not checked against its seal: a run is in progress, or the last run was interrupted"
         }
         SealState::NoneYet => "the database file was not checked against its seal: no run has finished yet",
         SealState::Missing => {
-            "but journal.seal, which a run writes at its end, is missing beside the database: the last entries or whole runs may have been removed with it"
+            "but journal.seal is missing from the database's folder (each run writes this file when it ends), so recent entries or whole runs may have been removed"
         }
     };
     let elsewhere = match found.files_elsewhere {
@@ -123,7 +123,7 @@ pub(super) fn find_run<'a>(headings: &'a [RunHeading], wanted: Option<&str>) -> 
     }
     let names: Vec<&str> = headings.iter().map(name).collect();
     let help = match suggest(wanted, &names) {
-        near if near.is_empty() => format!("the newest are {}", join_names(names.into_iter())),
+        near if near.is_empty() => format!("the newest runs are {}", join_names(names.into_iter())),
         near => format!("did you mean {}?", join_names(near.into_iter())),
     };
     Err(Stop::Usage(format!("there is no run called `{wanted}`; {help}")))
@@ -191,7 +191,7 @@ mod tests {
                 "did you mean `20261128T073105Z-update-nodes-k3f9`, `",
             ),
             ("replcae", "did you mean `20261127T120000Z-replace-disk-x7x7`?"),
-            ("zzzzzz", "the newest are `20261128T"),
+            ("zzzzzz", "the newest runs are `20261128T"),
         ];
         for (wanted, said) in refused {
             let Err(Stop::Usage(text)) = find_run(&headings, Some(wanted)) else {

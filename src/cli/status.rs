@@ -18,7 +18,7 @@ pub(super) fn show_status(flags: &StatusFlags, color: Color) -> Result<Exit, Sto
     if let Some(run) = &flags.forget {
         let run = project.forget_run(run, &flags.ssh.connection(false))?;
         say(&format!(
-            "{run} no longer shows as unfinished; its journal is unchanged\n"
+            "{run} is no longer listed as unfinished; its journal is unchanged\n"
         ));
     }
     let problems = project.load_systems()?;

@@ -59,9 +59,7 @@ impl<W> Output<W> {
             && !self.has_failed.replace(true)
         {
             let (what, why) = (self.what, describe(error));
-            say(&format!(
-                "error: {what} cannot be written: {why}; the run continues\n"
-            ));
+            say(&format!("error: cannot write {what}: {why}; the run continues\n"));
         }
         done
     }

@@ -59,12 +59,12 @@ fn introduce(account: &Account) -> String {
     let who = format!("{}@{}", opening.who, opening.host);
     let run = neutralise_text(&format!("{}, started by {who} at {}", opening.run, opening.when));
     if account.state == RunState::Alive {
-        return format!("watching {run}; Ctrl-C stops watching; the run continues\n");
+        return format!("watching {run}; Ctrl-C stops watching but does not stop the run\n");
     }
     let (user, host) = describe_self();
     let folder = journal_folder().map_or_else(|_| String::new(), |folder| folder.display().to_string());
     format!(
-        "no process is running {run}\nonly the runs of {user} on {host} are visible, in {folder}; other accounts and machines have their own journals\n"
+        "run {run}, is not active\nonly runs by {user} on {host} are visible (in {folder}); other accounts and machines have their own journals\n"
     )
 }
 
@@ -140,7 +140,7 @@ impl Watch<'_> {
                 Life::Gone => {
                     let after = write_duration(Duration::from_secs(self.run.age().as_secs()));
                     terminal.tell(&format!(
-                        "the run's process exited before the run finished (noticed {after} after it started)\n\
+                        "the run's process exited before the run finished (detected {after} into the run)\n\
                          continue with: quorate resume {}",
                         opening.run
                     ));

@@ -36,8 +36,8 @@ pub(super) fn compare_status(before: &ClusterStatus, now: &ClusterStatus, watche
             false => format!("{count}: {nodes} {what}"),
         };
         match (&known.blind, &role.blind) {
-            (None, Some(why)) => news.push(News::bad(format!("{}: can no longer be read: {why}", role.name))),
-            (Some(_), None) => news.push(News::good(format!("{count}: can be read again"))),
+            (None, Some(why)) => news.push(News::bad(format!("{}: status is unavailable: {why}", role.name))),
+            (Some(_), None) => news.push(News::good(format!("{count}: status is available again"))),
             (Some(_), Some(_)) => {}
             (None, None) if role.up < known.up => {
                 news.push(News::bad(told(role.down.difference(&known.down), "went")));

@@ -38,7 +38,7 @@ const EXAMPLES: &[(&str, &str)] = &[
     ),
     (
         "on NODE < restart SERVICE >",
-        "shows its guards and commands, then asks for confirmation",
+        "shows the guards and commands, then asks for confirmation",
     ),
     (
         "run RUNBOOK NAME=VALUE",
@@ -243,7 +243,7 @@ impl Conversation {
         }
         if text.is_empty() {
             return Err(
-                "there are no facts: the inventory has no `system`, and none was declared".to_owned(),
+                "there are no facts: none have been declared, and the inventory has no `system`".to_owned(),
             );
         }
         print_paged(&text);
@@ -311,7 +311,7 @@ impl Conversation {
             return Err(NOT_SEEN.to_owned());
         };
         if status.roles.is_empty() && status.guards.is_empty() && status.words.is_empty() {
-            return Err("its state is unknown: the inventory has no `system`".to_owned());
+            return Err("the cluster's state is unknown: the inventory has no `system`".to_owned());
         }
         let name = &self.session.inventory().name;
         say!(
@@ -332,9 +332,9 @@ impl Conversation {
         for known in read {
             let (name, why) = (&known.name, &known.why);
             match is_guard {
-                true => say!("the next statement overrides `{name}`, because {why}"),
+                true => say!("the next statement overrides `{name}` (reason: {why})"),
                 false => say!(
-                    "the next statement overrides the finding `{name}`, because {why}; no guard has this name"
+                    "the next statement overrides the finding `{name}` (reason: {why}); no guard has this name"
                 ),
             }
             self.overrides.push(known);
@@ -349,7 +349,7 @@ impl Conversation {
             _ => return Err("write `:confirm on` or `:confirm off`".to_owned()),
         };
         let text = match self.confirms {
-            true => "changes are confirmed first",
+            true => "you will be asked before each change",
             false => "changes are made without asking: `:confirm off`",
         };
         say!("{text}");
@@ -365,7 +365,7 @@ impl Conversation {
                 let length = read_duration(text)
                     .ok()
                     .filter(|length| *length >= Duration::from_secs(1));
-                Some(length.ok_or("write `:poll 30s`, at least 1s, or `:poll off`")?)
+                Some(length.ok_or("write `:poll 30s` (minimum 1s) or `:poll off`")?)
             }
         };
         match self.poll {
@@ -393,7 +393,7 @@ impl Conversation {
         }
         if line.passed_over > 0 {
             say!(
-                "its other statements did not run ({}); use `quorate run`",
+                "other statements in the file were not run ({}); use `quorate run` to run them",
                 line.passed_over
             );
         }
@@ -460,7 +460,7 @@ impl Conversation {
     fn help(&self, name: &str) -> Result<(), String> {
         if name.is_empty() {
             let mut text =
-                "Type a statement. A change is shown first and asks for confirmation.\n".to_owned();
+                "Type a statement. Each change is shown for you to confirm before it runs.\n".to_owned();
             for (statement, says) in EXAMPLES {
                 text.push_str(&format!("  {statement:<48}{says}\n"));
             }

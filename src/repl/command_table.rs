@@ -17,7 +17,11 @@ pub(super) const COMMANDS: &[(&str, &str, &str)] = &[
         "reports when a guard's result changes; the guard may have arguments",
     ),
     ("since", "", "shows what has changed since the last check"),
-    ("status", "", "prints the state in one line, to paste elsewhere"),
+    (
+        "status",
+        "",
+        "prints the cluster's state on one line, ready to paste",
+    ),
     (
         "override",
         "NAME[@NODE]=WHY",
@@ -36,10 +40,18 @@ pub(super) const COMMANDS: &[(&str, &str, &str)] = &[
     ),
     ("shell", "NODE", "opens a shell on a node"),
     ("load", "FILE", "loads the verbs, guards and facts of a file"),
-    ("edit", "", "opens $EDITOR for a statement of several lines"),
-    ("save", "FILE", "saves what was done as a runbook"),
-    ("journal", "", "lists the statements and how they ended"),
-    ("left", "", "shows what this session would leave behind now"),
+    ("edit", "", "opens $EDITOR for a multi-line statement"),
+    ("save", "FILE", "saves this session's work as a runbook"),
+    (
+        "journal",
+        "",
+        "lists this session's statements and their outcomes",
+    ),
+    (
+        "left",
+        "",
+        "shows what would be left stopped or unfinished if you quit now",
+    ),
     ("help", "[NAME]", "explains a name, or lists these commands"),
     ("quit", "", "quits, like Ctrl-D"),
 ];

@@ -86,7 +86,7 @@ impl LineEditor {
     ) -> Result<LineEditor, String> {
         // Colours or none, what is drawn goes through the highlighter: it leaves control characters out.
         let colours = ColorMode::Forced;
-        let failed = |error: ReadlineError| format!("the terminal cannot be used: {error}");
+        let failed = |error: ReadlineError| format!("cannot use the terminal: {error}");
         let config = Config::builder()
             .max_history_size(MOST_LINES)
             .map_err(failed)?

@@ -41,7 +41,7 @@ impl Conversation {
             say!("the run ended with {code_text}");
             self.refusal = Some(Refusal {
                 line: format!("run {text}"),
-                message: format!("the runbook ended with {code_text}; its report says why"),
+                message: format!("the runbook ended with {code_text}; see its report for the reason"),
                 help: self
                     .session
                     .is_real()
@@ -72,7 +72,7 @@ impl Conversation {
 
     /// Shows the plan of a runbook.
     pub fn show_runbook(&mut self, text: &str) -> Result<(), String> {
-        let failed = |error| format!("quorate cannot be started: {error}");
+        let failed = |error| format!("cannot start quorate: {error}");
         let mut words = split_words(text)?.into_iter();
         let mut command = Command::new(std::env::current_exe().map_err(failed)?);
         command.arg("plan").args(words.next()).args(&self.manner.cluster);
@@ -83,7 +83,7 @@ impl Conversation {
 
     /// Runs a runbook in a process of its own; its exit code, unless a signal ended it.
     fn run_apart(&mut self, file: &str, words: &[String]) -> Result<Option<i32>, String> {
-        let failed = |error| format!("quorate cannot be started: {error}");
+        let failed = |error| format!("cannot start quorate: {error}");
         let mut command = Command::new(std::env::current_exe().map_err(failed)?);
         command.args(["run", file]).args(&self.manner.again);
         command.args(
@@ -106,7 +106,7 @@ impl Conversation {
                 .arg(format!("{}{node}={}", one.name, one.why));
         }
         if !self.session.is_real() {
-            say!("it runs on a fresh copy of the simulated cluster");
+            say!("the runbook runs on a fresh copy of the simulated cluster");
         }
         Ok(command.status().map_err(failed)?.code())
     }
@@ -115,7 +115,7 @@ impl Conversation {
     pub fn run_here(&mut self, text: &str) -> Result<(), String> {
         let text = text.trim();
         if text.is_empty() {
-            return Err("write `!COMMAND`: it runs on this machine".to_owned());
+            return Err("write `!COMMAND` to run a command on this machine".to_owned());
         }
         let ended = Command::new("sh").args(["-c", text]).status();
         match ended.map_err(|error| format!("cannot start a shell: {error}"))? {

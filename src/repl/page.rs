@@ -47,7 +47,7 @@ pub(super) fn edit_text(text: &str) -> Result<String, String> {
         .tempfile()
         .map_err(|error| format!("cannot create a temporary file: {error}"))?;
     file.write_all(text.as_bytes())
-        .map_err(|error| format!("it cannot be written: {error}"))?;
+        .map_err(|error| format!("cannot write the temporary file: {error}"))?;
     // Editors are given with their flags, and shells read those.
     let status = Command::new("sh")
         .args(["-c", &format!("{editor} \"$1\""), "sh"])

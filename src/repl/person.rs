@@ -115,7 +115,7 @@ impl Person for PromptPerson {
             }
         }
         // Somebody is there, and did not say yes.
-        say!("that counts as `no`");
+        say!("treating that as `no`");
         Answer::No
     }
 

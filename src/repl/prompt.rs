@@ -151,7 +151,7 @@ pub(super) fn write_status(cluster: &str, is_simulated: bool, status: &ClusterSt
         let further = role
             .exhausted
             .as_ref()
-            .map(|why| format!(", no other may stop: {why}"));
+            .map(|why| format!(", no more may be stopped: {why}"));
         parts.push(format!(
             "{} {up}/{}{down}{}",
             role.name,

@@ -88,7 +88,7 @@ impl Conversation {
         }
         let is_guessed = self.destination.is_none() && line.is_some_and(|line| line.destination.is_none());
         let hint = if is_guessed {
-            "  # `on NODES` chooses other nodes"
+            "  # use `on NODES` to choose other nodes"
         } else {
             ""
         };
@@ -156,7 +156,7 @@ impl Conversation {
         write_out(&refused.render(self.style()));
         if background.accepts(&probe) {
             self.offer(
-                "quorate cannot tell whether this changes something. If it is read-only, press the right arrow key to accept",
+                "quorate cannot tell whether this changes something. If the command is read-only, press the right arrow key to accept it as a probe",
                 probe,
             );
         }

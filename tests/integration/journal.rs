@@ -579,7 +579,7 @@ fn what_is_taken_out_of_the_journal_is_missed() {
     fs::remove_file(place.path("journal/journal.seal")).expect("it is there");
     verify(&place)
         .ends(0)
-        .says("is missing beside the database")
+        .says("is missing from the database's folder")
         .lacks("nothing was altered");
 }
 
@@ -607,7 +607,10 @@ fn the_configuration_of_ssh_is_remembered() {
     place.run(&named).ends(1);
     place.run(&["show"]).ends(0).says("ssh config");
     fs::remove_file(place.path("config")).expect("it is there");
-    place.run(&["resume"]).ends(2).says("the run started with it");
+    place
+        .run(&["resume"])
+        .ends(2)
+        .says("the run started with this file");
     place.write("fine", "");
     place.run(&["resume", "--ssh-config", "none"]).ends(0);
 }

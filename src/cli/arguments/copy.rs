@@ -10,7 +10,7 @@ pub(in crate::cli) struct CopyFlags {
     /// The owner of the copies, such as app or app:web; by default a replaced file keeps its owner.
     #[arg(long)]
     pub owner: Option<String>,
-    /// The mode of the copies, such as 640 or go-w; by default a replaced file keeps its mode. Files inside a folder keep their own.
+    /// The mode of the copies, such as 640 or go-w. By default, a replaced file keeps its mode. Does not apply to files inside a copied folder.
     #[arg(long)]
     pub mode: Option<String>,
     /// Copy as root, through sudo or doas.

@@ -6,7 +6,7 @@ use super::shared::{ClusterFlags, OutputFlags, SshFlags};
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct InitFlags {
-    /// The hosts, as ssh knows them: db1 db2, or 'db[1-3]'.
+    /// The host names that you use with ssh: db1 db2, or 'db[1-3]'.
     #[arg(required_unless_present = "inventory", conflicts_with = "inventory")]
     pub hosts: Vec<String>,
     /// Read the hosts from this Ansible or ClusterShell inventory.
@@ -15,10 +15,10 @@ pub(in crate::cli) struct InitFlags {
     /// The name of the cluster.
     #[arg(long)]
     pub name: Option<String>,
-    /// The file to write; - prints it.
+    /// The file to write; use - for standard output.
     #[arg(short, long, value_name = "FILE", default_value = "cluster.toml")]
     pub output: PathBuf,
-    /// Also detect the system that your module NAME.runbook describes.
+    /// Also use your own module, NAME.runbook, to detect systems.
     #[arg(long, value_name = "NAME")]
     pub system: Vec<String>,
     #[command(flatten)]

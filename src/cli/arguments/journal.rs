@@ -7,32 +7,32 @@ use super::shared::{LockFlags, OutputFlags, ReportFlags, SshFlags, WindowFlags, 
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct ResumeFlags {
-    /// The run's name or a part of it; by default the newest run. An older run must be named.
+    /// The run's name or a part of it; by default the newest run, even if an older one is unfinished.
     pub run: Option<String>,
     /// Read the run from a file written by `quorate export`.
     #[arg(long, value_name = "FILE", conflicts_with = "run")]
     pub from: Option<PathBuf>,
-    /// Continue even though the runbook or the inventory has changed since.
+    /// Continue even though the runbook or the inventory has changed since the run started.
     #[arg(long)]
     pub accept_changes: bool,
-    /// Run the remaining commands as root; a run that had this flag keeps it.
+    /// Run the remaining commands as root. Not needed if the run started with --become.
     #[arg(long = "become")]
     pub becomes: bool,
-    /// Record that a step was done by hand or is to be skipped, and why; runs nothing. May be repeated.
+    /// Mark a step as done by hand or as skipped, with a reason. Runs nothing. May be repeated.
     #[arg(long, num_args = 4, value_names = ["done|skip", "STEP", "NODE", "WHY"])]
     pub mark: Vec<String>,
-    /// Leave these hosts out for the rest of the run; budgets still count them. May be repeated.
+    /// Skip these hosts for the rest of the run; they still count towards budgets. May be repeated.
     #[arg(long, value_name = "HOSTS", conflicts_with = "mark")]
     pub skip: Vec<String>,
-    /// Show what would be checked, skipped and run; measure everything and change nothing.
+    /// Show what would be checked, skipped and run. Evaluates guards and facts, but changes nothing.
     #[arg(long, conflicts_with_all = ["mark", "from"])]
     pub dry_run: bool,
     #[command(flatten)]
     pub window: WindowFlags,
-    /// The inventory, if it has moved.
+    /// The new path of the inventory, if the file has moved.
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Option<PathBuf>,
-    /// Pass a secret again, or a parameter that was added to the runbook.
+    /// Pass a secret again, or set a parameter that was added to the runbook.
     #[arg(long = "set", value_name = "NAME=VALUE")]
     pub set_or_read: Vec<String>,
     /// Like --set, but a leading @ is part of the value.
@@ -44,7 +44,7 @@ pub(in crate::cli) struct ResumeFlags {
     /// Answer a question in advance.
     #[arg(long, value_name = "NAME=yes|no")]
     pub answer: Vec<String>,
-    /// Override a guard or finding and record the reason, in addition to the run's own overrides.
+    /// Override a guard or finding, and record the reason. The run's earlier overrides still apply.
     #[arg(long = "override", value_name = "NAME[@NODE]=WHY")]
     pub overrides: Vec<String>,
     #[command(flatten)]
@@ -59,7 +59,7 @@ pub(in crate::cli) struct ResumeFlags {
 pub(in crate::cli) struct PauseFlags {
     /// The run's name or a part of it; by default the only active run.
     pub run: Option<String>,
-    /// The reason for the pause; the run prints it, and `quorate status` shows it.
+    /// The reason for the pause, shown in the run's output and in `quorate status`.
     #[arg(long, value_name = "WHY", value_parser = read_reason)]
     pub reason: Option<String>,
 }
@@ -69,7 +69,7 @@ pub(in crate::cli) struct ArchiveFlags {
     /// Archive runs older than this, such as 90d.
     #[arg(long, value_name = "DURATION", value_parser = read_timeout)]
     pub older_than: Duration,
-    /// Count the runs without moving them.
+    /// Show how many runs would be archived, and change nothing.
     #[arg(long)]
     pub dry_run: bool,
 }
@@ -107,7 +107,7 @@ pub(in crate::cli) struct HistoryFlags {
 pub(in crate::cli) struct ShowFlags {
     /// The run's name or a unique part of it; by default the newest run.
     pub run: Option<String>,
-    /// The output format; markdown suits a post-mortem, html adds a timeline picture.
+    /// The output format. Use markdown for a post-mortem; html adds a timeline chart.
     #[arg(
         long,
         value_enum,
@@ -117,7 +117,7 @@ pub(in crate::cli) struct ShowFlags {
         default_value = "human"
     )]
     pub format: ShowFormat,
-    /// Show everything that commands printed.
+    /// Show the full output of every command.
     #[arg(short, long)]
     pub verbose: bool,
     /// Check the whole journal for tampering, instead of showing a run.

@@ -16,16 +16,16 @@ pub(in crate::cli) struct NewFlags {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct RunbooksFlags {
-    /// The runbooks, modules or example clusters to show or copy; without any, all are listed.
+    /// The runbooks, modules or example clusters to show or copy. Omit to list them all.
     pub names: Vec<String>,
-    /// The folder to copy them to. Existing files are not replaced.
+    /// Copy the named files to this folder. Existing files are not replaced.
     #[arg(long, value_name = "FOLDER", requires = "names")]
     pub to: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct ModulesFlags {
-    /// Only modules that mention this word: a system, a service, a group or a runbook.
+    /// List only modules that mention this word: a system, a service, a group or a runbook.
     pub word: Option<String>,
     #[command(flatten)]
     pub format: OutputFlags,

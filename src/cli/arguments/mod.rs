@@ -58,7 +58,7 @@ Example: quorate inventory show -i hosts.ini --format json";
 #[derive(Debug, Parser)]
 #[command(name = "quorate", version, after_help = EXAMPLES)]
 pub(super) struct Arguments {
-    /// When to use colours; auto: at a terminal, unless NO_COLOR is set.
+    /// When to use colours; auto uses them on a terminal, unless NO_COLOR is set.
     #[arg(
         long,
         global = true,
@@ -89,10 +89,10 @@ pub(super) enum Command {
     Init(InitFlags),
     /// Show each system's health, the hosts that can be taken down, unfinished runs, and the lock.
     #[command(
-        after_help = "Exit codes: 0 healthy, 4 not healthy or a wrong setting, 5 a host is unreachable.\n\nExample: quorate status --sim=etcd_member_down"
+        after_help = "Exit codes: 0 healthy, 4 unhealthy or misconfigured, 5 a host is unreachable.\n\nExample: quorate status --sim=etcd_member_down"
     )]
     Status(StatusFlags),
-    /// Open the prompt: the same language, one line at a time.
+    /// Open an interactive prompt that runs runbook statements one at a time.
     #[command(after_help = "Example: quorate repl -i cluster.toml")]
     Repl(ReplFlags),
     /// Run a runbook.
@@ -121,7 +121,7 @@ pub(super) enum Command {
         after_help = "Examples:\n  quorate resume                              the newest run, if it is unfinished\n  quorate resume update-nodes --mark done \"run \\\"yum -y update\\\"\" node2 \"done by hand\"\n  quorate resume --from run.json -i cluster.toml"
     )]
     Resume(ResumeFlags),
-    /// Park a run after its current hosts, from another terminal.
+    /// Pause (park) a run from another terminal, once the hosts in progress are done.
     #[command(after_help = "Example: quorate pause --reason 'the batch job starts early'")]
     Pause(PauseFlags),
     /// Export a run to a file, for `quorate resume --from FILE` on another machine.
@@ -130,7 +130,7 @@ pub(super) enum Command {
     /// List past runs, newest first.
     #[command(after_help = "Example: quorate history --cluster pcs1 -n 10")]
     History(HistoryFlags),
-    /// Move old finished runs out of the journal, into a separate one.
+    /// Move old finished runs from the journal to an archive.
     #[command(after_help = "Example: quorate archive --older-than 90d")]
     Archive(ArchiveFlags),
     /// Show a run: its plan, what happened, and what remains.
@@ -138,13 +138,13 @@ pub(super) enum Command {
     Show(ShowFlags),
     /// Follow a run from another terminal, until it ends.
     #[command(
-        after_help = "Examples:\n  quorate watch                the newest active run\n  quorate watch update-nodes\n\nThe exit code is that of the run."
+        after_help = "Examples:\n  quorate watch                the newest active run\n  quorate watch update-nodes\n\nExits with the run's exit code."
     )]
     Watch(WatchFlags),
     /// Check runbooks for mistakes; no node is contacted.
     #[command(after_help = "Example: quorate check *.runbook")]
     Check(CheckFlags),
-    /// Rehearse a runbook: every fault at every step, on a simulated cluster.
+    /// Test a runbook on a simulated cluster by injecting every fault at every step.
     #[command(
         after_help = "Examples:\n  quorate rehearse update.runbook --sim              every single fault\n  quorate rehearse update.runbook --sim --faults 2   every pair of faults\n  quorate rehearse update.runbook --sim --time 60s   then random combinations\n  quorate rehearse update.runbook -i cluster.toml --from-live now.toml   from the cluster's current state\n\nExit codes: 0 no broken promise, 4 a broken promise, 2 usage, 3 the script has errors."
     )]
@@ -156,15 +156,15 @@ pub(super) enum Command {
     Plan(PlanFlags),
     /// Write a documentation page for a runbook: purpose, parameters, guards, plan, and what to do when it stops.
     #[command(
-        after_help = "Examples:\n  quorate doc update-nodes -i cluster.toml > update-nodes.md     a page that `quorate run` can also run\n  quorate doc update-nodes --format html > update-nodes.html"
+        after_help = "Examples:\n  quorate doc update-nodes -i cluster.toml > update-nodes.md     the page also works as a runbook\n  quorate doc update-nodes --format html > update-nodes.html"
     )]
     Doc(DocFlags),
-    /// Compare two versions of a runbook; weakened protection comes first.
+    /// Compare two versions of a runbook; changes that reduce safety are listed first.
     #[command(
         after_help = "Compares the steps, guards, services and modules of both versions, and then their plans.\nIgnores comments and layout, and contacts no node.\nExits with 0 if nothing changed, and with 1 if anything did.\n\nExample: quorate diff old.runbook new.runbook -i cluster.toml"
     )]
     Diff(DiffFlags),
-    /// Turn a runbook into a standalone POSIX shell script that does the same.
+    /// Turn a runbook into an equivalent standalone POSIX shell script.
     #[command(
         after_help = "Examples:\n  quorate expand update.runbook -i cluster.toml --dir update   three files, for a review\n  quorate expand update.runbook -i cluster.toml > update.sh    one file"
     )]
@@ -174,12 +174,12 @@ pub(super) enum Command {
     New(NewFlags),
     /// List the runbooks and example clusters that come with quorate, or copy them.
     #[command(
-        after_help = "Examples:\n  quorate runbooks                         list them\n  quorate runbooks update-nodes --to .     copy one to edit it\n  quorate run update-nodes --sim           run one as it is"
+        after_help = "Examples:\n  quorate runbooks                         list them\n  quorate runbooks update-nodes --to .     copy one to edit it\n  quorate run update-nodes --sim           run one unmodified"
     )]
     Runbooks(RunbooksFlags),
     /// List the supported systems, with their services and runbooks.
     #[command(
-        after_help = "Examples:\n  quorate modules              list them\n  quorate modules kafka        find one\n  quorate runbooks zookeeper   list the guards, services, verbs and facts of one"
+        after_help = "Examples:\n  quorate modules              list them\n  quorate modules kafka        find one\n  quorate runbooks zookeeper   list the guards, services, verbs and facts of a module"
     )]
     Modules(ModulesFlags),
     /// Format runbooks.
@@ -187,7 +187,7 @@ pub(super) enum Command {
     Fmt(FormatFlags),
     /// Start the language server (LSP): diagnostics, completion and hover help for editors.
     #[command(
-        after_help = "Example: quorate lsp -i cluster.toml\n\nEditors start it; docs/editors.md has their settings."
+        after_help = "Example: quorate lsp -i cluster.toml\n\nYour editor starts the server; see docs/editors.md for setup."
     )]
     Lsp(LspFlags),
     /// Expand, fold and count sets of nodes.
@@ -210,7 +210,7 @@ pub(super) enum Command {
 pub(super) struct ReplFlags {
     #[command(flatten)]
     pub cluster: ClusterFlags,
-    /// Make changes without asking first, and answer yes to every `confirm`; the journal records it.
+    /// Make changes without asking first, and answer yes to every `confirm`. This choice is recorded in the journal.
     #[arg(long)]
     pub yes: bool,
     #[command(flatten)]
@@ -223,7 +223,7 @@ pub(super) struct ReplFlags {
 pub(super) struct RunFlags {
     #[command(flatten)]
     pub runbook: RunbookFlags,
-    /// Answer yes to every `confirm`; on the simulated cluster, to every question.
+    /// Answer yes to every `confirm`. On the simulated cluster, answer yes to all other questions too.
     #[arg(long)]
     pub yes: bool,
     /// Answer a question in advance. NAME is the name after `as` in the runbook, or a default such as confirm-1, manual-1 or outage-1.
@@ -238,7 +238,7 @@ pub(super) struct RunFlags {
     /// The time limit for commands that do not set one; 5m by default.
     #[arg(long, value_name = "DURATION", value_parser = read_timeout)]
     pub timeout: Option<Duration>,
-    /// Measure everything and change nothing.
+    /// Evaluate guards and facts on the cluster, but change nothing.
     #[arg(long)]
     pub dry_run: bool,
     #[command(flatten)]
@@ -275,13 +275,13 @@ pub(super) enum CheckFormat {
 pub(super) struct PlanFlags {
     #[command(flatten)]
     pub runbook: RunbookFlags,
-    /// Print a shell script to paste or run: plain ssh commands, with a check for each guard and wait. It stops at the first failure, and at a step that only a run can fill in.
+    /// Print a shell script to paste or run: plain ssh commands, with a check for each guard and wait. The script stops at the first failure, or at a step that needs `quorate run`.
     #[arg(long)]
     pub commands: bool,
     /// Print text for people, JSON for programs, or Markdown for a wiki or change request.
     #[arg(long, value_enum, default_value = "human", conflicts_with = "commands")]
     pub format: PlanFormat,
-    /// Measure guards and facts on the cluster, and change nothing: the same as `run --dry-run`.
+    /// Evaluate guards and facts on the cluster, but change nothing. Same as `run --dry-run`.
     #[arg(long, conflicts_with_all = ["commands", "format"])]
     pub measure: bool,
     #[command(flatten)]
@@ -292,7 +292,7 @@ pub(super) struct PlanFlags {
 pub(super) struct DocFlags {
     /// The runbook; - reads standard input.
     pub file: PathBuf,
-    /// Describe the runbook with this value of a parameter.
+    /// Set a parameter to the value that the page should use.
     #[arg(long = "set", value_name = "NAME=VALUE")]
     pub set_or_read: Vec<String>,
     /// Like --set, but a leading @ is part of the value.
@@ -330,7 +330,7 @@ pub(super) enum PlanFormat {
 pub(super) struct ExpandFlags {
     #[command(flatten)]
     pub runbook: RunbookFlags,
-    /// Write run.sh, guards.sh and quorate-runtime.sh to this folder, so that a review covers only the short run.sh.
+    /// Write run.sh, guards.sh and quorate-runtime.sh to this folder. Only the short run.sh then needs a review.
     #[arg(long, value_name = "DIR")]
     pub dir: Option<PathBuf>,
     /// Write loops over nodes instead of a copy of the steps for each node.
@@ -342,10 +342,10 @@ pub(super) struct ExpandFlags {
     /// The time limit for commands that do not set one; 5m by default.
     #[arg(long, value_name = "DURATION", value_parser = read_timeout)]
     pub timeout: Option<Duration>,
-    /// The ssh configuration file that the script uses instead of all others.
+    /// Make the script use only this ssh configuration file.
     #[arg(long, value_name = "FILE")]
     pub ssh_config: Option<String>,
-    /// Write a script that takes no maintenance lock; its header shows the reason.
+    /// Write a script that does not take the maintenance lock. The reason goes in the script's header.
     #[arg(long, value_name = "WHY", value_parser = read_reason)]
     pub without_lock: Option<String>,
 }
@@ -390,10 +390,10 @@ pub(super) struct LspFlags {
 
 #[derive(Debug, Args)]
 pub(super) struct SetFlags {
-    /// Sets of nodes, joined: node[1-5,9], n[1-9]!n5, @group.
+    /// Node sets, such as node[1-5,9], n[1-9]!n5 or @group. Several sets are merged.
     #[arg(required = true)]
     pub sets: Vec<String>,
-    /// The inventory with the groups.
+    /// The inventory that defines the groups.
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Option<PathBuf>,
 }

@@ -16,13 +16,13 @@ pub(in crate::cli) struct OnFlags {
     /// Treat the command as a change: ask for confirmation, take the maintenance lock, apply the guards of `run`, and keep a journal.
     #[arg(long)]
     pub act: bool,
-    /// Run it as root, through sudo or doas.
+    /// Run the command as root, through sudo or doas.
     #[arg(long)]
     pub as_root: bool,
     /// With --act, do not ask for confirmation.
     #[arg(long, requires = "act")]
     pub yes: bool,
-    /// Show what would run where, and send nothing.
+    /// Show what would run on which nodes, without running it.
     #[arg(long)]
     pub dry_run: bool,
     /// Do not pass standard input to the command.

@@ -19,16 +19,16 @@ pub(in crate::cli) struct RehearseFlags {
     /// Try every combination of this many faults.
     #[arg(long, value_name = "COUNT", default_value_t = 1, value_parser = clap::value_parser!(u8).range(0..=4))]
     pub faults: u8,
-    /// Then try random combinations of faults for this long.
+    /// After the systematic runs, try random combinations of faults for this long.
     #[arg(long, value_name = "DURATION", value_parser = read_timeout)]
     pub time: Option<std::time::Duration>,
     /// The seed for random schedules: the same number gives the same schedules.
     #[arg(long, value_name = "NUMBER", default_value_t = 1)]
     pub seed: u64,
-    /// Replay one schedule, as a finding prints it: 17:lost,23:host-fails, or none.
+    /// Replay one fault schedule, copied from a finding: 17:lost,23:host-fails, or none.
     #[arg(long, value_name = "SCHEDULE", value_parser = read_schedule)]
     pub replay: Option<Schedule>,
-    /// Exit with 6 if the simulation does not know what a command does (not judged), or if no run reached a step that changes something.
+    /// Exit with 6 if a command cannot be simulated ("not judged"), or if no run reached a step that makes a change.
     #[arg(long)]
     pub strict: bool,
     #[command(flatten)]

@@ -28,7 +28,7 @@ pub(in crate::cli) struct ClusterFlags {
     /// The inventory; default: $QUORATE_INVENTORY, ./cluster.toml, then /etc/quorate/cluster.toml.
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Option<PathBuf>,
-    /// Use a simulated cluster: the one that FILE describes, one with the nodes of -i, or a built-in one. --sim FILE.toml also works.
+    /// Use a simulated cluster, built from FILE or from the -i inventory. With neither, use the built-in cluster. --sim FILE.toml also works.
     #[arg(long, value_name = "FILE", num_args = 0..=1, require_equals = true)]
     #[expect(
         clippy::option_option,
@@ -94,7 +94,7 @@ pub(in crate::cli) struct SshFlags {
     /// Use the system's ssh for every connection.
     #[arg(long, value_enum, hide_possible_values = true, value_name = "openssh")]
     pub ssh: Option<SshProgram>,
-    /// The ssh configuration file to use instead of all others.
+    /// Use only this ssh configuration file.
     #[arg(long, value_name = "FILE")]
     pub ssh_config: Option<String>,
 }
@@ -121,10 +121,10 @@ pub(in crate::cli) struct LockFlags {
     /// The reason for the work; others see it in the maintenance lock.
     #[arg(long, value_name = "WHY", value_parser = read_reason)]
     pub reason: Option<String>,
-    /// Take the maintenance lock from its holder, who is shown the reason.
+    /// Take over the maintenance lock. The current holder will see your reason.
     #[arg(long, value_name = "WHY", value_parser = read_reason)]
     pub take_over: Option<String>,
-    /// If no majority of nodes answers, take the maintenance lock on those that do.
+    /// If a majority of nodes cannot be reached, take the maintenance lock on the reachable nodes only.
     #[arg(long, value_name = "WHY", value_parser = read_reason)]
     pub degraded_lock: Option<String>,
 }
@@ -147,10 +147,10 @@ impl LockFlags {
 /// For a run that must fit into a maintenance window.
 #[derive(Debug, Clone, Default, Args)]
 pub(in crate::cli) struct WindowFlags {
-    /// Park the run after this many hosts; `quorate resume` continues.
+    /// Park the run after this many hosts; continue with `quorate resume`.
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..))]
     pub stop_after: Option<u32>,
-    /// Park the run if, judging by the hosts so far, the next host would finish after this local time.
+    /// Park the run if the next host is expected to finish after this local time. The estimate is based on the hosts done so far.
     #[arg(long, value_name = "HH:MM", value_parser = read_until)]
     pub until: Option<(SystemTime, String)>,
     /// Start each line of the report with the time in UTC, for logs.
@@ -202,7 +202,7 @@ pub(in crate::cli) struct ReportFlags {
     /// Show less: failures, the runbook's own output, and the final summary.
     #[arg(short, long, conflicts_with = "verbose")]
     pub quiet: bool,
-    /// Where outputs differ, show the most common one and how the others differ from it.
+    /// Show the most common output in full, and the other outputs as diffs against it.
     #[arg(long)]
     pub diff: bool,
 }
@@ -221,5 +221,5 @@ pub(super) fn read_timeout(text: &str) -> Result<Duration, String> {
     let length = crate::value::read_duration(text)
         .ok()
         .filter(|length| !length.is_zero());
-    length.ok_or_else(|| "write a duration above 0s, such as 30s or 10m".to_owned())
+    length.ok_or_else(|| "expected a duration longer than 0s, such as 30s or 10m".to_owned())
 }

@@ -132,7 +132,7 @@ impl Session {
                 None => return Err(problem.text),
             }
         }
-        Err("it would take too many changes to pass the check".to_owned())
+        Err("the runbook would need too many edits to pass `quorate check`".to_owned())
     }
 
     /// Marks what used a declaration that is another one by now: the runbook has only the last one.
@@ -370,7 +370,7 @@ fn offer(statements: &[String], inventory: &Inventory) -> Vec<String> {
             && told.insert(nodes.to_string())
         {
             offers.push(format!(
-                "the same steps ran on {nodes}, the whole group {group}; consider `on {group} serially < {body}`"
+                "the same steps ran on every node in {group} ({nodes}); consider `on {group} serially < {body}`"
             ));
         }
     }

@@ -7,7 +7,7 @@ done
 ! quorate on n1 'echo part; exit 3' >got 2>said || fail 'a status is lost'
 has_text got part; says 'status 3'
 ! quorate on n1 "cat $PWD/random" >/dev/full 2>said || fail 'a full disk is no failure'
-says 'cannot be written'
+says 'cannot write to standard output'
 equal "$(quorate on --timeout 10m n1 yes | head -n 1)" y
 ends 0 on --format json --output folder n1 'echo json'; has_text folder/n1 json
 

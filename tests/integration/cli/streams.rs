@@ -90,7 +90,7 @@ fn a_full_disk_is_told() {
         // A run is judged by what it did to the cluster.
         told.ends(if words[0] == "run" { 0 } else { 2 });
         assert!(
-            told.err.contains("cannot be written: no space left on device"),
+            told.err.contains("cannot write ") && told.err.contains(": no space left on device"),
             "{words:?}: {}",
             told.err
         );

@@ -82,7 +82,7 @@ fn archive_moves_finished_runs_and_both_journals_verify() {
         .quorate("archive --older-than 1s")
         .ends(0)
         .says("moved 2 runs")
-        .says("can be resumed: 1 run");
+        .says("kept 1 run that can still be resumed");
     cluster
         .quorate("show --verify")
         .ends(0)
