@@ -11,7 +11,7 @@ pub enum EvaluateError {
     #[error("{}", messages::not_measured(what, why))]
     #[diagnostic(
         code(evaluate::unknown),
-        help("find out why it cannot be measured, then run the step again")
+        help("find out why the value cannot be measured, then run the step again")
     )]
     Unknown {
         /// What was asked for.
@@ -63,7 +63,7 @@ pub enum EvaluateError {
     #[error("{}", messages::other_columns(fact, wanted, found))]
     #[diagnostic(
         code(evaluate::other_columns),
-        help("name the columns after the words in the header, in lowercase")
+        help("use the words in the header, in lowercase, as the column names")
     )]
     OtherColumns {
         /// The fact.
@@ -146,7 +146,7 @@ pub enum EvaluateError {
     #[error("{}", messages::needs_node(what))]
     #[diagnostic(
         code(evaluate::needs_node),
-        help("put it into `on NODES < … >`, or into `locally < … >`")
+        help("put it inside `on NODES < … >` or `locally < … >`")
     )]
     NeedsNode {
         /// What needs one.

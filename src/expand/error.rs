@@ -7,7 +7,7 @@ use crate::diagnostic::Span;
 #[derive(Debug, Error, Diagnostic, PartialEq, Eq)]
 pub enum ExpandError {
     /// A regular expression has no form that every awk reads alike.
-    #[error("/{pattern}/ cannot be written for a plain shell script: {why}")]
+    #[error("/{pattern}/ cannot be translated for a plain shell script: {why}")]
     #[diagnostic(
         code(expand::pattern),
         help("use only `[ ]`, `( )`, `|`, `?`, `*`, `+`, `^` and `$`")
@@ -22,10 +22,10 @@ pub enum ExpandError {
         at: Span,
     },
     /// Which service is meant shows only in the run.
-    #[error("the service is known only at run time, and a plain script must name it")]
+    #[error("the service is known only at run time, but a plain script needs its name in advance")]
     #[diagnostic(
         code(expand::unknown_service),
-        help("write the service, or a list of services, in place of the value")
+        help("replace the value with a service name or a list of service names")
     )]
     UnknownService {
         /// Where it is used.
@@ -33,11 +33,13 @@ pub enum ExpandError {
         at: Span,
     },
     /// The maintenance lock lives where a script cannot take it.
-    #[error("the maintenance lock of {cluster} lives in etcd, where a plain shell script cannot take it")]
+    #[error(
+        "the maintenance lock of {cluster} is stored in etcd, so a plain shell script cannot take the lock"
+    )]
     #[diagnostic(
         code(expand::lock_in_etcd),
         help(
-            "run the runbook with `quorate run`, or write the script with `--without-lock \"why\"`, which its header then shows"
+            "run the runbook with `quorate run`, or generate the script with `--without-lock \"why\"`; the reason appears in the script header"
         )
     )]
     LockInEtcd {
@@ -48,7 +50,7 @@ pub enum ExpandError {
     #[error("a probe that is part of a fact or a condition cannot read `input=` in a plain script")]
     #[diagnostic(
         code(expand::probe_input),
-        help("make it a statement of its own: let x = probe …")
+        help("move the probe to a separate statement: let x = probe …")
     )]
     ProbeInput {
         /// Where it is written.

@@ -215,7 +215,7 @@ mod tests {
             ),
             ("n1,@mds", "there is no group `mds`", 3),
             ("@", "a group's name is missing after `@`", 1),
-            ("n1@mds", "`@` begins a group; write `,` before it", 2),
+            ("n1@mds", "`@` starts a group name; put `,` before the `@`", 2),
             ("n[1-2000000]", "it has more than 1000000 nodes", 0),
             ("n[1-1001][1-1001]", "it has more than 1000000 nodes", 0),
             ("n[0-999999999999999999]", "it has more than 1000000 nodes", 0),

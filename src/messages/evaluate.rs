@@ -6,7 +6,7 @@ messages! {
     is_not(found, wanted) = "{found} is not {wanted}";
     not_measured(what, why) = "{what} cannot be measured: {why}";
     number_of_rows() = "the number of rows";
-    no_nodes_left() = "none of these nodes is left";
+    no_nodes_left() = "none of these nodes remains";
     whether_in_set(node) = "whether {node} belongs to the set";
     whether_among(node) = "whether {node} is among them";
     unmeasured_row() = "a row could not be measured";
@@ -25,7 +25,7 @@ messages! {
     no_node_variable(node, name) = "{node} has no `{name}` in the inventory";
     needs_node(what) = "{what} needs a node";
     other_columns(fact, wanted, found) =
-        "fact `{fact}` expects the columns {wanted}, but the output has none of them: its header is {found}";
+        "fact `{fact}` expects the columns {wanted}, but the output has none of them; the header is {found}";
     lagging_view(node) = "this run took {node} down, and the cluster does not show that yet";
     probe_printed(command, node) = "`{command}` on {node} printed";
     probe_ended_with(command, node, status) = "`{command}` on {node} ended with status {status}";

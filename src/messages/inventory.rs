@@ -12,7 +12,7 @@ messages! {
     missing_name(letter) = "a name is missing before `{letter}`";
     missing_last_name() = "a name is missing at the end";
     missing_group_name() = "a group's name is missing after `@`";
-    joined_group() = "`@` begins a group; write `,` before it";
+    joined_group() = "`@` starts a group name; put `,` before the `@`";
     no_such_group(group) = "there is no group `{group}`";
     no_node_fits(pattern) = "no node matches `{pattern}`";
     too_many_nodes(most) = "it has more than {most} nodes";

@@ -8,7 +8,7 @@ messages! {
     table_or_row() = "a table or a row";
     list_or_nodes() = "a list or nodes";
     table_list_or_nodes() = "a table, a list or nodes";
-    list_or_column() = "a list, or a table and a column of it";
+    list_or_column() = "a list, or a table and a column name";
     text_or_texts() = "text or a list of texts";
     text_or_number() = "text or a whole number";
     ordered_values() = "comparable values of one type";
@@ -28,14 +28,14 @@ messages! {
     no_such_cell() = "the row has no such cell";
     mark_without_column() = "needs both a mark and a column name for it, as in mark=M as=master";
     uneven_row(row, cells, headers) = "the row `{row}` has the wrong number of cells: {cells} instead of {headers}";
-    several_words_in_cell() = "; if a column contains spaces, name it: wide=HEADER";
-    several_words_in_header() = "; a header may contain spaces, so read the lines with `match`";
+    several_words_in_cell() = "; if the cells of a column contain spaces, name that column with wide=HEADER";
+    several_words_in_header() = "; if a header contains spaces, read the lines with `match`";
     empty_last_cell() = "the last cell of the row is empty";
     no_matching_line(pattern) = "no line that matches /{pattern}/";
     ask_whether_line_matches(pattern) =
         "test for it first: if $text matches /{pattern}/ < … > else < \"\" >";
     missing_separator() = "needs a separator, such as pairs \":\"";
-    empty_separator() = "needs a separator that is not empty, such as split \",\"";
+    empty_separator() = "needs a non-empty separator, such as split \",\"";
     bad_csv_separator() = "takes one punctuation mark, space or tab as its separator, such as separator=\";\"";
     unclosed_quote() = "finds a quote that is never closed";
     uneven_csv_row(number, cells, headers) = "row {number} of the CSV has the wrong number of cells: {cells} instead of {headers}";

@@ -4,11 +4,11 @@ use super::messages;
 
 messages! {
     locked_by(cluster, owner) = "{cluster} is locked for maintenance by {owner}";
-    other_cluster(name) = ", under the name {name}, which has the same nodes";
+    other_cluster(name) = ", under the cluster name {name} (same nodes)";
     lock_renewed(length) = "renewed {length} ago";
     holder_has_died(length) = "not renewed for {length}: its holder has probably died";
     wait_for_holder() = "wait for that run to end";
-    check_what_is_left() = "check the nodes for changes that it left behind";
+    check_what_is_left() = "check the nodes for changes that the run left behind";
     continue_own_run(place, run) = "; if it is your own run, continue it{place}:\n  quorate resume {run}\nor";
     take_over(option) = "take the lock over: {option}";
     has_it_for(owner) = "{owner} holds it for";
@@ -17,25 +17,25 @@ messages! {
     too_few_answered(answered, size, seats, needed) =
         "{answered} of {size} {seats} answered (needed: {needed})";
     if_no_majority(option) =
-        "if a majority cannot be restored, `{option}` takes the lock on the nodes that answer; someone who reaches only the other nodes could do the same, so first check that nobody else is working on the cluster";
+        "if a majority cannot be restored, `{option}` takes the lock on the nodes that answer; first check that nobody else is working on the cluster, because they could lock the other nodes the same way";
     lock_not_taken(cluster, over, held, size, seats, needed) =
         "the maintenance lock of {cluster} could not be taken{over}: acquired on {held} of {size} {seats} (needed: {needed})";
     part_was_released() =
         "the partial lock has been released; only the owner of a lock file or root can replace it";
     fix_seats(option) =
-        "fix the nodes listed above; if this runbook is meant to fix them, `{option}` takes the lock on whichever nodes can hold it; first check that nobody else is working on the cluster";
+        "fix the nodes listed above; if this runbook is meant to fix them, check that nobody else is working on the cluster, then pass `{option}` to lock only the nodes that can hold the lock";
     cannot_hold(why) = "it cannot hold a lock: {why}";
     seat_not_reached(why) = "could not be reached: {why}";
     seat_not_answered(why) = "did not answer: {why}";
     shared_nodes(cluster, other, limit) =
         "someone is working on nodes of {cluster} under the cluster name {other}; waiting up to {limit}";
     taken_over(owner, who, length) =
-        "took over the maintenance lock from {owner}, who may not have noticed yet: {who} waits {length} before it starts";
-    lock_lost(cluster, why) = "the maintenance lock of {cluster} was lost, so the run stops: {why}";
+        "took over the maintenance lock from {owner}, who may not have noticed yet; {who} will wait {length} before starting";
+    lock_lost(cluster, why) = "the maintenance lock of {cluster} was lost, so the run is stopping: {why}";
     find_holder() =
-        "the current step was finished; find out who holds the lock now before you do anything else";
+        "the current step was allowed to finish; find out who holds the lock now before you do anything else";
     not_renewed(length, answered, size, seats) =
         "it could not be renewed on a majority for {length}; {answered} of {size} {seats} answered the last attempt";
     lock_gone(gone, size, seats) =
-        "it is gone from {gone} of {size} {seats}, so someone else may have held it in the meantime";
+        "it has disappeared from {gone} of {size} {seats}, so someone else may have held it in the meantime";
 }

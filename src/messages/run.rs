@@ -14,10 +14,10 @@ messages! {
     check_first(what) = "check {what} before you do anything else";
     ended_with(command, status) = "`{command}` ended with status {status}";
     output_differs(command, pattern) = "the output of `{command}` does not match /{pattern}/";
-    fetched_twice(path, other) = "{path} would overwrite the copy of {other}: fetch them to different folders";
-    time_is_over() = "the `within` time limit has expired, so no further step starts";
+    fetched_twice(path, other) = "{path} would overwrite the local copy of {other}: fetch them to different folders";
+    time_is_over() = "the `within` time limit has expired, so no more steps will start";
 
-    brought_back(service) = "the run ends early, so quorate starts {service} again first";
+    brought_back(service) = "the run is ending early, so quorate is starting {service} again before it exits";
 
     guard_does_not_hold(guard, why) = "`{guard}` does not hold: {why}";
     counts_as_failed(guard, why) = "`{guard}` cannot be measured, so it counts as failed: {why}";
@@ -28,25 +28,25 @@ messages! {
     gave_up_waiting(guard, length, why) = "gave up on `{guard}` after {length}: {why}";
     not_a_count(value) = "{value} is not a count";
 
-    script_is_serial() = "this script works on one host at a time, in name order, and stops when a budget or guard refuses one; `quorate run` works on as many as the budgets allow";
+    script_is_serial() = "this script works on one host at a time, in name order, and stops if a budget or guard refuses a host; `quorate run` works on as many hosts at once as the budgets allow";
     none_answers(nodes) = "no answer from any of {nodes}";
     no_nodes() = "the set of nodes is empty";
     allow_no_nodes() = "write `or none` if an empty set is fine here";
     not_a_batch_size(value) = "{value} is not a batch size: write a count or a percentage";
     unknown_order(fact, why) = "`{fact}` decides which node goes last, but it could not be read: {why}";
-    done_too_early(nodes, fact) = "{nodes} has become `{fact}` and should go last, but it is already done";
-    change_last(nodes, fact) = "move `{fact}` to a host that is not done yet ({nodes}), or continue with --override leader-done=WHY";
-    leads_early(nodes, fact) = "{nodes} has become `{fact}` and is already done; the other hosts follow in the usual order";
+    done_too_early(nodes, fact) = "{nodes} has become `{fact}` and should go last, but has already been processed";
+    change_last(nodes, fact) = "move `{fact}` to a host that has not been processed yet ({nodes}), or continue with --override leader-done=WHY";
+    leads_early(nodes, fact) = "{nodes} has become `{fact}` but has already been processed; the other hosts will follow in the usual order";
     limit_skips_step(nodes) = "the selected hosts need a step on {nodes}, which --limit excludes";
     widen_limit(nodes) = "add {nodes} to --limit, or skip the step with --override limit-skips-step=WHY";
     limit_breaks_order(nodes, fact, others) = "{nodes} is `{fact}` and must go last, but --limit excludes {others}";
-    finish_others_first(others) = "work on {others} first; if they are already done, pass --override limit-order=WHY";
+    finish_others_first(others) = "run the runbook on {others} first; if you already have, pass --override limit-order=WHY";
     nothing_more_started() = "interrupted: no further step was started";
-    no_others_started() = "interrupted: the nodes in progress were finished, and no others were started";
+    no_others_started() = "interrupted: the nodes in progress were allowed to finish, and no others were started";
     press_again() = "stopping after the current step; press Ctrl-C again to stop now and leave its outcome unknown";
 
-    cannot_join(node, group) = "{node} cannot join {group}: it is already a member";
-    cannot_leave(node, group) = "{node} cannot leave {group}: it is not a member";
+    cannot_join(node, group) = "{node} cannot join {group}: it is already in that group";
+    cannot_leave(node, group) = "{node} cannot leave {group}: it is not in that group";
 
     no_boot_id(node, why) = "{node} was not rebooted: its boot id cannot be read: {why}";
     not_rebooted(node) = "{node} has not rebooted: its boot id has not changed";
@@ -54,7 +54,7 @@ messages! {
     takes_down_own_machine(command, node, who) = "`{command}` would take down {node}, the machine that runs {who}";
 
     undo_or_not(failure, undo) = "{failure}. Undo with {undo}?";
-    rest_to_do() = "the remaining steps have not run, and neither have any undo or finally steps";
+    rest_to_do() = "the remaining steps were not run, including any undo and finally steps";
     no_terminal(question) = "cannot ask without a terminal: {question}";
     type_cluster(cluster, no) = "type the cluster name ({cluster}) to continue, or {no} to stop: ";
     cannot_be_undone() = "the next steps cannot be undone";

@@ -12,15 +12,15 @@ messages! {
     already_running() = "it is already running";
     still_running(service, node) = "{service} is still running on {node} after it was stopped";
     perhaps_running(service, node) =
-        "{service} was stopped on {node}, but its status command does not confirm that";
-    taken_down_by_command(service) = "this command restarted or stopped {service}, so it is guarded from now on";
+        "{service} was stopped on {node}, but the status command does not report it as stopped";
+    taken_down_by_command(service) = "this command restarted or stopped {service}, so the service is guarded from now on";
     canary_failed(node) = "not started: the command failed on {node}, the first host to try it";
-    over_budget_already(service) = "the command has already taken down more of {service} than its budget allows; check the cluster, and put the command inside `losing {service}`";
+    over_budget_already(service) = "the command has already taken down more {service} members than the budget allows; check the cluster, and put the command inside `losing {service}`";
     not_guarded(service, why, system) = "warning: {service} is not guarded: {why}. If it runs on these hosts, add `[systems.{system}]` with its settings to cluster.toml";
     no_member_up() = "none of these hosts is a running member";
     changing_state() = "starting or stopping";
     crashes(service, node) = "{service} has crashed on {node} since this run started it";
-    read_its_log(node) = "see `journalctl` on {node}; --override crash-loop=WHY continues anyway";
+    read_its_log(node) = "see `journalctl` on {node}; to continue anyway, pass --override crash-loop=WHY";
     down_after_losing(service, node) = "{service} is not running on {node} at the end of the `losing` block";
     start_inside_losing(service) = "start it inside the block: start {service}";
     down_after_outage(services) = "still stopped at the end of the outage: {services}";
@@ -52,13 +52,13 @@ messages! {
     strangers_away(count) = "{count} not in the inventory";
     majority_must_stay(count) = "a majority ({count}) must stay up";
     none_may_be_lost() = "no member may be down";
-    most_lost(budget) = "its budget is {budget} at a time";
+    most_lost(budget) = "the budget allows {budget} down at a time";
 
     not_compared(group, service, why) = "cannot compare {group} with the members of {service}: {why}";
     group_differs(group, service, parts) =
         "the inventory's {group} differs from the members of {service}: {parts}";
-    missing_in_group(nodes) = "{nodes} is a member but not in the group";
-    no_members(nodes) = "{nodes} is in the group but not a member";
-    unknown_member(why) = "a member is not in the inventory: {why}";
+    missing_in_group(nodes) = "{nodes} is in the cluster but not in the inventory group";
+    no_members(nodes) = "{nodes} is in the inventory group but not in the cluster";
+    unknown_member(why) = "a cluster member is not in the inventory: {why}";
     unnamed_node() = "it has no host name";
 }

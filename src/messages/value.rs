@@ -11,9 +11,9 @@ messages! {
     percentage_example() = "a percentage such as 80%";
     ratio_example() = "a ratio such as 3:2";
     version_example() = "a version such as 6.0.7";
-    node_of_inventory() = "a node of the inventory";
+    node_of_inventory() = "a node in the inventory";
     node_set_example() = "a set of nodes such as node[1-3]";
-    nodes_of_inventory() = "a set of nodes of the inventory";
+    nodes_of_inventory() = "a set of nodes in the inventory";
     column_not_in_output(column, header) = "there is no column `{column}` in the output; its columns are {header}";
     columns_differ_in_case(column) = "several columns match `{column}` and differ only in case";
     empty_cell(column) = "the cell under `{column}` is empty";

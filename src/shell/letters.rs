@@ -41,7 +41,7 @@ fn describe(letter: char) -> Option<(&'static str, &'static str)> {
         '\u{202f}' => ("narrow no-break space", BLANK),
         '\u{2007}' => ("figure space", BLANK),
         '\u{3000}' => ("ideographic space", BLANK),
-        '\u{1680}' | '\u{2000}'..='\u{200a}' | '\u{205f}' => ("space of another width", BLANK),
+        '\u{1680}' | '\u{2000}'..='\u{200a}' | '\u{205f}' => ("non-standard space", BLANK),
         '\u{2010}' => ("hyphen", DASH),
         '\u{2011}' => ("non-breaking hyphen", DASH),
         '\u{2012}' => ("figure dash", DASH),
@@ -56,7 +56,7 @@ fn describe(letter: char) -> Option<(&'static str, &'static str)> {
         '\u{200c}' => ("zero-width non-joiner", NOTHING),
         '\u{200d}' => ("zero-width joiner", NOTHING),
         '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => {
-            ("mark of the writing direction", NOTHING)
+            ("text direction mark", NOTHING)
         }
         '\u{2060}' => ("word joiner", NOTHING),
         '\u{feff}' => ("zero-width no-break space", NOTHING),

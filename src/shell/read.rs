@@ -84,7 +84,7 @@ pub(super) fn parse_strictly(source: &str) -> Result<StmtSeq, (String, usize)> {
         .count()
         .saturating_sub(source.matches('}').count());
     if open > MOST_OPEN {
-        return Err((format!("{open} braces are open at its end"), 0));
+        return Err((format!("{open} braces are never closed"), 0));
     }
     let parsed = parse(source);
     if !parsed.is_err() {

@@ -260,7 +260,7 @@ fn slept(yard: &Yard) -> Result<(), Failed> {
     let ended = first.end();
     assert_eq!(ended.code, 7, "{}", ended.said);
     assert!(
-        ended.said.contains("was lost, so the run stops"),
+        ended.said.contains("was lost, so the run is stopping"),
         "{}",
         ended.said
     );
@@ -454,7 +454,7 @@ fn script_takes_over() -> Result<(), Failed> {
             ended.said, over.said
         );
         assert!(
-            ended.said.contains("was lost, so the run stops"),
+            ended.said.contains("was lost, so the run is stopping"),
             "{shell}: {}",
             ended.said
         );
@@ -533,9 +533,7 @@ fn another_name() -> Result<(), Failed> {
     for refused in [yard.run(&[]), by_script] {
         assert_eq!(refused.code, 7, "{}", refused.said);
         assert!(
-            refused
-                .said
-                .contains("under the name pcs1, which has the same nodes"),
+            refused.said.contains("under the cluster name pcs1 (same nodes)"),
             "{}",
             refused.said
         );

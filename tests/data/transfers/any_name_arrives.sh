@@ -21,5 +21,5 @@ no_leftovers
 # quorate hides a password in what nodes print, and so also in the path that a node reports.
 printf '%s\n' '[systems.redis]' 'password = { env = "WORD" }' >>cluster.toml
 export WORD=hunter2
-ends 1 copy --yes cluster.toml "n1:$PWD/hunter2.toml"; says 'has a secret in it'
-ends 1 copy --yes from/ "n1:$PWD/hunter2"; says 'has a secret in it'
+ends 1 copy --yes cluster.toml "n1:$PWD/hunter2.toml"; says 'contains a secret'
+ends 1 copy --yes from/ "n1:$PWD/hunter2"; says 'contains a secret'

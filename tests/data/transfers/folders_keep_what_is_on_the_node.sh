@@ -14,8 +14,8 @@ equal "$(getfacl -cn node/site/c | grep -o '6553[0-9]')" 65532
 equal "$(stat -c %g node/site/c)" "$(stat -c %g node/site)"
 
 mkdir node/site/d; echo d >site/d
-ends 0 copy --dry-run site "n1:$PWD/node/"; says 'cannot replace each other'
-ends 1 copy --yes site "n1:$PWD/node/"; says 'cannot replace each other'
+ends 0 copy --dry-run site "n1:$PWD/node/"; says 'cannot replace a file with a folder'
+ends 1 copy --yes site "n1:$PWD/node/"; says 'cannot replace a file with a folder'
 rm site/d
 
 if is_root; then

@@ -11,5 +11,5 @@ done
 copy new "n1:$PWD/there" --mode u+x; has_mode there 744
 copy new "n1:$PWD/there" --mode u+x; says 'unchanged on n1'
 for mode in 888 17777 rw u+q 'u=rw,' z+x; do
-    ends 1 copy --yes new "n1:$PWD/there" --mode="$mode"; says 'is not a mode'; has_mode there 744
+    ends 1 copy --yes new "n1:$PWD/there" --mode="$mode"; says 'is not a valid mode'; has_mode there 744
 done

@@ -55,7 +55,7 @@ fn a_script_that_could_not_take_the_lock_is_not_written() {
     place.write("a.runbook", "on node1 < run \"true\" >\n");
     let told = place.run(&["expand", "a.runbook"]);
     told.ends(3)
-        .complains("lives in etcd, where a plain shell script cannot take it")
+        .complains("is stored in etcd, so a plain shell script cannot take the lock")
         .complains("--without-lock");
     assert_eq!(told.out, "");
     place
