@@ -101,12 +101,12 @@ impl Interrupted {
         };
         if account.opening.is_session {
             return refuse(
-                "it was a session at the prompt",
-                "`quorate show` shows what was done in it",
+                "it was an interactive session",
+                "`quorate show` lists what the session did",
             );
         }
         if past.exit_code() == Some(0) {
-            return refuse("it ended successfully", "run the runbook again to repeat it");
+            return refuse("it ended successfully", "to repeat the work, start a new run");
         }
         let reverted = past.last_cleanups();
         if reverted.iter().any(|it| it.keyword() != "finally") {

@@ -34,7 +34,7 @@ impl Interrupted {
             let mut before = paths.iter().zip(marks);
             if before.any(|(known, other)| *known == path && other.node == mark.node) {
                 return Err(ProjectError::Given(format!(
-                    "--mark: `{path}` is marked twice, the second time in mark {}; mark it once",
+                    "--mark: `{path}` is marked twice; remove mark {}",
                     index + 1
                 )));
             }

@@ -245,7 +245,7 @@ impl NodeCheck<'_, '_> {
                 let is_healthy = self.inspector.system(&unit.module).await.healthy == Some(true);
                 is_healthy.then(|| {
                     format!(
-                        "the unit of {} is stopped although its server answers; unless it has only just stopped, correct `{}` in [systems.{}]",
+                        "the unit of {} is stopped, but the server still answers; unless the unit was stopped moments ago, correct `{}` in [systems.{}]",
                         service.name,
                         unit.setting("unit"),
                         unit.module

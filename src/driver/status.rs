@@ -108,7 +108,7 @@ impl Project {
                     ..notice.clone()
                 },
                 (None, _) => return wrong("this cluster has no such unfinished run"),
-                _ => return wrong("several unfinished runs match; give more of the name"),
+                _ => return wrong("several unfinished runs match; give the full name"),
             };
             let files = notices
                 .all()

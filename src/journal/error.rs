@@ -9,7 +9,7 @@ pub enum JournalError {
     #[diagnostic(
         code(journal::not_opened),
         help(
-            "nothing was started; free some space, repair it, or use another folder: QUORATE_JOURNAL=/some/folder"
+            "nothing was started; free some space, repair the journal, or use another folder: QUORATE_JOURNAL=/some/folder"
         )
     )]
     NotOpened {
@@ -25,7 +25,9 @@ pub enum JournalError {
     #[error("the journal in `{path}` cannot be written: {why}")]
     #[diagnostic(
         code(journal::not_written),
-        help("quorate makes no change that it cannot record; free some space, or make the journal writable")
+        help(
+            "quorate must record every change before making it; free some space, or make the journal writable"
+        )
     )]
     NotWritten {
         /// The folder.

@@ -79,7 +79,7 @@ impl Journal {
             .zip(&bodies)
             .all(|((_, here), (_, there))| here[..] == there[..]);
         if !is_beginning {
-            let why = format!("the run {run} continued differently in this journal");
+            let why = format!("this journal already has a different history for run {run}");
             return Err(JournalError::NotTakenIn { why });
         }
         let write = || -> rusqlite::Result<rusqlite::Transaction<'_>> {

@@ -251,7 +251,7 @@ impl MovedSecrets {
 pub(crate) fn ask_for_old_value(origin: &str) -> String {
     let name = old_name(origin);
     format!(
-        "add the old value to the inventory as `{name}`, or put it back; then resume with --accept-changes"
+        "add the old value to the inventory as `{name}`, or revert the secret; then resume with --accept-changes"
     )
 }
 

@@ -231,7 +231,7 @@ impl Journal {
         if tables().is_ok_and(|tables| tables != TABLES) {
             found
                 .faults
-                .push("the tables are not those of a journal".to_owned());
+                .push("the database does not have the tables of a journal".to_owned());
         }
     }
 
@@ -256,7 +256,7 @@ impl Journal {
             last = link(&last, body);
             if last[..] != hash[..] {
                 found.faults.push(format!(
-                    "run {run}: entry {number} has been altered, or one before it is missing"
+                    "run {run}: entry {number} has been altered, or an earlier entry is missing"
                 ));
                 return bodies.first().map(|(_, hash)| write_hash(hash));
             }
@@ -269,7 +269,7 @@ impl Journal {
                     });
                     if opening.run != run || !follows {
                         found.faults.push(format!(
-                            "run {run}: a run before it is missing, or its name was altered"
+                            "run {run}: its name was altered, or an earlier run is missing"
                         ));
                     }
                 }

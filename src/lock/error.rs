@@ -143,7 +143,7 @@ fn describe_silence(answered: usize, seat_count: usize, needed: usize, seats: &s
 fn advise_silence(seats: &str) -> String {
     match seats {
         IN_ETCD => {
-            "if etcd will not come back, `--degraded-lock \"why\"` continues without a lock; others could do the same, so first check that nobody else is working on the cluster"
+            "if etcd cannot be restored, check that nobody else is working on the cluster, then pass `--degraded-lock \"why\"` to continue without a lock"
                 .to_owned()
         }
         _ => messages::if_no_majority(&"--degraded-lock \"why\"")
@@ -190,15 +190,17 @@ impl Sighting {
         match run {
             HoldingRun::Alive(process) => {
                 return format!(
-                    "{}: it is process {process} on this machine; or stop that process and continue the run:\n  quorate resume {name}\nor {take_over}",
+                    "{} (process {process} on this machine), or stop that process and resume the run:\n  quorate resume {name}\nor {take_over}",
                     messages::wait_for_holder()
                 );
             }
             HoldingRun::BrokenOff => {
-                return format!("it was interrupted; continue it:\n  quorate resume {name}\nor {take_over}");
+                return format!(
+                    "that run was interrupted; resume it:\n  quorate resume {name}\nor {take_over}"
+                );
             }
             HoldingRun::Over => {
-                return format!("it has ended and left its lock behind; {take_over}");
+                return format!("that run ended without releasing the lock; {take_over}");
             }
             HoldingRun::Stranger | HoldingRun::Elsewhere => {}
         }
@@ -207,7 +209,7 @@ impl Sighting {
             false => messages::wait_for_holder(),
         };
         if *run == HoldingRun::Elsewhere {
-            return format!("{first}: it is still running {place}; or {take_over}");
+            return format!("{first} (it is still running {place}), or {take_over}");
         }
         let place = if place.is_empty() {
             String::new()

@@ -269,7 +269,10 @@ impl AttemptEnd {
                 format!("it is unknown whether this was done: {}", acts.join("; "))
             }
             AttemptEnd::ResumeBlocked(RunOutcome::Diverged(acts)) => {
-                format!("it no longer leads to steps that were done: {}", acts.join("; "))
+                format!(
+                    "it no longer reaches steps that were already done: {}",
+                    acts.join("; ")
+                )
             }
             AttemptEnd::ResumeBlocked(RunOutcome::Ended(_)) => String::new(),
             AttemptEnd::Cut(Cut::Endless) => "it never ends".to_owned(),

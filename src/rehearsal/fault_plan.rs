@@ -163,32 +163,34 @@ impl FaultKind {
     /// What happens, as a clause.
     pub fn clause(self) -> &'static str {
         match self {
-            FaultKind::Fails => "it fails and does nothing",
-            FaultKind::HalfDone => "it works, but reports a failure",
-            FaultKind::Lost => "it completes, but the connection is lost",
-            FaultKind::LostUndone => "the connection is lost, and it does not run",
-            FaultKind::Hangs => "it hangs until it times out",
-            FaultKind::PowerBefore => "its node loses power before it begins",
+            FaultKind::Fails => "the step fails and does nothing",
+            FaultKind::HalfDone => "the step works, but reports a failure",
+            FaultKind::Lost => "the step completes, but the connection is lost",
+            FaultKind::LostUndone => "the connection is lost, and the step does not run",
+            FaultKind::Hangs => "the step hangs until it times out",
+            FaultKind::PowerBefore => "the node loses power before this step",
             FaultKind::PowerBeforeBack => {
-                "its node loses power before it begins, and is back after five minutes"
+                "the node loses power before this step, and is back after five minutes"
             }
-            FaultKind::PowerDuring => "its node loses power in the middle of it",
+            FaultKind::PowerDuring => "the node loses power during this step",
             FaultKind::PowerDuringBack => {
-                "its node loses power in the middle of it, and is back after five minutes"
+                "the node loses power during this step, and is back after five minutes"
             }
-            FaultKind::PowerAfter => "its node loses power right after it",
+            FaultKind::PowerAfter => "the node loses power right after this step",
             FaultKind::PowerAfterBack => {
-                "its node loses power right after it, and is back after five minutes"
+                "the node loses power right after this step, and is back after five minutes"
             }
             FaultKind::Blinks => "the service starts, and crashes a minute later",
-            FaultKind::MasterMoves => "another server becomes master just before it",
-            FaultKind::DiskFails => "a disk of another node fails just before it",
-            FaultKind::HostFails => "another node loses power just before it",
-            FaultKind::RackCut => "another rack loses its network for two minutes, starting just before it",
+            FaultKind::MasterMoves => "another server becomes master just before this step",
+            FaultKind::DiskFails => "a disk fails on another node just before this step",
+            FaultKind::HostFails => "another node loses power just before this step",
+            FaultKind::RackCut => {
+                "another rack loses its network for two minutes, starting just before this step"
+            }
             FaultKind::Declines => "the operator answers no",
-            FaultKind::NotDone => "the operator confirms it without doing it",
-            FaultKind::KilledBefore => "quorate is killed before it, and the run is resumed",
-            FaultKind::KilledAfter => "quorate is killed after it, and the run is resumed",
+            FaultKind::NotDone => "the operator confirms the step without doing it",
+            FaultKind::KilledBefore => "quorate is killed before this step, and the run is resumed",
+            FaultKind::KilledAfter => "quorate is killed after this step, and the run is resumed",
         }
     }
 

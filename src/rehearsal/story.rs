@@ -307,9 +307,7 @@ pub fn describe_coverage(coverage: &Coverage, sources: &SourceMap, schedule: Opt
         lines.push(format!("  not reached: {} ({})", text, place.unwrap_or_default()));
     }
     for promise in &coverage.never_held {
-        lines.push(format!(
-            "  never held in the run without faults: `promise {promise}`"
-        ));
+        lines.push(format!("  never true, even without faults: `promise {promise}`"));
     }
     lines.extend(describe_passed_over(&coverage.passed_over));
     lines.join("\n") + "\n"

@@ -39,7 +39,7 @@ impl OwedLedger {
     pub fn why(&self) -> &str {
         match &self.failure {
             Some(failure) => &failure.message,
-            None if self.is_begun => "the run was interrupted during it",
+            None if self.is_begun => "the run was interrupted during this step",
             None => "it was not done",
         }
     }

@@ -246,10 +246,7 @@ fn describe_cluster(ledger: &Ledger, paint: Paint, lines: &mut Vec<String>) {
         let text = match outage.lasted {
             Some(length) => format!("{}, {} long", outage.why, write_length(length)),
             None if ledger.open_outages().next().is_none() => {
-                format!(
-                    "{}, aborted; everything that it stopped is running again",
-                    outage.why
-                )
+                format!("{}, aborted; all stopped services are running again", outage.why)
             }
             None => format!(
                 "{}, STILL OPEN (it began {} into the run)",
@@ -273,7 +270,7 @@ fn describe_cluster(ledger: &Ledger, paint: Paint, lines: &mut Vec<String>) {
         ));
     }
     if !ledger.rebooting.is_empty() {
-        let text = format!("{}: not confirmed up since then", ledger.rebooting);
+        let text = format!("{}: not confirmed to be back up", ledger.rebooting);
         lines.push(entry(paint.bad("rebooted"), 8, &text, "", paint));
     }
     for (service, nodes) in &ledger.still_away {
@@ -283,10 +280,7 @@ fn describe_cluster(ledger: &Ledger, paint: Paint, lines: &mut Vec<String>) {
             lines.push(entry(
                 paint.bad("not ready"),
                 9,
-                &format!(
-                    "{service}{}: no check has shown that it works again",
-                    on_nodes(nodes)
-                ),
+                &format!("{service}{}: not confirmed to be working again", on_nodes(nodes)),
                 "",
                 paint,
             ));

@@ -114,7 +114,7 @@ pub(super) fn describe_remark(event: &EventKind, at_run: bool) -> Option<(&StepP
             // What comes before it was held back, so today's answer is no news, be it good or bad.
             if *shown_only {
                 let now = with_reason(&format!("; currently it {verb}"), reason);
-                (place, format!("{what}: checked here in a real run"), now)
+                (place, format!("{what}: a real run would check this here"), now)
             } else {
                 mark = verdict;
                 (place, format!("{what} {verb}"), with_reason("", reason))

@@ -411,7 +411,7 @@ impl Executor<'_> {
                     "`quorate status` shows which settings to check"
                 }
                 (Some(_), _) => {
-                    "make the command that lists the members work, and check that its output can be read (a simulation \
+                    "fix the command that lists the members, and check that its output can be parsed (a simulation \
                      takes the output from a `simulate` block)"
                 }
                 (None, true) => "correct the inventory",

@@ -270,7 +270,7 @@ pub(super) fn why_not_stop(
         return Ok(Some(match counted.down.is_empty() {
             true => format!("{} may lose {}", service.name, budget.node),
             false => format!(
-                "{} may lose {}, and is down on {}",
+                "{} may lose {} and is already down on {}",
                 service.name, budget.node, counted.down
             ),
         }));

@@ -207,9 +207,12 @@ impl Inspector<'_> {
                 {
                     Some("its members cannot be counted".to_owned())
                 }
-                _ if differs => Some(format!("`{}` does not match the members", service.group)),
+                _ if differs => Some(format!(
+                    "the group `{}` does not match the actual members",
+                    service.group
+                )),
                 Ok(None) if !service.before_stop.iter().all(is_plain) => Some(format!(
-                    "only a run can check the `before stop` of {}",
+                    "the `before stop` of {} can only be checked during a run",
                     service.name
                 )),
                 Err(Stop::Fail(error)) => Some(error.to_string()),

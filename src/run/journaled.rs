@@ -140,7 +140,7 @@ impl RunOutcome {
             }
             RunOutcome::Diverged(acts) => {
                 let message = format!(
-                    "the runbook no longer leads to some steps that were already done, so nothing more was started: {}",
+                    "the runbook no longer reaches some steps that were already done, so nothing more was started: {}",
                     acts.join("; ")
                 );
                 let help =

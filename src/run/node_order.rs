@@ -198,7 +198,10 @@ impl Executor<'_> {
                 ),
                 finding: STATE_DIFFERS,
                 name: OUT_OF_ORDER,
-                question: &format!("Take {} down there before the other hosts?", services[0].name()),
+                question: &format!(
+                    "Take {} down on this host before the other hosts?",
+                    services[0].name()
+                ),
                 effect: "to finish this host first, or hand its role to another host",
             };
             self.park_at_difference(self.ask_about(&there, difference).await.map(drop))?;

@@ -109,8 +109,8 @@ impl Executor<'_> {
                 found,
                 finding: &name_of(&guard.test.node),
                 name: OWN_WORK,
-                question: "Continue only if this run's own changes are the only cause. Continue?",
-                effect: "if this run's own changes are the only cause",
+                question: "This is safe only if this run's own changes are the sole cause. Continue?",
+                effect: "if this run's own changes are the sole cause",
             };
             self.ask_about(&there, difference).await?;
         }
@@ -143,7 +143,9 @@ impl Executor<'_> {
                 let what = describe_test(&guard.test.node);
                 self.record(EventKind::Note {
                     place: guard.context.further(FALSE_AT_THE_END).place(),
-                    text: format!("`{what}` no longer holds; a resume will assume that this run caused that"),
+                    text: format!(
+                        "`{what}` no longer holds; a resume will assume that this run is the cause"
+                    ),
                 });
             }
         }

@@ -100,7 +100,7 @@ fn list_part(step: &Resolved<'_>, part: &Part<'_>) -> Vec<OwedCommand> {
         (Part::Command(command), StepKind::Command(call))
             if call.named.iter().any(|(name, _)| name.node.starts_with("input")) =>
         {
-            command_text(command) + "  # reads what the runbook gives it as its input"
+            command_text(command) + "  # the runbook supplies the input"
         }
         (Part::Command(command), _) => command_text(command),
         (Part::Body(Role::Branch(holds), _, body), StepKind::If(condition, ..)) => {

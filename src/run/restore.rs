@@ -198,7 +198,7 @@ impl Executor<'_> {
         let service = stopped.join(", ");
         let difference = Difference {
             found: format!(
-                "the edited runbook runs this step before it stops {service}, but this run has already stopped it on {node}"
+                "the edited runbook has this step before the stop of {service}, but this run has already stopped {service} on {node}"
             ),
             finding: STATE_DIFFERS,
             name: OUT_OF_ORDER,
@@ -263,7 +263,7 @@ impl Executor<'_> {
         let found = format!("{name} is running on {node}, although this run stopped it");
         if progress == Progress::Behind {
             let help = format!(
-                "the edit inserts a step before others that are already done here; restore the previous runbook, or start a new run; --override {STATE_DIFFERS}=\"why\" continues with the service running"
+                "the edit adds a step before steps that this node has completed; restore the previous runbook, or start a new run; to continue without stopping the service, pass --override {STATE_DIFFERS}=\"why\""
             );
             return self.refuse(&there, STATE_DIFFERS, found, Some(help));
         }
@@ -271,7 +271,7 @@ impl Executor<'_> {
             found,
             finding: STATE_DIFFERS,
             name: STOP_AGAIN,
-            question: "Work that was done on its files may be out of date. Stop it again and continue?",
+            question: "Earlier work on the service's files may be out of date. Stop the service again and continue?",
             effect: "to stop it again (guards apply), as the next step expects",
         };
         self.record_state(&one.target, node, true);

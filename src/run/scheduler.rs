@@ -466,7 +466,7 @@ impl Scheduler<'_, '_> {
                 false => RunFailureKind::Refused,
             },
             message: format!(
-                "it did not become safe to take {} down:\n{}",
+                "it is still not safe to take {} down:\n{}",
                 self.queue.waiting,
                 lines.join("\n")
             ),

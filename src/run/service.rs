@@ -93,7 +93,10 @@ impl Executor<'_> {
         let (services, instances) =
             ServiceTarget::split(&self.plan.program, &context.frame.module, named, false);
         if services.is_empty() {
-            return Err(context.fail(RunFailureKind::Failed, "no declared service is named here"));
+            return Err(context.fail(
+                RunFailureKind::Failed,
+                "this step does not name a declared service",
+            ));
         }
         let names: Vec<_> = services
             .iter()

@@ -256,7 +256,7 @@ fn without_output(context: &ExecutionContext, settlement: Settlement) -> Settlem
         is_done: None,
         is_output_lost: true,
         by: format!(
-            "{}, but its output, which the runbook uses, is lost; it can only be repeated",
+            "{}, but the runbook needs the step's output, which was lost; the step must be repeated",
             settlement.by
         ),
     }

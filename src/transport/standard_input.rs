@@ -190,7 +190,9 @@ impl Spool {
     fn read_at(&self, buffer: &mut [u8], at: u64) -> io::Result<usize> {
         let as_index = |count: u64| usize::try_from(count).unwrap_or(usize::MAX);
         match &self.file {
-            _ if self.length > self.most => Err(io::Error::other("too much of it was already sent to retry")),
+            _ if self.length > self.most => Err(io::Error::other(
+                "cannot retry: too much of the input was already sent",
+            )),
             Some(file) if at < self.in_file => {
                 let room = buffer.len().min(as_index(self.in_file - at));
                 file.read_at(&mut buffer[..room], at)

@@ -701,7 +701,7 @@ fn a_session_is_shown_and_not_taken_up() {
         .env("QUORATE_JOURNAL", journal.path())
         .output()
         .expect("it was built for this test");
-    Told(told).ends(2).says("it was a session at the prompt");
+    Told(told).ends(2).says("it was an interactive session");
     assert!(Path::new(journal.path()).join("journal.db").exists());
 }
 

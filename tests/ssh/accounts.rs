@@ -170,12 +170,12 @@ fn sudoers_may_allow_single_commands() {
         assert_eq!(as_root("id -u && id -u"), r#"0 "0\n0\n" """#);
         assert_eq!(
             as_root("id -u && id -g"),
-            "unreachable: sudoers do not allow `id -g`"
+            "unreachable: sudoers does not allow `id -g`"
         );
         assert_begins(
             "a file",
             &as_root("id -u >/root/id"),
-            "unreachable: sudoers allow only single commands",
+            "unreachable: sudoers allows only specific commands",
         );
     }
 }

@@ -54,7 +54,7 @@ fn a_server_that_does_not_answer_is_given_up() {
         (
             silent,
             format!(
-                "unreachable: no connection within 1s: 127.0.0.1:{silent} accepts the connection and sends nothing"
+                "unreachable: no connection within 1s: 127.0.0.1:{silent} accepts the connection but sends nothing"
             ),
         ),
         (
@@ -68,7 +68,7 @@ fn a_server_that_does_not_answer_is_given_up() {
         (
             half,
             format!(
-                "unreachable: no connection within 1s: 127.0.0.1:{half} sent its ssh banner and then nothing"
+                "unreachable: no connection within 1s: 127.0.0.1:{half} stopped responding after its ssh banner"
             ),
         ),
         (web, "unreachable: no connection within 1s: ".to_owned()),

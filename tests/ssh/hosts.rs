@@ -93,8 +93,8 @@ fn another_host_is_refused() {
             "a changed key",
             format!("# first\n[127.0.0.1]:{port} {other}\n"),
             format!(
-                "unreachable: its host key has changed: it shows ssh-ed25519 {shown}, but {file}:2 has another \
-                 one; somebody may be intercepting the connection; if the host was reinstalled: ssh-keygen -R \
+                "unreachable: its host key has changed: the host presents ssh-ed25519 {shown}, but {file}:2 has \
+                 a different key; somebody may be intercepting the connection; if the host was reinstalled: ssh-keygen -R \
                  '[127.0.0.1]:{port}' -f {file}, then ssh-keyscan -p {port} 127.0.0.1 >> {file}"
             ),
         ),
@@ -102,7 +102,7 @@ fn another_host_is_refused() {
             "a revoked key",
             format!("[127.0.0.1]:{port} {key}\n@revoked * {key}\n"),
             format!(
-                "unreachable: its host key is revoked: ssh-ed25519 {shown} by {file}:2; give the host a new one"
+                "unreachable: its host key ssh-ed25519 {shown} is revoked by {file}:2; generate a new host key"
             ),
         ),
     ];

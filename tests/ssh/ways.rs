@@ -57,7 +57,7 @@ fn hosts_behind_others_are_reached() {
     let ended = reach.run("127.0.0.7", "true");
     assert_eq!(
         ended,
-        "unreachable: its ProxyCommand ended before the server's ssh banner: the gate is closed"
+        "unreachable: its ProxyCommand exited before the server sent its ssh banner: the gate is closed"
     );
     let circle = reach.run("circle", "true");
     assert!(

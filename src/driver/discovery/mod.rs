@@ -324,7 +324,7 @@ impl Discovery {
             if !others.is_empty() {
                 self.notes.insert(
                     format!(
-                        "{module} also has the members {}; add their hosts",
+                        "{module} has more members: {}; add their hosts",
                         others.join(", ")
                     ),
                     NodeSet::default(),

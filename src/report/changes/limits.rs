@@ -106,9 +106,9 @@ pub(super) fn compare_commands(old: &CommandCall, new: &CommandCall, reasons: &m
             },
             "expect" if before.is_none() => {}
             "expect" if now.is_none() => reasons.add("The command's output is no longer checked."),
-            "expect" => reasons.add("The check of the output changed, and may accept more."),
+            "expect" => reasons.add("The output check changed, and may be less strict."),
             "limit" => reasons.add("The time limit changed, so the command may hang longer or be cut off."),
-            "canary" => reasons.add("The command may no longer be tried on one member first."),
+            "canary" => reasons.add("The command might no longer be tried on one member first."),
             "as-root" => reasons.add("The command may now run as another user."),
             _ => reasons.add(format!("The option `{name}` changed.")),
         }
@@ -190,7 +190,7 @@ pub(super) fn compare_ons(
     }
     reasons.add_if(
         old.any && !new.any,
-        "The block now runs on every node instead of one.",
+        "The block now runs on every node instead of just one.",
     );
     reasons.add_if(
         new.any && !old.any,
@@ -218,8 +218,8 @@ pub(super) fn compare_ons(
         direction(before, now),
         Ordering::Greater,
         [
-            "The limit on nodes at once is higher.",
-            "The limit on nodes at once may be higher.",
+            "More nodes can now run in parallel.",
+            "The limit on parallel nodes may be higher.",
         ],
     );
     let [before, now] = [old, new].map(|on| {
@@ -263,7 +263,7 @@ pub(super) fn compare_waits(old: &Statement, new: &Statement, reasons: &mut Reas
     );
     reasons.add_if(
         old.1 != test,
-        "The wait has another condition, which may hold sooner.",
+        "The wait has a different condition, which may be met sooner.",
     );
     compare_holding(old.2, holding, reasons);
     let interval = match (old.3, every) {
@@ -276,7 +276,7 @@ pub(super) fn compare_waits(old: &Statement, new: &Statement, reasons: &mut Reas
     );
     reasons.add_if(
         old.4 != as_long_as,
-        "`as long as` changed, so the wait gives up in other cases.",
+        "`as long as` changed, so the wait gives up under different conditions.",
     );
 }
 
@@ -285,8 +285,8 @@ fn compare_holding(old: Option<&Written>, new: Option<&Written>, reasons: &mut R
         direction_from_zero(old, new),
         Ordering::Less,
         [
-            "The condition no longer has to hold for as long.",
-            "The condition may no longer have to hold for as long.",
+            "The condition now has to hold for a shorter time.",
+            "The condition may now have to hold for a shorter time.",
         ],
     );
 }
@@ -323,7 +323,7 @@ pub(super) fn compare_budgets(old: &ServiceClause, new: &ServiceClause, reasons:
     if until.is_some() {
         reasons.add_if(
             old.1 != until,
-            "A member that is down may stop counting against the budget sooner.",
+            "A member that is down may be released from the budget sooner.",
         );
         compare_holding(old.2, holding, reasons);
     }

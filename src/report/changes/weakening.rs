@@ -35,14 +35,16 @@ impl Purpose {
     fn reason(self) -> Option<&'static str> {
         match self {
             Purpose::Steps | Purpose::Simulation => None,
-            Purpose::Module => Some("A line changed that the module's guards and services may depend on."),
+            Purpose::Module => Some("The module's guards and services may depend on this changed line."),
             Purpose::Checks => Some("The checks changed, and may pass where they refused before."),
             Purpose::Measuring => {
-                Some("A measurement changed, so checks and conditions may decide differently.")
+                Some("A measurement changed, so checks and conditions may give different results.")
             }
             Purpose::Cleanup => Some("The cleanup changed, and may restore less."),
             Purpose::Handler => Some("The handling of a failure changed."),
-            Purpose::Helper => Some("A verb changed that a cleanup, a hook or a leaving host depends on."),
+            Purpose::Helper => {
+                Some("This verb changed, and is used in a cleanup, in a hook or before a host goes down.")
+            }
         }
     }
 }
@@ -52,7 +54,7 @@ fn loss(statement: &Statement) -> Option<&'static str> {
     Some(match statement {
         Statement::Require { .. } | Statement::Check { .. } => "A check was removed.",
         Statement::Wait { .. } => "A wait was removed.",
-        Statement::Steady(_) => "A wait no longer starts again when this value changes.",
+        Statement::Steady(_) => "A wait no longer restarts when this value changes.",
         Statement::Confirm { .. } => "A confirmation was removed.",
         Statement::Manual { .. } => "The run no longer waits for this manual step.",
         Statement::Undo { .. } => "An `undo` was removed, so a failure is no longer rolled back.",
@@ -63,7 +65,7 @@ fn loss(statement: &Statement) -> Option<&'static str> {
         Statement::Simple(SimpleWord::Skip, _) => "Nodes are no longer skipped here.",
         Statement::Irreversible => "The verb no longer needs a guard or a confirmation.",
         Statement::UndoWithCaller => "The verb is no longer rolled back when its caller fails.",
-        Statement::Membership { .. } => "Budgets no longer follow this change of a group.",
+        Statement::Membership { .. } => "Budgets now ignore this change of group membership.",
         Statement::DoneWhen(_) => "An interrupted command is no longer verified.",
         Statement::Command(call) if !call.acts => {
             "A probe was removed, so its failure no longer stops the run."
@@ -80,7 +82,7 @@ fn loss(statement: &Statement) -> Option<&'static str> {
             Declaration::Promise { .. } => "Rehearsals no longer check this promise.",
             Declaration::Use { .. } => "A `use` was removed, so the module's rules may no longer apply.",
             Declaration::Verb(verb) if is_called_by_name(&verb.name.node) => {
-                "These steps no longer run before a host leaves."
+                "These steps no longer run before a host goes down."
             }
             _ => return None,
         },
@@ -100,10 +102,10 @@ fn permission(statement: &Statement) -> Option<&'static str> {
         Statement::Outage { .. } => "A new `outage` lifts budgets and `before stop` guards.",
         Statement::Leave { .. } => "A service is now left stopped.",
         Statement::Simple(SimpleWord::Skip, _) => {
-            "A new `skip` leaves out the node's later steps and checks."
+            "A new `skip` bypasses the node's remaining steps and checks."
         }
-        Statement::DoneWhen(_) => "An interrupted command may now be repeated or skipped without a question.",
-        Statement::Membership { .. } => "Budgets are now counted for a changed group.",
+        Statement::DoneWhen(_) => "An interrupted command may now be repeated or skipped without asking.",
+        Statement::Membership { .. } => "Budgets now take this change of group membership into account.",
         Statement::UndoWithCaller => "The verb is now also rolled back after it has succeeded.",
         _ => return None,
     })
@@ -237,7 +239,7 @@ impl Judge<'_> {
                     Some("A new command counts exit statuses other than 0 as success.")
                 }
                 true if option(call, "canary").is_some() => {
-                    Some("A new command may not be tried on one member first.")
+                    Some("A new command might not be tried on one member first.")
                 }
                 _ => None,
             }
@@ -356,17 +358,15 @@ impl Judge<'_> {
                 self.compare_values(&head_of(old), &head_of(new), reasons);
             }
             _ => reasons.add(match old {
-                Statement::If { .. } => {
-                    "The condition changed, so steps may run or be skipped in other cases."
-                }
+                Statement::If { .. } => "The condition changed, so different steps may run or be skipped.",
                 Statement::Confirm { .. } | Statement::Manual { .. } => {
-                    "The operator is asked something else."
+                    "The prompt for the operator changed."
                 }
-                Statement::Outage { .. } => "The operator confirms the outage with another question.",
+                Statement::Outage { .. } => "The question that confirms the outage changed.",
                 Statement::Within { .. } => "The block's time limit changed.",
-                Statement::Retry { .. } => "Failed steps are now repeated differently.",
+                Statement::Retry { .. } => "Failed steps are now retried differently.",
                 Statement::Losing { .. } => {
-                    "Other budgets, guards or steps may now apply while the node is away."
+                    "Different budgets, guards or steps may now apply while the node is down."
                 }
                 Statement::Service(_) | Statement::Leave { .. } => {
                     "Services are now stopped or started differently."
@@ -430,7 +430,10 @@ impl Judge<'_> {
                 );
             }
             (Declaration::Promise { test: old, .. }, Declaration::Promise { test: new, .. }) => {
-                reasons.add_if(old != new, "The promise changed, so rehearsals may find less.");
+                reasons.add_if(
+                    old != new,
+                    "The promise changed, so rehearsals may find fewer problems.",
+                );
             }
             (Declaration::Use { with: old, .. }, Declaration::Use { with: new, .. }) => {
                 reasons.add_if(old != new, OTHER_GROUPS);
@@ -444,16 +447,16 @@ impl Judge<'_> {
             ),
             (Declaration::Runbook(_) | Declaration::Language(_) | Declaration::Simulate(_), _) => {}
             (Declaration::Module(_), _) => {
-                reasons.add("The module has another name, so other settings may apply.")
+                reasons.add("The module was renamed, so different settings may apply.")
             }
-            _ => reasons.add("Its parameters or its type changed, so checks may decide differently."),
+            _ => reasons.add("Its parameters or its type changed, so checks may give different results."),
         }
     }
 }
 
 pub(super) const NOT_UNDERSTOOD: &str =
     "This changed, and quorate cannot prove that it is as safe as before.";
-const OTHER_GROUPS: &str = "The module's guards and budgets may now count other nodes.";
+const OTHER_GROUPS: &str = "The module's guards and budgets may now count different nodes.";
 
 fn depends_on(variable: &str) -> String {
     format!("`${variable}` changed, and a check, a limit or a set of nodes depends on it.")
@@ -475,12 +478,12 @@ fn describe_changed_clause(clause: &ServiceClause) -> &'static str {
     match clause {
         ServiceClause::On(_) => "The budget and hooks now apply to another group.",
         ServiceClause::Members(_) | ServiceClause::UpWhen(_) => "A member that is down may now count as up.",
-        ServiceClause::Command(_) => "Another command now stops, starts and checks the service.",
-        ServiceClause::Needs { .. } => "A service that this one needs may now be stopped under it.",
+        ServiceClause::Command(_) => "A different command now stops, starts and checks the service.",
+        ServiceClause::Needs { .. } => "A dependency may now be stopped while this service is running.",
         ServiceClause::StartsAfter(_) | ServiceClause::StopsAfter(_) => {
-            "Services may start or stop in another order."
+            "Services may start or stop in a different order."
         }
-        ServiceClause::Optional(_) => "The service may now be skipped on other nodes.",
+        ServiceClause::Optional(_) => "The service may now be skipped on different nodes.",
         ServiceClause::StandsFor(_) => "Commands that bypass the service may no longer be refused.",
         _ => NOT_UNDERSTOOD,
     }

@@ -30,7 +30,7 @@ pub(super) fn write_html(document: &Document, picture: &str) -> String {
                 text,
                 is_open,
             } => write_text(caption, text, *is_open),
-            Block::Picture => format!("<div class=\"scroll\" tabindex=\"0\" role=\"region\" aria-label=\"The picture of the run\">\n{picture}</div>\n"),
+            Block::Picture => format!("<div class=\"scroll\" tabindex=\"0\" role=\"region\" aria-label=\"Timeline of the run\">\n{picture}</div>\n"),
         });
     }
     wrap_html(&document.title, &page)

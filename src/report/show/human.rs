@@ -65,7 +65,7 @@ pub(super) fn head(account: &Account) -> Vec<(&'static str, String)> {
         ("cluster", opening.cluster.clone()),
     ];
     if opening.is_session {
-        rows.push(("what", "a session at the prompt".to_owned()));
+        rows.push(("what", "an interactive session".to_owned()));
     } else {
         rows.push(("runbook", describe_runbook(opening)));
     }
@@ -119,7 +119,7 @@ fn describe_runbook(opening: &Opening) -> String {
 fn describe_state(state: &RunState) -> String {
     match state {
         RunState::Ended { exit_code, words } => format!("{words} (exit code {exit_code})"),
-        RunState::Alive => "not yet, it is running".to_owned(),
+        RunState::Alive => "not yet (still running)".to_owned(),
         RunState::BrokenOff => "interrupted".to_owned(),
     }
 }
@@ -336,7 +336,7 @@ pub(super) fn open_matters(account: &Account) -> Vec<(&'static str, String)> {
     if !ledger.rebooting.is_empty() {
         open.push((
             "rebooted",
-            format!("{}: not confirmed up since then", ledger.rebooting),
+            format!("{}: not confirmed to be back up", ledger.rebooting),
         ));
     }
     for (service, nodes) in &ledger.still_away {
@@ -397,7 +397,7 @@ fn broken_cleanings(replay: &Replay) -> Vec<String> {
     }
     let describe = |cleaning: Cleaning| {
         let on = on_node(cleaning.node.map(NodeName::as_str));
-        format!("{}{on}: the run was interrupted during it", cleaning.what)
+        format!("{}{on}: the run was interrupted during this step", cleaning.what)
     };
     begun.into_iter().map(describe).collect()
 }

@@ -19,7 +19,7 @@ pub(super) fn tell_story(account: &Account) -> Document {
     let ledger = replay.ledger(account);
     let opening = &account.opening;
     let name = match opening.is_session {
-        true => "a session at the prompt".to_owned(),
+        true => "an interactive session".to_owned(),
         false => name_runbook(&opening.title, &opening.script),
     };
     let mut blocks = vec![Block::Table(summary(account, &replay))];

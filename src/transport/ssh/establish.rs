@@ -25,7 +25,7 @@ use crate::value::write_duration;
 const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
 
 /// What is said of a server that does not greet.
-const SAYS_NOTHING: &str = " accepts the connection and sends nothing";
+const SAYS_NOTHING: &str = " accepts the connection but sends nothing";
 
 /// Makes a connection within its limit.
 ///
@@ -135,7 +135,7 @@ impl Making<'_> {
         let config = Arc::new(self.config());
         let learnt = Arc::new(Mutex::new(Learnt::default()));
         let mut handle = self.greet(&config, &learnt).await?;
-        self.wait_for(format!("{} does not answer the login", self.place()));
+        self.wait_for(format!("{} does not respond to the login request", self.place()));
         let proved = authenticate(
             &mut handle,
             self.configuration,
@@ -208,7 +208,7 @@ impl Making<'_> {
             }
             if matches!(self.covered.way, Route::Program(_)) {
                 return Err(Failure::Unreachable(format!(
-                    "its ProxyCommand ended before the server's ssh banner{}",
+                    "its ProxyCommand exited before the server sent its ssh banner{}",
                     self.quote_program()
                 )));
             }
@@ -308,7 +308,7 @@ impl Making<'_> {
     fn describe_wait(&self) -> String {
         let waits_for = self.waits_for.borrow();
         match waits_for.strip_suffix(SAYS_NOTHING) {
-            Some(place) if self.has_greeted() => format!("{place} sent its ssh banner and then nothing"),
+            Some(place) if self.has_greeted() => format!("{place} stopped responding after its ssh banner"),
             _ => format!("{waits_for}{}", self.quote_program()),
         }
     }

@@ -163,13 +163,13 @@ impl HostToCheck {
                 self.adding(key, &file)
             ))),
             Judgement::Changed { place } => Err(Refusal::Refused(format!(
-                "its host key has changed: it shows {shown}, but {place} has another one; somebody may be intercepting the connection; if the host was reinstalled: ssh-keygen -R {} -f {}, then {}",
+                "its host key has changed: the host presents {shown}, but {place} has a different key; somebody may be intercepting the connection; if the host was reinstalled: ssh-keygen -R {} -f {}, then {}",
                 quote(name),
                 quote(place.rsplit_once(':').map_or(place.as_str(), |(file, _)| file)),
                 self.adding(key, &file)
             ))),
             Judgement::Revoked { place } => Err(Refusal::Refused(format!(
-                "its host key is revoked: {shown} by {place}; give the host a new one"
+                "its host key {shown} is revoked by {place}; generate a new host key"
             ))),
         }
     }

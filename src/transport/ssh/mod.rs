@@ -262,7 +262,7 @@ impl SshTransport {
             // Taken for the command's own status, this would mean that a service is stopped.
             Ok(outcome) if may_repeat && outcome.status != 0 && lacks_password(&outcome.errors) => {
                 Err(Lost::NotRun(format!(
-                    "sudo requires a password for `{}`; list it with NOPASSWD",
+                    "sudo requires a password for `{}`; add the command to sudoers with NOPASSWD",
                     request.command
                 )))
             }
@@ -499,7 +499,7 @@ fn with_observer(request: &Request, command: String) -> String {
 }
 
 fn needs_shell(command: &CommandLine) -> String {
-    format!("sudoers allow only single commands, and `{command}` needs a shell")
+    format!("sudoers allows only specific commands, and `{command}` needs a shell")
 }
 
 /// The words after `ssh` that reach a node: options, and the host last.

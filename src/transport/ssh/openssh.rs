@@ -98,7 +98,7 @@ impl Master {
             Ok(Ok(_)) => Err(describe_messages(&said)),
             Ok(Err(error)) => Err(error.to_string()),
             Err(_) => Err(format!(
-                "no connection within {} by `ssh`",
+                "`ssh` did not connect within {}",
                 write_duration(limits.connect)
             )),
         }

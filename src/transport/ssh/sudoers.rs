@@ -41,7 +41,7 @@ fn check_call(call: &ProgramCall) -> String {
         .map(|word| quote(word))
         .collect::<Vec<_>>()
         .join(" ");
-    let refusal = format!("sudoers do not allow `{words}`");
+    let refusal = format!("sudoers does not allow `{words}`");
     format!(
         "sudo -n -l {words} >/dev/null || {{ printf '%s\\n' {} >&2; exit 1; }}; ",
         quote(&refusal)

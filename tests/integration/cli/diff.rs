@@ -67,23 +67,23 @@ const WEAKENING: &str = r#"
   may lose 2 nodes =>  => old.runbook:16: service `web`: The budget was removed
 may lose 2 nodes => may lose 3 nodes => new.runbook:16: service `web`: The budget is higher
 may lose 2 nodes => may lose a minority => may allow more members
-may lose 2 nodes => may lose 1 node until calm => stop counting against the budget
+may lose 2 nodes => may lose 1 node until calm => released from the budget sooner
 before stop < require calm > =>  => The checks before a stop were removed
 before stop < require calm > => before stop < require calm most=0 > => The check changed
-calm holding 10s => calm holding 5s => no longer has to hold for as long
+calm holding 10s => calm holding 5s => now has to hold for a shorter time
 value is "active" => value is not "failed" => may now count as up
 ok=[0 3] => ok=[0 3 4] => fact `states`: Exit status 4
 check $servers more than $most => check $servers at least $most => guard `calm`: The check changed
 mds | count\n => mds | unique | count\n => `$servers` changed
 most: int = 2 => most: int = 0 => guard `calm`: Its parameters
 at least 1 > => at least 1; require quorum > => A measurement changed
-rm -f /tmp/lock => true => A verb changed that a cleanup
+rm -f /tmp/lock => true => This verb changed, and is used in a cleanup
 let floor = 3 => let floor = 1 => `$floor` changed
 batch: int = 1 => batch: int = 6 => `$batch` changed
 require quorum\n => \n => old.runbook:23: A check was removed
 let floor => guard others-answer < check 0 is 0 >\nlet floor => `others-answer` now means the runbook's own guard
 let floor => fact cs_nodes: nodes < (all_nodes) >\nlet floor => `cs_nodes` may now mean the runbook's own fact
-require quorum\n => if $word is "x" < require quorum >\n => moved to another block
+require quorum\n => if $word is "x" < require quorum >\n => moved to a block with different
 confirm "Start?" =>  => A confirmation was removed
 node[1-3] serially => node[1-5] serially => now also runs on node[4-5]
 node[1-3] serially => node[1-2] serially => checks no longer run on node3
@@ -95,8 +95,8 @@ tolerating 1 => tolerating 1, as root => runs as root
 tolerating 1 => tolerating 1, or none => empty set
 in batches of $batch 2 => in parallel => Nodes now run in parallel
 $batch 2 => $batch 3 => in batches of $batch 3
-at most 3 at once => at most 4 at once => limit on nodes at once is higher
-, at most 3 at once =>  => limit on nodes at once is higher
+at most 3 at once => at most 4 at once => More nodes can now run in parallel
+, at most 3 at once =>  => More nodes can now run in parallel
 finally < tidy > =>  => A `finally` was removed
 undo < run "rollback" > =>  => An `undo` was removed
 "rollback" => "true" => The cleanup changed
@@ -114,8 +114,8 @@ probe "verify" => skip "enough" => A new `skip`
 restart web => outage "why not" < restart web > => A new `outage`
 settle 30s => settle 1s => The arguments of `settle`
   settle 30s =>  => A call was removed
-healthy holding 1m => healthy => no longer has to hold for as long
-healthy holding 1m => quorum holding 1m => another condition
+healthy holding 1m => healthy => now has to hold for a shorter time
+healthy holding 1m => quorum holding 1m => a different condition
 healthy holding 1m => healthy holding 1m every 2m => check less often
 healthy holding 1m => healthy holding 1m else < note "late" > => continue after the wait has failed
 if holds idle => if not holds idle => The condition changed
@@ -190,7 +190,7 @@ fn diff_sees_a_step_that_leaves_its_protected_block() {
     let new = "on node1 < require quorum; run \"a\" >\non node2 < run \"b\"; run \"c\" >\n";
     let result = diff(old, new);
     assert!(
-        weakened(&result.ends(1).out).contains("moved to another block"),
+        weakened(&result.ends(1).out).contains("moved to a block with different"),
         "{}",
         result.out
     );

@@ -108,7 +108,7 @@ fn archive_moves_finished_runs_and_both_journals_verify() {
     cluster
         .quorate("show --verify")
         .ends(1)
-        .says("a run before it is missing");
+        .says("an earlier run is missing");
 }
 
 #[test]

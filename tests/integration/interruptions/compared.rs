@@ -212,7 +212,8 @@ fn step_inserted_before_a_rollout_leaves_finished_hosts_alone() {
     cluster
         .quorate("resume --accept-changes --yes")
         .ends(9)
-        .says("already stopped it on b");
+        .says("but this run has already stopped")
+        .says(" on b");
     cluster.has_done("work-a new-a");
 }
 
