@@ -50,7 +50,7 @@ impl Expander<'_> {
         ]);
         let mut header = vec!["#!/bin/sh".to_owned()];
         header.extend(lines.iter().map(|line| comment(line)));
-        header.push("export LC_ALL=C".to_owned());
+        header.push("outer_locale=${LC_ALL-} && export LC_ALL=C".to_owned());
         header
     }
 

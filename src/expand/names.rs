@@ -69,7 +69,9 @@ impl Names {
         // `of_x` has the instances of the service `x`.
         // Loops and handlers keep their state under the other prefixes.
         let prefixes = ["value_", "of_", "items_of_", "outage_of_", "local_of_"];
-        let has_reserved_prefix = prefixes.iter().any(|prefix| plain.starts_with(prefix));
+        // An assignment would change a variable of the environment, and with it `ssh` and local commands.
+        let may_be_exported = plain.contains(char::is_uppercase) || plain.ends_with("_proxy");
+        let has_reserved_prefix = may_be_exported || prefixes.iter().any(|prefix| plain.starts_with(prefix));
         let (_, last) = plain.rsplit_once('_').unwrap_or(("", "x"));
         if self.is_shell && (has_reserved_prefix || last.chars().all(|letter| letter.is_ascii_digit())) {
             plain = if has_reserved_prefix {

@@ -60,7 +60,7 @@ fn plan_shows_what_is_watched_and_checked_again() {
         "{plan}"
     );
     assert!(
-        plan.contains("sync\n  # guard: repeats the checks above for etcd"),
+        plan.contains("sync\n  # guard, checked again: the cluster can spare this node's etcd"),
         "{plan}"
     );
 }

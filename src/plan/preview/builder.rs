@@ -125,7 +125,7 @@ impl<'p> PreviewBuilder<'p> {
             return vec![PreviewItem::Heading { text }];
         }
         if let StepKind::On(on) = &step.kind {
-            return self.on(scope, on, parts);
+            return self.on(resolved, on);
         }
         if let Some(items) = self.cleanup(resolved) {
             return items;
@@ -140,7 +140,7 @@ impl<'p> PreviewBuilder<'p> {
             items.push(remark(format!("stops waiting, and fails, unless {guard}")));
         }
         let mut turns: Vec<Vec<PreviewItem>> = parts.iter().map(|part| self.part(resolved, part)).collect();
-        merge_rechecks(resolved, &mut turns);
+        self.merge_rechecks(resolved, &mut turns);
         match (&step.kind, &mut turns[..]) {
             (StepKind::Try(..), [attempt, otherwise]) if attempt.len() > 1 || otherwise.is_empty() => {
                 let title = if otherwise.is_empty() {
@@ -212,7 +212,6 @@ impl<'p> PreviewBuilder<'p> {
                 "OUTAGE ({}): you confirm by typing the cluster's name; after that, no guard keeps services from stopping",
                 text(why)
             ),
-            StepKind::Reboot(_) => "guard: the cluster can do without all services of this node".to_owned(),
             StepKind::Verb { verb, .. } if verb.irreversible => {
                 format!("asks you to confirm `{}`, which cannot be undone", verb.name)
             }
@@ -256,7 +255,6 @@ impl<'p> PreviewBuilder<'p> {
             }
             (Part::MeasuredServices, StepKind::Service(call)) => unnamed(call.action.node, &call.arguments),
             (Part::MeasuredServices, StepKind::Leave(services, _)) => unnamed(ServiceAction::Stop, services),
-            (Part::TakeDown(_), StepKind::Reboot(_)) => Vec::new(),
             // A verb's commands are the module's own, and its guards surround them.
             (Part::Observed(services), _) if !self.resolver.plan.program.is_standard(&scope.frame.module) => {
                 let names: Vec<_> = services.iter().map(|it| it.service.name.as_str()).collect();
@@ -346,7 +344,10 @@ impl<'p> PreviewBuilder<'p> {
                 self.english(scope).value(list)
             )),
             (StepKind::Retry { times, .. }, _) => {
-                let title = format!("try up to {} times", self.message(scope, times));
+                let title = format!(
+                    "try these steps up to {} times, until all succeed",
+                    self.message(scope, times)
+                );
                 block(title, When::Always, self.steps(body))
             }
             (StepKind::Within(limit, _), _) => {
@@ -391,27 +392,6 @@ impl<'p> PreviewBuilder<'p> {
         let nodes = inner.groups.of(&plan.inventory, &service.group)?;
         (nodes.len() < plan.inventory.nodes().count())
             .then(|| format!("if $node has {} ({nodes})", service.name))
-    }
-}
-
-/// One line for all services whose guards a step checks a second time.
-fn merge_rechecks(resolved: &Resolved<'_>, turns: &mut [Vec<PreviewItem>]) {
-    let (kind, parts) = (&resolved.step.kind, &resolved.parts);
-    let perhaps = if resolved.scope.node().is_none() {
-        ", as far as this node runs them"
-    } else {
-        ""
-    };
-    let mut names = Vec::new();
-    for (at, part) in parts.iter().enumerate() {
-        let Part::CheckAgain(one) = part else { continue };
-        names.push(one.service.name.as_str());
-        if !matches!(parts.get(at + 1), Some(Part::CheckAgain(_))) && !matches!(kind, StepKind::Reboot(_)) {
-            let names = std::mem::take(&mut names).join(", ");
-            turns[at] = vec![remark(format!(
-                "guard: repeats the checks above for {names}{perhaps}"
-            ))];
-        }
     }
 }
 

@@ -21,6 +21,9 @@ impl<'p> PreviewBuilder<'p> {
                     (StepKind::Undo(_, otherwise), _) if otherwise.is_empty() => {
                         "rollback, only after a failure above"
                     }
+                    (StepKind::Undo(body, _), _) if body.iter().all(|it| it.is_note()) => {
+                        "finally, if nothing has failed"
+                    }
                     _ => "finally, also after a failure",
                 };
                 let program = &self.resolver.plan.program;

@@ -1,11 +1,12 @@
 //! Guards and conditions in a preview, and what they say of themselves.
 
 use super::PreviewItem;
-use super::builder::PreviewBuilder;
+use super::builder::{PreviewBuilder, remark};
 use super::items::commands_alone;
 use crate::diagnostic::Spanned;
 use crate::evaluate::{Stop, describe};
-use crate::plan::resolve::Scope;
+use crate::plan::resolve::{Part, Resolved, Scope};
+use crate::plan::{StepKind, service_key};
 use crate::syntax::{Expression, Test, first_sentence};
 
 /// A longer command would hide the guard that it belongs to.
@@ -51,6 +52,38 @@ impl PreviewBuilder<'_> {
             .filter(|command| self.explained.borrow_mut().insert(command.clone()))
             .map(|command| format!("; first command: `{command}`"))
             .collect()
+    }
+
+    /// One line for all services whose guards a step checks a second time.
+    pub fn merge_rechecks(&self, resolved: &Resolved<'_>, turns: &mut [Vec<PreviewItem>]) {
+        let (mut services, mut guards) = (Vec::new(), Vec::new());
+        for (at, part) in resolved.parts.iter().enumerate() {
+            let Part::CheckAgain(one) = part else { continue };
+            services.push(one.service.name.as_str());
+            let hooks = self.resolver.plan.hooks.get(&service_key(&one.service));
+            for step in hooks.into_iter().flat_map(|hooks| hooks.rechecks()) {
+                if let StepKind::Require(test, _) | StepKind::Wait { test, .. } = &step.kind
+                    && let Test::Guard(call) = &test.node
+                    && !guards.contains(&call.name.node.as_str())
+                {
+                    guards.push(call.name.node.as_str());
+                }
+            }
+            if !matches!(resolved.parts.get(at + 1), Some(Part::CheckAgain(_))) {
+                let perhaps = match resolved.scope.node() {
+                    None => ", where it has them",
+                    Some(_) => "",
+                };
+                let names = std::mem::take(&mut services).join(", ");
+                let guards: String = std::mem::take(&mut guards)
+                    .iter()
+                    .map(|it| format!(", {it}"))
+                    .collect();
+                turns[at] = vec![remark(format!(
+                    "guard, checked again: the cluster can spare this node's {names}{perhaps}  [limit on members down{guards}]"
+                ))];
+            }
+        }
     }
 
     /// Only the commands of a block. Its guards are not shown, so they are explained where they appear next.

@@ -8,11 +8,12 @@ use crate::evaluate::describe_nodes;
 use crate::inventory::NodeSet;
 use crate::messages;
 use crate::plan::OnStep;
-use crate::plan::resolve::{Part, Role, Scope};
+use crate::plan::resolve::{Part, Resolved, Role, Scope};
 use crate::syntax::{Expression, Mode, OnOption};
 
 impl<'p> PreviewBuilder<'p> {
-    pub fn on(&self, scope: &Scope, on: &OnStep, parts: &[Part<'p>]) -> Vec<PreviewItem> {
+    pub fn on(&self, resolved: &Resolved<'p>, on: &OnStep) -> Vec<PreviewItem> {
+        let (scope, parts) = (&resolved.scope, &resolved.parts[..]);
         let manner = self.manner(scope, on);
         if let [Part::Body(Role::Measured, _, body)] = parts {
             let mut items = self.steps(body);
@@ -21,7 +22,13 @@ impl<'p> PreviewBuilder<'p> {
                 items.insert(0, PreviewItem::Value { name, is });
             }
             let described = describe_nodes(&on.nodes.node);
-            let title = title_block(on.any, &self.english(scope).nodes(&on.nodes.node), &manner);
+            let english = self.english(scope);
+            let documented = english.documented("on", resolved.step.span);
+            let title = title_block(
+                on.any,
+                &documented.unwrap_or_else(|| english.nodes(&on.nodes.node)),
+                &manner,
+            );
             return match items.is_empty() {
                 true => items,
                 false => vec![PreviewItem::Block {
@@ -113,7 +120,7 @@ impl<'p> PreviewBuilder<'p> {
         }
         if found.len() > 1 && on.mode != Mode::InParallel {
             let order = format!(
-                "{nodes} form one sequence{manner}; they are listed in {} groups because their steps differ",
+                "{nodes} take turns{manner}; their steps differ, so they are listed in {} groups",
                 found.len()
             );
             found.insert(0, remark(order));

@@ -241,3 +241,25 @@ fn a_folder_keeps_files_that_somebody_else_wrote() {
         .ends(2)
         .complains("cannot write a.runbook");
 }
+
+#[test]
+fn local_commands_keep_the_environment_of_whoever_starts_the_script() {
+    let place = Place::new();
+    place.write("cluster.toml", INVENTORY);
+    place.write(
+        "a.runbook",
+        "param KUBECONFIG: string = \"given\"\nparam http_proxy: string = \"too\"\n\
+         locally < run \"echo $KUBECONFIG $http_proxy; printenv KUBECONFIG http_proxy LC_ALL | xargs\" >\n",
+    );
+    let told = place.run(&["expand", "a", "--without-lock", "alone"]);
+    let mut command = Command::new("sh");
+    command.arg(place.write("a.sh", &told.ends(0).out));
+    command.envs([
+        ("KUBECONFIG", "mine"),
+        ("http_proxy", "ours"),
+        ("LC_ALL", "C.UTF-8"),
+    ]);
+    Told::of(&["a.sh"], command.output().expect("there is a shell"))
+        .ends(0)
+        .prints("    given too\n    mine ours C.UTF-8\n");
+}

@@ -47,11 +47,13 @@ impl<'a> English<'a> {
         self.explained(words)
     }
 
-    /// What the `##` comment above a `let` or an `if` calls its value. Other comments, such as "Drain it first", do
+    /// What the `##` comment above a `let`, `if` or `on` calls its value. Other comments, such as "Drain it first", do
     /// not fit into the sentence.
     pub fn documented(&self, keyword: &str, at: Span) -> Option<String> {
         let about = as_clause(&self.resolver.plan.program.doc_of_statement(keyword, at)?);
+        let names_nodes = about.starts_with("the hosts ") || about.starts_with("the nodes ");
         match (keyword, about.split_once(' ')?) {
+            ("on", _) if names_nodes => Some(about),
             ("if", ("whether", clause)) => Some(clause.to_owned()),
             ("let", ("whether", clause)) => Some(format!("true if {clause}")),
             ("let", ("the" | "a" | "an", _)) => Some(about),
