@@ -181,7 +181,7 @@ impl Checker<'_, '_> {
         } else {
             self.findings.suggest(&name.node, declared.guards.names()).or_else(|| {
                 declared.guards.entries.is_empty().then(|| {
-                    "no guards are declared here; `use` the module of your system, or write `guard NAME < … >`"
+                    "no guards are declared here; load the module for your system with `use`, or write `guard NAME < … >`"
                         .to_owned()
                 })
             })
@@ -262,7 +262,7 @@ impl Checker<'_, '_> {
                 // A plain command would get past the guards of a service, so nobody is sent there.
                 near.or_else(|| {
                     Some(match declared.services.names().next() {
-                        Some(_) => format!("declare it, with its guards: `service {} < … >`", name.node),
+                        Some(_) => format!("declare the service and its guards: `service {} < … >`", name.node),
                         None => "`quorate modules` lists the supported systems; if yours is listed, add `use NAME` at the top of the script. For any other systemd service, see `quorate runbooks systemd-rolling-restart`"
                             .to_owned(),
                     })
@@ -290,7 +290,7 @@ impl Checker<'_, '_> {
             )
         {
             let help =
-                Some("to choose at run time, write the statement in both branches of an `if`".to_owned());
+                Some("to decide at run time, use an `if` with `take-out=yes` in one branch and `take-out=no` in the other".to_owned());
             self.wrong_type(
                 "`take-out`",
                 "a plain `yes` or `no`",

@@ -304,7 +304,7 @@ impl Bypass {
             BypassTarget::Otherwise(service) => ServiceError::GoesRoundService {
                 service: service.clone(),
                 help: format!(
-                    "use a verb of the module that declares {service}, or first run `stop {service}`, which checks the guards"
+                    "use a verb from the module that declares {service}, or put `stop {service}` before this command so that the guards are checked"
                 ),
                 at,
             },

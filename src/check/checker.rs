@@ -360,7 +360,7 @@ impl Checker<'_, '_> {
             }),
             NodeInHand::Local => self.findings.push(NodeError::NodeOutsideOn {
                 at,
-                help: "`locally` has no current node; write the enclosing `on` as `on each server of …`, then use `$server`"
+                help: "`locally` has no current node; change the enclosing `on` to `on each server of …`, then refer to the node as `$server`"
                     .to_owned(),
             }),
         }

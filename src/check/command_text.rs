@@ -113,7 +113,7 @@ impl Checker<'_, '_> {
                 }
                 let help = match &written.node {
                     Expression::Variable(variable) => format!(
-                        "declare `{0}` as `command`, or use it inside a command string: \"… ${0}\"",
+                        "declare `{0}` with the type `command`, or use it inside a command string: \"… ${0}\"",
                         variable.name.node
                     ),
                     _ => "write the command in quotes".to_owned(),
@@ -494,7 +494,7 @@ fn judge_change(
     };
     let unlisted = match names_client(reading, &bypasses.programs) {
         true => {
-            "; a client's subcommand counts as a change unless a module's `program` line lists it. If this one is read-only, pass --override acts_while_looking=WHY"
+            "; quorate assumes that a client subcommand changes something unless a module's `program` line lists it as read-only. If this subcommand is read-only, pass --override acts_while_looking=WHY"
         }
         false => "",
     };

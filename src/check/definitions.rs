@@ -401,7 +401,7 @@ pub(super) fn check_groups(
                 hint_at_own_cluster(inventory, Some(module))
             ),
             false => format!(
-                "the name comes from `with {}={group}`; the groups are {groups}{}",
+                "this group name was set by `with {}={group}`; the groups are {groups}{}",
                 name.node,
                 hint_at_own_cluster(inventory, Some(module))
             ),

@@ -141,12 +141,12 @@ impl Checker<'_, '_> {
             Some(format!("did you mean `${name}`?"))
         } else if let Some((module, _)) = needed_by {
             Some(format!(
-                "module {module} needs the group `{name}`; add it to the inventory (Ansible: `[{name}:children]`, with your group's name on the next line){}",
+                "module {module} needs the group `{name}`; add it to the inventory (in an Ansible inventory, add `[{name}:children]` with the name of your existing group on the next line){}",
                 hint_at_own_cluster(self.inventory, Some(module))
             ))
         } else if self.declared.services.get(&self.module, name).is_some() {
             Some(format!(
-                "`{name}` is a service; `on` expects the nodes that it runs on"
+                "`{name}` is a service; `on` expects nodes, so name the nodes that run this service"
             ))
         } else {
             let mut groups = self.inventory.group_names();

@@ -34,7 +34,7 @@ pub(super) fn check_mapped_groups(module: &Module, inventory: &Inventory, findin
                 cluster: inventory.name.clone(),
                 name: own.node.clone(),
                 at: own.span,
-                help: help.or_else(|| Some("name a group from the inventory here".to_owned())),
+                help: help.or_else(|| Some("use the name of a group in the inventory".to_owned())),
             });
         }
     }

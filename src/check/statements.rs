@@ -256,7 +256,7 @@ impl Checker<'_, '_> {
                 word: "holding",
                 wanted: "shorter than the wait's limit",
                 at: holding.span,
-                help: "the `holding` time must fit within the limit; raise the limit or shorten the `holding` time",
+                help: "the `holding` time must not exceed the wait's time limit; raise the limit or shorten the `holding` time",
             });
         }
     }
@@ -455,8 +455,10 @@ impl Checker<'_, '_> {
             (_, "`run`") => {
                 "use `probe` for a command that changes nothing; otherwise move it out of the guard"
             }
-            (Body::BeforeStop, _) => "check a guard here: `require GUARD`; changes belong in a verb",
-            _ => "move the change out: write `require GUARD` first, then the change",
+            (Body::BeforeStop, _) => {
+                "use only checks here, such as `require GUARD`; move changes into a verb"
+            }
+            _ => "make the change in a separate step, after `require GUARD`",
         };
         self.findings.push(EffectError::ActsWhileLooking {
             what: what.to_owned(),

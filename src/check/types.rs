@@ -97,9 +97,10 @@ impl Checker<'_, '_> {
         let kind = self.infer(written);
         if !matches!(kind, Type::Truth | Type::Bool | Type::Any) {
             let help = match &kind {
-                Type::Table(_) | Type::List(_) => {
-                    Some("state a condition: `some of … have CONDITION`, or count it: `… | count`".to_owned())
-                }
+                Type::Table(_) | Type::List(_) => Some(
+                    "test its items with `some of … have CONDITION`, or count them with `… | count`"
+                        .to_owned(),
+                ),
                 _ => Some("compare it: `… is …`, `… at least …`".to_owned()),
             };
             self.wrong_type("a condition", "yes or no", &kind, written.span, help);

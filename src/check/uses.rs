@@ -52,7 +52,8 @@ pub(super) fn refuse_in_session(declaration: &Declaration, at: Span, findings: &
         Declaration::Runbook(_) => ("runbook", "leave it out".to_owned()),
         Declaration::Module(_) => (
             "module",
-            "leave it out; declarations here belong to the session".to_owned(),
+            "omit this line; declarations entered at the prompt belong to the session, not to a module"
+                .to_owned(),
         ),
         _ => return,
     };

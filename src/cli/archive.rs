@@ -15,7 +15,7 @@ pub(super) fn archive_runs(flags: &ArchiveFlags) -> Result<Exit, Stop> {
         .find(|it| !flags.dry_run && runs.is_alive(it))
     {
         return Err(Stop::Usage(format!(
-            "run {} is still active; archive after it ends",
+            "run {} is still active; try again after it ends",
             alive.run
         )));
     }
@@ -38,7 +38,7 @@ pub(super) fn archive_runs(flags: &ArchiveFlags) -> Result<Exit, Stop> {
     }
     if finished.is_empty() || flags.dry_run {
         say(&format!(
-            "finished runs that started before {before}: {}; nothing was moved\n",
+            "found {} that started before {before} and can be archived; nothing was moved\n",
             count(finished.len())
         ));
         return Ok(Exit::Done);
@@ -47,7 +47,7 @@ pub(super) fn archive_runs(flags: &ArchiveFlags) -> Result<Exit, Stop> {
     archive_folder(&folder, &finished, &archive).map_err(ProjectError::from)?;
     let (moved, archive) = (count(finished.len()), archive.display().to_string());
     say(&format!(
-        "moved {moved} to {archive}; read them with: QUORATE_JOURNAL={} quorate history\n",
+        "moved {moved} to {archive}; to list the archived runs, use: QUORATE_JOURNAL={} quorate history\n",
         quote(&archive)
     ));
     Ok(Exit::Done)

@@ -258,7 +258,7 @@ fn a_value_that_only_ansible_can_read_is_withheld() {
     ] {
         let problems = project.check_text("script.runbook", script);
         let told = project.render_plain(&problems);
-        let expected = "`rack` of `a` in the inventory is an Ansible template";
+        let expected = "the inventory variable `rack` of node `a` is an Ansible template";
         assert!(told.contains(expected), "{told}");
     }
 }

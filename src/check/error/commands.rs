@@ -90,7 +90,7 @@ pub enum CommandError {
     },
 
     /// A letter outside of quotes that looks like another one.
-    #[error("a shell treats this {name} (U+{code:04X}) as an ordinary character")]
+    #[error("the shell treats this {name} (U+{code:04X}) as an ordinary character, not as syntax")]
     #[diagnostic(
         code(check::look_alike),
         help("write {plain} instead; if it is plain text, quote it")
@@ -126,7 +126,7 @@ pub enum CommandError {
     #[diagnostic(
         code(check::bad_pattern),
         help(
-            "write the command's name and the words that it must contain, in order: `stands for \"pkill mdsd\" \"rm /pstorage/*-mds\"`"
+            "write the command name, followed by the words to match, in order: `stands for \"pkill mdsd\" \"rm /pstorage/*-mds\"`"
         )
     )]
     BadShape {
@@ -173,7 +173,7 @@ pub enum CommandError {
         /// Without the `$`.
         name: String,
         /// Where.
-        #[label("on a command line, in a string or in a log")]
+        #[label("would appear on a command line, in a string or in a log")]
         at: Span,
     },
 }

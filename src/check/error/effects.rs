@@ -58,7 +58,7 @@ pub enum EffectError {
     #[error("`{word}` cannot appear in {place}")]
     #[diagnostic(
         code(check::waits_while_looking),
-        help("a guard must answer immediately; move `{word}` to where the guard is used")
+        help("a guard must return its result immediately; move `{word}` to the code that uses the guard")
     )]
     WaitsWhileLooking {
         /// `wait`, `retry`.
@@ -155,7 +155,7 @@ pub enum EffectError {
         /// The word.
         word: &'static str,
         /// Where.
-        #[label("not at the start of a verb")]
+        #[label("allowed only at the start of a verb")]
         at: Span,
         /// What to write.
         help: &'static str,

@@ -38,7 +38,7 @@ pub enum NameError {
     },
 
     /// A variable that the inventory has for a node, and that cannot be read here.
-    #[error("`{name}` of `{node}` in the inventory is {what}")]
+    #[error("the inventory variable `{name}` of node `{node}` is {what}")]
     #[diagnostic(
         code(check::withheld_variable),
         help("in the inventory, set this variable to a literal value wherever it is defined")

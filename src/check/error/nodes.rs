@@ -34,7 +34,9 @@ pub enum NodeError {
     #[error("`$node` is ambiguous here")]
     #[diagnostic(
         code(check::ambiguous_node),
-        help("name the node in its `on` line: `on each server of …`, then write `$server`")
+        help(
+            "give the node a name in the `on` line, such as `on each server of …`, then refer to it as `$server`"
+        )
     )]
     AmbiguousNode {
         /// Where.
@@ -52,7 +54,9 @@ pub enum NodeError {
     #[error("{what} has no nodes")]
     #[diagnostic(
         code(check::empty_nodes),
-        help("correct the set or the inventory; to allow an empty set, write `, or none` before the `<`")
+        help(
+            "correct the node set or the inventory; to allow an empty set, add `, or none` before the opening `<`"
+        )
     )]
     EmptyNodes {
         /// `` group `s3_nodes` ``, `this set`.
@@ -64,7 +68,7 @@ pub enum NodeError {
 
     /// A set of nodes that cannot be read.
     #[error("{why}")]
-    #[diagnostic(code(check::bad_nodes), help("write it as in `node[1-3,7]`"))]
+    #[diagnostic(code(check::bad_nodes), help("use the form `node[1-3,7]`"))]
     BadNodes {
         /// What is wrong.
         why: String,

@@ -46,7 +46,9 @@ pub enum SafetyError {
     },
 
     /// The same inside a standard verb. No released runbook can have it, so it is an error.
-    #[error("this verb works on one node at a time, but {count} nodes would pass its guard together")]
+    #[error(
+        "this verb must run on one node at a time, but {count} nodes would pass its guard simultaneously"
+    )]
     #[diagnostic(code(check::guard_race), help("call it inside `on … serially`"))]
     VerbRace {
         /// How many nodes are at work at once.
@@ -126,7 +128,7 @@ pub enum SafetyError {
         #[label("stopped here")]
         at: Span,
         /// The start.
-        #[label("skipped after a failure that `{by}` catches")]
+        #[label("skipped if `{by}` catches a failure")]
         start: Span,
     },
 
@@ -164,7 +166,7 @@ pub enum SafetyError {
     },
 
     /// Something irreversible that nobody confirms.
-    #[error("`{verb}` cannot be undone, and nothing guards it")]
+    #[error("`{verb}` cannot be undone, but no guard or confirmation precedes it")]
     #[diagnostic(
         code(check::unconfirmed),
         help("add `require GUARD` or `confirm \"question\"` before it")
@@ -173,7 +175,7 @@ pub enum SafetyError {
         /// The verb.
         verb: String,
         /// The call.
-        #[label("no guard and no `confirm` before this")]
+        #[label("no guard or `confirm` before this step")]
         at: Span,
     },
 

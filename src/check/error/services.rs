@@ -7,7 +7,7 @@ use crate::diagnostic::Span;
 #[derive(Debug, Clone, Error, Diagnostic, PartialEq, Eq)]
 pub enum ServiceError {
     /// A budget that cannot see members which went down by themselves.
-    #[error("this budget counts only the members of {service} that the run itself stops")]
+    #[error("this budget counts only those members of {service} that are stopped by the run")]
     #[diagnostic(
         code(check::budget_without_members),
         severity(Warning),
@@ -17,12 +17,12 @@ pub enum ServiceError {
         /// The service.
         service: String,
         /// The `may lose`.
-        #[label("ignores members that are already down")]
+        #[label("does not count members that are already down")]
         at: Span,
     },
 
     /// A service that is run by another one's command, and has its own guards or none.
-    #[error("service `{name}` uses the command of {other} without its guards")]
+    #[error("service `{name}` uses the same command as {other}, but bypasses that service's guards")]
     #[diagnostic(
         code(check::goes_round_service),
         severity(Warning),
@@ -71,11 +71,11 @@ pub enum ServiceError {
     },
 
     /// `members are` that names no fact and column.
-    #[error("`members are` does not say which column holds the nodes")]
+    #[error("`members are` does not specify which column contains the node names")]
     #[diagnostic(
         code(check::bad_members),
         help(
-            "write a fact, an optional filter, and the column: `members are (mds | get host)`; `up when` goes on a separate line"
+            "specify a fact, an optional filter, and a column, such as `members are (mds | get host)`; `up when` goes on a separate line"
         )
     )]
     BadMembers {
@@ -110,18 +110,18 @@ pub enum ServiceError {
         at: Span,
     },
     /// A raw command takes the whole node down, with all its roles.
-    #[error("`{command}` takes the node out of all its roles and bypasses their guards")]
+    #[error("`{command}` takes down every service on the node without checking their guards")]
     #[diagnostic(
         code(check::goes_round_roles),
         help(
-            "write `reboot`, which checks the guards and waits for the node; to power the node off, put a `manual` step inside `losing SERVICE... < ... >`"
+            "use the `reboot` statement, which checks the guards and waits for the node to come back; to power the node off, put a `manual` step inside `losing SERVICE... < ... >`"
         )
     )]
     GoesRoundRoles {
         /// The command's own word.
         command: String,
         /// The command.
-        #[label("no budget and no guard applies here")]
+        #[label("no budget or guard is checked here")]
         at: Span,
     },
     /// A raw command takes away the files of a service that may run.
@@ -147,7 +147,7 @@ pub enum ServiceError {
         /// The verb.
         verb: String,
         /// The command.
-        #[label("there is a verb for this")]
+        #[label("a verb already exists for this command")]
         at: Span,
     },
 }

@@ -37,7 +37,7 @@ pub enum UseError {
     #[error("`{path}` cannot be read: {why}")]
     #[diagnostic(
         code(check::file_not_read),
-        help("the path is relative to the file with the `use`")
+        help("the path is relative to the file that contains the `use` line")
     )]
     FileNotRead {
         /// As written.
@@ -50,7 +50,7 @@ pub enum UseError {
     },
 
     /// A `with` that stands for nothing.
-    #[error("module `{module}` does not use a group `{group}`")]
+    #[error("module `{module}` does not use a group named `{group}`")]
     #[diagnostic(code(check::unknown_group))]
     UnknownModuleGroup {
         /// The module.

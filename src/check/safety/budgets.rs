@@ -414,14 +414,14 @@ impl SafetyAnalysis<'_, '_> {
             };
             let help = match (loss.does, &role.until) {
                 _ if budget.node.of(members) == 0 => {
-                    "the service cannot spare a member; write `outage \"why\"`".to_owned()
+                    "the service cannot spare a member; to accept downtime, declare `outage \"why\"`".to_owned()
                 }
                 ("stops", Some(until)) => format!(
-                    "start it again in the same block and `wait … until {until}` before the next stop, or write `outage \"why\"`"
+                    "start it again in the same block and add `wait … until {until}` before the next stop; or, to accept downtime, declare `outage \"why\"`"
                 ),
-                ("stops", None) => "start it again in the same block, or write `outage \"why\"`".to_owned(),
+                ("stops", None) => "start it again in the same block; or, to accept downtime, declare `outage \"why\"`".to_owned(),
                 _ => {
-                    "work on fewer nodes at a time, such as `on … serially < … >`, or write `outage \"why\"`"
+                    "work on fewer nodes at a time, for example with `on … serially < … >`; or, to accept downtime, declare `outage \"why\"`"
                         .to_owned()
                 }
             };

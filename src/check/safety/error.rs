@@ -8,13 +8,13 @@ use crate::diagnostic::Span;
 #[derive(Debug, Error, Diagnostic)]
 pub(super) enum CommandWarning {
     #[error(
-        "quorate cannot tell whether this command restarts {service}, and it runs on {count} members at once"
+        "this command runs on {count} members at once, and quorate cannot determine whether it restarts {service}"
     )]
     #[diagnostic(
         code(check::no_canary),
         severity(Warning),
         help(
-            "run the command `serially`, or add `canary=no` if it restarts nothing. With `[systems]` in cluster.toml, quorate tries the command on one member first"
+            "run the command `serially`, or add `canary=no` if it restarts nothing. If cluster.toml has a `[systems]` section, quorate tries the command on one member first"
         )
     )]
     NoCanary {
@@ -23,7 +23,7 @@ pub(super) enum CommandWarning {
         #[label("its effect is unknown")]
         at: Span,
     },
-    #[error("this firewall blocks port {port}, on which the members of {service} reach each other")]
+    #[error("this firewall blocks port {port}, which the members of {service} use to communicate")]
     #[diagnostic(
         code(check::blocked_port),
         severity(Warning),
@@ -43,7 +43,7 @@ pub(super) enum CommandWarning {
     #[diagnostic(
         code(check::live_copy),
         severity(Warning),
-        help("copy after `stop {service}`, or copy again after the stop")
+        help("move the copy after `stop {service}`, or repeat the copy once the service has stopped")
     )]
     LiveCopy {
         service: String,

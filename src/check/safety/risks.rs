@@ -147,14 +147,14 @@ impl SafetyAnalysis<'_, '_> {
                         is_over.then(|| match (adds_up && at_once.count() < 2, risk.scope) {
                             (false, _) => (
                                 format!(", on {count} of {all} hosts at once"),
-                                "use `serially`, or wrap it in an `outage`",
+                                "use `serially`; or, to accept downtime, wrap the step in an `outage`",
                             ),
                             (true, RiskScope::Rolling) => (
                                 format!(", on {count} of {all} hosts without a check in between"),
-                                "`wait` in the same block until the host works again",
+                                "add a `wait` to the same block, so that each host is healthy again before the run continues",
                             ),
                             (true, _) => (
-                                format!(", on {count} of {all} hosts before the first is back"),
+                                format!(", on {count} of {all} hosts before the first host is back in service"),
                                 "revert it in the same block, in a `finally`",
                             ),
                         })

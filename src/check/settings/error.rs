@@ -40,8 +40,9 @@ impl SettingError {
     }
 
     pub fn secret_outside_environment(name: &str, at: Span) -> SettingError {
-        let why =
-            format!("`${name}` is a secret setting, so it can only go into the `environment` of a `client`");
+        let why = format!(
+            "`${name}` is a secret setting, so it can be used only in the `environment` of a `client`"
+        );
         SettingError::declaration(why, at)
     }
 }

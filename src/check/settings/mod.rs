@@ -169,7 +169,7 @@ impl Reader<'_> {
         match statement {
             Statement::Verb(call) if call.name.node == "unit" => self.unit(call),
             Statement::Verb(call) if call.name.node == "program" => {
-                let form = "write `program NAME… reads=[…]`, with `valued=`, `statements=` or `except=`, all as plain text";
+                let form = "write `program NAME… reads=[…]`, and optionally `valued=`, `statements=` or `except=`; all values must be plain text";
                 let rule = ClientRule::read(call).map_err(|at| SettingError::declaration(form, at))?;
                 self.settings.programs.push(rule);
                 Ok(())

@@ -132,7 +132,9 @@ impl Reader<'_> {
         let Some(definition) = definition.filter(|it| it.module == module && it.item.instance.is_none())
         else {
             return Err(SettingError::declaration(
-                format!("this module has no service `{service}` without a parameter"),
+                format!(
+                    "`{service}` must be a service that is declared in this module and takes no parameter"
+                ),
                 at,
             ));
         };
@@ -243,7 +245,7 @@ impl Reader<'_> {
                 TemplatePart::Text(text) => usual.push_str(text),
                 TemplatePart::Variable(variable) if variable.name.node == "action" => usual.push_str(action),
                 TemplatePart::Variable(_) => {
-                    let why = "in a service with a `unit` line, the command may use only `$action`";
+                    let why = "in a service with a `unit` line, the only variable allowed in the command is `$action`";
                     return Err(SettingError::declaration(why, part.span));
                 }
             }

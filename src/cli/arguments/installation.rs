@@ -18,7 +18,7 @@ pub(in crate::cli) struct InitFlags {
     /// The file to write; use - for standard output.
     #[arg(short, long, value_name = "FILE", default_value = "cluster.toml")]
     pub output: PathBuf,
-    /// Also use your own module, NAME.runbook, to detect systems.
+    /// When detecting systems, also try your own module NAME.runbook.
     #[arg(long, value_name = "NAME")]
     pub system: Vec<String>,
     #[command(flatten)]

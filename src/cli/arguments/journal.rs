@@ -35,7 +35,7 @@ pub(in crate::cli) struct ResumeFlags {
     /// Pass a secret again, or set a parameter that was added to the runbook.
     #[arg(long = "set", value_name = "NAME=VALUE")]
     pub set_or_read: Vec<String>,
-    /// Like --set, but a leading @ is part of the value.
+    /// Like --set, but treat a leading @ as part of the value, not as a file reference.
     #[arg(long = "set-literal", value_name = "NAME=VALUE")]
     pub set: Vec<String>,
     /// Answer yes to every `confirm`.

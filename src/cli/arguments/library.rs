@@ -33,12 +33,12 @@ pub(in crate::cli) struct ModulesFlags {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct CompletionFlags {
-    /// The shell.
+    /// The shell to generate completions for.
     pub shell: Shell,
 }
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct ManFlags {
-    /// An existing folder.
+    /// The folder to write the man pages to; it must already exist.
     pub folder: PathBuf,
 }

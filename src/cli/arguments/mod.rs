@@ -69,7 +69,7 @@ pub(super) struct Arguments {
         default_value = "auto"
     )]
     pub color: Color,
-    /// Without a command, quorate opens the prompt if it runs at a terminal.
+    /// When run in a terminal without a command, quorate opens the interactive prompt.
     #[command(subcommand)]
     pub command: Option<Command>,
 }
@@ -87,7 +87,7 @@ pub(super) enum Command {
     /// Inspect hosts (read-only) and write an inventory for them.
     #[command(after_help = "Example: quorate init 'db[1-3]' --name shop")]
     Init(InitFlags),
-    /// Show each system's health, the hosts that can be taken down, unfinished runs, and the lock.
+    /// Show each system's health, which hosts can be taken down, unfinished runs, and the maintenance lock.
     #[command(
         after_help = "Exit codes: 0 healthy, 4 unhealthy or misconfigured, 5 a host is unreachable.\n\nExample: quorate status --sim=etcd_member_down"
     )]
@@ -146,7 +146,7 @@ pub(super) enum Command {
     Check(CheckFlags),
     /// Test a runbook on a simulated cluster by injecting every fault at every step.
     #[command(
-        after_help = "Examples:\n  quorate rehearse update.runbook --sim              every single fault\n  quorate rehearse update.runbook --sim --faults 2   every pair of faults\n  quorate rehearse update.runbook --sim --time 60s   then random combinations\n  quorate rehearse update.runbook -i cluster.toml --from-live now.toml   from the cluster's current state\n\nExit codes: 0 no broken promise, 4 a broken promise, 2 usage, 3 the script has errors."
+        after_help = "Examples:\n  quorate rehearse update.runbook --sim              one fault at a time\n  quorate rehearse update.runbook --sim --faults 2   every pair of faults\n  quorate rehearse update.runbook --sim --time 60s   also try random combinations\n  quorate rehearse update.runbook -i cluster.toml --from-live now.toml   from the cluster's current state\n\nExit codes: 0 all promises held, 4 a promise was broken, 2 usage error, 3 the script has errors."
     )]
     Rehearse(RehearseFlags),
     /// Show what a runbook will do, as plain commands with comments; no node is contacted.
@@ -166,7 +166,7 @@ pub(super) enum Command {
     Diff(DiffFlags),
     /// Turn a runbook into an equivalent standalone POSIX shell script.
     #[command(
-        after_help = "Examples:\n  quorate expand update.runbook -i cluster.toml --dir update   three files, for a review\n  quorate expand update.runbook -i cluster.toml > update.sh    one file"
+        after_help = "Examples:\n  quorate expand update.runbook -i cluster.toml --dir update   three files, easier to review\n  quorate expand update.runbook -i cluster.toml > update.sh    one file"
     )]
     Expand(ExpandFlags),
     /// Create a new runbook from a working template.
@@ -258,7 +258,7 @@ pub(super) struct CheckFlags {
     pub files: Vec<PathBuf>,
     #[command(flatten)]
     pub cluster: ClusterFlags,
-    /// Print text for people, JSON for programs, annotations for GitHub, or SARIF for code scanning.
+    /// The output format: human-readable text, JSON, GitHub annotations, or SARIF for code scanning.
     #[arg(long, value_enum, default_value = "human")]
     pub format: CheckFormat,
 }
@@ -278,7 +278,7 @@ pub(super) struct PlanFlags {
     /// Print a shell script to paste or run: plain ssh commands, with a check for each guard and wait. The script stops at the first failure, or at a step that needs `quorate run`.
     #[arg(long)]
     pub commands: bool,
-    /// Print text for people, JSON for programs, or Markdown for a wiki or change request.
+    /// The output format: human-readable text, JSON, or Markdown for a wiki or change request.
     #[arg(long, value_enum, default_value = "human", conflicts_with = "commands")]
     pub format: PlanFormat,
     /// Evaluate guards and facts on the cluster, but change nothing. Same as `run --dry-run`.
@@ -292,15 +292,15 @@ pub(super) struct PlanFlags {
 pub(super) struct DocFlags {
     /// The runbook; - reads standard input.
     pub file: PathBuf,
-    /// Set a parameter to the value that the page should use.
+    /// Set a parameter's value for the generated page.
     #[arg(long = "set", value_name = "NAME=VALUE")]
     pub set_or_read: Vec<String>,
-    /// Like --set, but a leading @ is part of the value.
+    /// Like --set, but treat a leading @ as part of the value, not as a file reference.
     #[arg(long = "set-literal", value_name = "NAME=VALUE")]
     pub set: Vec<String>,
     #[command(flatten)]
     pub cluster: ClusterFlags,
-    /// Print Markdown, or one HTML file.
+    /// The output format: Markdown, or a single HTML page.
     #[arg(long, value_enum, default_value = "markdown")]
     pub format: DocFormat,
 }
@@ -330,7 +330,7 @@ pub(super) enum PlanFormat {
 pub(super) struct ExpandFlags {
     #[command(flatten)]
     pub runbook: RunbookFlags,
-    /// Write run.sh, guards.sh and quorate-runtime.sh to this folder. Only the short run.sh then needs a review.
+    /// Write run.sh, guards.sh and quorate-runtime.sh to this folder. Only run.sh, which is short, then needs to be reviewed.
     #[arg(long, value_name = "DIR")]
     pub dir: Option<PathBuf>,
     /// Write loops over nodes instead of a copy of the steps for each node.
@@ -342,7 +342,7 @@ pub(super) struct ExpandFlags {
     /// The time limit for commands that do not set one; 5m by default.
     #[arg(long, value_name = "DURATION", value_parser = read_timeout)]
     pub timeout: Option<Duration>,
-    /// Make the script use only this ssh configuration file.
+    /// Make the generated script use only this ssh configuration file.
     #[arg(long, value_name = "FILE")]
     pub ssh_config: Option<String>,
     /// Write a script that does not take the maintenance lock. The reason goes in the script's header.
@@ -368,13 +368,13 @@ pub(super) struct NodesFlags {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum NodesAction {
-    /// Print every node of a set.
+    /// List every node in a set.
     #[command(after_help = "Example: quorate nodes expand 'node[01-16]!node07'")]
     Expand(SetFlags),
-    /// Print a set in its short form.
+    /// Print a node set in compact form, such as node[1-5].
     #[command(after_help = "Example: quorate nodes fold node1 node2 node3")]
     Fold(SetFlags),
-    /// Print how many nodes a set has.
+    /// Print the number of nodes in a set.
     #[command(after_help = "Example: quorate nodes count @mds_nodes -i cluster.toml")]
     Count(SetFlags),
 }
