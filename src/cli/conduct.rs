@@ -122,7 +122,7 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
     }
     let window = &report_options.window;
     if let (Some((_, until)), true) = (&window.until, is_human) {
-        say(&format!("the run will park by {until} at the latest\n"));
+        say(&format!("the run will be parked by {until} at the latest\n"));
     }
     let pause_file = journaled
         .as_ref()
@@ -280,7 +280,7 @@ fn close_journaled(
     let closed = journaled.close();
     if let Err(error) = &closed {
         told.push_str(&format!(
-            "error: {error}; the last steps are missing from the journal\n"
+            "error: {error}; the most recent steps are missing from the journal\n"
         ));
     }
     let is_kept = match &closed {

@@ -25,7 +25,7 @@ pub(super) fn write_inventory(flags: &InitFlags) -> Result<Exit, Stop> {
                 .is_some_and(|ending| ending.eq_ignore_ascii_case("toml")) =>
         {
             return Err(Stop::Usage(
-                "-i reads another tool's inventory, such as Ansible's; use -o to name the output file"
+                "for `init`, -i names an inventory to import from another tool, such as Ansible; to name the output file, use -o"
                     .to_owned(),
             ));
         }

@@ -190,7 +190,7 @@ fn tell(
     let verdict = match (findings.len(), extent) {
         (0, Extent::All) => "passed".to_owned(),
         (0, Extent::One(_)) => "this schedule passed".to_owned(),
-        (0, Extent::Interrupted { .. }) => "no broken promise so far".to_owned(),
+        (0, Extent::Interrupted { .. }) => "no broken promises so far".to_owned(),
         (1, _) => "1 broken promise".to_owned(),
         (count, _) => format!("{count} broken promises"),
     };

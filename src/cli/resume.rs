@@ -361,7 +361,7 @@ fn list_done_steps(interrupted: &Interrupted, anew: &[StepPath]) {
             act.path.parts().next_back().unwrap_or_default(),
         );
         say(&format!(
-            "  {node}: outcome unknown, will be checked (you are asked if the check is inconclusive): {}\n",
+            "  {node}: outcome unknown, will be checked (if the check is inconclusive, you will be asked): {}\n",
             neutralise_text(step)
         ));
     }

@@ -22,7 +22,7 @@ pub(super) fn ask_for_exported(
     let run = &interrupted.opening().run;
     let ended = match project.find_end(run, connection) {
         Some((who, when)) => format!("the nodes report that {who} finished it elsewhere at {when}"),
-        None => "someone with the exported file may have finished it".to_owned(),
+        None => "someone may have used the exported file to finish it elsewhere".to_owned(),
     };
     let question = Question {
         // `--yes` is said of the questions of the runbook, and does not answer it.
@@ -57,12 +57,12 @@ pub(super) fn list_edited_steps(interrupted: &Interrupted, plan: &Plan, names: &
         .collect();
     if !added.is_empty() {
         say(&format!(
-            "these steps are new and will run, except on hosts that have already finished their block:\n{added}"
+            "these steps are new and will run, except on hosts that have already finished the enclosing block:\n{added}"
         ));
     }
     let unmatched = interrupted.unmatched_changes(names);
     if !unmatched.is_empty() {
-        say("these steps were done, but match no step in the edited runbook:\n");
+        say("these steps have already run, but match no step in the edited runbook:\n");
     }
     for (step, hosts) in &unmatched {
         let hosts = if hosts.is_empty() {
@@ -100,7 +100,7 @@ impl Confirmations<'_> {
         });
         for block in &stuck {
             let text = format!(
-                "`{block}` would fail again if continued: it read the value that caused the failure and then made changes. To leave the host out, use --skip. Repeat the whole block from its first step?"
+                "`{block}` would fail again if continued: it has made changes since reading the value that caused the failure, so it would reuse that value. To leave the host out, use --skip. Repeat the whole block from its first step?"
             );
             // Nothing was undone, so `--yes` is not enough.
             if !self.ask_as(

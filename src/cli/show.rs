@@ -61,9 +61,9 @@ fn verify() -> Result<Exit, Stop> {
     let whole = match found.seal {
         SealState::Compared => "the database is byte for byte unchanged",
         SealState::WrittenSince => {
-            "the database file was not checked against its seal: a run is in progress, or the last run was interrupted"
+            "the database file's integrity was not verified: a run is in progress, or the last run was interrupted"
         }
-        SealState::NoneYet => "the database file was not checked against its seal: no run has finished yet",
+        SealState::NoneYet => "the database file's integrity was not verified: no run has finished yet",
         SealState::Missing => {
             "but journal.seal is missing from the database's folder (each run writes this file when it ends), so recent entries or whole runs may have been removed"
         }

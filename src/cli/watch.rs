@@ -80,7 +80,9 @@ impl Watch<'_> {
     /// Tells what happens until the run ends; none when it was taken up again, perhaps with other texts.
     fn follow(&mut self) -> Result<Option<Exit>, Stop> {
         let Some(Entry::Opened(opening)) = self.entries.first() else {
-            return Err(Stop::Usage("the beginning of the run is missing".to_owned()));
+            return Err(Stop::Usage(
+                "the run's first entry is missing from the journal".to_owned(),
+            ));
         };
         let opening = Opening::clone(opening);
         let sources = read_texts(self.entries);

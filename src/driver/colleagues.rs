@@ -147,7 +147,7 @@ impl<'a> Announcement<'a> {
             (_, Some(rival)) => (
                 resume_names::CONTINUE_AFTER_OTHERS,
                 format!(
-                    "{} has run {} here since this run stopped",
+                    "{} has run {} on this cluster since this run stopped",
                     rival.owner, own.runbook
                 ),
             ),
@@ -155,9 +155,7 @@ impl<'a> Announcement<'a> {
         };
         let found = format!("{found}, and this run would repeat that work");
         let Some(person) = person else {
-            terminal.tell(&neutralise_text(&format!(
-                "the resume would ask ({name}): {found}"
-            )));
+            terminal.tell(&neutralise_text(&format!("resuming would ask ({name}): {found}")));
             return Ok(());
         };
         let question = Question {
@@ -176,7 +174,7 @@ impl<'a> Announcement<'a> {
             kind: RunFailureKind::Parked,
             message: format!("{found}; nothing was started"),
             help: Some(format!(
-                "if the work is done, do not resume this run; otherwise resume with --answer {}=yes, and --skip the finished hosts",
+                "if the work is done, do not resume this run; otherwise resume with --answer {}=yes, and use --skip to leave out the finished hosts",
                 question.name
             )),
             at: Span::default(),

@@ -111,7 +111,7 @@ impl Interrupted {
         let reverted = past.last_cleanups();
         if reverted.iter().any(|it| it.keyword() != "finally") {
             return refuse(
-                "the runbook's `undo` steps have rolled its changes back",
+                "the runbook's `undo` steps have rolled back the run's changes",
                 "run the runbook again; `quorate show` lists the finished nodes, which you can exclude with `--limit`",
             );
         }

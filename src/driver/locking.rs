@@ -351,7 +351,10 @@ async fn give_back(lock: &RunLock<'_>, terminal: &Terminal) {
     let (_, freed) = join(hosts, tokio::time::timeout(FREE_LIMIT, lock.lock.free())).await;
     let left = match freed {
         Ok(left) => left,
-        Err(_) => vec![("all of its nodes".to_owned(), "not all of them answer".to_owned())],
+        Err(_) => vec![(
+            "all of its nodes".to_owned(),
+            "some of them did not respond in time".to_owned(),
+        )],
     };
     for (name, why) in left {
         terminal.tell(&neutralise_text(&format!(

@@ -203,7 +203,9 @@ impl NodeCheck<'_, '_> {
             .transport
             .why_not_root(self.node, &root_commands, SUDO_LIMIT)
             .await?;
-        Some(format!("{why}; correct sudoers, or the setting `become`"))
+        Some(format!(
+            "{why}; fix the sudoers file or change the `become` setting"
+        ))
     }
 
     async fn check_unit(&self, target: &ServiceTarget, as_root: bool) -> Option<String> {
@@ -245,7 +247,7 @@ impl NodeCheck<'_, '_> {
                 let is_healthy = self.inspector.system(&unit.module).await.healthy == Some(true);
                 is_healthy.then(|| {
                     format!(
-                        "the unit of {} is stopped, but the server still answers; unless the unit was stopped moments ago, correct `{}` in [systems.{}]",
+                        "the unit of {} is stopped, but the server still answers; unless it was stopped moments ago, the unit name is probably wrong: correct `{}` in [systems.{}]",
                         service.name,
                         unit.setting("unit"),
                         unit.module
@@ -305,7 +307,7 @@ impl NodeCheck<'_, '_> {
                 && names.split_whitespace().any(|name| unit.is_managed_as(name))
         })?;
         Some(format!(
-            "`unit {names}` would bypass the guards of {}; use its service `{}`, or one of its runbooks",
+            "`unit {names}` would bypass the guards of {}; use that module's service `{}`, or one of its runbooks",
             owner.module, owner.service
         ))
     }

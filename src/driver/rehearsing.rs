@@ -60,7 +60,7 @@ impl Project {
         let (last, count) = (schedule.last(), replay.coverage.points);
         if last > count {
             return Err(ProjectError::Given(format!(
-                "this run has no point {last} (it has {count}); the schedule belongs to another runbook or an earlier version of it"
+                "this run has no fault injection point {last} (it has only {count}); the schedule belongs to another runbook or an earlier version of it"
             )));
         }
         if let Some((planned, what)) = &replay.misfit {

@@ -116,7 +116,9 @@ impl Project {
                 .map(|it| it.file.as_str());
             match board.post(&notice, &Vec::from_iter(files)).await {
                 true => Ok(notice.run),
-                false => wrong("no lock node accepted the change"),
+                false => wrong(
+                    "the change could not be recorded on any of the nodes that store the maintenance lock",
+                ),
             }
         })?
     }
@@ -180,7 +182,8 @@ impl Status {
             .filter(|host| host.can_go_down == Some(true) && faulty.contains(&host.name))
         {
             host.can_go_down = Some(false);
-            host.reasons.push("its settings must be fixed first".to_owned());
+            host.reasons
+                .push("its inventory settings must be fixed first".to_owned());
         }
         // To a client, a wrong port or certificate can look like a cluster that is down.
         let is_explained = !faulty.is_empty() || self.hosts.iter().any(|host| !host.reachable);

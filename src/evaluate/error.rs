@@ -63,7 +63,7 @@ pub enum EvaluateError {
     #[error("{}", messages::other_columns(fact, wanted, found))]
     #[diagnostic(
         code(evaluate::other_columns),
-        help("use the words in the header, in lowercase, as the column names")
+        help("name the columns after the headings in the output, in lowercase")
     )]
     OtherColumns {
         /// The fact.

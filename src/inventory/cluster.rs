@@ -333,7 +333,7 @@ pub(super) fn why_not_a_name(name: &str, signs: &str) -> Option<String> {
         return Some("a name cannot be empty".to_owned());
     }
     if name.starts_with('-') {
-        return Some("commands would read it as an option".to_owned());
+        return Some("commands would mistake a name that starts with `-` for an option".to_owned());
     }
     odd.map(|letter| messages::not_in_names(&letter))
 }
@@ -558,7 +558,7 @@ mod tests {
             (
                 vec![plain("-rf")],
                 "",
-                "a node cannot be called `-rf`: commands would read it as an option",
+                "a node cannot be called `-rf`: commands would mistake a name that starts with `-` for an option",
             ),
             (
                 vec![plain("node1")],

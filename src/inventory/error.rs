@@ -153,7 +153,7 @@ pub enum InventoryError {
     #[error("`{host}` is defined twice")]
     #[diagnostic(
         code(inventory::duplicate_host),
-        help("remove it from one of the two sets, as in node[1-9]!node5")
+        help("exclude it from one of the two sets; for example, node[1-9]!node5 leaves out node5")
     )]
     DuplicateHost {
         /// The node.
@@ -194,7 +194,7 @@ pub enum InventoryError {
         #[source_code]
         file: Arc<NamedSource<String>>,
         /// The key.
-        #[label("applies to all these nodes")]
+        #[label("this would apply to every node in the set")]
         at: SourceSpan,
     },
 
@@ -202,7 +202,7 @@ pub enum InventoryError {
     #[error("`{name}` refers to both `{first}` and `{second}`")]
     #[diagnostic(
         code(inventory::shared_address),
-        help("each name, alias and address belongs to one node")
+        help("use each name, alias and address for only one node")
     )]
     SharedName {
         /// The name, alias or address.

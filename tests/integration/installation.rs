@@ -330,7 +330,7 @@ fn init_writes_what_a_module_detects() {
     site.expect(
         "quorate init -i hosts.ini --system kv -o new.toml",
         0,
-        "kv has more members: 10.9.9.9",
+        "kv reports additional members: 10.9.9.9",
     );
     site.expect("cat new.toml", 0, "[systems.kv]\nport = 7001\n# password = ");
     site.expect("quorate plan a -i new.toml", 0, "kvctl --port 7001 store");

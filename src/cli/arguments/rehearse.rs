@@ -25,10 +25,10 @@ pub(in crate::cli) struct RehearseFlags {
     /// The seed for random schedules: the same number gives the same schedules.
     #[arg(long, value_name = "NUMBER", default_value_t = 1)]
     pub seed: u64,
-    /// Replay one fault schedule, copied from a finding: 17:lost,23:host-fails, or none.
+    /// Replay one fault schedule, copied from a finding, such as "17:lost,23:host-fails"; "none" means no faults.
     #[arg(long, value_name = "SCHEDULE", value_parser = read_schedule)]
     pub replay: Option<Schedule>,
-    /// Exit with 6 if a command cannot be simulated ("not judged"), or if no run reached a step that makes a change.
+    /// Exit with status 6 if a command cannot be simulated ("not judged"), or if no run reached a step that makes a change.
     #[arg(long)]
     pub strict: bool,
     #[command(flatten)]

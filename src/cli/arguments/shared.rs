@@ -28,7 +28,7 @@ pub(in crate::cli) struct ClusterFlags {
     /// The inventory; default: $QUORATE_INVENTORY, ./cluster.toml, then /etc/quorate/cluster.toml.
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Option<PathBuf>,
-    /// Use a simulated cluster, built from FILE or from the -i inventory. With neither, use the built-in cluster. --sim FILE.toml also works.
+    /// Use a simulated cluster, built from FILE or from the -i inventory. With neither, use the built-in cluster. The = may be omitted if FILE ends in .toml.
     #[arg(long, value_name = "FILE", num_args = 0..=1, require_equals = true)]
     #[expect(
         clippy::option_option,
@@ -83,7 +83,7 @@ pub(in crate::cli) struct RunbookFlags {
     /// Work on these nodes only; guards still look at the whole cluster.
     #[arg(long, value_name = "NODES")]
     pub limit: Option<String>,
-    /// Override a guard or finding, and record the reason.
+    /// Override a guard or a finding (a problem reported by the checks), and record the reason.
     #[arg(long = "override", value_name = "NAME[@NODE]=WHY")]
     pub overrides: Vec<String>,
 }
@@ -147,10 +147,10 @@ impl LockFlags {
 /// For a run that must fit into a maintenance window.
 #[derive(Debug, Clone, Default, Args)]
 pub(in crate::cli) struct WindowFlags {
-    /// Park the run after this many hosts; continue with `quorate resume`.
+    /// Park (pause) the run after this many hosts; continue with `quorate resume`.
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..))]
     pub stop_after: Option<u32>,
-    /// Park the run if the next host is expected to finish after this local time. The estimate is based on the hosts done so far.
+    /// Park (pause) the run if the next host is expected to finish after this local time. The estimate is based on the hosts done so far.
     #[arg(long, value_name = "HH:MM", value_parser = read_until)]
     pub until: Option<(SystemTime, String)>,
     /// Start each line of the report with the time in UTC, for logs.
@@ -196,7 +196,7 @@ impl Default for OutputFlags {
 pub(in crate::cli) struct ReportFlags {
     #[command(flatten)]
     pub output: OutputFlags,
-    /// Show more: all output of commands, and which hosts use the system's ssh.
+    /// Show more: the full output of every command, and which hosts are reached with the system's ssh client.
     #[arg(short, long)]
     pub verbose: bool,
     /// Show less: failures, the runbook's own output, and the final summary.

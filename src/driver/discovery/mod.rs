@@ -26,8 +26,7 @@ const DETECTION_FACT: &str = "detected-settings";
 /// With the name of a group: a detected line that puts another host into it.
 const OTHER: &str = "other.";
 
-const UNKNOWN_UNIT: &str =
-    "a server runs under an unknown unit or container; add its group and `unit` by hand";
+const UNKNOWN_UNIT: &str = "a server is running in an unrecognised systemd unit or container; add its group and `unit` setting to the inventory by hand";
 
 /// What was found on all hosts.
 #[derive(Default)]
@@ -140,7 +139,7 @@ impl Discovery {
                 ),
                 Login::Unreachable(why) => {
                     self.unreachable.insert(node.clone());
-                    self.note(format!("not reached, so it is in no group: {why}"), node);
+                    self.note(format!("unreachable, so not added to any group: {why}"), node);
                 }
             }
         }
@@ -180,7 +179,10 @@ impl Discovery {
                 } => {
                     if status != 0 {
                         self.note(
-                            format!("its units could not be listed{}", error_summary(&errors, "")),
+                            format!(
+                                "the systemd units could not be listed{}",
+                                error_summary(&errors, "")
+                            ),
                             &node,
                         );
                     }
@@ -188,7 +190,9 @@ impl Discovery {
                         .map(|(key, value)| (key.to_owned(), value.trim_end_matches(".service").to_owned()));
                     self.hosts.entry(node.clone()).or_default().facts = facts.collect();
                 }
-                Reply::Silent(why) => self.note(format!("its units could not be listed: {why}"), &node),
+                Reply::Silent(why) => {
+                    self.note(format!("the systemd units could not be listed: {why}"), &node)
+                }
             }
             for (module, value) in detected {
                 let text = match value {
@@ -324,7 +328,7 @@ impl Discovery {
             if !others.is_empty() {
                 self.notes.insert(
                     format!(
-                        "{module} has more members: {}; add their hosts",
+                        "{module} reports additional members: {}; add their hosts to the inventory",
                         others.join(", ")
                     ),
                     NodeSet::default(),
@@ -375,7 +379,7 @@ fn describe_unit(plan: &Plan, unit: &UnitDefinition, host: &Host, detected: &str
     }
     if names.len() > 1 && !pairs(detected).any(|(key, _)| key == unit.setting("unit")) {
         lines.push(format!(
-            "note={} could be any of {}; check `{}` and `{}`",
+            "note={} could be any of {}; check the settings `{}` and `{}`",
             unit.service,
             names.join(", "),
             unit.setting("unit"),

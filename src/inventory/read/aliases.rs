@@ -43,8 +43,8 @@ impl<'a> WithAliasLimit<'a> {
         let (values, bytes) = (values + value.values, bytes + value.bytes);
         self.repeated.set((values, bytes));
         match (values > MOST_VALUES, bytes > MOST_MIB << 20) {
-            (true, _) => Some(format!("aliases repeat more than {MOST_VALUES} values")),
-            (_, true) => Some(format!("aliases repeat more than {MOST_MIB} MiB of text")),
+            (true, _) => Some(format!("YAML aliases expand to more than {MOST_VALUES} values")),
+            (_, true) => Some(format!("YAML aliases expand to more than {MOST_MIB} MiB of text")),
             _ => None,
         }
     }

@@ -10,7 +10,7 @@ pub(super) fn weakened(out: &str) -> &str {
     let ends = [
         "\nOther changes (",
         "\nChanges in the plan:",
-        "\nThe plan does not",
+        "\nBoth versions print the same plan",
     ];
     &rest[..ends.iter().filter_map(|it| rest.find(it)).min().unwrap_or(0)]
 }

@@ -22,7 +22,7 @@ pub(super) fn expand_hosts(pattern: &str) -> Result<(Vec<String>, Option<u16>), 
         };
         let range = read_range(&rest[open + 1..open + length])?;
         if range.count().saturating_mul(names.len() as u64) > MOST_HOSTS {
-            return Err(format!("`{pattern}` stands for more than {MOST_HOSTS} hosts"));
+            return Err(format!("`{pattern}` expands to more than {MOST_HOSTS} hosts"));
         }
         let head = &rest[..open];
         names = names
@@ -260,7 +260,7 @@ mod tests {
             ("n[1:2", "`[` is never closed in `n[1:2`"),
             (
                 "n[1:2000000]",
-                "`n[1:2000000]` stands for more than 1000000 hosts",
+                "`n[1:2000000]` expands to more than 1000000 hosts",
             ),
             ("n:0", "0 is not a port: ports range from 1 to 65535"),
             ("n:70000", "70000 is not a port: ports range from 1 to 65535"),

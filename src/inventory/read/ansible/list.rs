@@ -35,7 +35,13 @@ pub(super) fn read_list(
     hosts.sort();
     hosts.dedup();
     let known = of_hosts
-        .map(|table| entries(table, "`hostvars`", "print a table for each host"))
+        .map(|table| {
+            entries(
+                table,
+                "`hostvars`",
+                "make the inventory script print a table for each host",
+            )
+        })
         .transpose()?;
     for host in hosts {
         match (known, program) {
@@ -69,7 +75,8 @@ fn read_group(
         return read_hosts(draft, group, tree, hosts);
     }
     let what = format!("group `{}`", key.text);
-    let help = "print a list of hosts, or a table with `hosts`, `vars` and `children`";
+    let help =
+        "make the inventory script print a list of hosts, or a table with `hosts`, `vars` and `children`";
     for (section, value) in entries(tree, &what, help)? {
         match section.text.as_str() {
             "hosts" => read_hosts(draft, group, value, hosts)?,

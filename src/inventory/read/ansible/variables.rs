@@ -99,7 +99,7 @@ pub(in crate::inventory::read) fn read_tree(path: &str, text: &str) -> Result<Op
     if text.starts_with("$ANSIBLE_VAULT") {
         return Err(source.beginning().refuse(
             "this file is encrypted with ansible-vault, so quorate cannot read its host variables",
-            "use -i with a script that runs `ansible-inventory --list`",
+            "write a script that runs `ansible-inventory --list`, and pass that script to -i",
         ));
     }
     if text.trim_start().starts_with('{') && ending_of(path).eq_ignore_ascii_case(".json") {
