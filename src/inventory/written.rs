@@ -251,7 +251,7 @@ impl<'a> Reader<'a> {
         let mut set = with(',').fold(NodeSet::default(), |set, term| set.with_all(&term.nodes));
         if with(',').next().is_none() {
             let Some(all) = (self.names.groups)("*") else {
-                return self.error("this set needs an inventory", 0, 1);
+                return self.error("this set of nodes cannot be resolved without an inventory", 0, 1);
             };
             set = all;
         }

@@ -51,7 +51,9 @@ pub enum JournalError {
     #[error("the journal in `{path}` is damaged: {why}")]
     #[diagnostic(
         code(journal::damaged),
-        help("`quorate show --verify` shows the damage; move the folder away to start a new journal")
+        help(
+            "run `quorate show --verify` to see what is damaged; to start a new journal, rename or move the folder"
+        )
     )]
     Damaged {
         /// The folder.

@@ -48,11 +48,11 @@ impl OutputRecovery {
                     Ok(it) if it.status == recorded.status && lost.is(&it.output, &it.errors) => {
                         return Ok(it);
                     }
-                    Ok(_) => "the probe now prints something else".to_owned(),
+                    Ok(_) => "the command now gives a different result".to_owned(),
                     Err(error) => format!("the probe now fails: {error}"),
                 }
             }
-            _ => "the command cannot safely run again".to_owned(),
+            _ => "it is not safe to run the command again".to_owned(),
         };
         let (command, origin) = (&request.command, &lost.origin);
         self.refusal.borrow_mut().get_or_insert(RunFailure {

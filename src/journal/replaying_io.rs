@@ -242,7 +242,7 @@ impl<'d> ReplayingIo<'d> {
                 request: key.words,
                 node: key.node,
                 path: key.path,
-                why: "the runbook no longer reaches it".to_owned(),
+                why: "the runbook no longer reaches this step".to_owned(),
                 is_output_lost: false,
             });
         }

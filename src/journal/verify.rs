@@ -71,7 +71,7 @@ pub fn verify_folder(folder: &Path) -> Result<Option<Verification>, JournalError
         Ok(Some(journal)) => journal.verify().map(Some),
         Ok(None) if folder.join(SEAL).exists() => {
             let why = format!(
-                "{} is missing, but its seal file exists",
+                "{} is missing, but the file used to verify its integrity still exists",
                 folder.join(FILE).display()
             );
             Ok(Some(Verification::of_fault(why)))
@@ -231,7 +231,7 @@ impl Journal {
         if tables().is_ok_and(|tables| tables != TABLES) {
             found
                 .faults
-                .push("the database does not have the tables of a journal".to_owned());
+                .push("the database does not contain the expected journal tables".to_owned());
         }
     }
 
@@ -300,9 +300,10 @@ impl Journal {
             Ok(texts) => {
                 for (hash, text) in texts {
                     if Sha256::digest(text.as_bytes())[..] != hash[..] {
-                        found
-                            .faults
-                            .push(format!("the text {} has been altered", write_hash(&hash)));
+                        found.faults.push(format!(
+                            "the stored text with hash {} has been altered",
+                            write_hash(&hash)
+                        ));
                     }
                 }
             }

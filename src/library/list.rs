@@ -59,7 +59,7 @@ pub(super) static SORT: Filter = Filter {
             Ok(given.clone())
         }
         Type::List(_) if !arguments.keys.is_empty() => {
-            Err("sorts a list by its values; remove the `by`".to_owned())
+            Err("needs no `by` for a list of plain values; remove it".to_owned())
         }
         other => keep_type(other, arguments),
     },

@@ -79,7 +79,7 @@ fn write_part(part: &Hir) -> Result<String, String> {
         HirKind::Empty => String::new(),
         HirKind::Literal(literal) => {
             let text =
-                std::str::from_utf8(&literal.0).map_err(|_| "it contains a byte that is not a character")?;
+                std::str::from_utf8(&literal.0).map_err(|_| "it contains a byte that is not valid UTF-8")?;
             text.chars()
                 .map(write_letter)
                 .collect::<Result<String, String>>()?

@@ -13,7 +13,7 @@ const AWK: &str = include_str!("awk/table.awk");
 
 pub(super) static WHERE: Filter = Filter {
     name: "where",
-    says: "Keeps the rows that meet a condition; if it is unknown for some rows, the result is marked `or more`.",
+    says: "Keeps the rows that meet a condition; if the condition could not be evaluated for some rows, the result is marked as possibly incomplete (`or more`).",
     parameters: &[FilterParameter {
         name: "condition",
         kind: ParameterKind::Condition,
@@ -142,7 +142,7 @@ fn get_or(value: Value, name: &str, absent: &Value) -> Result<Value, FilterError
 
 pub(super) static KNOWN: Filter = Filter {
     name: "known",
-    says: "After a `where`, drops the rows for which the condition is unknown; otherwise drops rows with an unknown cell.",
+    says: "After a `where`, drops the rows for which the condition could not be evaluated; anywhere else, drops the rows that contain an unknown value.",
     parameters: &[],
     gives: |given, _| match given {
         Type::Table(_) | Type::List(_) => Ok(given.clone()),

@@ -20,9 +20,10 @@ const AWK: &str = include_str!("awk/template.awk");
 
 pub(super) static MATCH: Filter = Filter {
     name: NAME,
-    says: "Finds a template such as `{up: int} of {all: int}` in a text and gives a row for each match; \
-           `{word}` is one word, `{text: string}` extends to the next part of the template or the end of the line. \
-           With `strict=yes` each line gives one row, which is unknown unless the line begins with the template.",
+    says: "Finds a template such as `{up: int} of {all: int}` in the input and returns a row for each match. \
+           `{word}` matches one word; `{text: string}` matches up to the next part of the template or the end of the line. \
+           With `strict=yes`, every line produces a row, whose values are unknown \
+           if the start of the line does not match the template.",
     parameters: &[
         FilterParameter {
             name: "template",
@@ -462,7 +463,10 @@ mod tests {
     fn odd_templates_are_refused() {
         let cases = [
             ("abc", "needs a field in its template, such as {up: int}"),
-            ("{a}{b}", "needs some text after the field `a`"),
+            (
+                "{a}{b}",
+                "needs some literal text between the field `a` and the next field",
+            ),
             ("{a} {a}", "has two fields called `a` in its template"),
             (
                 "{a",

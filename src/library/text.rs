@@ -100,7 +100,7 @@ fn trim(value: Value) -> Result<Value, FilterError> {
 
 pub(super) static SECTION: Filter = Filter {
     name: "section",
-    says: "Returns the lines from the first match up to the next blank line or the match of `until`.",
+    says: "Returns the lines from the first matching line up to the next blank line, or up to the line that matches `until`.",
     parameters: &[
         FilterParameter {
             name: "from",

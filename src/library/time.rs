@@ -10,7 +10,7 @@ use crate::value::{Type, Value};
 
 pub(super) static TIMESTAMP: Filter = Filter {
     name: "timestamp",
-    says: "Reads a date and time with its zone as seconds since 1970; any other text is unknown.",
+    says: "Converts a timestamp with a time zone to seconds since 1970; any other text gives an unknown value.",
     parameters: &[],
     gives: |given, _| match given {
         Type::String | Type::Int => Ok(Type::Int),

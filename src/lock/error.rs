@@ -162,7 +162,7 @@ fn describe_age(by: &Sighting) -> String {
     match by.age {
         Age::Ago(length) if is_over => messages::holder_has_died(&write_duration(length)),
         Age::Ago(length) => messages::lock_renewed(&write_duration(length)),
-        Age::OverLease => "expired: its holder has probably died".to_owned(),
+        Age::OverLease => "expired: the process holding the lock has probably died".to_owned(),
     }
 }
 

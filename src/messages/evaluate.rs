@@ -9,12 +9,12 @@ messages! {
     no_nodes_left() = "none of these nodes remains";
     whether_in_set(node) = "whether {node} belongs to the set";
     whether_among(node) = "whether {node} is among them";
-    unmeasured_row() = "a row could not be measured";
+    unmeasured_row() = "the value for one of the rows could not be determined";
     node_set() = "a set of nodes";
     row_or_node() = "a row or a node";
     regular_expression() = "a regular expression";
     ordered_pair() = "a pair of comparable values";
-    one_unit() = "a calculation on numbers with the same unit";
+    one_unit() = "a valid calculation: the numbers must have the same unit";
     declared_command() = "a command; declare it `command`, not `string`";
     out_of_range(calculation) = "{calculation} is out of range";
     divides_by_zero(calculation) = "{calculation} divides by zero";
@@ -26,7 +26,7 @@ messages! {
     needs_node(what) = "{what} needs a node";
     other_columns(fact, wanted, found) =
         "fact `{fact}` expects the columns {wanted}, but the output has none of them; the header is {found}";
-    lagging_view(node) = "this run took {node} down, and the cluster does not show that yet";
+    lagging_view(node) = "this run took {node} down, but the cluster status does not reflect that yet";
     probe_printed(command, node) = "`{command}` on {node} printed";
     probe_ended_with(command, node, status) = "`{command}` on {node} ended with status {status}";
     no_answer_to(node, command, why) = "{node} did not answer `{command}`: {why}";

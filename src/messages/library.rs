@@ -14,7 +14,7 @@ messages! {
     ordered_values() = "comparable values of one type";
     numbers_of_one_kind() = "numbers, durations, sizes or percentages, all of one type";
     finds(filter, what) = "`{filter}` finds {what}";
-    not_blank(found, line, instead) = "{found} in `{line}`; `or none` accepts blank text only, so {instead}";
+    not_blank(found, line, instead) = "{found} in `{line}`; `or none` applies only when the input is blank, so {instead}";
     keep_lines_first(filter) =
         "select the relevant lines first: lines | where it matches /…/ | join \"\\n\" | {filter} … or none";
     takes_exactly_one(found) = "`only` expects exactly one item, but there {found}";
@@ -26,7 +26,7 @@ messages! {
     too_great_sum() = "the sum is too large";
     not_json(why) = "this is not JSON: {why}";
     no_such_cell() = "the row has no such cell";
-    mark_without_column() = "needs both a mark and a column name for it, as in mark=M as=master";
+    mark_without_column() = "needs `mark` and `as` to be given together, as in mark=M as=master";
     uneven_row(row, cells, headers) = "the row `{row}` has the wrong number of cells: {cells} instead of {headers}";
     several_words_in_cell() = "; if the cells of a column contain spaces, name that column with wide=HEADER";
     several_words_in_header() = "; if a header contains spaces, read the lines with `match`";
@@ -39,7 +39,7 @@ messages! {
     bad_csv_separator() = "takes one punctuation mark, space or tab as its separator, such as separator=\";\"";
     unclosed_quote() = "finds a quote that is never closed";
     uneven_csv_row(number, cells, headers) = "row {number} of the CSV has the wrong number of cells: {cells} instead of {headers}";
-    not_timestamp(text) = "`{text}` is not a time with a zone, such as 2024-05-01T12:00:00Z, or seconds since 1970";
+    not_timestamp(text) = "`{text}` is neither a timestamp with a time zone, such as 2024-05-01T12:00:00Z, nor a number of seconds since 1970";
     nothing_like(template) = "nothing that matches `{template}`";
     no_line_with(separator) = "no line with `{separator}`";
     part_of_longer(text) = "`{text}` matches only part of a longer word";
@@ -47,7 +47,7 @@ messages! {
     strict_is_yes_or_no() = "takes strict=yes or strict=no";
     unnamed_field(field) = "has a field {field} with an invalid name";
     repeated_field(field) = "has two fields called `{field}` in its template";
-    joined_fields(field) = "needs some text after the field `{field}`";
+    joined_fields(field) = "needs some literal text between the field `{field}` and the next field";
     no_fields() = "needs a field in its template, such as {up: int}";
     unopened_brace() = "has a `}` without `{` in its template; write }} for a brace";
     unclosed_brace() = "has a `{` without `}` in its template; write {{ for a brace";

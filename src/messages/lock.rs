@@ -6,7 +6,7 @@ messages! {
     locked_by(cluster, owner) = "{cluster} is locked for maintenance by {owner}";
     other_cluster(name) = ", under the cluster name {name} (same nodes)";
     lock_renewed(length) = "renewed {length} ago";
-    holder_has_died(length) = "not renewed for {length}: its holder has probably died";
+    holder_has_died(length) = "not renewed for {length}: the process holding the lock has probably died";
     wait_for_holder() = "wait for that run to end";
     check_what_is_left() = "check the nodes for changes that the run left behind";
     continue_own_run(place, run) = "; if it is your own run, continue it{place}:\n  quorate resume {run}\nor";
@@ -17,11 +17,11 @@ messages! {
     too_few_answered(answered, size, seats, needed) =
         "{answered} of {size} {seats} answered (needed: {needed})";
     if_no_majority(option) =
-        "if a majority cannot be restored, `{option}` takes the lock on the nodes that answer; first check that nobody else is working on the cluster, because they could lock the other nodes the same way";
+        "if a majority cannot be restored, `{option}` takes the lock on the nodes that answer; first check that nobody else is working on the cluster, because someone else could take the lock on the remaining nodes at the same time";
     lock_not_taken(cluster, over, held, size, seats, needed) =
         "the maintenance lock of {cluster} could not be taken{over}: acquired on {held} of {size} {seats} (needed: {needed})";
     part_was_released() =
-        "the partial lock has been released; only the owner of a lock file or root can replace it";
+        "the lock was released again wherever it had been acquired; a lock file can be replaced only by its owner or by root";
     fix_seats(option) =
         "fix the nodes listed above; if this runbook is meant to fix them, check that nobody else is working on the cluster, then pass `{option}` to lock only the nodes that can hold the lock";
     cannot_hold(why) = "it cannot hold a lock: {why}";
@@ -35,7 +35,7 @@ messages! {
     find_holder() =
         "the current step was allowed to finish; find out who holds the lock now before you do anything else";
     not_renewed(length, answered, size, seats) =
-        "it could not be renewed on a majority for {length}; {answered} of {size} {seats} answered the last attempt";
+        "attempts to renew it on a majority have been failing for {length}; on the last attempt, {answered} of {size} {seats} answered";
     lock_gone(gone, size, seats) =
         "it has disappeared from {gone} of {size} {seats}, so someone else may have held it in the meantime";
 }

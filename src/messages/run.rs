@@ -21,23 +21,23 @@ messages! {
 
     guard_does_not_hold(guard, why) = "`{guard}` does not hold: {why}";
     counts_as_failed(guard, why) = "`{guard}` cannot be measured, so it counts as failed: {why}";
-    holds_for(length) = "has held for {length} of the required";
+    holds_for(length) = "has been true for {length} of the required";
     must_hold_for() = "true now, and must stay true for";
     waited_unmeasured(length, guard, why) = "waited {length} for `{guard}`, which cannot be measured: {why}";
     waited_in_vain(length, guard, why) = "timed out after {length} waiting for `{guard}`: {why}";
     gave_up_waiting(guard, length, why) = "gave up on `{guard}` after {length}: {why}";
     not_a_count(value) = "{value} is not a count";
 
-    script_is_serial() = "this script works on one host at a time, in name order, and stops if a budget or guard refuses a host; `quorate run` works on as many hosts at once as the budgets allow";
+    script_is_serial() = "this script works on one host at a time, in name order, and stops if a budget or guard blocks work on a host; `quorate run` works on as many hosts at once as the budgets allow";
     none_answers(nodes) = "no answer from any of {nodes}";
     no_nodes() = "the set of nodes is empty";
-    allow_no_nodes() = "write `or none` if an empty set is fine here";
+    allow_no_nodes() = "add `or none` if an empty set is acceptable here";
     not_a_batch_size(value) = "{value} is not a batch size: write a count or a percentage";
     unknown_order(fact, why) = "`{fact}` decides which node goes last, but it could not be read: {why}";
     done_too_early(nodes, fact) = "{nodes} has become `{fact}` and should go last, but has already been processed";
-    change_last(nodes, fact) = "move `{fact}` to a host that has not been processed yet ({nodes}), or continue with --override leader-done=WHY";
+    change_last(nodes, fact) = "move the `{fact}` role to a host that has not been processed yet ({nodes}), or continue with --override leader-done=WHY";
     leads_early(nodes, fact) = "{nodes} has become `{fact}` but has already been processed; the other hosts will follow in the usual order";
-    limit_skips_step(nodes) = "the selected hosts need a step on {nodes}, which --limit excludes";
+    limit_skips_step(nodes) = "the selected hosts need a step to run on {nodes}, which --limit excludes";
     widen_limit(nodes) = "add {nodes} to --limit, or skip the step with --override limit-skips-step=WHY";
     limit_breaks_order(nodes, fact, others) = "{nodes} is `{fact}` and must go last, but --limit excludes {others}";
     finish_others_first(others) = "run the runbook on {others} first; if you already have, pass --override limit-order=WHY";

@@ -6,15 +6,15 @@ messages! {
     not_in_group(node, group) = "{node} is not in {group}";
     passed_over(service, why) = "{service} is skipped: {why}";
     not_installed() = "it is not installed here";
-    unknown_presence(service, why) = "cannot tell whether {service} is installed: {why}";
+    unknown_presence(service, why) = "cannot determine whether {service} is installed: {why}";
     unknown_state(node, why) = "{node} did not answer: {why}";
     already_stopped() = "it is already stopped";
     already_running() = "it is already running";
-    still_running(service, node) = "{service} is still running on {node} after it was stopped";
+    still_running(service, node) = "{service} is still running on {node} after being told to stop";
     perhaps_running(service, node) =
-        "{service} was stopped on {node}, but the status command does not report it as stopped";
+        "{service} was told to stop on {node}, but the status command does not report it as stopped";
     taken_down_by_command(service) = "this command restarted or stopped {service}, so the service is guarded from now on";
-    canary_failed(node) = "not started: the command failed on {node}, the first host to try it";
+    canary_failed(node) = "not started: the command failed on {node}, the first host it was tried on";
     over_budget_already(service) = "the command has already taken down more {service} members than the budget allows; check the cluster, and put the command inside `losing {service}`";
     not_guarded(service, why, system) = "warning: {service} is not guarded: {why}. If it runs on these hosts, add `[systems.{system}]` with its settings to cluster.toml";
     no_member_up() = "none of these hosts is a running member";
@@ -39,7 +39,7 @@ messages! {
     stop_there_first(service) = "stop {service} there first";
 
     unknown_members(service, why) =
-        "cannot tell how many members of {service} are up, so none may be taken down: {why}";
+        "cannot determine how many members of {service} are up, so none may be taken down: {why}";
     find_out_why() = "first find out why the cluster state cannot be read";
     too_few_left(node, left, members, service) =
         "taking {node} down would leave {left} of {members} {service} members running";
@@ -51,8 +51,8 @@ messages! {
     away_by_run(nodes) = "{nodes} because of this run";
     strangers_away(count) = "{count} not in the inventory";
     majority_must_stay(count) = "a majority ({count}) must stay up";
-    none_may_be_lost() = "no member may be down";
-    most_lost(budget) = "the budget allows {budget} down at a time";
+    none_may_be_lost() = "no member is allowed to be down";
+    most_lost(budget) = "the budget allows at most {budget} to be down at a time";
 
     not_compared(group, service, why) = "cannot compare {group} with the members of {service}: {why}";
     group_differs(group, service, parts) =

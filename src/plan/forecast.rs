@@ -94,7 +94,7 @@ impl Plan {
             });
         match guarded.collect::<Vec<_>>().join("; ") {
             list if list.is_empty() => {
-                "guarded: nothing; `quorate init` finds the systems on these hosts".to_owned()
+                "guarded: nothing; run `quorate init` to detect the systems on these hosts".to_owned()
             }
             list => format!("guarded: {list}"),
         }

@@ -81,7 +81,7 @@ pub enum ProjectError {
     #[error("`{path}` is too large: more than {most_mib} MiB")]
     #[diagnostic(
         code(project::too_large),
-        help("scripts are never this large; is this the right file?")
+        help("a runbook is never this large; check that this is the right file")
     )]
     TooLarge {
         /// As given.
@@ -91,7 +91,9 @@ pub enum ProjectError {
     },
 
     /// No inventory was given or found.
-    #[error("there is no inventory: no -i, no $QUORATE_INVENTORY, no ./cluster.toml and no {last}")]
+    #[error(
+        "there is no inventory: -i was not given, $QUORATE_INVENTORY is not set, and neither ./cluster.toml nor {last} exists"
+    )]
     #[diagnostic(
         code(project::no_inventory),
         help("pass one with -i FILE, or try the runbook on the simulated cluster with --sim")

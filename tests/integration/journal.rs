@@ -574,7 +574,7 @@ fn what_is_taken_out_of_the_journal_is_missed() {
     fs::remove_file(place.path("journal/journal.db")).expect("it is there");
     verify(&place)
         .ends(1)
-        .says("is missing, but its seal file exists");
+        .says("is missing, but the file used to verify its integrity still exists");
     let place = failed("");
     fs::remove_file(place.path("journal/journal.seal")).expect("it is there");
     verify(&place)

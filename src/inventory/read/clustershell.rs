@@ -32,7 +32,10 @@ impl Sources {
     ) -> Result<&mut BTreeMap<String, Group>, InventoryError> {
         if self.sources.iter().any(|(known, _)| known == source) {
             let why = format!("the source `{source}` is defined in two files");
-            return Err(place.refuse(why, "ClusterShell uses only one of them; merge the two"));
+            return Err(place.refuse(
+                why,
+                "ClusterShell uses only one of the two definitions; merge them",
+            ));
         }
         self.sources.push((source.to_owned(), BTreeMap::new()));
         let last = self.sources.last_mut().expect("one was just added");
@@ -44,7 +47,7 @@ impl Sources {
         let Kind::Table(sources) = &tree.kind else {
             return Err(tree
                 .place
-                .refuse("a file of groups must be a table of sources", ""));
+                .refuse("a group file must be a table with one entry per group source", ""));
         };
         for (source, groups) in sources {
             let Kind::Table(groups) = &groups.kind else {

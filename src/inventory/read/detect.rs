@@ -51,9 +51,10 @@ pub(super) fn detect_format(
             return Ok(Format::Program);
         }
         let help = format!("make it executable: chmod +x {path}");
-        return Err(source
-            .beginning()
-            .refuse("this is a program, but it is not executable", help));
+        return Err(source.beginning().refuse(
+            "this file looks like an inventory script, but it is not executable",
+            help,
+        ));
     }
     let has_section = lines(text).any(|line| line.starts_with('['));
     match ending_of(name).to_ascii_lowercase().as_str() {
@@ -78,7 +79,7 @@ fn detect_text(path: &str, source: &Source, is_called_groups: bool) -> Result<Fo
     let Some(first) = lines(text).next() else {
         return Err(source.beginning().refuse(
             "this file lists no hosts",
-            "write one host per line, or an inventory in one of the formats of `quorate inventory show --help`",
+            "write one host per line, or use one of the inventory formats listed by `quorate inventory show --help`",
         ));
     };
     let is_toml = |line: &str| {

@@ -65,9 +65,10 @@ fn read_any(
     match detect_format(path, &source, surroundings)? {
         Format::Native if is_imported => {
             let help = "`hosts` takes an Ansible or ClusterShell inventory, or a list of hosts";
-            return Err(source
-                .beginning()
-                .refuse("one cluster.toml cannot take its hosts from another", help));
+            return Err(source.beginning().refuse(
+                "a cluster.toml cannot import its hosts from another cluster.toml",
+                help,
+            ));
         }
         Format::Native => {
             return native::read_native(path, &text, &|hosts| read_any(hosts, surroundings, true));

@@ -478,7 +478,7 @@ aliases = ["n3.example"]
             ),
             (
                 "name = 'a'\n[groups]\nx = 'n1'\ny = 'n2,x'",
-                "`n2,x` is not a set of nodes: `x` is a group; within a group write `@x`",
+                "`n2,x` is not a set of nodes: `x` is a group; to include it in another group, write `@x`",
                 "'n2,x'",
             ),
             (

@@ -135,7 +135,7 @@ pub(super) fn read_yaml(source: &Source) -> Result<Option<Tree>, InventoryError>
             Event::DocumentStart(_) if whole.is_some() => {
                 return Err(reader.place(span).refuse(
                     "a second document begins here",
-                    "write one document per file, without further `---`",
+                    "a file may contain only one YAML document; remove the extra `---`",
                 ));
             }
             Event::DocumentStart(_) => {

@@ -93,7 +93,7 @@ impl Groups<'_, '_> {
             if let Some(group) = set.iter().find(is_group) {
                 return Err(InventoryError::WrittenSet {
                     text: text.to_owned(),
-                    why: format!("`{group}` is a group; within a group write `@{group}`"),
+                    why: format!("`{group}` is a group; to include it in another group, write `@{group}`"),
                     file: self.file.source.clone(),
                     at: span(at),
                 });
