@@ -125,7 +125,7 @@ fn explain_sim(error: ProjectError) -> ProjectError {
         ProjectError::NoFile { path, help } => ProjectError::NoFile {
             path,
             help: Some(format!(
-                "--sim=NAME takes an example cluster or a file that describes one{}",
+                "--sim=NAME takes the name of an example cluster, or a file that describes a cluster{}",
                 help.map_or_else(String::new, |help| format!("; {help}"))
             )),
         },

@@ -49,7 +49,7 @@ fn read_override(text: &str, inventory: &Inventory) -> Result<Override, ProjectE
     };
     if why.trim().is_empty() {
         return Err(ProjectError::Given(format!(
-            "override {target}: give a reason for the journal"
+            "override {target}: give a reason; it is recorded in the journal"
         )));
     }
     let (name, node) = match target.split_once('@') {
@@ -125,7 +125,7 @@ pub fn check_overrides(
             .chain(RUN_FINDINGS.iter().copied());
         let help = nearest(&known.name, names).map(|near| format!("; {}", messages::did_you_mean(&near)));
         return Err(ProjectError::Given(format!(
-            "override {}: there is no such guard or finding here{}; use a guard's name, a finding's code such as `stops_too_many`, or `may-lose:SERVICE` for a budget",
+            "override {}: there is no such guard or finding here{}; use a guard's name, a finding's code such as `stops_too_many`, or `may-lose:SERVICE` for a service's `may lose` limit",
             known.name,
             help.unwrap_or_default()
         )));

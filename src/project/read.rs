@@ -178,7 +178,7 @@ fn suggest_file(path: &Path) -> Option<String> {
         .unwrap_or(Path::new("."));
     let entries = match fs::read_dir(folder) {
         Ok(entries) => entries,
-        Err(_) => return Some(format!("there is no folder `{}`, either", folder.display())),
+        Err(_) => return Some(format!("the folder `{}` does not exist either", folder.display())),
     };
     let mut names: Vec<String> = entries
         .flatten()

@@ -266,18 +266,18 @@ impl AttemptEnd {
             AttemptEnd::Ended(ending) => format!("it ended with {}", ending.exit_code),
             AttemptEnd::ResumeBlocked(RunOutcome::StillUnknown(acts)) => {
                 let acts: Vec<&str> = acts.iter().map(|act| act.request.as_str()).collect();
-                format!("it is unknown whether this was done: {}", acts.join("; "))
+                format!("it is unknown whether these steps completed: {}", acts.join("; "))
             }
             AttemptEnd::ResumeBlocked(RunOutcome::Diverged(acts)) => {
                 format!(
-                    "it no longer reaches steps that were already done: {}",
+                    "the resumed run no longer reaches steps that were already done: {}",
                     acts.join("; ")
                 )
             }
             AttemptEnd::ResumeBlocked(RunOutcome::Ended(_)) => String::new(),
             AttemptEnd::Cut(Cut::Endless) => "it never ends".to_owned(),
             AttemptEnd::Cut(_) => "it was cut short".to_owned(),
-            AttemptEnd::WaitsForNothing => "it waits for something that cannot happen".to_owned(),
+            AttemptEnd::WaitsForNothing => "the run waits for something that can never happen".to_owned(),
             AttemptEnd::Failed(why) => format!("quorate itself failed: {why}"),
         }
     }
@@ -411,5 +411,8 @@ fn describe_end(ending: &Ending, expected: u8) -> String {
         .failure
         .as_ref()
         .map_or("", |failure| failure.message.as_str());
-    format!("it ends with {} instead of {expected}: {why}", ending.exit_code)
+    format!(
+        "the resumed run ends with exit code {} instead of {expected}: {why}",
+        ending.exit_code
+    )
 }

@@ -20,7 +20,7 @@ const SHOWN: usize = 300;
 pub fn compare_with_baseline(scene: Scene<'_>, one_in: usize) -> Result<usize, String> {
     let (whole_way, along) = (scene.start(), scene.start_with_baseline());
     let Some(baseline) = &along.baseline else {
-        return Err("the run without faults does not finish".to_owned());
+        return Err("the run does not finish even without faults".to_owned());
     };
     let whole = attempt(scene, &whole_way, &Schedule::default(), None, Known::default());
     let baseline_result = BaselineResult {

@@ -52,10 +52,10 @@ pub(super) fn judge_done(
         return None;
     }
     if let Some(why) = weakened(start, injector) {
-        let why = format!("it reports success, but {why}");
+        let why = format!("the run reports success, but {why}");
         return Some(broken_promise(injector, Promise::Ending, why));
     }
-    let why = format!("it reports success, but {}", worse(start, injector, true)?);
+    let why = format!("the run reports success, but {}", worse(start, injector, true)?);
     // The run itself reports services that it leaves stopped on purpose.
     let is_unreported = Ledger::of(events).left_stopped.is_empty();
     is_unreported.then(|| broken_promise(injector, Promise::Ending, why))
@@ -87,7 +87,8 @@ pub(super) fn judge_habits(
     let why = usual
         .iter()
         .find_map(|usual| usual.ask(&injector.cluster, RECOVERY))?;
-    let why = format!("it reports success, but a condition that held before the run no longer holds: {why}");
+    let why =
+        format!("the run reports success, but a condition that held before the run no longer holds: {why}");
     Some(broken_promise(injector, Promise::Ending, why))
 }
 

@@ -226,7 +226,7 @@ fn fails_unbroken(baseline: &Attempt) -> Broken {
         },
         why: match baseline.recovers_later {
             true => format!(
-                "{}; the cluster recovers within an hour, so the wait is too short",
+                "{}; the cluster recovers within an hour, so the wait's time limit is too short",
                 super::story::describe_ending(&baseline.events)
             ),
             false => super::story::describe_ending(&baseline.events),

@@ -163,8 +163,8 @@ impl FaultKind {
     /// What happens, as a clause.
     pub fn clause(self) -> &'static str {
         match self {
-            FaultKind::Fails => "the step fails and does nothing",
-            FaultKind::HalfDone => "the step works, but reports a failure",
+            FaultKind::Fails => "the step fails without changing anything",
+            FaultKind::HalfDone => "the step takes effect, but reports a failure",
             FaultKind::Lost => "the step completes, but the connection is lost",
             FaultKind::LostUndone => "the connection is lost, and the step does not run",
             FaultKind::Hangs => "the step hangs until it times out",
@@ -185,7 +185,7 @@ impl FaultKind {
             FaultKind::DiskFails => "a disk fails on another node just before this step",
             FaultKind::HostFails => "another node loses power just before this step",
             FaultKind::RackCut => {
-                "another rack loses its network for two minutes, starting just before this step"
+                "another rack is cut off from the network for two minutes, starting just before this step"
             }
             FaultKind::Declines => "the operator answers no",
             FaultKind::NotDone => "the operator confirms the step without doing it",

@@ -41,19 +41,19 @@ impl Promise {
     /// What has come of it, as a sentence without its end.
     pub fn broken(&self) -> &'static str {
         match self {
-            Promise::Majority => "a majority of the metadata servers is lost outside an outage",
-            Promise::Replicas => "chunks fall below their minimum number of replicas outside an outage",
+            Promise::Majority => "the metadata servers lose their majority with no outage declared",
+            Promise::Replicas => "chunks fall below their minimum number of replicas with no outage declared",
             Promise::Data => "data is lost",
-            Promise::Clients => "clients hang for more than a minute outside an outage",
-            Promise::Watchdog => "a watchdog reboots a node outside an outage",
+            Promise::Clients => "clients hang for more than a minute with no outage declared",
+            Promise::Watchdog => "a watchdog reboots a node with no outage declared",
             Promise::Order => "a server runs an older version than its master",
-            Promise::Report => "the report does not match the cluster",
+            Promise::Report => "the report does not match the cluster's actual state",
             Promise::Ending => "the run leaves the cluster in a worse state",
             Promise::Resume => "the resumed run does not finish correctly",
             Promise::End => "the run never finishes",
             Promise::Refused => "the run stops before its first change, even without a fault",
             Promise::Unbroken => "the run fails even without a fault",
-            Promise::Stated(_) => "a promise of the runbook is broken outside an outage",
+            Promise::Stated(_) => "a runbook's `promise` is broken with no outage declared",
         }
     }
 

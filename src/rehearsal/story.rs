@@ -220,7 +220,7 @@ pub fn tell_finding(finding: &Finding, again: &str) -> RehearsalError {
     lines.extend(finding.cluster.iter().map(|line| format!("  {line}")));
     if finding.others > 0 {
         lines.push(format!(
-            "other schedules that break the same promise here: {}",
+            "other fault schedules that break the same promise here: {}",
             finding.others
         ));
     }
@@ -270,7 +270,7 @@ pub fn describe_coverage(coverage: &Coverage, sources: &SourceMap, schedule: Opt
         Some(schedule) if schedule.0.is_empty() => "one run without faults".to_owned(),
         Some(schedule) => format!("one run, with {schedule}"),
         None => format!(
-            "{} run{} (fault points: {}, steps: {}, states: {}); {} stopped early in a state that was already tested",
+            "{} run{} (fault points: {}, steps: {}, states: {}); {} ended early on reaching a state that was already tested",
             coverage.runs,
             if coverage.runs == 1 { "" } else { "s" },
             coverage.points,
@@ -282,7 +282,7 @@ pub fn describe_coverage(coverage: &Coverage, sources: &SourceMap, schedule: Opt
     lines.push(runs);
     if coverage.is_unpromised {
         lines.push(
-            "availability was not checked: no service that this runbook stops has a `may lose`, and there is no `promise`"
+            "availability was not checked: no service that this runbook stops declares a `may lose` limit, and there is no `promise`"
                 .to_owned(),
         );
     }

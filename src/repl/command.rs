@@ -152,7 +152,7 @@ impl Conversation {
         }
         if refusal.is_guarded {
             text.push_str(
-                "\nto do it anyway, type `:override NAME=WHY` and repeat the statement. NAME is a guard, or\n`may-lose:SERVICE` for a service's budget.\n",
+                "\nto do it anyway, type `:override NAME=WHY` and repeat the statement. NAME is a guard, or\n`may-lose:SERVICE` for a service's `may lose` limit.\n",
             );
         }
         print_paged(&text);
@@ -215,7 +215,7 @@ impl Conversation {
             true => String::new(),
             false => format!(", without {}", self.dropped),
         };
-        let text = format!("statements act on {limit}{without}; guards look at the whole cluster");
+        let text = format!("statements act on {limit}{without}; guards still check the whole cluster");
         say!("{text}");
         self.note(&text);
     }
@@ -334,7 +334,7 @@ impl Conversation {
             match is_guard {
                 true => say!("the next statement overrides `{name}` (reason: {why})"),
                 false => say!(
-                    "the next statement overrides the finding `{name}` (reason: {why}); no guard has this name"
+                    "no guard is named `{name}`, so the next statement overrides the finding with that code (reason: {why})"
                 ),
             }
             self.overrides.push(known);
@@ -350,7 +350,7 @@ impl Conversation {
         };
         let text = match self.confirms {
             true => "you will be asked before each change",
-            false => "changes are made without asking: `:confirm off`",
+            false => "changes will be made without confirmation (`:confirm off`)",
         };
         say!("{text}");
         self.note(text);
@@ -430,7 +430,7 @@ impl Conversation {
     fn tell_left(&self) -> Result<(), String> {
         let left = self.left_behind();
         match left.is_empty() {
-            true => say!("this session leaves nothing behind"),
+            true => say!("this session has left nothing stopped or unfinished"),
             false => print_paged(&format!("{}\n", left.join("\n"))),
         }
         Ok(())

@@ -5,16 +5,24 @@ pub(super) const COMMANDS: &[(&str, &str, &str)] = &[
         "STATEMENT",
         "shows what a statement would do, with the current result of each guard",
     ),
-    ("expand", "STATEMENT", "writes a statement as plain shell"),
-    ("why", "", "shows the last refusal and the measured values"),
-    ("nodes", "EXPRESSION", "lists the nodes of a set"),
+    (
+        "expand",
+        "STATEMENT",
+        "prints a statement as plain shell commands",
+    ),
+    (
+        "why",
+        "",
+        "shows why the last refused statement was refused, with the measured values",
+    ),
+    ("nodes", "EXPRESSION", "lists the nodes in a node set"),
     ("drop", "NODES|off", "excludes nodes from now on"),
-    ("limit", "NODES|off", "works on these nodes only"),
+    ("limit", "NODES|off", "restricts later statements to these nodes"),
     ("facts", "", "lists the available facts"),
     (
         "watch",
         "GUARD|off",
-        "reports when a guard's result changes; the guard may have arguments",
+        "reports whenever a guard's result changes; GUARD can include arguments",
     ),
     ("since", "", "shows what has changed since the last check"),
     (
@@ -36,7 +44,7 @@ pub(super) const COMMANDS: &[(&str, &str, &str)] = &[
     (
         "run",
         "FILE NAME=VALUE",
-        "runs a runbook with its own journal; the colon is optional",
+        "runs a runbook with its own journal; `run` without the colon also works",
     ),
     ("shell", "NODE", "opens a shell on a node"),
     ("load", "FILE", "loads the verbs, guards and facts of a file"),

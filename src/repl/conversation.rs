@@ -222,8 +222,8 @@ impl Conversation {
             say!("{}", self.session.describe_guarded());
         }
         if !self.confirms {
-            say!("changes are made without asking: --yes");
-            self.note("changes are made without asking: --yes");
+            say!("changes will be made without confirmation (--yes)");
+            self.note("changes will be made without confirmation (--yes)");
         }
         say!("{}", self.paint.faint("`:help` lists the commands; Ctrl-D quits"));
     }
@@ -409,7 +409,7 @@ impl Conversation {
                 continue;
             }
             lines.push(format!(
-                "  counted as down until it works again: {service} on {node}"
+                "  counted as down until confirmed to be working: {service} on {node}"
             ));
         }
         for undo in session_state.undos_left() {

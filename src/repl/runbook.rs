@@ -101,7 +101,7 @@ impl Conversation {
         for parameter in missing_parameters(program, given) {
             if parameter.kind == Type::Secret {
                 return Err(format!(
-                    "`{}` is a secret: run the runbook from a shell",
+                    "`{}` is a secret and cannot be entered at this prompt; use `quorate run` from a shell instead",
                     parameter.name
                 ));
             }

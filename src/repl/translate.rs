@@ -156,7 +156,7 @@ impl Conversation {
         write_out(&refused.render(self.style()));
         if background.accepts(&probe) {
             self.offer(
-                "quorate cannot tell whether this changes something. If the command is read-only, press the right arrow key to accept it as a probe",
+                "quorate cannot determine whether this command changes anything. If it is read-only, press the right arrow key to accept it as a probe",
                 probe,
             );
         }

@@ -92,7 +92,7 @@ fn compose(about: &RunbookPage<'_>, comment: &str, code: &str) -> String {
         write_fenced("quorate", code),
         write_guards(&obstacles),
         format!(
-            "## Plan\n\nOn {}. `$name` is a parameter or a measured value.",
+            "## Plan\n\nThis is the plan for {}. `$name` stands for a parameter or a value measured at run time.",
             escape_markdown(about.cluster)
         ),
         write_fenced("sh", &write_preview(&items)),

@@ -45,7 +45,7 @@ fn draw<'l>(
     describe_cluster(ledger, paint, &mut lines);
     let edit = ledger.inventory_edit();
     if !edit.is_empty() {
-        lines.push(paint.notable("groups changed; update the inventory under [groups]:"));
+        lines.push(paint.notable("group membership has changed; update [groups] in the inventory:"));
         lines.extend(edit.into_iter().map(|line| format!("  {line}")));
     }
     lines.join("\n") + "\n"

@@ -315,9 +315,9 @@ impl Executor<'_> {
         let is_marked = replied == Err(TransportError::Settled) && !self.is_replaying();
         let judged = self.judge_reply(context, act, replied);
         let result = match &judged {
-            Ok(_) if is_marked => {
-                StepResult::Skipped("it was not sent, because it was marked as done or skipped".to_owned())
-            }
+            Ok(_) if is_marked => StepResult::Skipped(
+                "the command was not sent, because the step was marked as done or skipped".to_owned(),
+            ),
             Ok(_) | Err(Interrupt::Skipped(_) | Interrupt::GivenUp(_)) => StepResult::Done,
             Err(Interrupt::RunFailure(failure)) => StepResult::RunFailure((**failure).clone()),
         };

@@ -364,7 +364,7 @@ impl Candidate<'_, '_> {
             .cloned()
             .collect();
         let why = format!(
-            "it is the leader of {}, so it goes after {others}",
+            "it is the leader of {}, so it is handled after {others}",
             role.service.module
         );
         Ok(self

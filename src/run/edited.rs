@@ -23,7 +23,7 @@ impl Executor<'_> {
             self.record(EventKind::PassedOver {
                 place: context.place(),
                 what: describe_step(&step.kind),
-                why: "this host had finished before the edit".to_owned(),
+                why: "this host had finished before the runbook was edited".to_owned(),
             });
         }
         is_skipped

@@ -212,7 +212,7 @@ impl Inspector<'_> {
                     service.group
                 )),
                 Ok(None) if !service.before_stop.iter().all(is_plain) => Some(format!(
-                    "the `before stop` of {} can only be checked during a run",
+                    "the `before stop` block of {} can only be checked during a run",
                     service.name
                 )),
                 Err(Stop::Fail(error)) => Some(error.to_string()),

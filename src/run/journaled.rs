@@ -134,7 +134,7 @@ impl RunOutcome {
                     acts.join("\n")
                 );
                 let help = format!(
-                    "check the nodes, then resume at a terminal and answer the question: quorate resume {run}; or, if the step was done: {example}"
+                    "check the nodes, then resume at a terminal, where you will be asked whether the step was done: quorate resume {run}; or mark the step as done: {example}"
                 );
                 (RunFailureKind::Unknown, message, help)
             }

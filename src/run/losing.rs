@@ -162,7 +162,7 @@ impl Executor<'_> {
                 .map(|it| format!("; {it}"))
                 .unwrap_or_default();
             failure.help = Some(format!(
-                "this command may take services down, so their guards are checked{more}"
+                "this command may take services down, so the guards of those services are checked{more}"
             ));
         }
         entered.map(drop)

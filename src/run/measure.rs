@@ -192,7 +192,7 @@ impl Executor<'_> {
             .as_ref()
             .is_some_and(|node| context.at_work.contains(node))
         {
-            return Reply::Silent("this run is working on it".to_owned());
+            return Reply::Silent("this run is working on that node".to_owned());
         }
         let request = Request {
             node: ask.node.clone(),

@@ -202,7 +202,7 @@ impl Executor<'_> {
                     "Take {} down on this host before the other hosts?",
                     services[0].name()
                 ),
-                effect: "to finish this host first, or hand its role to another host",
+                effect: "to finish this host first, or move its role to another host before you resume",
             };
             self.park_at_difference(self.ask_about(&there, difference).await.map(drop))?;
         }

@@ -109,7 +109,7 @@ impl Executor<'_> {
                 found,
                 finding: &name_of(&guard.test.node),
                 name: OWN_WORK,
-                question: "This is safe only if this run's own changes are the sole cause. Continue?",
+                question: "Continuing is safe only if this run's own changes are the sole cause. Continue?",
                 effect: "if this run's own changes are the sole cause",
             };
             self.ask_about(&there, difference).await?;
@@ -144,7 +144,7 @@ impl Executor<'_> {
                 self.record(EventKind::Note {
                     place: guard.context.further(FALSE_AT_THE_END).place(),
                     text: format!(
-                        "`{what}` no longer holds; a resume will assume that this run is the cause"
+                        "`{what}` no longer holds; if you resume, quorate will assume that this run caused that"
                     ),
                 });
             }

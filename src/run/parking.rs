@@ -75,7 +75,7 @@ impl Executor<'_> {
                     true => Some(format!("--until {until} was reached")),
                     false => (longest > left).then(|| {
                         format!(
-                            "each host has taken up to {took}, so the next one would not finish by {until}"
+                            "hosts have taken up to {took} each, so the next one might not finish by {until}"
                         )
                     }),
                 }

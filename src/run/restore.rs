@@ -198,7 +198,7 @@ impl Executor<'_> {
         let service = stopped.join(", ");
         let difference = Difference {
             found: format!(
-                "the edited runbook has this step before the stop of {service}, but this run has already stopped {service} on {node}"
+                "the edited runbook runs this step before stopping {service}, but this run has already stopped {service} on {node}"
             ),
             finding: STATE_DIFFERS,
             name: OUT_OF_ORDER,
@@ -263,7 +263,7 @@ impl Executor<'_> {
         let found = format!("{name} is running on {node}, although this run stopped it");
         if progress == Progress::Behind {
             let help = format!(
-                "the edit adds a step before steps that this node has completed; restore the previous runbook, or start a new run; to continue without stopping the service, pass --override {STATE_DIFFERS}=\"why\""
+                "the edited runbook has a new step ahead of steps that this node has already completed; restore the previous runbook, or start a new run; to continue without stopping the service, pass --override {STATE_DIFFERS}=\"why\""
             );
             return self.refuse(&there, STATE_DIFFERS, found, Some(help));
         }
@@ -271,8 +271,8 @@ impl Executor<'_> {
             found,
             finding: STATE_DIFFERS,
             name: STOP_AGAIN,
-            question: "Earlier work on the service's files may be out of date. Stop the service again and continue?",
-            effect: "to stop it again (guards apply), as the next step expects",
+            question: "The service may have changed its files since this run worked on them. Stop the service again and continue?",
+            effect: "to stop the service again (its guards still apply), because the next step expects it to be stopped",
         };
         self.record_state(&one.target, node, true);
         let consent = self.ask_about(&there, difference).await;

@@ -118,8 +118,7 @@ impl Executor<'_> {
             rehearsed_as: None,
             path: there.path.clone(),
         };
-        let help =
-            "resume with the previous inventory and runbook; --answer resend-step=yes sends the step anyway";
+        let help = "resume with the previous inventory and runbook; to run the step anyway, pass --answer resend-step=yes";
         let refuse = |_| {
             there
                 .fail(RunFailureKind::Parked, found)
@@ -261,7 +260,7 @@ impl Executor<'_> {
         match self.question(there, question).await {
             Ok(()) => Ok(Consent::Answered),
             Err(_) => Err(refused.with_help(format!(
-                "resume with --answer {name}=yes {effect}; --override {finding}=\"why\" continues without changing anything"
+                "resume with --answer {name}=yes {effect}; to continue with things as they are, pass --override {finding}=\"why\""
             ))),
         }
     }

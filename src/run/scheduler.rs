@@ -438,7 +438,7 @@ impl Scheduler<'_, '_> {
         let (mut reasons, mut names) = (Vec::<(String, NodeSet)>::new(), Vec::new());
         for node in self.queue.waiting.iter() {
             let obstacle = self.obstacles.get(node).map(|(it, _)| it);
-            let why = obstacle.map_or("it must go after the other hosts", |it| &it.why);
+            let why = obstacle.map_or("it must be handled after the other hosts", |it| &it.why);
             match reasons.iter_mut().find(|(known, _)| known == why) {
                 Some((_, nodes)) => nodes.insert(node.clone()),
                 None => reasons.push((why.to_owned(), NodeSet::from_iter([node.clone()]))),

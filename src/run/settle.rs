@@ -202,10 +202,16 @@ impl Executor<'_> {
                     if matches!(act.settles, CompletionCheck::Repetition(_))
                         && self.wait_until(end).await =>
                 {
-                    break (Some(false), "it is repeated after its guards are checked");
+                    break (
+                        Some(false),
+                        "the step is repeated once its guards have been checked",
+                    );
                 }
                 _ if why.is_empty() => {
-                    break (None, "its status is inconclusive, and nobody confirmed it");
+                    break (
+                        None,
+                        "its status is inconclusive, and nobody confirmed the outcome",
+                    );
                 }
                 _ => break (None, why),
             }
@@ -237,7 +243,7 @@ fn describe_unsettled(act: &Act, why: &str, left: Duration) -> String {
     let still = match seconds {
         0 => String::new(),
         seconds => format!(
-            "; it may still be running for up to {}: if you answer `not`, quorate waits that long and asks again",
+            "; it may still be running for up to {} more; if you answer `not`, quorate waits that long and asks again",
             write_duration(Duration::from_secs(seconds))
         ),
     };

@@ -222,7 +222,7 @@ fn compose(title: &str, offers: &[String], parts: &[Part]) -> (String, Vec<(usiz
             None => text.push_str(part.text.trim()),
             Some(why) => {
                 let why = why.lines().next().unwrap_or_default();
-                text.push_str(&format!("# Left out because it fails the check: {why}\n"));
+                text.push_str(&format!("# Left out because it fails `quorate check`: {why}\n"));
                 let lines: Vec<String> = part
                     .text
                     .trim()

@@ -213,7 +213,7 @@ fn draw_begun(replay: &Replay, begun: &[usize], paint: Paint) -> String {
                 None => words,
             };
             let known = match replay.is_marked_after(*index, place) {
-                true => "no outcome was recorded; see the mark below",
+                true => "no outcome was recorded; see below for how it was marked",
                 false => "its outcome is unknown",
             };
             let nodes = steps.entry((place.step, words, known)).or_default();

@@ -39,7 +39,7 @@ pub(super) fn tell_story(account: &Account) -> Document {
         ),
         (
             "Decisions",
-            "What people answered and did, and why.",
+            "The operators' answers and actions, with their reasons.",
             tell_decisions(&replay),
         ),
     ];

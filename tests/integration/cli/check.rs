@@ -18,7 +18,7 @@ fn files_that_are_no_scripts_are_told_apart() {
         ("folder", "`folder` is a folder"),
         ("god.runbook", "there is no file `god.runbook`"),
         ("god.runbook", "did you mean `good.runbook`?"),
-        ("nowhere/a.runbook", "there is no folder `nowhere`, either"),
+        ("nowhere/a.runbook", "the folder `nowhere` does not exist either"),
     ];
     for (file, text) in cases {
         place.run(&["check", file]).ends(2).complains(text);
