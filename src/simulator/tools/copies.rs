@@ -101,7 +101,7 @@ fn look(
     if world.is_directory(host, &target) {
         return complain(
             1,
-            format!("{target} is a folder: write {target}/ to copy into it"),
+            format!("{target} is a folder: use {target}/ as the destination to copy into it"),
         );
     }
     let state = match world.read_file(host, &target) {

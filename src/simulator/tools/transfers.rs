@@ -25,7 +25,7 @@ pub(in crate::simulator) fn run(world: &mut World, task: &Task) -> Progress {
             if world.is_directory(host, &target) {
                 return complain(
                     1,
-                    format!("{target} is a folder: write {target}/ to copy into it"),
+                    format!("{target} is a folder: use {target}/ as the destination to copy into it"),
                 );
             }
             let state = state_of(world, host, &target, sum);

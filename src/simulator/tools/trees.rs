@@ -112,7 +112,7 @@ pub(super) fn describe_own(world: &World, path: &str, mode: &str) -> Result<[Str
     match world.read_own_file(Path::new(path)) {
         None => Err(format!("there is no {path} on this machine")),
         Some(text) if text.starts_with(ARCHIVE) && !mode.is_empty() => Err(format!(
-            "{path} is a folder, and its files keep their modes: leave out the mode"
+            "{path} is a folder, so a mode cannot be applied: omit the mode (the files keep their own modes)"
         )),
         Some(text) if text.starts_with(ARCHIVE) => {
             let files = read_archived(&text);
@@ -139,7 +139,7 @@ pub(super) fn inspect(
         None if target.rsplit('/').next() == Some(name) => target.to_owned(),
         None => {
             let why = format!(
-                "write {target}/ to copy the folder into it, or {file}/ to copy only what is in the folder"
+                "use {target}/ as the destination to copy the folder itself, or {file}/ as the source to copy only its contents"
             );
             return Err(why);
         }
