@@ -7,7 +7,7 @@ use crate::diagnostic::Span;
 #[derive(Debug, Error, Diagnostic)]
 pub enum SyntaxError {
     /// A file nobody wrote by hand.
-    #[error("the script has {bytes} bytes; the limit is {limit}")]
+    #[error("the script is {bytes} bytes long; the limit is {limit}")]
     #[diagnostic(code(syntax::too_large), help("split it into modules and `use` them"))]
     TooLarge {
         /// Its size.
@@ -32,7 +32,7 @@ pub enum SyntaxError {
         at: Span,
     },
     /// A text that is broken through and through.
-    #[error("the rest cannot be read")]
+    #[error("too many syntax errors to parse the rest of the file")]
     #[diagnostic(
         code(syntax::too_much_broken),
         help("fix the problems above, then check again")
@@ -46,7 +46,7 @@ pub enum SyntaxError {
     #[error("this expression has more than {limit} operators")]
     #[diagnostic(
         code(syntax::too_long),
-        help("split the expression up with `let`, or put the words in a list: `status in [a b c]`")
+        help("split the expression into parts with `let`, or compare against a list: `status in [a b c]`")
     )]
     TooManyOperators {
         /// What is allowed.
@@ -123,7 +123,7 @@ pub enum SyntaxError {
         #[label("opened here")]
         at: Span,
         /// A hint at the culprit, when the layout gives one away.
-        #[label("judging by its indentation, this one closes an outer block")]
+        #[label("judging by its indentation, this bracket closes an outer block")]
         suspect: Option<Span>,
     },
     /// A closing bracket without its opening one.
@@ -142,7 +142,7 @@ pub enum SyntaxError {
     #[error("`{open}` is closed by `{close}`")]
     #[diagnostic(
         code(syntax::mismatched),
-        help("write `{wanted}` before it, or remove the `{open}`")
+        help("add the missing `{wanted}` first, or remove the `{open}`")
     )]
     Mismatched {
         /// The bracket that is open.
@@ -203,7 +203,7 @@ pub enum SyntaxError {
     #[diagnostic(
         code(syntax::unknown_escape),
         help(
-            "write `\\{written}` for a backslash; the escapes are \\n \\t \\r \\e \\0 \\\\ \\\" \\' \\$ and \\u{{1f4a9}}; text in '...' is literal"
+            "write `\\{written}` for a literal backslash; the valid escapes are \\n \\t \\r \\e \\0 \\\\ \\\" \\' \\$ and \\u{{1f4a9}}; text in '...' is literal"
         )
     )]
     UnknownEscape {
@@ -224,10 +224,12 @@ pub enum SyntaxError {
         at: Span,
     },
     /// A number that is none.
-    #[error("`{written}` is not a number with a unit")]
+    #[error("`{written}` is not a valid number or quantity")]
     #[diagnostic(
         code(syntax::bad_literal),
-        help("numbers are written 42, 30s 10m 2h, 10GB, 80%, 3:2 or 6.0.7; text goes in quotes")
+        help(
+            "use a form such as 42, 30s, 10m, 2h, 10GB, 80%, 3:2 or 6.0.7; if this is text, put it in quotes"
+        )
     )]
     BadLiteral {
         /// As written.
@@ -262,7 +264,7 @@ pub enum SyntaxError {
 /// A block of a Markdown page that looks like part of the runbook.
 #[derive(Debug, Error, Diagnostic)]
 pub(super) enum PageError {
-    #[error("this looks like a `quorate` block, but it is not read as one")]
+    #[error("this looks like a `quorate` block, but it is not recognized as one")]
     #[diagnostic(code(check::unread_block), help("{help}"))]
     Unread {
         help: &'static str,

@@ -18,7 +18,7 @@ impl Foreign {
 
 const REDIRECTION: (&str, &str) = (
     "redirection is not supported outside a command",
-    "put it inside the command's quotes, `run \"... 2>/dev/null\"`, or store the output in a variable: `let x = locally < probe \"...\" >`",
+    "move the redirection into the quoted command (`run \"... 2>/dev/null\"`), or store the output in a variable: `let x = locally < probe \"...\" >`",
 );
 const SUBSTITUTION: (&str, &str) = (
     "command substitution is not supported",
@@ -35,14 +35,14 @@ pub(super) fn foreign_token(bytes: &[u8], at: usize, depth: usize) -> Option<(us
             2,
             Foreign::new(
                 "`&&` does not join statements",
-                "write two statements: a failure ends the block anyway; in a condition write `and`",
+                "write two separate statements (the second runs only if the first succeeds); in a condition, use `and`",
             ),
         ),
         b'|' if next == Some(b'|') => (
             2,
             Foreign::new(
                 "`||` does not join statements",
-                "write `try < ... > else < ... >`; in a condition write `or`",
+                "write `try < ... > else < ... >`; in a condition, use `or`",
             ),
         ),
         b'&' if next == Some(b'>') => (2, pair(REDIRECTION)),
@@ -68,7 +68,7 @@ pub(super) fn foreign_token(bytes: &[u8], at: usize, depth: usize) -> Option<(us
             2,
             Foreign::new(
                 "here-documents are not supported",
-                "give the text as `input=\"...\"`; text in quotes may span lines",
+                "pass the text as `input=\"...\"`; text in quotes may span lines",
             ),
         ),
         b'<' if next == Some(b'(')
@@ -109,7 +109,7 @@ pub(super) fn foreign_token(bytes: &[u8], at: usize, depth: usize) -> Option<(us
             match next {
                 None | Some(b'\n' | b'\r') => Foreign::new(
                     "a backslash does not join lines",
-                    "a line that begins with `|` or `else` continues the one before; so does anything in `( )`, `[ ]` or quotes",
+                    "remove it; a statement continues on the next line inside `( )`, `[ ]` or quotes, or if that line begins with `|` or `else`",
                 ),
                 _ => Foreign::new(
                     "a backslash is not allowed outside quotes",
@@ -120,15 +120,15 @@ pub(super) fn foreign_token(bytes: &[u8], at: usize, depth: usize) -> Option<(us
         0xe2 if rest.starts_with("“".as_bytes()) || rest.starts_with("”".as_bytes()) => (
             3,
             Foreign::new(
-                "a curly quote does not start or end a string",
-                "write the plain `\"`",
+                "curly quotes cannot be used to start or end a string",
+                "use a straight quote, `\"`",
             ),
         ),
         0xe2 if rest.starts_with("‘".as_bytes()) || rest.starts_with("’".as_bytes()) => (
             3,
             Foreign::new(
-                "a curly quote does not start or end a string",
-                "write the plain `'`, or `\"` for text that contains variables",
+                "curly quotes cannot be used to start or end a string",
+                "use a straight quote: `'`, or `\"` for text that contains variables",
             ),
         ),
         _ => return None,
@@ -239,19 +239,19 @@ pub(super) fn foreign_statement(text: &str) -> Option<Foreign> {
         ),
         "echo" | "printf" => (
             "there is no `echo`",
-            "write `note \"text\"` to print a message, `show VALUE` to show a value, or `run \"echo ...\"` to do it on a node",
+            "write `note \"text\"` to print a message, `show VALUE` to show a value, or `run \"echo ...\"` to run `echo` on a node",
         ),
         "export" | "local" | "declare" | "readonly" => (
             "variables are declared with `let`",
             "write `let name = \"value\"`, then `$name`",
         ),
         "fi" | "done" | "esac" => (
-            "a block is closed by `>`",
-            "write `if ... < ... >`, `for x in LIST < ... >`",
+            "blocks end with `>`, not with a keyword",
+            "write `if ... < ... >` or `for x in LIST < ... >`",
         ),
         "then" | "do" => (
-            "a block is opened by `<`",
-            "write `if ... < ... >`, `for x in LIST < ... >`",
+            "blocks start with `<`, not with a keyword",
+            "write `if ... < ... >` or `for x in LIST < ... >`",
         ),
         "elif" => (
             "there is no `elif`",
@@ -271,7 +271,7 @@ pub(super) fn foreign_statement(text: &str) -> Option<Foreign> {
         ),
         "sleep" => (
             "there is no `sleep`",
-            "write what to wait for: `wait up to 5m until GUARD`",
+            "wait for a condition instead: `wait up to 5m until GUARD`",
         ),
         "source" | "import" | "include" => (
             "modules are loaded with `use`",
@@ -282,17 +282,17 @@ pub(super) fn foreign_statement(text: &str) -> Option<Foreign> {
             "write `on NODE < run \"command\" >`",
         ),
         "sudo" => (
-            "the `on` line sets the user that runs a command",
+            "`sudo` is not a statement; the user is set on the `on` line",
             "write `on NODES serially, as root < run \"command\" >`",
         ),
         "if" if rest.starts_with('[') || ends_like(rest, "then") => (
-            "`if` takes a condition in words, then a block",
+            "`if` does not use shell syntax; it takes a condition, then a block",
             "write `if $x is \"a\" < ... > else < ... >`",
         ),
         "if" if rest.starts_with('!') => ("`!` is not an operator", "write `if not CONDITION < ... >`"),
         "for" if ends_like(rest, "do") || !rest.contains('<') && rest.contains(" in ") => (
             "`for` takes a list, then a block",
-            "write `for x in [a b c] < ... >`, with `$x` in it",
+            "write `for x in [a b c] < ... >`, and use `$x` inside the block",
         ),
         "for" if rest.starts_with("((") => (
             "`for` takes a list, then a block",

@@ -19,7 +19,7 @@ pub const KEYWORDS: &[(&str, &str)] = &[
     ("reboot", "reboots a node and waits until it is back"),
     (
         "losing",
-        "takes a node out of services during a block: losing SERVICE < … >",
+        "treats services on a node as unavailable during a block: losing SERVICE < … >",
     ),
     (
         "leave",
@@ -44,7 +44,10 @@ pub const KEYWORDS: &[(&str, &str)] = &[
     ),
     ("for", "repeats for each item: for NAME in LIST < … >"),
     ("try", "handles a failure: try < … > else < … >"),
-    ("retry", "tries again: retry 3 times every 10s < … >"),
+    (
+        "retry",
+        "runs a block again if it fails: retry 3 times every 10s < … >",
+    ),
     (
         "within",
         "starts no new steps once a time limit has passed: within 10m < … >",
@@ -72,7 +75,7 @@ pub const KEYWORDS: &[(&str, &str)] = &[
     ),
     (
         "steady",
-        "names what must stay the same while a guard holds: steady VALUE",
+        "names a value that must not change while a guard holds: steady VALUE",
     ),
     (
         "irreversible",
@@ -83,7 +86,7 @@ pub const KEYWORDS: &[(&str, &str)] = &[
     ("param", "declares a parameter: param NAME: TYPE \"TEXT\""),
     (
         "promise",
-        "states what must hold in every rehearsal: promise GUARD",
+        "declares a guard that must hold in every rehearsal: promise GUARD",
     ),
     (
         "simulate",

@@ -183,7 +183,7 @@ pub enum TransportError {
         why: String,
     },
     /// It may or may not have run, or be running still.
-    #[error("it is unknown whether it ran on {node}: {why}")]
+    #[error("it is unknown whether the command ran on {node}: {why}")]
     Unknown {
         /// The node.
         node: String,
@@ -193,7 +193,7 @@ pub enum TransportError {
         is_late: bool,
     },
     /// It was begun by a run that was broken off, and nobody has looked yet whether it was done.
-    #[error("the run was interrupted before the outcome was known on {node}")]
+    #[error("the run was interrupted before the outcome on {node} was known")]
     Unsettled {
         /// The node.
         node: String,
@@ -201,7 +201,7 @@ pub enum TransportError {
         may_run: Duration,
     },
     /// It was done, as its own probe or a person says; what it printed is not known.
-    #[error("it was done, but its output is unknown")]
+    #[error("the step completed, but its output was not recorded")]
     Settled,
     /// It surely did not run: it could not be written down before.
     #[error("it cannot be recorded: {why}")]

@@ -191,7 +191,7 @@ impl Spool {
         let as_index = |count: u64| usize::try_from(count).unwrap_or(usize::MAX);
         match &self.file {
             _ if self.length > self.most => Err(io::Error::other(
-                "cannot retry: too much of the input was already sent",
+                "cannot retry: the input already sent is too large to send again",
             )),
             Some(file) if at < self.in_file => {
                 let room = buffer.len().min(as_index(self.in_file - at));

@@ -207,7 +207,7 @@ fn root_is_reached_by_doas_where_there_is_no_sudo() {
         assert_begins(
             user,
             &as_root(user),
-            "unreachable: doas refused, and cannot read a password",
+            "unreachable: doas refused the command, and it cannot prompt for a password",
         );
     }
 }

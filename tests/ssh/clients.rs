@@ -68,7 +68,10 @@ fn an_old_client_is_enough() {
             .env("PATH", path_with(&folder));
     });
     assert_eq!(code, 0, "{said}");
-    assert!(said.contains("host keys by address (CheckHostIP)"), "{said}");
+    assert!(
+        said.contains("host key checks by IP address (CheckHostIP)"),
+        "{said}"
+    );
 }
 
 /// SUSE keeps the configuration of all users in `/usr/etc`, and a client that was built by hand has one of its own.

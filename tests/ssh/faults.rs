@@ -120,7 +120,7 @@ fn a_configuration_that_cannot_be_read_is_told() {
     assert_begins(
         "a bad line",
         &ended,
-        "unreachable: `ssh -G` cannot resolve its configuration: ",
+        "unreachable: `ssh -G` cannot read the host's ssh configuration: ",
     );
     assert!(
         ended.contains("config: line 1: Bad configuration option: nosuchoption"),

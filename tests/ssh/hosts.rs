@@ -94,7 +94,7 @@ fn another_host_is_refused() {
             format!("# first\n[127.0.0.1]:{port} {other}\n"),
             format!(
                 "unreachable: its host key has changed: the host presents ssh-ed25519 {shown}, but {file}:2 has \
-                 a different key; somebody may be intercepting the connection; if the host was reinstalled: ssh-keygen -R \
+                 a different key; somebody may be intercepting the connection; if the host was reinstalled, run ssh-keygen -R \
                  '[127.0.0.1]:{port}' -f {file}, then ssh-keyscan -p {port} 127.0.0.1 >> {file}"
             ),
         ),
@@ -102,7 +102,7 @@ fn another_host_is_refused() {
             "a revoked key",
             format!("[127.0.0.1]:{port} {key}\n@revoked * {key}\n"),
             format!(
-                "unreachable: its host key ssh-ed25519 {shown} is revoked by {file}:2; generate a new host key"
+                "unreachable: its host key ssh-ed25519 {shown} is marked as revoked in {file}:2; generate a new host key"
             ),
         ),
     ];
@@ -186,7 +186,7 @@ fn an_authority_speaks_for_its_hosts() {
         if what == "good" {
             write_known(&certified, &format!("{known}@revoked * {authority}\n"));
             let ended = certified.reach("").run("127.0.0.1", "true");
-            assert!(ended.contains("is revoked by"), "{ended}");
+            assert!(ended.contains("is marked as revoked in"), "{ended}");
         }
     }
 }

@@ -127,7 +127,7 @@ fn a_wrong_key_is_refused() {
     assert_begins(
         "no key",
         &none,
-        "unreachable: no key to log in as ops: no ssh agent is running",
+        "unreachable: no key is available for logging in as ops: no ssh agent is running",
     );
 }
 
@@ -160,7 +160,7 @@ fn a_passphrase_is_asked_for_once() {
             None,
             format!(
                 "unreachable: the login as ops was refused; tried: {0}/user; {0}/locked (not usable: it has a \
-                 passphrase, and none was given: add it to the agent with ssh-add)",
+                 passphrase, but none was given; add the key to the agent with ssh-add)",
                 server.at().display()
             ),
         ),
@@ -219,5 +219,8 @@ fn a_host_that_takes_passwords_is_named() {
     make_key(&server.at().join("other"), "ed25519", "");
     let_in(&server, &["other"]);
     let ended = server.reach("").run("127.0.0.1", "true");
-    assert!(ended.ends_with("keys only: ssh-copy-id installs one"), "{ended}");
+    assert!(
+        ended.ends_with("keys only; install a key with ssh-copy-id"),
+        "{ended}"
+    );
 }

@@ -37,7 +37,9 @@ pub(super) fn report_unread_fences(
                 problems.push(PageError::Quoted { at });
                 continue;
             }
-            Some(_) => "close the code block above it, with a line that holds only its fence",
+            Some(_) => {
+                "close the previous code block first, by putting its closing fence on a line of its own"
+            }
             None if was_in_comment || in_comment => {
                 problems.push(PageError::Quoted { at });
                 continue;

@@ -353,7 +353,7 @@ fn help_for(statement: &str, said: &str, found: &str, is_clause: bool) -> Option
             "`=` is only for named arguments (`key=value`, no spaces); compare with `is`"
         }
         ("run" | "probe", _) if last == statement => {
-            "a command is one quoted string: `run \"umount $mount\"`; each value in it becomes one quoted word"
+            "write the command as one quoted string: `run \"umount $mount\"`; each variable in it is shell-quoted automatically"
         }
         ("wait", _) if last == "wait" => "every wait needs a time limit: `wait up to 10m until GUARD`",
         ("if" | "check", "contains") => "write `\"a\" in $list`, or `matches /a/`",

@@ -39,7 +39,7 @@ impl Reaction<'_> {
 pub(crate) fn describe_failed_step(failure: &Failure) -> String {
     let place = failure.node.as_ref().map(|node| format!("{node}: "));
     let warning = match failure.is_unknown {
-        true => "\nthe step may have run anyway: check before you try again",
+        true => "\nthe step may have run despite the error; check whether it did before retrying",
         false => "",
     };
     format!("{}{}{warning}", place.unwrap_or_default(), failure.message)

@@ -195,7 +195,7 @@ pub fn write_question(question: &Question, cluster: &str, resumes: bool) -> Stri
             format!("{place}{text}\ntype `done`, `no` to give up, or `later` to stop here and resume later: ")
         }
         QuestionKind::Unsettled => format!(
-            "{place}{text}\ntype `done` if the step completed, `not` to run it now, or `later` to stop: "
+            "{place}{text}\ntype `done` if the step completed, `not` if it did not (it will run now), or `later` to stop: "
         ),
         QuestionKind::Outage => format!("{place}outage: {text}\n{}", type_cluster()),
         QuestionKind::Irreversible => format!(

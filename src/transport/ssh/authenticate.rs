@@ -355,11 +355,11 @@ impl Attempt<'_> {
                 .map(|path| path.display().to_string())
                 .collect();
             let agent = match &covered.agent {
-                Some(socket) => format!("the agent at {} has no key", socket.display()),
+                Some(socket) => format!("the agent at {} has no keys", socket.display()),
                 None => "no ssh agent is running".to_owned(),
             };
             return Failure::Unreachable(format!(
-                "no key to log in as {user}: {agent}, and none of these files exists: {}",
+                "no key is available for logging in as {user}: {agent}, and none of these files exists: {}",
                 looked.join(", ")
             ));
         }
@@ -369,7 +369,7 @@ impl Attempt<'_> {
             .any(|kind| self.left.contains(kind));
         let help = match takes_password {
             true => {
-                "; the host also accepts passwords, but quorate logs in with keys only: ssh-copy-id installs one"
+                "; the host also accepts passwords, but quorate logs in with keys only; install a key with ssh-copy-id"
             }
             false => "",
         };
@@ -395,7 +395,7 @@ struct Inquiry {
 /// Why an [`Inquiry`] does not sign.
 #[derive(Debug, thiserror::Error)]
 enum NotSigned {
-    #[error("it was only an inquiry")]
+    #[error("the key was only offered to the host, without a signature")]
     Inquiry,
     #[error(transparent)]
     Send(#[from] russh::SendError),

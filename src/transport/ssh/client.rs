@@ -104,7 +104,9 @@ impl Client {
         }
         let said = String::from_utf8_lossy(&output.stderr);
         let said = said.trim().replace('\n', "; ");
-        Err(format!("`ssh -G` cannot resolve its configuration: {said}"))
+        Err(format!(
+            "`ssh -G` cannot read the host's ssh configuration: {said}"
+        ))
     }
 }
 

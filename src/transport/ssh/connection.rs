@@ -186,7 +186,7 @@ impl Connection {
                     attempt += 1;
                     if attempt == CHANNEL_ATTEMPTS {
                         return Err(Lost::NotRun(format!(
-                            "the host refused to open a session: {why:?}; does its server allow commands (MaxSessions)?"
+                            "the host refused to open a session: {why:?}; check MaxSessions in its sshd configuration"
                         )));
                     }
                     // The server may not have done with the one before.

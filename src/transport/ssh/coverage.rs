@@ -60,8 +60,11 @@ const ONLY_OFF: [(&str, &str); 9] = [
         "proxyusefdpass",
         "a proxy that passes a file descriptor (ProxyUseFdpass)",
     ),
-    ("checkhostip", "host keys by address (CheckHostIP)"),
-    ("verifyhostkeydns", "host keys in the DNS (VerifyHostKeyDNS)"),
+    ("checkhostip", "host key checks by IP address (CheckHostIP)"),
+    (
+        "verifyhostkeydns",
+        "host key verification through DNS (VerifyHostKeyDNS)",
+    ),
     (
         "nohostauthenticationforlocalhost",
         "skipping host key checks for localhost (NoHostAuthenticationForLocalhost)",
@@ -70,7 +73,7 @@ const ONLY_OFF: [(&str, &str); 9] = [
     ("forwardx11", "X11 forwarding (ForwardX11)"),
     (
         "permitlocalcommand",
-        "a command on this machine (PermitLocalCommand)",
+        "permission to run local commands (PermitLocalCommand)",
     ),
     ("tunnel", "a network tunnel (Tunnel)"),
     ("requesttty", "a terminal (RequestTTY)"),

@@ -52,7 +52,7 @@ pub(super) async fn establish(
         limits,
         host,
         gate,
-        waits_for: RefCell::new("it has no address yet".to_owned()),
+        waits_for: RefCell::new("its address has not been resolved yet".to_owned()),
         greeting: RefCell::default(),
         messages: RefCell::default(),
     };
@@ -75,7 +75,7 @@ async fn open_gate(
     match network.open(gate, chain).await {
         Ok(Link::Own(connection)) => Ok(connection),
         Ok(Link::Client(_)) => Err(Failure::LeftToClient(format!(
-            "its jump host {} needs the system's ssh",
+            "its jump host {} requires the system ssh client",
             gate.host
         ))),
         Err(why) => Err(Failure::Unreachable(format!(
@@ -252,7 +252,7 @@ impl Making<'_> {
                 })
             }
             Route::Program(text) => {
-                self.wait_for("its ProxyCommand did not deliver the server's ssh banner".to_owned());
+                self.wait_for("no ssh banner was received through its ProxyCommand".to_owned());
                 Wire::over_program(text).map_err(|error| {
                     Failure::Unreachable(format!("its ProxyCommand cannot be started: {error}"))
                 })

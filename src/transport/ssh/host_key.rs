@@ -163,13 +163,13 @@ impl HostToCheck {
                 self.adding(key, &file)
             ))),
             Judgement::Changed { place } => Err(Refusal::Refused(format!(
-                "its host key has changed: the host presents {shown}, but {place} has a different key; somebody may be intercepting the connection; if the host was reinstalled: ssh-keygen -R {} -f {}, then {}",
+                "its host key has changed: the host presents {shown}, but {place} has a different key; somebody may be intercepting the connection; if the host was reinstalled, run ssh-keygen -R {} -f {}, then {}",
                 quote(name),
                 quote(place.rsplit_once(':').map_or(place.as_str(), |(file, _)| file)),
                 self.adding(key, &file)
             ))),
             Judgement::Revoked { place } => Err(Refusal::Refused(format!(
-                "its host key {shown} is revoked by {place}; generate a new host key"
+                "its host key {shown} is marked as revoked in {place}; generate a new host key"
             ))),
         }
     }
@@ -198,7 +198,10 @@ impl HostToCheck {
         let key = PublicKey::new(certificate.public_key().clone(), "");
         for revoked in [&authority, &key] {
             if let Some(place) = self.known.revoked(revoked) {
-                return wrong(format!("{} is revoked by {place}", describe_key(revoked)));
+                return wrong(format!(
+                    "{} is marked as revoked in {place}",
+                    describe_key(revoked)
+                ));
             }
         }
         if certificate.cert_type() != CertType::Host {

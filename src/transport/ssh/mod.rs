@@ -282,7 +282,7 @@ impl SshTransport {
         let reply = self.send(target, request, who, None).await?;
         if who == As::Root && reply.is_refused_by_doas() {
             return Err(Lost::NotRun(format!(
-                "doas refused, and cannot read a password without a terminal; add `permit nopass USER` to doas.conf: {}",
+                "doas refused the command, and it cannot prompt for a password without a terminal; add `permit nopass USER` to doas.conf: {}",
                 last_line(&reply)
             )));
         }

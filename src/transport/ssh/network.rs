@@ -185,7 +185,7 @@ impl Network {
             return left("as set by the inventory or --ssh");
         }
         if shared_connection(configuration).is_some() {
-            return left("a shared connection is open there (ControlPath)");
+            return left("a shared connection to the host is already open (ControlPath)");
         }
         let covered: Covered = match cover(configuration, self.client.home()) {
             Ok(covered) => covered,
@@ -198,7 +198,9 @@ impl Network {
                 made => return Ok(Link::Own(Rc::new(made?))),
             }
         }
-        Err(Failure::Unreachable("its keys could not be unlocked".to_owned()))
+        Err(Failure::Unreachable(
+            "the private keys for this host could not be unlocked".to_owned(),
+        ))
     }
 
     fn limits(&self, configuration: &Configuration) -> Limits {
@@ -232,7 +234,7 @@ impl Network {
                     true => builder.prefix("quorate-").tempdir_in("/tmp"),
                     false => builder.prefix("quorate-").tempdir(),
                 };
-                none.insert(made.map_err(|error| format!("there is no temporary folder: {error}"))?)
+                none.insert(made.map_err(|error| format!("cannot create a temporary folder: {error}"))?)
             }
         };
         Ok(folder.path().to_path_buf())

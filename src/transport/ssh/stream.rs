@@ -100,7 +100,7 @@ impl Wire {
             .stderr(messages.try_clone()?)
             .kill_on_drop(true)
             .spawn()?;
-        let missing = || io::Error::other("it has no standard streams");
+        let missing = || io::Error::other("its standard input or output could not be opened");
         let input = child.stdin.take().ok_or_else(missing)?;
         let output = child.stdout.take().ok_or_else(missing)?;
         Ok(Wire::new(Kind::Program(Box::new(Program {

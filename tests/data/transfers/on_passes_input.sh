@@ -27,4 +27,4 @@ equal "$(quorate on n1 echo answer <&3)" answer
 echo newer | ends 1 on --act --yes n1 "test -e $PWD/ready && cat > $PWD/conf"
 touch ready
 ! quorate resume --yes >said 2>&1 || fail 'the resume succeeds'
-says 'repeat `quorate on`'; cmp random conf
+says 'run the `quorate on` command again'; cmp random conf
