@@ -269,7 +269,8 @@ impl Interrupted {
     pub fn changes(&self, project: &Project) -> Changes {
         let mut changes = Changes::default();
         let (version, now) = (&self.opening().version, env!("CARGO_PKG_VERSION"));
-        if version != now {
+        // Each release resumes the runs of earlier ones; it cannot vouch for those of a later one.
+        if !is_same_or_earlier(version, now) {
             changes.told.push_str(&format!(
                 "the run was started with quorate {version}; this is quorate {now}\n"
             ));
@@ -413,4 +414,28 @@ pub(super) fn open_again(run: &str) -> Result<JournaledRun, ProjectError> {
         is_sole: true,
         liveness_lock: Rc::new(liveness_lock),
     })
+}
+
+/// Whether a version such as `0.2.0` is known to be no later than another.
+fn is_same_or_earlier(version: &str, other: &str) -> bool {
+    let numbers = |text: &str| {
+        text.split('.')
+            .map(|it| it.parse().ok())
+            .collect::<Option<Vec<u64>>>()
+    };
+    version == other
+        || numbers(version)
+            .zip(numbers(other))
+            .is_some_and(|(one, two)| one <= two)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn only_runs_of_later_versions_count_as_changed() {
+        assert!(super::is_same_or_earlier("0.1.0", "0.3.0"));
+        assert!(super::is_same_or_earlier("0.9.0", "0.10.0"));
+        assert!(!super::is_same_or_earlier("0.4.0", "0.3.0"));
+        assert!(!super::is_same_or_earlier("nightly", "0.3.0"));
+    }
 }

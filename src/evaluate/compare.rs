@@ -90,7 +90,7 @@ impl Context<'_> {
             }));
         }
         let Some(order) = order(left, &self.alike(right, left)) else {
-            let found = format!("{left} and {right}");
+            let found = format!("comparing {left} with {right}");
             return Err(EvaluateError::WrongKind {
                 found,
                 wanted: messages::ordered_pair().into(),

@@ -13,7 +13,7 @@ messages! {
     node_set() = "a set of nodes";
     row_or_node() = "a row or a node";
     regular_expression() = "a regular expression";
-    ordered_pair() = "a pair of comparable values";
+    ordered_pair() = "possible";
     one_unit() = "a valid calculation: the numbers must have the same unit";
     declared_command() = "a command; declare it `command`, not `string`";
     out_of_range(calculation) = "{calculation} is out of range";

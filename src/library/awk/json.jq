@@ -55,7 +55,7 @@ def convert($kept):
     | ($rows | map(.columns[]) | all_columns) as $columns
     | [$rows[] | . as $row | [$columns[] | .name as $name
         | (first($row.columns[] | select(.name == $name) | .text)
-          // "?\u001dthere is no `\($name)` in this one") | esc] | "\u001e" + join("\u001f")]
+          // "?\u001dthis object has no `\($name)`") | esc] | "\u001e" + join("\u001f")]
     | {kind: "T", shape: ($columns | shape_of("T")),
        text: ("T\u001e" + ($columns | header) + join(""))}
   else

@@ -38,7 +38,7 @@ fn finished_host_that_is_down_counts_against_a_budget_without_members() {
     cluster
         .quorate("resume --override state-differs=broken")
         .ends(9)
-        .says("budget is 1 node");
+        .says("the budget allows 1 node down");
     cluster.has_done("work-a");
 }
 
@@ -155,7 +155,10 @@ fn host_whose_restart_failed_comes_first_whoever_leads() {
 fn finished_leader_stops_only_an_upgrade_whose_module_cares() {
     let cluster = Cluster::new(ONLINE);
     cluster.write("after-online-a", "echo a >leader");
-    cluster.quorate("run a.runbook").ends(0).says("already done");
+    cluster
+        .quorate("run a.runbook")
+        .ends(0)
+        .says("has already been processed");
     cluster.has_done("warm-a warm-b warm-c");
 
     let cluster = Cluster::new(ONLINE);

@@ -80,7 +80,7 @@ fn budgets_count_a_host_that_is_left_out() {
         cluster
             .quorate("resume --skip b")
             .ends(4)
-            .says("budget is 1 node");
+            .says("the budget allows 1 node down");
         cluster.has_done("work-a");
         cluster.remove("stopped-b");
         cluster.quorate("resume").ends(0).says("skipped");
@@ -89,7 +89,9 @@ fn budgets_count_a_host_that_is_left_out() {
         let cluster = Cluster::new(&OFFLINE.replace("kv", service));
         cluster.quorate("run a.runbook --stop-after 1").ends(9);
         cluster.write("stopped-c", "");
-        cluster.quorate("resume --skip c").says("budget is 1 node");
+        cluster
+            .quorate("resume --skip c")
+            .says("the budget allows 1 node down");
         cluster.has_done("work-a");
     }
 }

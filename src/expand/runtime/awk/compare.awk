@@ -165,7 +165,7 @@ function ordered(a, words, b,    tag, other, upwards, sure, order) {
     }
     if (tag == "r" && other == "r") return ordered_ratios(substr(a, 2), words, substr(b, 2))
     order = index("ids%v", tag) ? compare_values(a, alike(b, a)) : ""
-    if (order == "") return "!f" @is_not(show(a) " beside " show(b), @ordered_pair())
+    if (order == "") return "!f" @is_not("comparing " show(a) " with " show(b), @ordered_pair())
     if (words == "at least") return yes_or_no(order >= 0)
     if (words == "at most") return yes_or_no(order <= 0)
     return yes_or_no(words == "more than" ? order > 0 : order < 0)

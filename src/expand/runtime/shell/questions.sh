@@ -152,7 +152,7 @@ ask_about() {
 
 # Rejects an oversized value. With an environment variable over 128 KiB, no program could be started.
 may_be_passed() {
-    [ "${#1}" -lt 131000 ] || halt failed "a value of ${#1} bytes is more than a shell script can work with (131000)" \
+    [ "${#1}" -lt 131000 ] || halt failed "a value of ${#1} bytes exceeds the limit for a shell script (131000)" \
         "shorten it with filters where it is read, or use \`quorate run\`"
 }
 
