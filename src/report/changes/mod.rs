@@ -8,6 +8,7 @@ mod limits;
 mod line;
 mod names;
 mod pairing;
+mod probes;
 mod usage;
 mod version;
 mod weakening;

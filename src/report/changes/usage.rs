@@ -155,6 +155,9 @@ impl<'v> Usage<'v> {
                 .roots
                 .extend(options.flat_map(|(_, value)| variables(value)));
             graph.roots.extend(variables(&call.done_when));
+            if !call.acts {
+                graph.roots.extend(variables(call));
+            }
         }
         for on in find_all::<On>(block) {
             graph.roots.extend(variables(&head_of(on)));

@@ -5,6 +5,7 @@ use super::limits::{
     option, tolerated,
 };
 use super::line::{Line, head_of};
+use super::probes::{PROBE_CHANGED, PROBE_REMOVED, compare_probes, has_probe};
 use super::usage::Usage;
 use crate::check::is_called_by_name;
 use crate::syntax::{
@@ -67,9 +68,7 @@ fn loss(statement: &Statement) -> Option<&'static str> {
         Statement::UndoWithCaller => "The verb is no longer rolled back when its caller fails.",
         Statement::Membership { .. } => "Budgets now ignore this change of group membership.",
         Statement::DoneWhen(_) => "An interrupted command is no longer verified.",
-        Statement::Command(call) if !call.acts => {
-            "A probe was removed, so its failure no longer stops the run."
-        }
+        Statement::Command(call) if !call.acts => PROBE_REMOVED,
         Statement::Service(call) => match call.action.node {
             ServiceAction::Stop => "The service is no longer stopped for the steps that follow.",
             ServiceAction::Start => "The service is no longer started here.",
@@ -168,7 +167,7 @@ impl Judge<'_> {
 
     /// Whether a part of the old version has a protection in it, or in a verb that it calls.
     pub fn protects(&self, tree: &dyn Tree) -> bool {
-        self.usages[0].reaches(self.modules[0], tree, |it| loss(it).is_some())
+        self.usages[0].reaches(self.modules[0], tree, |it| loss(it).is_some() || has_probe(it))
     }
 
     /// A `let` or `param` that appears or disappears changes the meaning of a name that both versions use.
@@ -193,6 +192,7 @@ impl Judge<'_> {
         let inner = match line.declaration() {
             Some(Declaration::Simulate(_)) => return None,
             Some(Declaration::Fact(_)) => Purpose::Measuring.reason(),
+            _ if has_probe(statement) => Some(PROBE_REMOVED),
             _ if !self.protects(line.tree()) => None,
             _ if matches!(statement, Statement::Verb(_)) => {
                 Some("A call was removed, with the verb's checks and cleanups.")
@@ -283,6 +283,11 @@ impl Judge<'_> {
                 if reasons.0.is_empty() && !is_understood {
                     reasons.0.extend(purpose.reason().map(str::to_owned));
                 }
+                if reasons.0.is_empty() {
+                    reasons
+                        .0
+                        .extend(compare_probes(&before.node, &now.node).map(str::to_owned));
+                }
             }
             (Line::Clause(old), Line::Clause(new)) if matches!(old.node, ServiceClause::MayLose { .. }) => {
                 compare_budgets(&old.node, &new.node, &mut reasons);
@@ -320,10 +325,7 @@ impl Judge<'_> {
             (Statement::Wait { .. }, _) => compare_waits(old, new, reasons),
             (Statement::Command(old), Statement::Command(new)) => {
                 compare_commands(old, new, reasons);
-                reasons.add_if(
-                    !old.acts && old.command != new.command,
-                    "The probe changed, and may succeed where it failed before.",
-                );
+                reasons.add_if(!old.acts && old.command != new.command, PROBE_CHANGED);
             }
             (Statement::On(old), Statement::On(new)) => self.compare_ons(old, new, reasons),
             (Statement::Let { name, .. }, _) if self.decides(&name.node) => {

@@ -278,3 +278,39 @@ fn diff_finds_one_edit_among_five_thousand_lines() {
         .prints("Weakened protection (1):\n\nnew.runbook:2502: ");
     assert!(!result.out.contains("Other changes"));
 }
+
+#[test]
+fn diff_counts_a_probe_inside_a_value_as_protection() {
+    let old = r#"verb v(b: string) < note "$b" >
+verb need < let c = probe "cat c" >
+let file = "f"
+on node1 <
+  let b = probe "test -s backup" expect=/ok/; note "backup: $b"
+  let n = probe "cat $file" | lines | same
+  show (probe "df")
+  v (probe "id")
+  need
+  run "wipe"
+>"#;
+    for (from, to) in [
+        (
+            r#"let b = probe "test -s backup" expect=/ok/; note "backup: $b""#,
+            "",
+        ),
+        ("test -s backup", "true"),
+        (" | same", ""),
+        (r#"file = "f""#, r#"file = "g""#),
+        (r#"show (probe "df")"#, ""),
+        (r#""df""#, r#""true""#),
+        (r#"v (probe "id")"#, ""),
+        (r#""id""#, r#""true""#),
+        ("  need\n", ""),
+    ] {
+        let result = diff(old, &old.replace(from, to));
+        assert!(
+            !weakened(&result.ends(1).out).is_empty(),
+            "{from}: {}",
+            result.out
+        );
+    }
+}
