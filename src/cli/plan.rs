@@ -7,7 +7,11 @@ use super::run::run_script;
 use super::streams::{error_style, print, say};
 use crate::diagnostic::Problems;
 use crate::inventory::Inventory;
-use crate::plan::{PreviewContext, ScriptOptions, preview_plan, write_preview, write_script};
+use crate::library::Shipped;
+use crate::plan::{
+    PreviewContext, ScriptOptions, declares_secret, preview_plan, write_preview, write_script,
+};
+use crate::project::{InventoryChoice, Project};
 use crate::report::{escape_markdown, neutralise_text, write_fenced};
 use crate::syntax::{Declaration, Statement, is_page, page_code, parse_script};
 
@@ -68,7 +72,7 @@ fn print_script(flags: &PlanFlags, prepared: &PreparedPlan, heading: &str) -> Re
         true => page_code(text),
         false => text.to_owned(),
     };
-    let (mut declarations, mut uses_files) = (Vec::new(), false);
+    let (mut declarations, mut uses_files, mut has_secret) = (Vec::new(), false, false);
     for statement in parse_script(&code, 0, &mut Problems::default()).statements {
         let Statement::Declaration(declaration) = &statement.node else {
             continue;
@@ -82,6 +86,7 @@ fn print_script(flags: &PlanFlags, prepared: &PreparedPlan, heading: &str) -> Re
             }
             _ => {}
         }
+        has_secret |= declares_secret(&prepared.plan.program, &statement);
         declarations.push(code[statement.span.start as usize..statement.span.end as usize].to_owned());
     }
     let ssh_config = flags.ssh.ssh_config.as_ref().map(|it| absolute(Path::new(it)));
@@ -90,6 +95,7 @@ fn print_script(flags: &PlanFlags, prepared: &PreparedPlan, heading: &str) -> Re
         limit: flags.runbook.limit.as_deref().zip(prepared.limit.as_ref()),
         ssh_config: ssh_config.as_deref(),
         declarations,
+        declares_secret: has_secret,
         folder: uses_files.then(|| absolute(&file.with_file_name("."))),
         flags: flags_of_checks(flags, prepared, ssh_config.as_deref()),
     };
@@ -118,6 +124,9 @@ fn flags_of_checks(
         (Some(Some(shape)), _) if shape.exists() => words.push(format!("--sim={}", absolute(shape))),
         (Some(Some(name)), _) => words.push(format!("--sim={}", name.display())),
         (_, Some(file)) if file == "-" => return None,
+        (_, None) if project.is_simulated() => {
+            words.push(own_cluster(project).map_or("--sim".to_owned(), |name| format!("--sim={name}")));
+        }
         (_, file) => {
             words.extend(
                 file.into_iter()
@@ -139,6 +148,14 @@ fn flags_of_checks(
         format!("--override={}{}={}", it.name, node.unwrap_or_default(), it.why)
     }));
     Some(words)
+}
+
+/// The simulated cluster that was chosen for the runbook. A check has no file, so it would get the default one.
+fn own_cluster(project: &Project) -> Option<&'static str> {
+    let name = Shipped::cluster_for(project.main_text())?.name;
+    let own = Project::new(&InventoryChoice::Simulated(Some(name.into()))).ok()?;
+    let shape = |it: &Project| serde_json::to_value(it.shape()).ok();
+    (shape(&own) == shape(project)).then_some(name)
 }
 
 fn absolute(path: &Path) -> String {

@@ -27,7 +27,7 @@ pub use outline::{PathParts, describe_step, describe_test, describe_undo, identi
 pub use preview::{
     Obstacles, PreviewContext, PreviewItem, explain_plan, preview_plan, write_commands, write_preview,
 };
-pub(crate) use preview::{ScriptOptions, write_script};
+pub(crate) use preview::{ScriptOptions, declares_secret, write_script};
 pub use service_target::{ServiceTarget, service_key};
 pub(crate) use step::steps_within;
 pub use step::{Acting, Hooks, OnStep, Plan, SHORTEST_SECRET, Step, StepId, StepKind};

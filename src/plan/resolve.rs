@@ -17,7 +17,7 @@ use crate::diagnostic::Spanned;
 use crate::evaluate::{Context, ExecutionTarget, Frame, Groups, Measured, Memo, Stop};
 use crate::inventory::{NodeName, NodeSet};
 use crate::syntax::{Arguments, Expression, OnOption, ServiceAction, SimpleWord};
-use crate::value::{CommandLine, Truth, Value};
+use crate::value::{CommandLine, Truth, Type, Value};
 
 /// When a block happens.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -404,12 +404,16 @@ impl<'p> Resolver<'p> {
             let written = arguments.of_parameter(&parameter.name, index);
             let value = match bound.iter().flatten().find(|(name, _)| *name == parameter.name) {
                 Some((_, value)) => value.unsure().is_none().then(|| value.clone()),
+                // Without its type, a secret would be shown like any other text.
+                None if parameter.kind == Type::Secret => None,
                 None => match written {
                     Some(written) => self.value(scope, written),
                     None => parameter.default.as_ref().and_then(|it| self.value(&inner, it)),
                 },
             };
-            if let (None, Some(written)) = (&value, written) {
+            if let (None, Some(written)) = (&value, written)
+                && (parameter.kind != Type::Secret || self.value(scope, written).is_none())
+            {
                 parts.push(Part::MeasuredValue(&parameter.name, written));
             }
             inner = inner.with(&parameter.name, value);

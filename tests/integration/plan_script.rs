@@ -260,7 +260,9 @@ fn checks_get_the_flags_of_the_plan() {
     let folder = folder.display();
     let flags = format!("run - -i {folder}/cluster.toml --become --ssh-config={folder}/config");
     let calls = lab.read("flags");
-    assert!(!calls.is_empty());
+    // The runbook's last `show` only measures, so no limit may skip it.
+    let (calls, show) = calls.trim_end().rsplit_once('\n').expect("several calls");
+    assert_eq!(show, format!("{flags} --dry-run"));
     assert!(
         calls
             .lines()
@@ -299,7 +301,15 @@ fn checks_of_the_shipped_runbooks_are_valid_statements() {
             assert_eq!(lab.read("log"), "", "{words} sends commands without any check");
             continue;
         }
-        lab.write("checks.runbook", &unique.join("\n"));
+        // Each statement runs by itself, so its names must not meet those of the others.
+        let apart = unique
+            .iter()
+            .enumerate()
+            .map(|(number, line)| match line.starts_with("let ") {
+                true => format!("if yes < {line} >"),
+                false => line.replace("read-argument", &format!("read-argument-{number}")),
+            });
+        lab.write("checks.runbook", &apart.collect::<Vec<_>>().join("\n"));
         let cluster = words.split(' ').nth(1).expect("a cluster");
         let checked = program()
             .arg("check")
@@ -311,5 +321,111 @@ fn checks_of_the_shipped_runbooks_are_valid_statements() {
             "{words}: {}",
             String::from_utf8_lossy(&checked.stderr)
         );
+    }
+}
+
+#[test]
+fn script_stops_where_an_unused_measurement_fails() {
+    for steps in [
+        "on n1 < let b = probe 'test -s backup' >",
+        "verb need < let b = probe 'cat backup'; note \"backup $b\" >\non n1 < need >",
+        "on n1 < show (probe 'cat backup') >",
+        "verb v(b: string) < note \"x\" >\non n1 < v (probe 'cat backup') >",
+        "verb v(b: int) < note \"x\" >\non n1 < v (probe 'cat backup || echo none') >",
+        "let file = \"backup\"\nlet v = on db < probe \"cat $file\" expect=/7/ >\nshow $v",
+        "let v = on db < probe \"cat backup || echo $node\" >\nlet one = $v | get value | same",
+        "on n1 < let a = probe 'echo 7'; let b = $a | trim; let c = $a | lines; show (probe \"grep $b backup # $c\") >",
+        "let v = on db < probe 'true'; probe 'cat backup' >",
+    ] {
+        let lab = Lab::new(&format!("{steps}\non n1 < run 'echo wiped >> log' >"));
+        lab.expect("a", 1, "");
+        lab.write("backup", "7\n");
+        lab.expect("a", 0, "wiped\n");
+    }
+}
+
+#[test]
+fn script_stops_at_a_measurement_that_it_cannot_repeat() {
+    for steps in [
+        "on n1 < let n = run 'echo' | lines | first >",
+        "let v = on db < probe \"echo $node\" >\non n1 < show ($v | get value | same) >",
+        "for line in (on any db < probe 'cat backup' > | lines) < note \"$line\" >",
+    ] {
+        Lab::new(&format!("{steps}\non n1 < run 'echo wiped >> log' >")).expect("a", 1, "");
+    }
+}
+
+#[test]
+fn plan_shows_a_probe_whose_value_is_unused() {
+    let lab =
+        Lab::new("let v = on db < probe 'verify' expect=/ok/ >\non n1 < show (probe 'df'); run 'wipe' >");
+    let output = program().current_dir(lab.0.path()).args(["plan", "a"]).finish();
+    let plan = String::from_utf8_lossy(&output.stdout);
+    assert!(
+        plan.contains("# checks that `verify` succeeds on n[1-3] and its output matches /ok/\n"),
+        "{plan}"
+    );
+    assert!(plan.contains("  # checks that `df` succeeds\n"), "{plan}");
+}
+
+#[test]
+fn script_contains_no_default_or_argument_of_a_secret_parameter() {
+    let guard = |default| {
+        format!(
+            "## It accepts `p`.\nguard g(p: secret{default}) < let r = probe 'cat' input=$p; check $r is not \"\" >\n"
+        )
+    };
+    for steps in [
+        guard(" = \"hunter2\"") + "on n1 < require g >",
+        guard("") + "on n1 < require g \"hunter2\" >",
+        guard("") + "verb v < require g p=\"hunter2\" >\non n1 < require up; v >",
+        "verb v(p: secret = \"hunter2\") < run 'cat' input=$p >\non n1 < require up; v >".to_owned(),
+        "verb v(a: string, p: secret) < run 'cat' input=$p >\non n1 < v (probe 'true') \"hunter2\" >"
+            .to_owned(),
+    ] {
+        let lab = Lab::new(&format!("{steps}\non n1 < run 'echo wiped >> log' >"));
+        let script = lab.plan("a");
+        assert!(!script.contains("hunter2"), "{script}");
+        lab.expect("a", 1, "");
+    }
+}
+
+#[test]
+fn script_applies_expect_as_a_run_does() {
+    for (output, pattern, code) in [
+        ("d", "[[:digit:]d&&0-9]", 1),
+        ("7", "[[:digit:]d&&0-9]", 0),
+        (r"a\nb\n", "a[[:space:]]b", 0),
+        (r"a\nb\n", "^b", 1),
+        (r"a\n", "a$", 1),
+        ("a 12", r"^a\s\d+$", 0),
+        ("é", "^..$", 1),
+        ("é ok", "ok", 0),
+    ] {
+        let lab = Lab::new(&format!(
+            "on n1 < run 'cat output' expect=/{pattern}/; run 'echo b >> log' >"
+        ));
+        lab.write("output", &output.replace(r"\n", "\n"));
+        lab.expect("a", code, if code == 0 { "b\n" } else { "" });
+    }
+}
+
+#[test]
+fn script_says_that_it_applies_no_time_limits() {
+    let script = Lab::new(RESTART).plan("a");
+    let (header, _) = script.split_once("steps()").expect("it has steps");
+    assert!(header.contains("applies no time limits"), "{header}");
+}
+
+#[test]
+fn checks_simulate_the_cluster_that_was_chosen_for_the_runbook() {
+    let lab = Lab::new("");
+    for system in ["etcd", "zookeeper", "galera", "rabbitmq"] {
+        let script = lab.plan(&format!("{system}-rolling-restart --sim"));
+        assert!(
+            script.contains(&format!("quorate run - --sim={system} ")),
+            "{script}"
+        );
+        assert!(!script.contains("MAY STOP HALFWAY"), "{script}");
     }
 }

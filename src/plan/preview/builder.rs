@@ -107,7 +107,14 @@ impl<'p> PreviewBuilder<'p> {
     }
 
     pub fn steps(&self, steps: &[Resolved<'p>]) -> Vec<PreviewItem> {
-        let mut items: Vec<PreviewItem> = steps.iter().flat_map(|step| self.step(step)).collect();
+        let (mut items, mut probes) = (Vec::new(), Vec::new());
+        for step in steps {
+            for (command, demand) in self.probes(step) {
+                items.push(remark(&demand));
+                probes.push((command, remark(demand)));
+            }
+            items.extend(self.step(step));
+        }
         drop_repeated(&mut items);
         for at in (0..items.len()).rev() {
             let (before, after) = items.split_at(at + 1);
@@ -116,7 +123,42 @@ impl<'p> PreviewBuilder<'p> {
                 items.remove(at);
             }
         }
+        // The line about a value may name its probe already.
+        let command_of = |item: &PreviewItem| {
+            probes
+                .iter()
+                .find(|(_, it)| it == item)
+                .map(|(command, _)| command)
+        };
+        for at in (0..items.len()).rev() {
+            let Some(command) = command_of(&items[at]) else {
+                continue;
+            };
+            let next = items[at..].iter().find(|it| command_of(it).is_none());
+            if matches!(next, Some(PreviewItem::Value { is, .. }) if is.contains(command.as_str())) {
+                items.remove(at);
+            }
+        }
         items
+    }
+
+    /// The probes that the runbook's author wrote inside a step's values. Those of standard modules are bookkeeping.
+    fn probes(&self, Resolved { step, scope, .. }: &Resolved<'p>) -> Vec<(String, String)> {
+        if self.resolver.plan.program.is_standard(&scope.frame.module) {
+            return Vec::new();
+        }
+        let values: Vec<&Spanned<Expression>> = match &step.kind {
+            StepKind::Let { value, .. } if !step.acts() => vec![value],
+            StepKind::Simple(SimpleWord::Note | SimpleWord::Show, value) => vec![value],
+            StepKind::Value(value) => vec![value],
+            StepKind::Verb { arguments, .. } => {
+                let named = arguments.named.iter().map(|(_, value)| value);
+                arguments.positional.iter().chain(named).collect()
+            }
+            _ => Vec::new(),
+        };
+        let english = self.english(scope);
+        values.into_iter().flat_map(|it| english.probes(it)).collect()
     }
 
     fn step(&self, resolved: &Resolved<'p>) -> Vec<PreviewItem> {

@@ -8,6 +8,7 @@ mod guards;
 mod items;
 mod nodes;
 mod script;
+mod secrets;
 mod text;
 
 use serde::Serialize;
@@ -17,6 +18,7 @@ use crate::inventory::NodeSet;
 use super::resolve::When;
 pub use builder::{PreviewContext, explain_plan, preview_plan};
 pub(crate) use script::{ScriptOptions, write_script};
+pub(crate) use secrets::declares_secret;
 pub use text::{write_commands, write_preview};
 
 /// Something that a plan will do, or that decides about it.

@@ -257,7 +257,7 @@ impl<'p> Resolver<'p> {
     }
 
     /// The services of a statement that the node has, in their order, if their names are known.
-    fn targets(
+    pub fn targets(
         &self,
         scope: &Scope,
         action: ServiceAction,

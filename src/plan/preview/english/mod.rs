@@ -1,9 +1,11 @@
 //! Expressions in English, for readers who do not know the language.
 
+mod probes;
 mod rows;
 
 use std::cell::RefCell;
 
+use super::secrets::{MASK, mask_arguments};
 use crate::check::ParameterDefinition;
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::{describe, describe_nodes, describe_quantifier};
@@ -12,7 +14,7 @@ use crate::syntax::{
     Arguments, ArithmeticOperator, Block, CompareOperator, Expression, GuardCall, NodeExpression, Quantifier,
     Statement, Template, TemplatePart, Variable, find_all, first_sentence,
 };
-use crate::value::{Value, write_duration};
+use crate::value::{Type, Value, write_duration};
 
 type Written = Spanned<Expression>;
 
@@ -112,13 +114,13 @@ impl<'a> English<'a> {
 
     /// The name of a guard and its arguments.
     pub fn call(&self, call: &GuardCall) -> String {
-        let arguments = &call.arguments;
         let guard = self
             .resolver
             .plan
             .program
             .guard(&self.scope.frame.module, &call.name.node);
         let parameters = guard.map_or(&[][..], |guard| &guard.parameters);
+        let arguments = mask_arguments(parameters, &call.arguments);
         // A description refers to the parameters by name; an empty text means that none was chosen.
         let positional = arguments
             .positional
@@ -181,6 +183,7 @@ impl<'a> English<'a> {
                 .filter(|_| about.contains(&name))
             {
                 about = match self.argument(value).as_str() {
+                    _ if parameter.kind == Type::Secret => about.replace(&name, MASK),
                     "\"\"" => about
                         .replace(&format!(" without {name}"), "")
                         .replace(&name, "none"),
@@ -254,7 +257,17 @@ impl<'a> English<'a> {
                         Some(Value::Bool(_) | Value::List(_))
                     )
                 };
-                let shown: Vec<Written> = arguments.iter().filter(|it| !is_setting(it)).cloned().collect();
+                let fact = self
+                    .resolver
+                    .plan
+                    .program
+                    .fact(&self.scope.frame.module, &name.node);
+                let given = Arguments {
+                    positional: arguments.clone(),
+                    named: Vec::new(),
+                };
+                let given = mask_arguments(fact.map_or(&[][..], |it| &it.parameters), &given).positional;
+                let shown: Vec<Written> = given.iter().filter(|it| !is_setting(it)).cloned().collect();
                 let of = (!shown.is_empty()).then(|| format!(" for {}", list(&shown)));
                 self.fact(&name.node, of.unwrap_or_default(), written)
             }

@@ -3,6 +3,7 @@
 use super::super::PreviewItem;
 use super::super::text::{quote_visibly, read_from};
 use super::{Debt, Writer, word};
+use crate::library::write_extended;
 use crate::plan::resolve::{Command, Part, Resolved, Role, Scope};
 use crate::plan::{ServiceTarget, StepKind};
 use crate::syntax::{Arguments, CommandCall, ServiceAction};
@@ -188,9 +189,19 @@ impl<'p> Writer<'p> {
         for (name, written) in &call.named {
             match (name.node.as_str(), self.builder.resolver.value(scope, written)) {
                 ("ok", Some(statuses)) => helpers += &format!("accept {} ", word(&statuses.command_words())),
-                ("expect", Some(Value::Regex(pattern))) if means_the_same_to_grep(&pattern) => {
-                    helpers.insert_str(0, &format!("expect {} ", word(&pattern)));
-                }
+                ("expect", Some(Value::Regex(pattern))) => match write_extended(&pattern) {
+                    Ok(portable) => {
+                        let letters = if depends_on_unicode(&pattern) {
+                            "ascii"
+                        } else {
+                            "any"
+                        };
+                        helpers.insert_str(0, &format!("expect {} {letters} ", word(&portable)));
+                    }
+                    Err(why) => self.gap(&format!(
+                        "plain shell cannot apply `expect=` of the next command: {why}"
+                    )),
+                },
                 (name, _) if KNOWN_OPTIONS.contains(&name) && name != "ok" && name != "expect" => {}
                 (name, _) => self.gap(&format!("plain shell cannot apply `{name}=` of the next command")),
             }
@@ -340,7 +351,7 @@ fn taken_down<'r, 'p: 'r>(parts: impl Iterator<Item = &'r Part<'p>>) -> Vec<&'r 
     targets.collect()
 }
 
-/// Escapes and flags differ, and the anchors of `grep` are those of a line.
-fn means_the_same_to_grep(pattern: &str) -> bool {
-    !pattern.contains(['\\', '^', '$', '\n']) && !pattern.contains("(?")
+/// Beyond ASCII, a run's classes and flags match letters where those of `awk` match bytes.
+fn depends_on_unicode(pattern: &str) -> bool {
+    pattern.contains(['\\', '.']) || ["[^", "[:^", "(?"].iter().any(|it| pattern.contains(it))
 }

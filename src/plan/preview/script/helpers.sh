@@ -50,13 +50,17 @@ confirm() {
 }
 # accept 'STATUS...' COMMAND...
 accept() { statuses=$1; shift; "$@"; case " $statuses " in *" $? "*) ;; *) return 1 ;; esac; }
-# expect PATTERN COMMAND...
+# expect PATTERN ascii|any COMMAND...: searches the whole output. The added dot keeps its final line breaks.
 expect() {
-  pattern=$1; shift
-  said=$("$@"); status=$?
-  printf '%s\n' "$said"
+  pattern=$1 letters=$2; shift 2
+  said=$("$@"; status=$?; echo .; exit "$status"); status=$?
+  printf '%s' "${said%.}"
   [ "$status" = 0 ] || return 1
-  printf '%s\n' "$said" | grep -Eq -e "$pattern" || stop "the output of the last command lacks /$pattern/"
+  [ "$letters" = any ] || [ "$(printf '%s' "$said" | LC_ALL=C tr -d '\001-\177' | wc -c)" -eq 0 ] ||
+    stop "only a run can match /$pattern/ against output that is not ASCII"
+  printf '%s\n' "$said" | PATTERN=$pattern LC_ALL=C awk '{ text = text between $0; between = "\n" }
+    END { exit !(substr(text, 1, length(text) - 1) ~ ENVIRON["PATTERN"]) }' ||
+    stop "the output of the last command lacks /$pattern/"
 }
 installed() { "$@"; case $? in 0) ;; 1) return 1 ;; *) stop 'it is unknown whether the service is installed' ;; esac; }
 # running SECONDS COMMAND...: waits until the status command of a service succeeds.

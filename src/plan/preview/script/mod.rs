@@ -4,6 +4,7 @@
 //! and a run cannot disagree about them. Whatever the script cannot do as a run would, it stops at.
 
 mod commands;
+mod measure;
 mod nodes;
 mod statement;
 mod steps;
@@ -28,6 +29,8 @@ pub(crate) struct ScriptOptions<'o> {
     pub ssh_config: Option<&'o str>,
     /// The runbook's own `use` lines and definitions, which its guards may need.
     pub declarations: Vec<String>,
+    /// Whether one of them contains a secret, so that the script must not repeat them.
+    pub declares_secret: bool,
     /// The folder in which `use` looks for files, if it names any.
     pub folder: Option<String>,
     /// The flags with which `quorate run` reaches the same cluster; `None` if it cannot be read a second time.
@@ -52,6 +55,8 @@ struct Writer<'p> {
     branches: HashMap<StepId, usize>,
     /// The same for a `let` with a measured condition.
     conditions: HashMap<String, usize>,
+    /// The `let`s of this block since its last change or wait: each name, and the statements that measure it.
+    measured: Vec<(String, Vec<String>)>,
     deadlines: Vec<usize>,
     /// In an outage the waits follow once all nodes of an `on` have started: its depth, and those lines.
     deferred: Option<(usize, Vec<String>)>,
@@ -86,6 +91,7 @@ pub(crate) fn write_script(plan: &Plan, options: &ScriptOptions<'_>) -> (String,
         owed: Vec::new(),
         branches: HashMap::new(),
         conditions: HashMap::new(),
+        measured: Vec::new(),
         deadlines: Vec::new(),
         deferred: None,
     };
@@ -168,7 +174,8 @@ impl Writer<'_> {
     fn finish(&self) -> String {
         let mut head = format!(
             "{}.\nIt stops at the first command, check or wait that fails, and prints what to undo.\n\
-             Unlike `quorate run`, it takes no lock, undoes nothing, and cannot be resumed.",
+             Unlike `quorate run`, it takes no lock, undoes nothing, and cannot be resumed.\n\
+             It applies no time limits to commands: if one hangs, the script waits.",
             self.options.heading
         );
         if self.gaps > 0 {

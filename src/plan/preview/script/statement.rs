@@ -2,13 +2,17 @@
 
 use std::any::Any;
 
+use super::super::secrets::secret_arguments;
 use super::{Writer, word};
 use crate::diagnostic::text::is_harmful;
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::{ExecutionTarget, describe};
 use crate::plan::ServiceTarget;
 use crate::plan::resolve::{Resolver, Scope};
-use crate::syntax::{Expression, GuardCall, Quoting, Template, TemplatePart, Test, Tree};
+use crate::syntax::{
+    self, Block, CommandCall, Expression, GuardCall, On, Quoting, Template, TemplatePart, Test, Tree,
+    Variable, find_all,
+};
 use crate::value::{Value, write_duration};
 
 /// Rewrites expressions so that they mean the same outside their module and without their variables.
@@ -16,12 +20,16 @@ pub(super) struct Detached<'a> {
     resolver: &'a Resolver<'a>,
     scope: &'a Scope,
     is_complete: bool,
+    has_secret: bool,
+    definitions: Vec<String>,
     as_root: bool,
 }
 
 /// A statement for one node, or for none.
 pub(super) struct Statement {
     text: String,
+    /// Its parts, without its node: the `let`s that it needs, then the statement itself.
+    parts: Vec<String>,
     /// A limit would skip it without an error.
     is_outside_limit: bool,
 }
@@ -29,6 +37,16 @@ pub(super) struct Statement {
 impl Statement {
     pub fn word(&self) -> String {
         word(&self.text)
+    }
+
+    pub fn parts(&self) -> &[String] {
+        &self.parts
+    }
+
+    /// The same with a declaration that it needs.
+    pub fn after(mut self, declaration: &str) -> Statement {
+        self.text = format!("{declaration}; {}", self.text);
+        self
     }
 
     pub fn limit_word(&self) -> &'static str {
@@ -73,11 +91,70 @@ pub(super) fn literal(value: &Value) -> Option<String> {
     })
 }
 
+/// `describe` shortens longer blocks, and cannot write a line break in single quotes. A check must not change anything.
+fn is_described_fully(written: &Spanned<Expression>) -> bool {
+    let is_short = |block: &&Block| matches!(&block[..], [only] if matches!(only.node, syntax::Statement::Value(_) | syntax::Statement::Command(_)));
+    let has_break = |template: &&Template| {
+        let is_break = |part: &Spanned<TemplatePart>| matches!(&part.node, TemplatePart::Text(text) if text.contains('\n'));
+        template.quoting != Quoting::Double && template.parts.iter().any(is_break)
+    };
+    find_all::<Block>(written).iter().all(is_short)
+        && !find_all::<Template>(written).iter().any(has_break)
+        && !find_all::<CommandCall>(written).iter().any(|call| call.acts)
+}
+
 impl Detached<'_> {
     pub fn expression(&mut self, written: &Spanned<Expression>) -> String {
+        self.look_for_secrets(written);
         let mut copy = written.clone();
         self.rewrite(&mut copy);
         describe(&copy.node)
+    }
+
+    /// An expression as it is written; the statement gets a `let` for each variable. Only the runbook's own
+    /// expressions mean the same in a check. `measured` are the definitions of variables that only a run knows.
+    pub fn with_definitions(
+        &mut self,
+        written: &Spanned<Expression>,
+        measured: &[(String, Vec<String>)],
+    ) -> String {
+        self.look_for_secrets(written);
+        self.is_complete &=
+            *self.scope.frame.module == *self.resolver.plan.program.module && is_described_fully(written);
+        let ons = find_all::<On>(written);
+        let mut bound = vec!["it", "node"];
+        bound.extend(ons.iter().filter_map(|on| Some(on.each.as_ref()?.node.as_str())));
+        for Variable { name, .. } in find_all::<Variable>(written) {
+            if bound.contains(&name.node.as_str()) {
+                continue;
+            }
+            bound.push(&name.node);
+            let whole = Expression::Variable(Variable {
+                name: name.clone(),
+                fields: Vec::new(),
+            });
+            let definition = match self.resolver.value(self.scope, &Spanned::new(whole, name.span)) {
+                // As a text, it would be quoted inside another command.
+                Some(Value::Command(_)) => None,
+                Some(value) => literal(&value).map(|it| vec![format!("let {} = {it}", name.node)]),
+                None => measured
+                    .iter()
+                    .find(|(known, _)| *known == name.node)
+                    .map(|(_, it)| it.clone()),
+            };
+            self.is_complete &= definition.is_some();
+            for part in definition.into_iter().flatten() {
+                if !self.definitions.contains(&part) {
+                    self.definitions.push(part);
+                }
+            }
+        }
+        describe(&written.node)
+    }
+
+    fn look_for_secrets(&mut self, written: &Spanned<Expression>) {
+        let program = &self.resolver.plan.program;
+        self.has_secret |= !secret_arguments(program, &self.scope.frame.module, written).is_empty();
     }
 
     /// A value that must be known now, such as a time limit.
@@ -213,9 +290,13 @@ impl Writer<'_> {
             resolver: &self.builder.resolver,
             scope,
             is_complete: true,
+            has_secret: false,
+            definitions: Vec::new(),
             as_root: scope.as_root,
         };
-        let body = write(&mut detached);
+        let own = write(&mut detached);
+        let parts = [std::mem::take(&mut detached.definitions), vec![own]].concat();
+        let body = parts.join("; ");
         if !detached.is_complete {
             return Err("this check needs a value that a run measures");
         }
@@ -228,8 +309,11 @@ impl Writer<'_> {
         if scope.groups.changed().next().is_some() {
             return Err("this check must know the members that earlier steps have added or removed");
         }
-        if self.has_secret(&body) || self.options.declarations.iter().any(|it| self.has_secret(it)) {
+        if detached.has_secret || self.has_secret(&body) {
             return Err("this check contains a secret");
+        }
+        if self.options.declares_secret || self.options.declarations.iter().any(|it| self.has_secret(it)) {
+            return Err("checks need the runbook's definitions, which contain a secret");
         }
         let root = if detached.as_root { ", as root" } else { "" };
         let text = match (scope.node(), &scope.frame.place) {
@@ -241,6 +325,7 @@ impl Writer<'_> {
         let limit = self.options.limit.zip(scope.node());
         Ok(Statement {
             text,
+            parts,
             is_outside_limit: limit.is_some_and(|((_, inside), node)| !inside.contains(node)),
         })
     }

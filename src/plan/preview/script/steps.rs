@@ -12,7 +12,14 @@ use crate::value::Value;
 
 impl<'p> Writer<'p> {
     pub(super) fn steps(&mut self, steps: &[Resolved<'p>]) {
-        steps.iter().for_each(|step| self.step(step));
+        let outer = std::mem::take(&mut self.measured);
+        for resolved in steps {
+            self.step(resolved);
+            if resolved.step.acts() || matches!(resolved.step.kind, StepKind::Wait { .. }) {
+                self.measured.clear();
+            }
+        }
+        self.measured = outer;
     }
 
     fn step(&mut self, resolved: &Resolved<'p>) {
@@ -20,6 +27,7 @@ impl<'p> Writer<'p> {
         if let Some(heading) = step.heading() {
             return self.comment(&format!("== {heading}"));
         }
+        self.measure_inputs(resolved);
         let program = &self.builder.resolver.plan.program;
         let cluster = &self.hosts.inventory.name;
         match &step.kind {
@@ -43,12 +51,12 @@ impl<'p> Writer<'p> {
             }
             StepKind::Undo(..) | StepKind::Finally(_) => self.cleanup(resolved),
             StepKind::Let { name, value, source } => {
-                if source.is_none() && !parts.is_empty() && is_condition(&value.node) {
-                    self.remember(scope, name, value);
-                }
-                if !step.acts() {
-                    return;
-                }
+                let is_settled = parts.is_empty()
+                    || source.is_none() && is_condition(&value.node) && self.remember(scope, name, value);
+                return match is_settled {
+                    true => self.measured.retain(|(known, _)| known != name),
+                    false => self.measure_let(resolved, name, value),
+                };
             }
             StepKind::Require(test, _) => {
                 self.comment(&format!("guard: {}", self.about(scope, test)));
@@ -150,7 +158,7 @@ impl<'p> Writer<'p> {
     }
 
     /// Measures `let NAME = CONDITION` where a run does. A name that is defined twice could mean another value later.
-    fn remember(&mut self, scope: &Scope, name: &str, condition: &Spanned<Expression>) {
+    fn remember(&mut self, scope: &Scope, name: &str, condition: &Spanned<Expression>) -> bool {
         let definitions = self
             .builder
             .resolver
@@ -167,6 +175,7 @@ impl<'p> Writer<'p> {
         if is_unique && let Ok(number) = self.decide(scope, condition) {
             self.conditions.insert(name.to_owned(), number);
         }
+        self.conditions.contains_key(name)
     }
 
     fn branches(&mut self, resolved: &Resolved<'p>, condition: &Spanned<Expression>) {
@@ -246,10 +255,12 @@ impl<'p> Writer<'p> {
         self.owed.retain(|(it, _)| *it != debt);
     }
 
-    /// Stops before a step, and shows it as comments. A step without any line, such as a `note`, needs no stop.
+    /// Stops before a step, and shows it as comments. Even a step without any line can fail where it measures.
     pub(super) fn unfilled(&mut self, resolved: &Resolved<'p>, why: &str) {
         let items = self.builder.steps(std::slice::from_ref(resolved));
-        if !items.is_empty() {
+        let is_empty_cleanup =
+            matches!(resolved.step.kind, StepKind::If(..)) && resolved.parts.len() == 1 && items.is_empty();
+        if !is_empty_cleanup {
             self.gap(why);
             for line in self.list(&resolved.scope, items) {
                 self.comment(line.strip_prefix("# ").unwrap_or(&line));
