@@ -47,13 +47,14 @@ fn check_share(share: usize) {
         "a shipped runbook is on neither list"
     );
     let folder = tempfile::tempdir().expect("a folder can be made");
+    let numbered = regex::Regex::new(
+        r"(?m)^ *(\w+ && )?(evaluate|require|wait_until|decide|text_of) \d|\b(turn|undo|nodes|number)_\d+\b",
+    )
+    .expect("it is a pattern");
     for words in runbooks.values().skip(share).step_by(SHARES) {
         let script = String::from_utf8(expand(folder.path(), words)).expect("a script is text");
         assert!(!script.contains("shellcheck"), "{words} has a directive");
-        let numbered = regex::Regex::new(
-            r"(?m)^ *(\w+ && )?(evaluate|require|wait_until|decide|text_of) \d|\b(turn|undo|nodes|number)_\d+\b",
-        );
-        assert_eq!(numbered.expect("it is a pattern").find(&script), None, "{words}");
+        assert_eq!(numbered.find(&script), None, "{words}");
         std::fs::write(folder.path().join("script.sh"), script).expect("the folder is writable");
         assert_clean(folder.path(), &["script.sh"], words);
     }
