@@ -59,10 +59,7 @@ fn plan_shows_what_is_watched_and_checked_again() {
         plan.contains("restarts etcd; if so, its guards apply\n  ./deploy.sh\n  touch x\n"),
         "{plan}"
     );
-    assert!(
-        plan.contains("sync\n  # guard, checked again: the cluster can spare this node's etcd"),
-        "{plan}"
-    );
+    assert!(plan.contains("sync\n  # guard, checked again: etcd"), "{plan}");
 }
 
 #[test]

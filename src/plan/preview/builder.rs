@@ -245,7 +245,7 @@ impl<'p> PreviewBuilder<'p> {
                     return Some(remark(format!("pauses for {length}")));
                 }
                 let length = length.filter(|length| length != "0s");
-                let holding = length.map(|length| format!(", and that has been so for {length}"));
+                let holding = length.map(|length| format!(", continuously for {length}"));
                 let guard = self.guard(scope, test, &holding.unwrap_or_default());
                 format!("waits up to {} until {guard}", text(limit))
             }
@@ -323,7 +323,7 @@ impl<'p> PreviewBuilder<'p> {
                 if let (Role::Branch(_), 1, [PreviewItem::Block { title, .. }]) =
                     (role, resolved.parts.len(), &mut items[..])
                 {
-                    title.push_str(", as found above");
+                    title.push_str(" (the same condition as above)");
                 }
                 // A verb may repeat the condition under which it is called.
                 if let [

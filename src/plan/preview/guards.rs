@@ -71,7 +71,7 @@ impl PreviewBuilder<'_> {
             }
             if !matches!(resolved.parts.get(at + 1), Some(Part::CheckAgain(_))) {
                 let perhaps = match resolved.scope.node() {
-                    None => ", where it has them",
+                    None => ", if it runs them",
                     Some(_) => "",
                 };
                 let names = std::mem::take(&mut services).join(", ");
@@ -80,7 +80,7 @@ impl PreviewBuilder<'_> {
                     .map(|it| format!(", {it}"))
                     .collect();
                 turns[at] = vec![remark(format!(
-                    "guard, checked again: the cluster can spare this node's {names}{perhaps}  [limit on members down{guards}]"
+                    "guard, checked again: {names} can go down on this node{perhaps}  [the allowed number of members down{guards}]"
                 ))];
             }
         }
