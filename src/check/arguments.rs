@@ -181,7 +181,7 @@ impl Checker<'_, '_> {
         } else {
             self.findings.suggest(&name.node, declared.guards.names()).or_else(|| {
                 declared.guards.entries.is_empty().then(|| {
-                    "no guards are declared here; load the module for your system with `use`, or write `guard NAME < … >`"
+                    "no guards have been declared; load the module for your system with `use`, or write `guard NAME < … >`"
                         .to_owned()
                 })
             })
@@ -223,7 +223,7 @@ impl Checker<'_, '_> {
                 .names()
                 .chain(KEYWORDS.iter().map(|(word, _)| *word));
             Some(self.findings.nearest(text, known).map_or_else(
-                || format!("run a shell command with `run \"{text} …\"`"),
+                || format!("if you meant a shell command, write `run \"{text} …\"`"),
                 |near| messages::did_you_mean(&near),
             ))
         };
@@ -263,7 +263,7 @@ impl Checker<'_, '_> {
                 near.or_else(|| {
                     Some(match declared.services.names().next() {
                         Some(_) => format!("declare the service and its guards: `service {} < … >`", name.node),
-                        None => "`quorate modules` lists the supported systems; if yours is listed, add `use NAME` at the top of the script. For any other systemd service, see `quorate runbooks systemd-rolling-restart`"
+                        None => "`quorate modules` lists the supported systems; if yours is listed, add `use NAME` at the top of the script. For a systemd service that is not listed, see `quorate runbooks systemd-rolling-restart`"
                             .to_owned(),
                     })
                 })

@@ -271,7 +271,7 @@ impl Checker<'_, '_> {
                 Role::Loop => ("loop variable", format!("write `${name}` to use its value")),
                 Role::Node => (
                     "node",
-                    format!("write `${name}` to use its value, or remove `each {name} of`"),
+                    format!("write `${name}` to refer to the node, or remove `each {name} of`"),
                 ),
                 _ => ("value", "use it, or delete the `let`".to_owned()),
             };
@@ -356,7 +356,7 @@ impl Checker<'_, '_> {
             }
             NodeInHand::Nowhere => self.findings.push(NodeError::NodeOutsideOn {
                 at,
-                help: "put it in a block `on NODES < … >`".to_owned(),
+                help: "put it in an `on NODES < … >` block".to_owned(),
             }),
             NodeInHand::Local => self.findings.push(NodeError::NodeOutsideOn {
                 at,
@@ -393,7 +393,7 @@ impl Checker<'_, '_> {
             Some(format!("write `${{{part}}}{}`", &text[part.len()..]))
         } else if parameter.is_some() {
             Some(format!(
-                "{} sees only its own parameters; declare `{text}` as a parameter and pass it in the call",
+                "{} can access only its own parameters; declare `{text}` as a parameter and pass it in the call",
                 self.place.body.name()
             ))
         } else {
@@ -454,7 +454,7 @@ impl Checker<'_, '_> {
             }
             _ => {
                 self.findings.push(unknown(Some(format!(
-                    "write `${{{}}}.{}` if the dot is plain text",
+                    "write `${{{}}}.{}` if you meant a literal dot",
                     owner.trim_matches(['`', '$']),
                     field.node
                 ))));

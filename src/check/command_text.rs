@@ -503,7 +503,7 @@ fn judge_change(
             what: format!("`{change}`"),
             place,
             at,
-            help: format!("write `run` for a command that changes something{unlisted}"),
+            help: format!("use `run` for a command that makes changes{unlisted}"),
         }
         .into(),
     )

@@ -53,7 +53,7 @@ impl Checker<'_, '_> {
         };
         result.unwrap_or_else(|| {
             let help = if is_measure(&one) && is_measure(&two) {
-                Some("write both with the same unit".to_owned())
+                Some("use the same unit for both values".to_owned())
             } else if is_text(&one) || is_text(&two) {
                 Some("join strings by interpolation: \"$one$two\"".to_owned())
             } else if matches!(one, Type::Table(_) | Type::List(_))
@@ -113,7 +113,7 @@ impl Checker<'_, '_> {
                         Some("count it: `(… | count)`".to_owned())
                     }
                     (one, two) if is_measure(one) && is_measure(two) => {
-                        Some("write both with the same unit".to_owned())
+                        Some("use the same unit for both values".to_owned())
                     }
                     _ => None,
                 };

@@ -397,11 +397,11 @@ pub(super) fn check_groups(
         let groups = list_names(inventory.group_names().take(MOST_GROUPS), "and");
         let help = match group == name.node {
             true => format!(
-                "the groups are {groups}; pick one by adding `with {group}=GROUP` to `use {module}`, or add `{group}` to the inventory{}",
+                "the available groups are {groups}; pick one by adding `with {group}=GROUP` to `use {module}`, or add `{group}` to the inventory{}",
                 hint_at_own_cluster(inventory, Some(module))
             ),
             false => format!(
-                "this group name was set by `with {}={group}`; the groups are {groups}{}",
+                "this group name comes from `with {}={group}`; the available groups are {groups}{}",
                 name.node,
                 hint_at_own_cluster(inventory, Some(module))
             ),

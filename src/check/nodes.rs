@@ -158,7 +158,7 @@ impl Checker<'_, '_> {
                     let groups: Vec<&str> = self.inventory.group_names().take(8).collect();
                     let groups = super::findings::list_names(groups, "and");
                     format!(
-                        "the groups are {groups}{}",
+                        "the available groups are {groups}{}",
                         hint_at_own_cluster(self.inventory, None)
                     )
                 },

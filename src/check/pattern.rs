@@ -38,7 +38,7 @@ impl CommandShape {
             match &part.node {
                 TemplatePart::Text(part) => text.push_str(part),
                 TemplatePart::Variable(_) => {
-                    return Err("contains a variable; write `*` for a part that varies");
+                    return Err("contains a variable; use `*` as a wildcard instead");
                 }
             }
         }

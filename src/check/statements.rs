@@ -247,7 +247,7 @@ impl Checker<'_, '_> {
                 word: "wait up to",
                 wanted: "longer than 0s",
                 at: limit.span,
-                help: "give a time limit, such as `wait up to 5m`; to check once, write `require`",
+                help: "give a time limit, such as `wait up to 5m`; to check the condition only once, use `require` instead",
             });
         } else if let Some(holding) = holding
             && duration_of(holding).is_some_and(|held| held > most)
@@ -269,7 +269,7 @@ impl Checker<'_, '_> {
                 at: written.span,
                 help: match word {
                     "retry" => "give a maximum, such as `retry 3 times`",
-                    "in batches of" => "give the size of a batch, such as `in batches of 1 10%`",
+                    "in batches of" => "give one or more batch sizes, such as `in batches of 1 10%` (one node first, then 10% at a time)",
                     _ => "give a maximum, such as `at most 20 at once`",
                 },
             });
@@ -528,9 +528,9 @@ fn head_word(statement: &Statement, body: Body) -> (&'static str, &'static str) 
         _ => "irreversible",
     };
     let help = if body == Body::Verb {
-        "move it up to the first lines of the verb"
+        "move this line to the start of the verb"
     } else {
-        "move the step into a verb, and put this line at the start of that verb"
+        "define a verb that contains the step, and put this line at the start of that verb"
     };
     (word, help)
 }

@@ -46,9 +46,12 @@ pub(super) fn refuse_in_session(declaration: &Declaration, at: Span, findings: &
         }
         Declaration::Promise { .. } => (
             "promise",
-            "check the guard with `require`, or `:watch` it".to_owned(),
+            "check the guard once with `require`, or monitor it with `:watch`".to_owned(),
         ),
-        Declaration::Simulate(_) => ("simulate", "put it in a module and `use` that".to_owned()),
+        Declaration::Simulate(_) => (
+            "simulate",
+            "put this declaration in a module, then load the module with `use`".to_owned(),
+        ),
         Declaration::Runbook(_) => ("runbook", "leave it out".to_owned()),
         Declaration::Module(_) => (
             "module",

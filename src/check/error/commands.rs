@@ -53,7 +53,9 @@ pub enum CommandError {
     #[error("a command cannot contain a NUL character (`\\0` in a string)")]
     #[diagnostic(
         code(check::nul_in_command),
-        help("to pass `\\033` to the shell, write `\\\\033`; for the escape character, write `\\e`")
+        help(
+            "to pass `\\033` to the shell, write `\\\\033`; to insert the ESC character itself, write `\\e`"
+        )
     )]
     NulInCommand {
         /// Where.
@@ -93,7 +95,7 @@ pub enum CommandError {
     #[error("the shell treats this {name} (U+{code:04X}) as an ordinary character, not as syntax")]
     #[diagnostic(
         code(check::look_alike),
-        help("write {plain} instead; if it is plain text, quote it")
+        help("write {plain} instead; if you meant the character literally, put it in quotes")
     )]
     LookAlike {
         /// What it is called.
@@ -173,7 +175,7 @@ pub enum CommandError {
         /// Without the `$`.
         name: String,
         /// Where.
-        #[label("would appear on a command line, in a string or in a log")]
+        #[label("the secret would appear on a command line, in a string or in a log")]
         at: Span,
     },
 }

@@ -22,7 +22,7 @@ pub enum EffectError {
     #[diagnostic(
         code(check::idle_text),
         severity(Warning),
-        help("to run it as a command write `run \"…\"`; to show it, `note \"…\"`")
+        help("to run it as a command, write `run \"…\"`; to display it, write `note \"…\"`")
     )]
     IdleText {
         /// Where.
@@ -122,7 +122,7 @@ pub enum EffectError {
     #[error("a module cannot contain a `promise`")]
     #[diagnostic(
         code(check::promise_in_module),
-        help("move it to the runbook that uses the module: `promise GUARD`")
+        help("move the `promise` line to the runbook that uses the module")
     )]
     PromiseInModule {
         /// Where.
@@ -135,7 +135,7 @@ pub enum EffectError {
     #[diagnostic(
         code(check::bad_model),
         help(
-            "write the words of a command, with `{{name}}` for parts that vary: `simulate \"ctl --limit={{limit}} list\" < … >`"
+            "write the command to simulate, using `{{name}}` as a placeholder for any part that varies: `simulate \"ctl --limit={{limit}} list\" < … >`"
         )
     )]
     BadModel {
@@ -149,7 +149,7 @@ pub enum EffectError {
     },
 
     /// `irreversible`, `joins` or `leaves` elsewhere than at the head of a verb.
-    #[error("`{word}` belongs in the first lines of a verb")]
+    #[error("`{word}` belongs at the start of a verb")]
     #[diagnostic(code(check::not_at_head), help("{help}"))]
     NotAtHead {
         /// The word.

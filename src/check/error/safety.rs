@@ -41,7 +41,7 @@ pub enum SafetyError {
         /// The service.
         service: String,
         /// The `require`, or the call of the verb that has it.
-        #[label("assumes that only the current node goes down")]
+        #[label("the guard assumes that only the current node goes down")]
         at: Span,
     },
 
@@ -111,7 +111,7 @@ pub enum SafetyError {
     },
 
     /// A service whose start is passed over when something before it fails, and that nothing else starts.
-    #[error("{service} stays stopped if anything fails before the start")]
+    #[error("{service} stays stopped if anything fails before the service is started again")]
     #[diagnostic(
         code(check::may_stay_stopped),
         severity(Warning),
@@ -133,7 +133,7 @@ pub enum SafetyError {
     },
 
     /// A service whose start a `skip` passes over, and that nothing else starts.
-    #[error("{service} stays stopped if this `skip` runs before it is started")]
+    #[error("{service} stays stopped if this `skip` runs before the service is started again")]
     #[diagnostic(
         code(check::may_stay_stopped),
         severity(Warning),
@@ -157,7 +157,9 @@ pub enum SafetyError {
     #[error("this script is too large for the safety check")]
     #[diagnostic(
         code(check::too_large),
-        help("everything after this point is unchecked; split the script, or shorten its loops")
+        help(
+            "nothing after this point was checked; split the script, or reduce the number of loop iterations"
+        )
     )]
     TooLargeToCheck {
         /// Where it was given up.

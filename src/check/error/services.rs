@@ -7,7 +7,7 @@ use crate::diagnostic::Span;
 #[derive(Debug, Clone, Error, Diagnostic, PartialEq, Eq)]
 pub enum ServiceError {
     /// A budget that cannot see members which went down by themselves.
-    #[error("this budget counts only those members of {service} that are stopped by the run")]
+    #[error("this budget counts only the members of {service} that the run itself stops")]
     #[diagnostic(
         code(check::budget_without_members),
         severity(Warning),
@@ -58,7 +58,7 @@ pub enum ServiceError {
 
     /// A clause of a service that is said twice.
     #[error("`{clause}` is given twice")]
-    #[diagnostic(code(check::duplicate_clause), help("keep one of the two lines"))]
+    #[diagnostic(code(check::duplicate_clause), help("delete one of the two lines"))]
     DuplicateClause {
         /// `may lose`, `on`.
         clause: &'static str,

@@ -100,7 +100,7 @@ pub enum UseError {
     #[error("the script is empty")]
     #[diagnostic(
         code(check::empty_script),
-        help("write a statement, such as `require quorum`; is this the right file?")
+        help("check that this is the right file; if it is, add a statement, such as `require quorum`")
     )]
     EmptyScript {
         /// Its first byte.

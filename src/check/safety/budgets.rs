@@ -88,7 +88,10 @@ impl SafetyAnalysis<'_, '_> {
             if self.reported.insert(at) {
                 self.findings.push(SafetyError::LeftStopped {
                     service: self.roles[*service].name.clone(),
-                    where_: format!(" on {} at the end of the `losing`", self.places.fold(&halted)),
+                    where_: format!(
+                        " on {} at the end of the `losing` block",
+                        self.places.fold(&halted)
+                    ),
                     at,
                 });
             }
@@ -287,9 +290,9 @@ impl SafetyAnalysis<'_, '_> {
                 need,
                 help: if here {
                     let names = self.running_above(service, nodes, state).join(" ");
-                    format!("stop them in one statement, which uses the right order: `stop {names}`")
+                    format!("list the services in one statement, so that quorate stops them in the right order: `stop {names}`")
                 } else {
-                    format!("stop {by} on all its nodes first")
+                    format!("first stop {by} on every node that runs it")
                 },
             });
         }

@@ -150,7 +150,7 @@ impl SafetyAnalysis<'_, '_> {
                                 "use `serially`; or, to accept downtime, wrap the step in an `outage`",
                             ),
                             (true, RiskScope::Rolling) => (
-                                format!(", on {count} of {all} hosts without a check in between"),
+                                format!(", on {count} of {all} hosts with no health check between one host and the next"),
                                 "add a `wait` to the same block, so that each host is healthy again before the run continues",
                             ),
                             (true, _) => (

@@ -101,7 +101,7 @@ impl Reader<'_> {
         let Spanned { node: name, span } = &variable.name;
         let Some(setting) = self.own(name) else {
             let Some(constant) = self.declared.constants.get(&self.module.name, name) else {
-                let why = format!("`${name}` is neither a constant nor a setting above this line");
+                let why = format!("`${name}` is neither a constant nor a setting declared above this line");
                 return Err(SettingError::declaration(why, *span));
             };
             part.text.push_str(&quote(&self.word(&constant.item.value)?));

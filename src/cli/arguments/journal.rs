@@ -18,10 +18,10 @@ pub(in crate::cli) struct ResumeFlags {
     /// Run the remaining commands as root. Not needed if the run started with --become.
     #[arg(long = "become")]
     pub becomes: bool,
-    /// Mark a step as done by hand or as skipped, with a reason. Runs nothing. May be repeated.
+    /// Record that a step was done by hand or skipped, and why, without running anything. May be repeated.
     #[arg(long, num_args = 4, value_names = ["done|skip", "STEP", "NODE", "WHY"])]
     pub mark: Vec<String>,
-    /// Skip these hosts for the rest of the run; they still count towards budgets. May be repeated.
+    /// Skip these hosts for the rest of the run; they still count towards each service's `may lose` budget. May be repeated.
     #[arg(long, value_name = "HOSTS", conflicts_with = "mark")]
     pub skip: Vec<String>,
     /// Show what would be checked, skipped and run. Evaluates guards and facts, but changes nothing.
@@ -44,7 +44,7 @@ pub(in crate::cli) struct ResumeFlags {
     /// Answer a question in advance.
     #[arg(long, value_name = "NAME=yes|no")]
     pub answer: Vec<String>,
-    /// Override a guard or finding, and record the reason. The run's earlier overrides still apply.
+    /// Override a guard or a `quorate check` finding, and record the reason. The run's earlier overrides still apply.
     #[arg(long = "override", value_name = "NAME[@NODE]=WHY")]
     pub overrides: Vec<String>,
     #[command(flatten)]
