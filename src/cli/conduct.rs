@@ -122,7 +122,9 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
     }
     let window = &report_options.window;
     if let (Some((_, until)), true) = (&window.until, is_human) {
-        say(&format!("the run will be parked by {until} at the latest\n"));
+        say(&format!(
+            "the run will pause before any host that is expected to finish after {until}\n"
+        ));
     }
     let pause_file = journaled
         .as_ref()

@@ -64,7 +64,7 @@ pub(super) fn show_difference(flags: &DiffFlags, color: Color) -> Result<Exit, S
     let names = [&flags.old, &flags.runbook.file].map(|file| file.display().to_string());
     let [old, new] = plans.map(|plan| secrets.masked(write_plan(&plan)));
     match old == new {
-        true => print("Both versions print the same plan, so these changes are not visible in it.\n")?,
+        true => print("Both versions print the same plan, so `quorate plan` does not show these changes.\n")?,
         false => {
             let difference = describe_difference([&names[0], &names[1]], &old, &new);
             print(&format!("Changes in the plan:\n\n{difference}"))?;

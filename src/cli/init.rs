@@ -49,7 +49,7 @@ pub(super) fn write_inventory(flags: &InitFlags) -> Result<Exit, Stop> {
         let text = found.to_inventory(&name, hosts.as_deref());
         match found.summary().join("; ").as_str() {
             "" => say(
-                "found no supported system; the runbook `systemd-rolling-restart` works with any systemd unit\n",
+                "found no supported system; you can still use the runbook `systemd-rolling-restart`, which works with any systemd unit\n",
             ),
             systems => say(&format!("found {systems}\n")),
         }

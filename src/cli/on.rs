@@ -51,7 +51,7 @@ pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> 
         ..PlanRequest::read(&runbook)?
     };
     let prepared = prepare_plan(opened, request, style).inspect_err(|_| {
-        say("if the command changes something, write: quorate on NODES --act COMMAND\n");
+        say("to run a command that makes changes, use: quorate on NODES --act COMMAND\n");
     })?;
     let options = RunOptions {
         fan_out: usize::from(flags.fanout.unwrap_or(0)),

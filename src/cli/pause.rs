@@ -48,7 +48,7 @@ pub(super) fn pause_run(flags: &PauseFlags) -> Result<Exit, Stop> {
     });
     written.map_err(|error| Stop::Usage(format!("{} cannot be written: {error}", file.display())))?;
     say(&format!(
-        "{run} will be parked before it starts the next host, once all services are running; follow it with: quorate watch {run}\n"
+        "{run} will pause before the next host, once all services are back up; follow it with: quorate watch {run}\n"
     ));
     Ok(Exit::Done)
 }

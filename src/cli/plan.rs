@@ -46,7 +46,7 @@ pub(super) fn show_plan(flags: &PlanFlags, color: Color) -> Result<Exit, Stop> {
     }
     print(&match flags.format {
         PlanFormat::Human => format!(
-            "# {}. Only a plan: a run stops if a guard, command or wait fails. [Brackets] name the guards.\n{}",
+            "# {}. This is only a plan; a real run stops if a guard, command or wait fails. Guard names are in [brackets].\n{}",
             neutralise_text(&heading),
             write_preview(&items)
         ),

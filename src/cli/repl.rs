@@ -22,7 +22,7 @@ pub(super) fn open_prompt(flags: &ReplFlags, color: Color) -> Result<Exit, Stop>
     check_ssh_config(flags.ssh.ssh_config.as_deref())?;
     let project = flags.cluster.open(InventoryChoice::FoundOrSimulated)?;
     if flags.cluster.sim.is_none() && project.is_simulated() {
-        say("no inventory found: this is the simulated cluster\n");
+        say("no inventory found: using the simulated cluster\n");
     }
     let manner = PromptOptions {
         is_coloured: is_coloured(color),

@@ -93,7 +93,9 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
         ..RunOptions::default()
     };
     if interrupted.is_elsewhere() {
-        say("this run was exported or imported: make sure that nobody else resumes it\n");
+        say(
+            "this run was exported or imported, so another copy of it exists: make sure that nobody resumes that copy\n",
+        );
     }
     tell_where(&interrupted, &left_out);
     if flags.dry_run {
@@ -281,7 +283,7 @@ fn prepare(flags: &ResumeFlags, interrupted: &Interrupted, style: Style) -> Resu
         let new = given.values.insert(name.clone(), value.clone());
         if given.in_files.remove(name) {
             say(&format!(
-                "note: --set {name}: the run keeps the value that it started with; no file is read\n"
+                "note: --set {name}: the file is not read, because a resumed run keeps its original value\n"
             ));
         } else if new.is_some_and(|new| new != value) {
             let value = neutralise_text(recorded);
@@ -325,7 +327,7 @@ fn tell_where(interrupted: &Interrupted, left_out: &NodeSet) {
             write_duration(act.may_run),
         );
         say(&format!(
-            "  `{}` on {node} may still be running; waiting up to {left} before treating the step as not done\n",
+            "  `{}` on {node} may still be running; waiting up to {left} for it to finish before treating the step as not done\n",
             neutralise_text(&CommandLine::from_quoted(act.command.as_str()).to_string())
         ));
     }

@@ -57,7 +57,7 @@ pub(super) fn list_edited_steps(interrupted: &Interrupted, plan: &Plan, names: &
         .collect();
     if !added.is_empty() {
         say(&format!(
-            "these steps are new and will run, except on hosts that have already finished the enclosing block:\n{added}"
+            "these new steps will run, except on hosts that have already finished the block they were added to:\n{added}"
         ));
     }
     let unmatched = interrupted.unmatched_changes(names);
@@ -100,7 +100,7 @@ impl Confirmations<'_> {
         });
         for block in &stuck {
             let text = format!(
-                "`{block}` would fail again if continued: it has made changes since reading the value that caused the failure, so it would reuse that value. To leave the host out, use --skip. Repeat the whole block from its first step?"
+                "`{block}` would fail again if continued: it would reuse the value that caused the failure, because a value is not read again once the block has made changes. To leave the host out, use --skip. Repeat the whole block from its first step?"
             );
             // Nothing was undone, so `--yes` is not enough.
             if !self.ask_as(
@@ -166,7 +166,7 @@ impl Confirmations<'_> {
             let steps = Vec::from_iter(reverted.set_up.iter().map(|(_, words)| words.as_str())).join("; ");
             let then = match steps.is_empty() {
                 true => {
-                    "no step seems to have been reverted, so nothing will be repeated. Continue?".to_owned()
+                    "this does not appear to have undone any earlier step, so nothing will be repeated. Continue?".to_owned()
                 }
                 false => format!("repeat `{steps}` and continue?"),
             };

@@ -71,7 +71,7 @@ fn verify() -> Result<Exit, Stop> {
     let elsewhere = match found.files_elsewhere {
         0 => String::new(),
         count => format!(
-            "\n{} not checked (stored on the machines that the runs came from)",
+            "\n{} not checked (stored on the machines that the runs were imported from)",
             noun(count, "output file was", "output files were")
         ),
     };
@@ -80,7 +80,7 @@ fn verify() -> Result<Exit, Stop> {
         _ => "nothing was altered",
     };
     print(&format!(
-        "{nothing}: {runs}, {entries}, each linked to the one before it{files}; {whole}{elsewhere}\n"
+        "{nothing}: {runs}, {entries}, each hash-chained to the previous entry{files}; {whole}{elsewhere}\n"
     ))?;
     Ok(Exit::Done)
 }

@@ -142,7 +142,7 @@ impl Watch<'_> {
                 Life::Gone => {
                     let after = write_duration(Duration::from_secs(self.run.age().as_secs()));
                     terminal.tell(&format!(
-                        "the run's process exited before the run finished (detected {after} into the run)\n\
+                        "the run's process exited before the run finished (detected {after} after the run started)\n\
                          continue with: quorate resume {}",
                         opening.run
                     ));

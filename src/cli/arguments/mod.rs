@@ -121,7 +121,7 @@ pub(super) enum Command {
         after_help = "Examples:\n  quorate resume                              the newest run, if it is unfinished\n  quorate resume update-nodes --mark done \"run \\\"yum -y update\\\"\" node2 \"done by hand\"\n  quorate resume --from run.json -i cluster.toml"
     )]
     Resume(ResumeFlags),
-    /// Pause (park) a run from another terminal, once the hosts in progress are done.
+    /// Pause a run from another terminal, once the hosts in progress are done.
     #[command(after_help = "Example: quorate pause --reason 'the batch job starts early'")]
     Pause(PauseFlags),
     /// Export a run to a file, for `quorate resume --from FILE` on another machine.
@@ -146,12 +146,12 @@ pub(super) enum Command {
     Check(CheckFlags),
     /// Test a runbook on a simulated cluster by injecting every fault at every step.
     #[command(
-        after_help = "Examples:\n  quorate rehearse update.runbook --sim              one fault at a time\n  quorate rehearse update.runbook --sim --faults 2   every pair of faults\n  quorate rehearse update.runbook --sim --time 60s   also try random combinations\n  quorate rehearse update.runbook -i cluster.toml --from-live now.toml   from the cluster's current state\n\nExit codes: 0 all promises held, 4 a promise was broken, 2 usage error, 3 the script has errors."
+        after_help = "Examples:\n  quorate rehearse update.runbook --sim              one fault at a time\n  quorate rehearse update.runbook --sim --faults 2   every pair of faults\n  quorate rehearse update.runbook --sim --time 60s   also try random combinations\n  quorate rehearse update.runbook -i cluster.toml --from-live now.toml   from the cluster's current state\n\nExit codes: 0 all safety promises held, 2 usage error, 3 the runbook has errors, 4 a safety promise was broken."
     )]
     Rehearse(RehearseFlags),
     /// Show what a runbook will do, as plain commands with comments; no node is contacted.
     #[command(
-        after_help = "Examples:\n  quorate plan update-nodes -i cluster.toml\n  quorate plan etcd-rolling-restart --commands > steps.sh   ssh commands with checks; read it, then: sh steps.sh\n  quorate plan update-nodes --measure                       with current results of guards and facts"
+        after_help = "Examples:\n  quorate plan update-nodes -i cluster.toml\n  quorate plan etcd-rolling-restart --commands > steps.sh   ssh commands with checks; read it, then: sh steps.sh\n  quorate plan update-nodes --measure                       also evaluate guards and facts on the cluster"
     )]
     Plan(PlanFlags),
     /// Write a documentation page for a runbook: purpose, parameters, guards, plan, and what to do when it stops.
@@ -330,10 +330,10 @@ pub(super) enum PlanFormat {
 pub(super) struct ExpandFlags {
     #[command(flatten)]
     pub runbook: RunbookFlags,
-    /// Write run.sh, guards.sh and quorate-runtime.sh to this folder. Only run.sh, which is short, then needs to be reviewed.
+    /// Write run.sh, guards.sh and quorate-runtime.sh to this folder. You only need to review run.sh, which is short.
     #[arg(long, value_name = "DIR")]
     pub dir: Option<PathBuf>,
-    /// Write loops over nodes instead of a copy of the steps for each node.
+    /// Generate loops instead of repeating the steps for each node.
     #[arg(long)]
     pub fold: bool,
     /// Work on at most this many nodes at once.
@@ -345,7 +345,7 @@ pub(super) struct ExpandFlags {
     /// Make the generated script use only this ssh configuration file.
     #[arg(long, value_name = "FILE")]
     pub ssh_config: Option<String>,
-    /// Write a script that does not take the maintenance lock. The reason goes in the script's header.
+    /// Generate a script that does not take the maintenance lock. Your reason is recorded in the script's header.
     #[arg(long, value_name = "WHY", value_parser = read_reason)]
     pub without_lock: Option<String>,
 }

@@ -13,7 +13,7 @@ pub(in crate::cli) struct OnFlags {
     /// The shell command to run on each node. Put quorate's flags before it.
     #[arg(required = true, trailing_var_arg = true, allow_hyphen_values = true)]
     pub command: Vec<String>,
-    /// Treat the command as a change: ask for confirmation, take the maintenance lock, apply the guards of `run`, and keep a journal.
+    /// Treat the command as a change: ask for confirmation, take the maintenance lock, apply the same guards as `quorate run`, and record it in the journal.
     #[arg(long)]
     pub act: bool,
     /// Run the command as root, through sudo or doas.

@@ -11,7 +11,7 @@ use crate::rehearsal::Schedule;
 pub(in crate::cli) struct RehearseFlags {
     #[command(flatten)]
     pub runbook: RunbookFlags,
-    /// Start from the current state of the real cluster, and write that state to FILE.
+    /// Start the simulation from the current state of the real cluster, and save that state to FILE.
     #[arg(long, value_name = "FILE", conflicts_with = "sim")]
     pub from_live: Option<PathBuf>,
     #[command(flatten)]
@@ -28,7 +28,7 @@ pub(in crate::cli) struct RehearseFlags {
     /// Replay one fault schedule, copied from a finding, such as "17:lost,23:host-fails"; "none" means no faults.
     #[arg(long, value_name = "SCHEDULE", value_parser = read_schedule)]
     pub replay: Option<Schedule>,
-    /// Exit with status 6 if a command cannot be simulated ("not judged"), or if no run reached a step that makes a change.
+    /// Exit with status 6 if a command cannot be simulated (reported as "not judged"), or if none of the simulated runs gets as far as making a change.
     #[arg(long)]
     pub strict: bool,
     #[command(flatten)]

@@ -124,7 +124,7 @@ pub(in crate::cli) struct LockFlags {
     /// Take over the maintenance lock. The current holder will see your reason.
     #[arg(long, value_name = "WHY", value_parser = read_reason)]
     pub take_over: Option<String>,
-    /// If a majority of nodes cannot be reached, take the maintenance lock on the reachable nodes only.
+    /// If too few nodes are reachable to form a majority, take the maintenance lock on the reachable nodes only.
     #[arg(long, value_name = "WHY", value_parser = read_reason)]
     pub degraded_lock: Option<String>,
 }
@@ -147,10 +147,10 @@ impl LockFlags {
 /// For a run that must fit into a maintenance window.
 #[derive(Debug, Clone, Default, Args)]
 pub(in crate::cli) struct WindowFlags {
-    /// Park (pause) the run after this many hosts; continue with `quorate resume`.
+    /// Pause the run after this many hosts; continue with `quorate resume`.
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..))]
     pub stop_after: Option<u32>,
-    /// Park (pause) the run if the next host is expected to finish after this local time. The estimate is based on the hosts done so far.
+    /// Pause the run if the next host is expected to finish after this local time. The estimate is based on the hosts done so far.
     #[arg(long, value_name = "HH:MM", value_parser = read_until)]
     pub until: Option<(SystemTime, String)>,
     /// Start each line of the report with the time in UTC, for logs.
