@@ -142,7 +142,10 @@ impl<'a> Announcement<'a> {
         ) {
             (Some(copy), _) => (
                 resume_names::CONTINUE_EXPORTED,
-                format!("a copy of this run has continued elsewhere ({})", copy.describe()),
+                format!(
+                    "an exported copy of this run was resumed elsewhere ({})",
+                    copy.describe()
+                ),
             ),
             (_, Some(rival)) => (
                 resume_names::CONTINUE_AFTER_OTHERS,

@@ -221,7 +221,7 @@ impl Interrupted {
             Some(file) => file.to_owned(),
             None if opening.inventory_file.is_empty() => {
                 return Err(ProjectError::Given(
-                    "the run has no inventory; name one with -i".to_owned(),
+                    "the run has no inventory; specify one with -i".to_owned(),
                 ));
             }
             None => PathBuf::from(&opening.inventory_file),

@@ -169,7 +169,9 @@ impl<'a> RunLock<'a> {
         if self.kind == HolderKind::Prompt
             && let Some(help) = &mut help
         {
-            help.push_str("\n(at the prompt: quit, and pass that flag to `quorate repl`)");
+            help.push_str(
+                "\n(to use that flag here, quit this session and restart `quorate repl` with the flag)",
+            );
         }
         RunFailure {
             kind: RunFailureKind::Locked,
@@ -353,7 +355,7 @@ async fn give_back(lock: &RunLock<'_>, terminal: &Terminal) {
         Ok(left) => left,
         Err(_) => vec![(
             "all of its nodes".to_owned(),
-            "some of them did not respond in time".to_owned(),
+            "at least one node did not respond in time".to_owned(),
         )],
     };
     for (name, why) in left {

@@ -247,7 +247,7 @@ impl NodeCheck<'_, '_> {
                 let is_healthy = self.inspector.system(&unit.module).await.healthy == Some(true);
                 is_healthy.then(|| {
                     format!(
-                        "the unit of {} is stopped, but the server still answers; unless it was stopped moments ago, the unit name is probably wrong: correct `{}` in [systems.{}]",
+                        "the systemd unit for {} is stopped, but the server still answers; unless the unit has only just been stopped, its name is probably wrong: correct `{}` in [systems.{}]",
                         service.name,
                         unit.setting("unit"),
                         unit.module

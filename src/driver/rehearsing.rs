@@ -65,7 +65,7 @@ impl Project {
         }
         if let Some((planned, what)) = &replay.misfit {
             return Err(ProjectError::Given(format!(
-                "`{}` cannot happen at point {}, {what}; the schedule belongs to another runbook or an earlier version of it",
+                "the fault `{}` cannot be injected at point {} ({what}); the schedule belongs to another runbook or an earlier version of it",
                 planned.fault.word(),
                 planned.point
             )));

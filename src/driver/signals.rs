@@ -190,7 +190,7 @@ impl<'a> InFlight<'a> {
                     .collect();
                 let count = several.len();
                 let message =
-                    format!("the run was interrupted; the outcome of {count} steps is unknown, on {nodes}");
+                    format!("the run was interrupted; the outcome of {count} steps on {nodes} is unknown");
                 (RunFailureKind::Unknown, message)
             }
         };

@@ -47,7 +47,7 @@ pub enum ExpandError {
         cluster: String,
     },
     /// A question that reads something.
-    #[error("a probe that is part of a fact or a condition cannot read `input=` in a plain script")]
+    #[error("in a plain shell script, a probe inside a fact or a condition cannot use `input=`")]
     #[diagnostic(
         code(expand::probe_input),
         help("move the probe to a separate statement: let x = probe …")

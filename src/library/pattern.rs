@@ -69,7 +69,7 @@ pub fn write_extended(pattern: &str) -> Result<String, String> {
     })?;
     let written = write_part(&hir)?;
     if written.len() > LONGEST {
-        return Err("it is too long once its repetitions are expanded".to_owned());
+        return Err("it becomes too long when its repetition counts are expanded".to_owned());
     }
     Ok(written)
 }
@@ -120,7 +120,7 @@ fn write_sequence(parts: &[Hir]) -> Result<String, String> {
     Ok(written)
 }
 
-const ANCHOR_WITHIN: &str = "it has an anchor within the pattern";
+const ANCHOR_WITHIN: &str = "it has an anchor that is not at its start or end";
 
 /// A part so that what follows it speaks of the whole of it.
 fn write_group(part: &Hir) -> Result<String, String> {
@@ -143,7 +143,7 @@ fn write_repetition(repetition: &Repetition) -> Result<String, String> {
     }
     let (least, most) = (repetition.min as usize, repetition.max.map(|most| most as usize));
     if one.len() * most.unwrap_or(least).max(least) > LONGEST {
-        return Err("it is too long once its repetitions are expanded".to_owned());
+        return Err("it becomes too long when its repetition counts are expanded".to_owned());
     }
     Ok(match (least, most) {
         (0, None) => format!("{one}*"),
@@ -254,7 +254,7 @@ mod tests {
             (r"\^\$", Ok(r"\^[$]")),
             (r"a\b", Err("it has a word boundary or a line anchor")),
             (r"(?m)^a", Err("it has a word boundary or a line anchor")),
-            (r"a^b", Err("it has an anchor within the pattern")),
+            (r"a^b", Err("it has an anchor that is not at its start or end")),
             (r"(^a)+", Err("it repeats an anchor")),
             (r"[é]", Err("Unicode not allowed here")),
             (r"a(", Err("unclosed group")),

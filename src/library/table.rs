@@ -34,7 +34,7 @@ pub(super) static WHERE: Filter = Filter {
 
 pub(super) static EACH: Filter = Filter {
     name: "each",
-    says: "Builds a string for each value, which is available as `$it`.",
+    says: "Builds a string for each value; write `$it` in the string to insert the value.",
     parameters: &[FilterParameter {
         name: "text",
         kind: ParameterKind::Each,

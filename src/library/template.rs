@@ -22,7 +22,7 @@ pub(super) static MATCH: Filter = Filter {
     name: NAME,
     says: "Finds a template such as `{up: int} of {all: int}` in the input and returns a row for each match. \
            `{word}` matches one word; `{text: string}` matches up to the next part of the template or the end of the line. \
-           With `strict=yes`, every line produces a row, whose values are unknown \
+           With `strict=yes`, every line produces a row; the values in that row are unknown \
            if the start of the line does not match the template.",
     parameters: &[
         FilterParameter {

@@ -139,7 +139,10 @@ impl Discovery {
                 ),
                 Login::Unreachable(why) => {
                     self.unreachable.insert(node.clone());
-                    self.note(format!("unreachable, so not added to any group: {why}"), node);
+                    self.note(
+                        format!("not added to any group because the host is unreachable: {why}"),
+                        node,
+                    );
                 }
             }
         }

@@ -529,7 +529,7 @@ aliases = ["n3.example"]
             ("name = 'a'\n[lock]\netcd = []", "`etcd` names no address", "[]"),
             (
                 "name = 'a'\n[lock]\nlease = '1s'",
-                "`lease` must be a time from",
+                "`lease` must be a duration from",
                 "'1s'",
             ),
             ("name = 'a'\n[lock]\nlease = 5", "`lease` must be text", "5"),

@@ -82,7 +82,7 @@ pub(super) fn read_connection(node: &mut Node, known: &BTreeMap<&str, &Tree>) ->
     if let Some((text, value)) = read(&["ansible_host", "ansible_ssh_host"])? {
         let is_odd = |letter: char| letter.is_whitespace() || letter.is_control();
         if text.starts_with('-') || text.contains(is_odd) {
-            let why = format!("the address of `{host}` cannot be `{text}`");
+            let why = format!("`{text}` is not a valid address for `{host}`");
             return Err(value.place.refuse(why, "write the name or address of a host"));
         }
         node.address = (text != host).then_some(text);
@@ -90,14 +90,14 @@ pub(super) fn read_connection(node: &mut Node, known: &BTreeMap<&str, &Tree>) ->
     if let Some((text, value)) = read(&["ansible_port", "ansible_ssh_port"])? {
         let port = text.parse().ok().filter(|port| *port > 0);
         let Some(port) = port else {
-            let why = format!("the port of `{host}` cannot be `{text}`");
+            let why = format!("`{text}` is not a valid port for `{host}`");
             return Err(value.place.refuse(why, "a port is a number from 1 to 65535"));
         };
         node.login.port = Some(port);
     }
     if let Some((text, value)) = read(&["ansible_user", "ansible_ssh_user"])? {
         if text.starts_with('-') || text.contains(char::is_whitespace) {
-            let why = format!("the user of `{host}` cannot be `{text}`");
+            let why = format!("`{text}` is not a valid user name for `{host}`");
             return Err(value.place.refuse(why, "write the name of a user"));
         }
         node.login.user = Some(text);

@@ -76,7 +76,7 @@ impl Draft {
             return Ok(known);
         }
         if let Some(why) = why_not_a_name(name, "-_.:") {
-            let help = "give the group a name of letters, digits, `-`, `_` and `.`";
+            let help = "use only letters, digits, `-`, `_` and `.` in the group name";
             return Err(place.refuse(format!("a group cannot be called `{name}`: {why}"), help));
         }
         self.groups.push(Group {
@@ -103,7 +103,7 @@ impl Draft {
             Some(known) => known,
             None => {
                 if let Some(why) = why_not_a_name(name, "-_.:") {
-                    let help = "give the host a name of letters, digits, `-`, `_` and `.`, and put its real name in ansible_host";
+                    let help = "use only letters, digits, `-`, `_` and `.` in the name, and put the real host name in ansible_host";
                     return Err(place.refuse(format!("a host cannot be called `{name}`: {why}"), help));
                 }
                 self.hosts.push(Host {

@@ -149,7 +149,7 @@ fn read_range(text: &str) -> Result<Range, String> {
         let is_number = (1..=18).contains(&part.len()) && part.bytes().all(|byte| byte.is_ascii_digit());
         let number = part.parse().ok().filter(|_| is_number);
         number.ok_or_else(|| {
-            format!("`[{text}]`: `{part}` is not a number, and this is not a letter range such as [a:f]")
+            format!("`[{text}]`: `{part}` is not a number, so the range is invalid; write a range such as [1:9] or [a:f]")
         })
     };
     let step = number(step)?;
@@ -162,7 +162,7 @@ fn read_range(text: &str) -> Result<Range, String> {
     {
         if first.is_ascii_lowercase() != last.is_ascii_lowercase() {
             return Err(format!(
-                "`[{text}]` runs from lowercase to uppercase letters; write two ranges"
+                "`[{text}]` mixes lowercase and uppercase letters; write two ranges"
             ));
         }
         if first > last {
@@ -183,7 +183,9 @@ fn read_range(text: &str) -> Result<Range, String> {
         false => 0,
     };
     if width > 0 && last.len() != width {
-        return Err(format!("`[{text}]`: use the same number of digits at both ends"));
+        return Err(format!(
+            "`[{text}]`: both ends of a zero-padded range must have the same number of digits"
+        ));
     }
     let (first, last) = (number(first_text)?, number(last)?);
     if first > last {
@@ -245,17 +247,17 @@ mod tests {
             ("n[c:a]", "`[c:a]` runs backwards; write [a:c]"),
             (
                 "n[a:F]",
-                "`[a:F]` runs from lowercase to uppercase letters; write two ranges",
+                "`[a:F]` mixes lowercase and uppercase letters; write two ranges",
             ),
             ("n[1:9:0]", "`[1:9:0]` has a step of 0"),
             ("n[1:]", "`[1:]` has no end"),
             (
                 "n[01:100]",
-                "`[01:100]`: use the same number of digits at both ends",
+                "`[01:100]`: both ends of a zero-padded range must have the same number of digits",
             ),
             (
                 "n[aa:bb]",
-                "`[aa:bb]`: `aa` is not a number, and this is not a letter range such as [a:f]",
+                "`[aa:bb]`: `aa` is not a number, so the range is invalid; write a range such as [1:9] or [a:f]",
             ),
             ("n[1:2", "`[` is never closed in `n[1:2`"),
             (

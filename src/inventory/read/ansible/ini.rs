@@ -248,7 +248,7 @@ impl Reader<'_, '_> {
             let place = self.source.place_of(line);
             return Err(place.refuse(
                 format!("`{line}` is not the name of a group"),
-                "a section [name:children] lists group names, one per line",
+                "in a [name:children] section, write one group name per line",
             ));
         }
         match self.draft.group(name) {
@@ -273,7 +273,7 @@ impl Reader<'_, '_> {
         let known = self.declared.iter().map(String::as_str);
         let help = match crate::diagnostic::nearest(&name, known) {
             Some(known) => messages::did_you_mean(&known),
-            None => format!("declare it; an empty section is enough: [{name}]"),
+            None => format!("declare the group by adding a section [{name}], which may be empty"),
         };
         Err(pending.place.refuse(messages::no_such_group(&name), help))
     }

@@ -221,7 +221,7 @@ fn check_addresses(draft: &Draft, nodes: &[Node]) -> Result<(), InventoryError> 
         if let Some(first) = known.insert((address, node.login.port.unwrap_or(22)), node) {
             return Err(host.place.refuse(
                 format!("`{}` and `{}` are both at {address}", first.name, node.name),
-                "a guard would count one machine twice; give each host its own address or port",
+                "safety checks would count the same machine twice; give each host its own address or port",
             ));
         }
     }

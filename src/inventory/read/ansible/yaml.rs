@@ -63,7 +63,8 @@ fn read_group(draft: &mut Draft, key: &Key, tree: &Tree) -> Result<usize, Invent
                 let help = match nearest(other, SECTIONS) {
                     Some(known) => messages::did_you_mean(&known),
                     None => {
-                        "a group has `hosts`, `children` and `vars`; variables go under `vars`".to_owned()
+                        "a group may contain only `hosts`, `children` and `vars`; put variables under `vars`"
+                            .to_owned()
                     }
                 };
                 let why = format!("unknown key `{other}` in {what}");
@@ -118,8 +119,10 @@ fn section_entries<'t>(
     let what = format!("`{section}` of group `{group}`");
     let help = match (section, &tree.kind) {
         ("vars", _) => "below this line, write NAME: VALUE",
-        (_, Kind::List(_)) => "write each name with a colon and without the dash: `name:`",
-        _ => "below this line, write each name with a colon: `name:`",
+        (_, Kind::List(_)) => {
+            "remove the leading dash from each name and add a colon after it, as in `name:`"
+        }
+        _ => "below this line, write one name per line, followed by a colon, as in `name:`",
     };
     entries(tree, &what, help)
 }

@@ -25,7 +25,7 @@ impl<'a> File<'a> {
                 return Err(InventoryError::BadName {
                     what: "an environment variable".to_owned(),
                     name: name.to_owned(),
-                    why: "only letters, digits and `_` are allowed, and it cannot start with a digit"
+                    why: "a name may contain only letters, digits and `_`, and cannot start with a digit"
                         .to_owned(),
                     file: Some(self.source.clone()),
                     at: Some(span(key.span())),

@@ -91,7 +91,7 @@ impl<'a> File<'a> {
             .map(|number| number.saturating_mul(factor));
         match seconds.filter(|seconds| LEASES.contains(seconds)) {
             Some(seconds) => Ok(Duration::from_secs(seconds)),
-            None => Err(self.refuse(value.span(), "`lease` must be a time from \"2s\" to \"60m\"")),
+            None => Err(self.refuse(value.span(), "`lease` must be a duration from \"2s\" to \"60m\"")),
         }
     }
 

@@ -88,7 +88,7 @@ impl<'a> File<'a> {
                             }
                             Some(origin) if *origin == level && given.by_node[node] != value => {
                                 let why = format!(
-                                    "{node} gets two different values of `{name}`; set it once for that node"
+                                    "`{name}` is set to two different values for {node}; set it only once for that node"
                                 );
                                 return Err(self.unreadable(why, written.span()));
                             }
@@ -126,7 +126,9 @@ impl<'a> File<'a> {
         match nodes.difference(&hosts.all).first() {
             Some(node) => Err(InventoryError::WrittenSet {
                 text: set.to_owned(),
-                why: format!("the inventory has no node `{node}`; a group is written with `@`"),
+                why: format!(
+                    "the inventory has no node `{node}`; to refer to a group, put `@` before its name"
+                ),
                 file: self.source.clone(),
                 at: span(at),
             }),
