@@ -476,7 +476,7 @@ mod tests {
                 "a}",
                 "has a `}` without `{` in its template; write }} for a brace",
             ),
-            ("{}", "has a field `{}` with an invalid name"),
+            ("{}", "has an invalid name in the field `{}`"),
             ("{a: itn}", "has no field type `itn`; did you mean `int`?"),
         ];
         for (template, why) in cases {

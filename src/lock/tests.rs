@@ -461,7 +461,7 @@ fn a_holder_that_is_cut_off_stops() {
     let lost = place.block_on(lock.confirm()).expect_err("nobody answers");
     assert!(
         lost.to_string()
-            .contains("have been failing for 1m; on the last attempt, 1 of 3"),
+            .contains("for 1m, every attempt to renew the lock has failed to reach a majority; on the last attempt, 1 of 3"),
         "{lost}"
     );
 }

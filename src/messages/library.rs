@@ -25,7 +25,7 @@ messages! {
     unnamed_sort_column() = "needs a column: write `sort by COLUMN`";
     too_great_sum() = "the sum is too large";
     not_json(why) = "this is not JSON: {why}";
-    no_such_cell() = "the row has no such cell";
+    no_such_cell() = "the row has no cell in this column";
     mark_without_column() = "needs `mark` and `as` to be given together, as in mark=M as=master";
     uneven_row(row, cells, headers) = "the row `{row}` has the wrong number of cells: {cells} instead of {headers}";
     several_words_in_cell() = "; if the cells of a column contain spaces, name that column with wide=HEADER";
@@ -37,7 +37,7 @@ messages! {
     missing_separator() = "needs a separator, such as pairs \":\"";
     empty_separator() = "needs a non-empty separator, such as split \",\"";
     bad_csv_separator() = "takes one punctuation mark, space or tab as its separator, such as separator=\";\"";
-    unclosed_quote() = "finds a quote that is never closed";
+    unclosed_quote() = "found an opening quote with no closing quote";
     uneven_csv_row(number, cells, headers) = "row {number} of the CSV has the wrong number of cells: {cells} instead of {headers}";
     not_timestamp(text) = "`{text}` is neither a timestamp with a time zone, such as 2024-05-01T12:00:00Z, nor a number of seconds since 1970";
     nothing_like(template) = "nothing that matches `{template}`";
@@ -45,7 +45,7 @@ messages! {
     part_of_longer(text) = "`{text}` matches only part of a longer word";
     unexpected_line(line) = "the line `{line}` does not have the expected form";
     strict_is_yes_or_no() = "takes strict=yes or strict=no";
-    unnamed_field(field) = "has a field {field} with an invalid name";
+    unnamed_field(field) = "has an invalid name in the field {field}";
     repeated_field(field) = "has two fields called `{field}` in its template";
     joined_fields(field) = "needs some literal text between the field `{field}` and the next field";
     no_fields() = "needs a field in its template, such as {up: int}";

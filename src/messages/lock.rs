@@ -21,7 +21,7 @@ messages! {
     lock_not_taken(cluster, over, held, size, seats, needed) =
         "the maintenance lock of {cluster} could not be taken{over}: acquired on {held} of {size} {seats} (needed: {needed})";
     part_was_released() =
-        "the lock was released again wherever it had been acquired; a lock file can be replaced only by its owner or by root";
+        "the partly acquired lock has been released; a lock file can be replaced only by its owner or by root";
     fix_seats(option) =
         "fix the nodes listed above; if this runbook is meant to fix them, check that nobody else is working on the cluster, then pass `{option}` to lock only the nodes that can hold the lock";
     cannot_hold(why) = "it cannot hold a lock: {why}";
@@ -35,7 +35,7 @@ messages! {
     find_holder() =
         "the current step was allowed to finish; find out who holds the lock now before you do anything else";
     not_renewed(length, answered, size, seats) =
-        "attempts to renew it on a majority have been failing for {length}; on the last attempt, {answered} of {size} {seats} answered";
+        "for {length}, every attempt to renew the lock has failed to reach a majority; on the last attempt, {answered} of {size} {seats} answered";
     lock_gone(gone, size, seats) =
-        "it has disappeared from {gone} of {size} {seats}, so someone else may have held it in the meantime";
+        "the lock is missing on {gone} of {size} {seats}, so someone else may have held it in the meantime";
 }

@@ -34,16 +34,16 @@ messages! {
     allow_no_nodes() = "add `or none` if an empty set is acceptable here";
     not_a_batch_size(value) = "{value} is not a batch size: write a count or a percentage";
     unknown_order(fact, why) = "`{fact}` decides which node goes last, but it could not be read: {why}";
-    done_too_early(nodes, fact) = "{nodes} has become `{fact}` and should go last, but has already been processed";
+    done_too_early(nodes, fact) = "{nodes} now has the `{fact}` role, which should go last, but this host has already been processed";
     change_last(nodes, fact) = "move the `{fact}` role to a host that has not been processed yet ({nodes}), or continue with --override leader-done=WHY";
-    leads_early(nodes, fact) = "{nodes} has become `{fact}` but has already been processed; the other hosts will follow in the usual order";
-    limit_skips_step(nodes) = "the selected hosts need a step to run on {nodes}, which --limit excludes";
+    leads_early(nodes, fact) = "{nodes} now has the `{fact}` role but has already been processed; the other hosts will follow in the usual order";
+    limit_skips_step(nodes) = "the work on the selected hosts includes a step on {nodes}, which --limit excludes";
     widen_limit(nodes) = "add {nodes} to --limit, or skip the step with --override limit-skips-step=WHY";
-    limit_breaks_order(nodes, fact, others) = "{nodes} is `{fact}` and must go last, but --limit excludes {others}";
+    limit_breaks_order(nodes, fact, others) = "{nodes} has the `{fact}` role and must go last, but --limit excludes {others}, which must go first";
     finish_others_first(others) = "run the runbook on {others} first; if you already have, pass --override limit-order=WHY";
     nothing_more_started() = "interrupted: no further step was started";
     no_others_started() = "interrupted: the nodes in progress were allowed to finish, and no others were started";
-    press_again() = "stopping after the current step; press Ctrl-C again to stop now and leave its outcome unknown";
+    press_again() = "stopping after the current step; press Ctrl-C again to stop immediately without knowing whether that step succeeded";
 
     cannot_join(node, group) = "{node} cannot join {group}: it is already in that group";
     cannot_leave(node, group) = "{node} cannot leave {group}: it is not in that group";
@@ -51,7 +51,7 @@ messages! {
     no_boot_id(node, why) = "{node} was not rebooted: its boot id cannot be read: {why}";
     not_rebooted(node) = "{node} has not rebooted: its boot id has not changed";
     not_back(node, why) = "{node} has not come back after its reboot: {why}";
-    takes_down_own_machine(command, node, who) = "`{command}` would take down {node}, the machine that runs {who}";
+    takes_down_own_machine(command, node, who) = "`{command}` would take down {node}, the machine on which {who} is running";
 
     undo_or_not(failure, undo) = "{failure}. Undo with {undo}?";
     rest_to_do() = "the remaining steps were not run, including any undo and finally steps";

@@ -13,11 +13,11 @@ messages! {
     still_running(service, node) = "{service} is still running on {node} after being told to stop";
     perhaps_running(service, node) =
         "{service} was told to stop on {node}, but the status command does not report it as stopped";
-    taken_down_by_command(service) = "this command restarted or stopped {service}, so the service is guarded from now on";
-    canary_failed(node) = "not started: the command failed on {node}, the first host it was tried on";
+    taken_down_by_command(service) = "this command restarted or stopped {service}, so the guards for that service apply from now on";
+    canary_failed(node) = "not run here: the command was tried on {node} first and failed there";
     over_budget_already(service) = "the command has already taken down more {service} members than the budget allows; check the cluster, and put the command inside `losing {service}`";
     not_guarded(service, why, system) = "warning: {service} is not guarded: {why}. If it runs on these hosts, add `[systems.{system}]` with its settings to cluster.toml";
-    no_member_up() = "none of these hosts is a running member";
+    no_member_up() = "no member is running on any of these hosts";
     changing_state() = "starting or stopping";
     crashes(service, node) = "{service} has crashed on {node} since this run started it";
     read_its_log(node) = "see `journalctl` on {node}; to continue anyway, pass --override crash-loop=WHY";
@@ -32,7 +32,7 @@ messages! {
     needs_other(service, needed, why) = "{service} needs {needed}: {why}";
     not_running_here(node) = "it is not running on {node}";
     members_away(away, members, nodes, most) =
-        "{away} of its {members} members are down ({nodes}), and the limit is {most}";
+        "{away} of its {members} members are down ({nodes}), but at most {most} may be down";
     still_needed(dependent, node, service) = "{dependent} is still running on {node} and needs {service}";
 
     start_first(service) = "start {service} first";
@@ -44,7 +44,7 @@ messages! {
     too_few_left(node, left, members, service) =
         "taking {node} down would leave {left} of {members} {service} members running";
     domains_missing(node, service, away, domain) =
-        "taking {node} down would leave {service} with members down in {away} {domain}s";
+        "if {node} were taken down, {service} would have members down in {away} {domain}s";
     start_missing() = "start one of the missing members first, and wait until it is available";
     away_already(nodes) = " (already down: {nodes})";
     away_members(nodes) = "{nodes}";

@@ -81,7 +81,7 @@ pub enum ProjectError {
     #[error("`{path}` is too large: more than {most_mib} MiB")]
     #[diagnostic(
         code(project::too_large),
-        help("a runbook is never this large; check that this is the right file")
+        help("this is too large for a runbook; check that this is the right file")
     )]
     TooLarge {
         /// As given.

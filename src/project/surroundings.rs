@@ -96,7 +96,7 @@ impl Surroundings for Machine {
         let why = match String::from_utf8(output) {
             _ if ended.status != 0 => format!("it ended with status {}", ended.status),
             _ if ended.is_open[0] => {
-                "it exited, but a process that it started still holds its output open".to_owned()
+                "it exited, but a process that it started is keeping its standard output open".to_owned()
             }
             Ok(text) if text.len() > MOST_BYTES => format!("its output exceeds {} MiB", MOST_BYTES >> 20),
             Ok(text) => return Ok(text),

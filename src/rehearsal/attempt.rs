@@ -270,7 +270,7 @@ impl AttemptEnd {
             }
             AttemptEnd::ResumeBlocked(RunOutcome::Diverged(acts)) => {
                 format!(
-                    "the resumed run no longer reaches steps that were already done: {}",
+                    "the resumed run takes a different path, which omits steps that were already done: {}",
                     acts.join("; ")
                 )
             }

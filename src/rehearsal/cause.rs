@@ -37,7 +37,7 @@ fn find_old_answer(events: &[Arc<Event>], now: Duration) -> Option<String> {
     let since = Duration::from_secs(since.as_secs());
     (since >= OLD).then(|| {
         format!(
-            "`{what}` was last checked {} earlier; check it right before this step",
+            "`{what}` was last checked {} before this step; check it again immediately before the step",
             write_duration(since)
         )
     })

@@ -211,7 +211,7 @@ fn stopped_by_undo(events: &[Arc<Event>], start: &Start, injector: &FaultInjecto
         .clone();
     point.path.is_cleanup().then(|| Broken {
         why: format!(
-            "an `undo` or `finally` stops a service that was running before: `{}`",
+            "an `undo` or `finally` stops a service that was running before the run began: `{}`",
             name_command(&point.words)
         ),
         ..broken

@@ -188,7 +188,7 @@ impl FaultKind {
                 "another rack is cut off from the network for two minutes, starting just before this step"
             }
             FaultKind::Declines => "the operator answers no",
-            FaultKind::NotDone => "the operator confirms the step without doing it",
+            FaultKind::NotDone => "the operator confirms a manual step without performing it",
             FaultKind::KilledBefore => "quorate is killed before this step, and the run is resumed",
             FaultKind::KilledAfter => "quorate is killed after this step, and the run is resumed",
         }

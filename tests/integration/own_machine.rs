@@ -127,7 +127,7 @@ fn it_is_not_taken_down_unasked() {
         let (code, said, down) = place.run(runbook, &[]);
         assert_eq!((code, down.as_str()), (4, ""), "{runbook}: {said}");
         assert!(
-            said.contains("the machine that runs quorate"),
+            said.contains("the machine on which quorate is running"),
             "{runbook}: {said}"
         );
         assert!(said.contains("--override own-machine="), "{runbook}: {said}");

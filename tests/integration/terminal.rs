@@ -145,7 +145,10 @@ fn an_interrupted_run_finishes_what_is_in_hand() {
     });
     run.press("\u{3}");
     let screen = run.until("a word about it", |screen| screen.contains("stopping after"));
-    assert!(screen.contains("press Ctrl-C again to stop now"), "{screen}");
+    assert!(
+        screen.contains("press Ctrl-C again to stop immediately"),
+        "{screen}"
+    );
     run.until("the nodes that are still running", |screen| {
         screen.contains("1 running")
     });

@@ -133,7 +133,7 @@ fn host_that_has_begun_and_leads_now_is_asked_about() {
     cluster
         .quorate("resume --yes")
         .ends(9)
-        .says("b has become `leader`");
+        .says("b now has the `leader` role");
     assert!(!cluster.read("sent").contains("restart b"));
     cluster.quorate("resume --answer out-of-order=yes").ends(0);
     cluster.has_done("work-a work-b work-c");

@@ -54,7 +54,9 @@ impl<'p> Writer<'p> {
                     is_checked = false;
                     self.service(resolved, command);
                 }
-                (Part::MeasuredServices, _) => self.gap("a run measures which services this step is for"),
+                (Part::MeasuredServices, _) => {
+                    self.gap("the services for this step are determined at run time")
+                }
                 (Part::Body(Role::AfterFailure, ..), _) => {}
                 (Part::Body(role, inner, body), _) if inner.hooks.len() > scope.hooks.len() => {
                     let is_before_stop = at > 0 && matches!(parts[at - 1], Part::TakeDown(_));
@@ -111,7 +113,7 @@ impl<'p> Writer<'p> {
         if is_guarded && !scope.in_outage && !matches!(resolved.step.kind, StepKind::Reboot(_)) {
             let names: Vec<String> = targets.iter().map(|it| it.name()).collect();
             self.comment(&format!(
-                "guard: the cluster can do without {} on this node",
+                "guard: the cluster can tolerate losing {} on this node",
                 names.join(", ")
             ));
             self.ask("check", scope, |it| {
@@ -152,7 +154,7 @@ impl<'p> Writer<'p> {
             (true, _) => Err((line, "the next command needs a secret")),
             (false, false) => Err((
                 line,
-                "the next command needs a value that a run measures, or a secret",
+                "the next command needs a secret or a value that is known only at run time",
             )),
             (false, true) => Ok(line),
         }
@@ -199,11 +201,13 @@ impl<'p> Writer<'p> {
                         helpers.insert_str(0, &format!("expect {} {letters} ", word(&portable)));
                     }
                     Err(why) => self.gap(&format!(
-                        "plain shell cannot apply `expect=` of the next command: {why}"
+                        "this script cannot apply the `expect=` option of the next command: {why}"
                     )),
                 },
                 (name, _) if KNOWN_OPTIONS.contains(&name) && name != "ok" && name != "expect" => {}
-                (name, _) => self.gap(&format!("plain shell cannot apply `{name}=` of the next command")),
+                (name, _) => self.gap(&format!(
+                    "this script cannot apply the `{name}=` option of the next command"
+                )),
             }
         }
         let item = self.builder.command(scope, command, call);
@@ -240,7 +244,7 @@ impl<'p> Writer<'p> {
     fn service(&mut self, resolved: &Resolved<'p>, command: &Command) {
         let scope = &resolved.scope;
         let (Some((one, action)), Some(node)) = (&command.service, scope.node()) else {
-            return self.gap("a run measures which node this step is for");
+            return self.gap("the node for this step is determined at run time");
         };
         let settings = &self.builder.resolver.plan.program.settings;
         let unit = settings.unit(&one.service.module, &one.service.name);
@@ -290,7 +294,10 @@ impl<'p> Writer<'p> {
                 self.nested(write);
                 self.line("fi");
             }
-            None => self.gap(&format!("a run measures whether {} is installed", one.name())),
+            None => self.gap(&format!(
+                "whether {} is installed is determined at run time",
+                one.name()
+            )),
         }
     }
 
@@ -314,13 +321,13 @@ impl<'p> Writer<'p> {
 
     fn reboot(&mut self, scope: &Scope, command: &Command, arguments: &Arguments) {
         if !scope.in_outage {
-            self.comment("guard: the cluster can do without all services of this node");
+            self.comment("guard: the cluster can tolerate losing every service on this node");
             self.ask("check", scope, |_| "reboot take-out=no".to_owned());
         }
         let limit = match arguments.named.iter().find(|(name, _)| name.node == "limit") {
             Some((_, limit)) => match self.builder.resolver.value(scope, limit) {
                 Some(Value::Duration(limit)) => write_duration(limit),
-                _ => return self.gap("a run measures the time limit of this reboot"),
+                _ => return self.gap("this reboot's time limit is determined at run time"),
             },
             None => "15m".to_owned(),
         };

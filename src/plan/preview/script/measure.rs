@@ -75,7 +75,7 @@ impl<'p> Writer<'p> {
             Some(targets) => self.ask("check", scope, |it| {
                 format!("status {}", it.services(&Vec::from_iter(&targets)))
             }),
-            None => self.gap("a run measures which services this step is for"),
+            None => self.gap("the services for this step are determined at run time"),
         }
     }
 
@@ -125,7 +125,7 @@ impl<'p> Writer<'p> {
             Type::Size => "size",
             Type::Node => "node",
             Type::Nodes => "nodes",
-            _ => return self.gap("a run measures an argument of this step"),
+            _ => return self.gap("an argument of this step is determined at run time"),
         };
         let statement = self.evaluation(scope, value, |it| format!("read-argument ({it})"));
         let verb = format!("verb read-argument(value: {name}) < show $value >");
@@ -138,7 +138,7 @@ impl<'p> Writer<'p> {
         let has_filters = matches!(value.node, Expression::Pipeline { .. });
         let has_steps = resolved.parts.iter().any(|it| matches!(it, Part::Body(..)));
         let statement = match resolved.step.acts() {
-            true => Err("a run reads the output of the step above"),
+            true => Err("the runbook uses the output of the step above"),
             false if only_repeats(value) => return self.measured.retain(|(known, _)| known != name),
             false => self.evaluation(scope, value, |it| format!("let {name} = {it}")),
         };

@@ -179,11 +179,11 @@ impl Writer<'_> {
             self.options.heading
         );
         if self.gaps > 0 {
-            head.push_str("\nIT MAY STOP HALFWAY: each line that starts with `stop` is a step that only a run can fill in.");
+            head.push_str("\nIT MAY STOP HALFWAY: each line that starts with `stop` marks a step that only `quorate run` can perform.");
         }
         let mut start = Vec::new();
         if self.has_remote_commands && self.hosts.inventory.is_simulated {
-            start.push("[ \"${QUORATE_SIMULATED-}\" = 1 ] || stop 'this script is for a simulated cluster; plan it again with your inventory'");
+            start.push("[ \"${QUORATE_SIMULATED-}\" = 1 ] || stop 'this script is for a simulated cluster; generate it again with your own inventory'");
         }
         if self.has_checks {
             start.push(
@@ -236,7 +236,7 @@ impl Writer<'_> {
         }
         if self.has_units {
             text += &format!(
-                "# What a run sends with each command of a service: it finds the unit, and reads its state exactly.\n\
+                "# Functions sent with every service command: they find the unit and read its exact state.\n\
                  unit_functions() {{ cat <<'END_OF_FUNCTIONS'\n{}END_OF_FUNCTIONS\n}}\n",
                 *UNIT_PROGRAM
             );

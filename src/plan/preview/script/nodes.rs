@@ -18,7 +18,7 @@ impl<'p> Writer<'p> {
         let (nodes, bodies) = match &resolved.parts[..] {
             [Part::Nodes(nodes), bodies @ ..] => (nodes, bodies),
             [Part::Refused(nodes)] => return self.gap(&messages::limit_skips_step(nodes)),
-            _ => return self.unfilled(resolved, "a run measures which nodes this step is for"),
+            _ => return self.unfilled(resolved, "the nodes for this step are determined at run time"),
         };
         let turns = bodies.iter().filter_map(|part| match part {
             Part::Body(_, scope, body) => Some((scope.node()?, &body[..])),
@@ -49,7 +49,7 @@ impl<'p> Writer<'p> {
                 return self.ordered(&resolved.scope, on, fact, &turns, &all.difference(nodes));
             }
             [_, _, ..] if all.len() > 1 && !turns.is_empty() => {
-                self.gap("a run measures the order of these nodes")
+                self.gap("the order of these nodes is determined at run time")
             }
             _ => {}
         }
@@ -80,7 +80,7 @@ impl<'p> Writer<'p> {
         });
         match is_measurable {
             Err(why) => self.gap(why),
-            Ok(_) if scope.node().is_some() => self.gap("a run measures the order of these nodes"),
+            Ok(_) if scope.node().is_some() => self.gap("the order of these nodes is determined at run time"),
             Ok(_) => {}
         }
         let set = |nodes: NodeSet| literal(&Value::Nodes(nodes)).unwrap_or_default();
@@ -92,7 +92,7 @@ impl<'p> Writer<'p> {
         self.depth += 1;
         if !skipped.is_empty() && plan.needs_whole_order(on) {
             self.comment(&format!(
-                "guard: {} does not come before the nodes outside the limit",
+                "guard: {} must go last, so it must not be among the nodes that --limit selects",
                 fact.node
             ));
             let inside = set(turns.iter().map(|(node, _)| (*node).clone()).collect());
@@ -110,7 +110,7 @@ impl<'p> Writer<'p> {
         self.line("esac");
         if plan.has_strict_order(&scope.frame.module, fact, on) {
             self.comment(&format!(
-                "guard: {} is not a node that is done already",
+                "guard: {} must not be a node that has already been processed",
                 fact.node
             ));
             let inside = set(turns.iter().map(|(node, _)| (*node).clone()).collect());

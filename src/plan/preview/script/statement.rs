@@ -298,22 +298,24 @@ impl Writer<'_> {
         let parts = [std::mem::take(&mut detached.definitions), vec![own]].concat();
         let body = parts.join("; ");
         if !detached.is_complete {
-            return Err("this check needs a value that a run measures");
+            return Err("this check needs a value that is known only at run time");
         }
         if body.contains(is_harmful) {
             return Err("this check contains a control character");
         }
         if self.options.flags.is_none() {
-            return Err("the checks cannot read an inventory from standard input again");
+            return Err("the inventory came from standard input, so the checks cannot read it again");
         }
         if scope.groups.changed().next().is_some() {
-            return Err("this check must know the members that earlier steps have added or removed");
+            return Err("this check depends on which members were added or removed by earlier steps");
         }
         if detached.has_secret || self.has_secret(&body) {
             return Err("this check contains a secret");
         }
         if self.options.declares_secret || self.options.declarations.iter().any(|it| self.has_secret(it)) {
-            return Err("checks need the runbook's definitions, which contain a secret");
+            return Err(
+                "the checks need the runbook's definitions, which are omitted from this script because they contain a secret",
+            );
         }
         let root = if detached.as_root { ", as root" } else { "" };
         let text = match (scope.node(), &scope.frame.place) {

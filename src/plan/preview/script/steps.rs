@@ -36,7 +36,7 @@ impl<'p> Writer<'p> {
                 return self.branches(resolved, condition);
             }
             StepKind::For(..) if matches!(parts[..], [Part::Body(Role::Measured, ..)]) => {
-                return self.unfilled(resolved, "a run measures what this loop goes through");
+                return self.unfilled(resolved, "the items of this loop are determined at run time");
             }
             StepKind::Verb { verb, .. } if program.is_summarised(&verb.module) => {
                 return self.unfilled(resolved, "this step calls the API of another system");
@@ -136,7 +136,7 @@ impl<'p> Writer<'p> {
         match self.builder.resolver.value(scope, text) {
             Some(_) => self.line(format!("confirm {} {}", word(answer), word(&question))),
             None => self.gap(&format!(
-                "this question needs a value that a run measures: {question}"
+                "this question needs a value that is known only at run time: {question}"
             )),
         }
     }
@@ -150,7 +150,7 @@ impl<'p> Writer<'p> {
                     length.as_secs()
                 ));
             }
-            _ => self.gap("a run measures this time limit"),
+            _ => self.gap("this time limit is determined at run time"),
         }
         self.deadlines.push(number);
         self.parts(resolved);
@@ -193,7 +193,7 @@ impl<'p> Writer<'p> {
         };
         let number = match remembered.copied() {
             Some(number) => Ok(number),
-            None if parts.len() == 1 => Err("this cleanup depends on a value that a run measures"),
+            None if parts.len() == 1 => Err("this cleanup depends on a value that is known only at run time"),
             None => self.decide(scope, condition),
         };
         let number = match number {
