@@ -220,7 +220,7 @@ pub fn tell_finding(finding: &Finding, again: &str) -> RehearsalError {
     lines.extend(finding.cluster.iter().map(|line| format!("  {line}")));
     if finding.others > 0 {
         lines.push(format!(
-            "other fault schedules that break the same promise here: {}",
+            "other fault scenarios that break the same promise at this step: {}",
             finding.others
         ));
     }
@@ -270,7 +270,7 @@ pub fn describe_coverage(coverage: &Coverage, sources: &SourceMap, schedule: Opt
         Some(schedule) if schedule.0.is_empty() => "one run without faults".to_owned(),
         Some(schedule) => format!("one run, with {schedule}"),
         None => format!(
-            "{} run{} (fault points: {}, steps: {}, states: {}); {} ended early on reaching a state that was already tested",
+            "{} run{} (fault points: {}, steps: {}, states: {}); {} ended early after reaching a state that was already tested",
             coverage.runs,
             if coverage.runs == 1 { "" } else { "s" },
             coverage.points,

@@ -215,7 +215,7 @@ impl Conversation {
             true => String::new(),
             false => format!(", without {}", self.dropped),
         };
-        let text = format!("statements act on {limit}{without}; guards still check the whole cluster");
+        let text = format!("statements apply to {limit}{without}; guards still check the whole cluster");
         say!("{text}");
         self.note(&text);
     }
@@ -287,7 +287,7 @@ impl Conversation {
         match verdict {
             Some((_, verdict)) if verdict.holds() => say!("{text} holds"),
             Some((_, verdict)) => say!("{text} does not hold: {}", neutralise_text(&verdict.reason)),
-            None => say!("{text} could not be checked in time"),
+            None => say!("the check of {text} timed out"),
         }
         Ok(())
     }
@@ -334,7 +334,7 @@ impl Conversation {
             match is_guard {
                 true => say!("the next statement overrides `{name}` (reason: {why})"),
                 false => say!(
-                    "no guard is named `{name}`, so the next statement overrides the finding with that code (reason: {why})"
+                    "no guard is named `{name}`, so it is treated as a diagnostic code to override for the next statement (reason: {why})"
                 ),
             }
             self.overrides.push(known);

@@ -13,7 +13,7 @@ pub(super) const COMMANDS: &[(&str, &str, &str)] = &[
     (
         "why",
         "",
-        "shows why the last refused statement was refused, with the measured values",
+        "explains the most recent refusal, with the measured values",
     ),
     ("nodes", "EXPRESSION", "lists the nodes in a node set"),
     ("drop", "NODES|off", "excludes nodes from now on"),
@@ -33,7 +33,7 @@ pub(super) const COMMANDS: &[(&str, &str, &str)] = &[
     (
         "override",
         "NAME[@NODE]=WHY",
-        "overrides a guard or finding for the next statement",
+        "overrides a guard or a diagnostic for the next statement",
     ),
     ("confirm", "on|off", "turns confirmation of changes on or off"),
     (

@@ -134,7 +134,7 @@ impl Conversation {
         let mut all = nodes.iter();
         let (Some(node), None) = (all.next(), all.next()) else {
             return Err(format!(
-                "`:shell` needs exactly one node, but `{text}` is {}",
+                "`:shell` needs exactly one node, but `{text}` matches {}",
                 nodes.len()
             ));
         };

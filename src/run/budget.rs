@@ -416,7 +416,7 @@ impl Executor<'_> {
                 }
                 (None, true) => "correct the inventory",
                 (None, false) => {
-                    "correct the inventory, or start the missing members if they are only stopped"
+                    "correct the inventory, or start the missing members if they are merely stopped"
                 }
             };
             let help = format!("{cure}; or pass --override inventory-differs=\"why\"");

@@ -471,7 +471,7 @@ impl Executor<'_> {
                 }
             }
             None if self.has_held_back() && !is_constant(value) => {
-                Value::unknown("it depends on a change that a dry run does not make")
+                Value::unknown("it depends on a change that is not made in a dry run")
             }
             None => self.value(&context.keeping_replies(), value).await?,
         };

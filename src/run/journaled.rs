@@ -134,13 +134,13 @@ impl RunOutcome {
                     acts.join("\n")
                 );
                 let help = format!(
-                    "check the nodes, then resume at a terminal, where you will be asked whether the step was done: quorate resume {run}; or mark the step as done: {example}"
+                    "check the nodes, then resume from a terminal (you will be asked whether the step was done): quorate resume {run}; or mark the step as done: {example}"
                 );
                 (RunFailureKind::Unknown, message, help)
             }
             RunOutcome::Diverged(acts) => {
                 let message = format!(
-                    "the runbook no longer reaches some steps that were already done, so nothing more was started: {}",
+                    "some steps that were already done are no longer on the runbook's execution path, so nothing more was started: {}",
                     acts.join("; ")
                 );
                 let help =

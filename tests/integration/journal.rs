@@ -426,7 +426,7 @@ fn what_an_undo_took_back_is_begun_anew_only_when_somebody_says_so() {
     assert_eq!(place.read("log"), "one\nundone\n");
     place.run(&["resume", "--answer", "anew-1=yes"]).ends(0);
     assert_eq!(place.read("log"), "one\nundone\none\n");
-    place.run(&["show"]).ends(0).says("started again after an undo");
+    place.run(&["show"]).ends(0).says("started over after an `undo`");
 }
 
 #[test]

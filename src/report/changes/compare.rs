@@ -282,7 +282,7 @@ impl<'v> Comparison<'v> {
             }
             let change = &mut self.changes[*index];
             if !origins.is_empty() && !change.weakens {
-                let reason = "This moved to a block with different nodes, conditions or cleanups.";
+                let reason = "This code moved to a block with different nodes, conditions or cleanups.";
                 (change.weakens, change.reasons) = (true, vec![reason.to_owned()]);
             }
             change.old = origins;

@@ -84,7 +84,7 @@ pub(super) fn compare_commands(old: &CommandCall, new: &CommandCall, reasons: &m
     );
     reasons.add_if(
         old.acts && !new.acts,
-        "The command is now a probe, so a dry run sends it too.",
+        "The command is now a probe, so it is executed even in a dry run.",
     );
     let names = old
         .named
@@ -107,8 +107,12 @@ pub(super) fn compare_commands(old: &CommandCall, new: &CommandCall, reasons: &m
             "expect" if before.is_none() => {}
             "expect" if now.is_none() => reasons.add("The command's output is no longer checked."),
             "expect" => reasons.add("The output check changed, and may be less strict."),
-            "limit" => reasons.add("The time limit changed, so the command may hang longer or be cut off."),
-            "canary" => reasons.add("The command might no longer be tried on one member first."),
+            "limit" => {
+                reasons.add("The time limit changed, so the command may hang for longer or time out sooner.")
+            }
+            "canary" => {
+                reasons.add("The command may now run on several members without being tested on one first.")
+            }
             "as-root" => reasons.add("The command may now run as another user."),
             _ => reasons.add(format!("The option `{name}` changed.")),
         }
@@ -194,7 +198,7 @@ pub(super) fn compare_ons(
     );
     reasons.add_if(
         new.any && !old.any,
-        "The block now runs on one node only, and skips nodes that fail.",
+        "The block now runs on only one node, and tries another if that node fails.",
     );
     reasons.add_if(
         new.or_none && !old.or_none,
@@ -219,7 +223,7 @@ pub(super) fn compare_ons(
         Ordering::Greater,
         [
             "More nodes can now run in parallel.",
-            "The limit on parallel nodes may be higher.",
+            "More nodes may now be allowed to run in parallel.",
         ],
     );
     let [before, now] = [old, new].map(|on| {
@@ -228,7 +232,7 @@ pub(super) fn compare_ons(
     });
     reasons.add_if(
         !before.is_empty() && before != now,
-        "The node that came last may now come earlier.",
+        "The node that was handled last may now be handled earlier.",
     );
     let [was_root, is_root] = [old, new].map(|on| on.options.iter().any(|it| it.node == OnOption::AsRoot));
     reasons.add_if(is_root && !was_root, "The block now runs as root.");
@@ -272,7 +276,7 @@ pub(super) fn compare_waits(old: &Statement, new: &Statement, reasons: &mut Reas
     };
     reasons.add_if(
         (holding.is_some() || as_long_as.is_some()) && !interval.is_some_and(Ordering::is_le),
-        "The wait may check less often, and miss a short failure.",
+        "The wait may now poll less often, so it could miss a brief failure.",
     );
     reasons.add_if(
         old.4 != as_long_as,
@@ -285,8 +289,8 @@ fn compare_holding(old: Option<&Written>, new: Option<&Written>, reasons: &mut R
         direction_from_zero(old, new),
         Ordering::Less,
         [
-            "The condition now has to hold for a shorter time.",
-            "The condition may now have to hold for a shorter time.",
+            "The time for which the condition must hold is now shorter.",
+            "The time for which the condition must hold may now be shorter.",
         ],
     );
 }
@@ -323,7 +327,7 @@ pub(super) fn compare_budgets(old: &ServiceClause, new: &ServiceClause, reasons:
     if until.is_some() {
         reasons.add_if(
             old.1 != until,
-            "A member that is down may be released from the budget sooner.",
+            "A member that went down may now stop counting against the budget sooner.",
         );
         compare_holding(old.2, holding, reasons);
     }

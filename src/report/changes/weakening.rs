@@ -36,16 +36,18 @@ impl Purpose {
     fn reason(self) -> Option<&'static str> {
         match self {
             Purpose::Steps | Purpose::Simulation => None,
-            Purpose::Module => Some("The module's guards and services may depend on this changed line."),
-            Purpose::Checks => Some("The checks changed, and may pass where they refused before."),
+            Purpose::Module => {
+                Some("This line changed and may alter how the module's guards and services behave.")
+            }
+            Purpose::Checks => Some("The checks changed, and may now pass where they used to fail."),
             Purpose::Measuring => {
                 Some("A measurement changed, so checks and conditions may give different results.")
             }
             Purpose::Cleanup => Some("The cleanup changed, and may restore less."),
             Purpose::Handler => Some("The handling of a failure changed."),
-            Purpose::Helper => {
-                Some("This verb changed, and is used in a cleanup, in a hook or before a host goes down.")
-            }
+            Purpose::Helper => Some(
+                "This verb changed; it is called from a cleanup, from a hook, or before a host goes down.",
+            ),
         }
     }
 }
@@ -55,19 +57,23 @@ fn loss(statement: &Statement) -> Option<&'static str> {
     Some(match statement {
         Statement::Require { .. } | Statement::Check { .. } => "A check was removed.",
         Statement::Wait { .. } => "A wait was removed.",
-        Statement::Steady(_) => "A wait no longer restarts when this value changes.",
+        Statement::Steady(_) => "A wait no longer starts over when this value changes.",
         Statement::Confirm { .. } => "A confirmation was removed.",
         Statement::Manual { .. } => "The run no longer waits for this manual step.",
         Statement::Undo { .. } => "An `undo` was removed, so a failure is no longer rolled back.",
         Statement::Finally(_) => "A `finally` was removed, so its cleanup no longer runs.",
-        Statement::Losing { .. } => "A `losing` was removed, and with it the service's budget and guards.",
+        Statement::Losing { .. } => {
+            "A `losing` block was removed, so the service's budget and guards no longer apply here."
+        }
         Statement::Within { .. } => "A time limit was removed.",
         Statement::Simple(SimpleWord::Fail, _) => "The run no longer fails here.",
         Statement::Simple(SimpleWord::Skip, _) => "Nodes are no longer skipped here.",
         Statement::Irreversible => "The verb no longer needs a guard or a confirmation.",
         Statement::UndoWithCaller => "The verb is no longer rolled back when its caller fails.",
-        Statement::Membership { .. } => "Budgets now ignore this change of group membership.",
-        Statement::DoneWhen(_) => "An interrupted command is no longer verified.",
+        Statement::Membership { .. } => {
+            "Budgets no longer take this change of group membership into account."
+        }
+        Statement::DoneWhen(_) => "The run no longer checks whether an interrupted command took effect.",
         Statement::Command(call) if !call.acts => PROBE_REMOVED,
         Statement::Service(call) => match call.action.node {
             ServiceAction::Stop => "The service is no longer stopped for the steps that follow.",
@@ -98,14 +104,16 @@ fn permission(statement: &Statement) -> Option<&'static str> {
     Some(match statement {
         Statement::Try { .. } => "A new `try` catches failures that would stop the run.",
         Statement::Retry { .. } => "A new `retry` repeats steps that have failed.",
-        Statement::Outage { .. } => "A new `outage` lifts budgets and `before stop` guards.",
+        Statement::Outage { .. } => "A new `outage` suspends budgets and `before stop` guards.",
         Statement::Leave { .. } => "A service is now left stopped.",
         Statement::Simple(SimpleWord::Skip, _) => {
             "A new `skip` bypasses the node's remaining steps and checks."
         }
         Statement::DoneWhen(_) => "An interrupted command may now be repeated or skipped without asking.",
         Statement::Membership { .. } => "Budgets now take this change of group membership into account.",
-        Statement::UndoWithCaller => "The verb is now also rolled back after it has succeeded.",
+        Statement::UndoWithCaller => {
+            "The verb is now rolled back when its caller fails, even if the verb itself succeeded."
+        }
         _ => return None,
     })
 }
@@ -235,11 +243,9 @@ impl Judge<'_> {
         let of_command = |call: &CommandCall| {
             let accepts_failure = accepted_statuses(call).is_none_or(|all| all.iter().any(|it| *it != 0));
             match call.acts {
-                true if accepts_failure => {
-                    Some("A new command counts exit statuses other than 0 as success.")
-                }
+                true if accepts_failure => Some("A new command treats non-zero exit statuses as success."),
                 true if option(call, "canary").is_some() => {
-                    Some("A new command might not be tried on one member first.")
+                    Some("A new command may run on several members without being tested on one first.")
                 }
                 _ => None,
             }
@@ -311,7 +317,7 @@ impl Judge<'_> {
     }
 
     fn compare_statements(&self, old: &Statement, new: &Statement, reasons: &mut Reasons) {
-        const LOOSER: &str = "The check changed, and may pass where it refused before.";
+        const LOOSER: &str = "The check changed, and may now pass where it used to fail.";
         match (old, new) {
             (Statement::Declaration(old), Statement::Declaration(new)) => {
                 self.compare_declarations(old, new, reasons);
@@ -347,7 +353,7 @@ impl Judge<'_> {
                     reasons.0.extend(Purpose::Module.reason().map(str::to_owned));
                 } else if self.arguments_decide(name) {
                     reasons.add(format!(
-                        "The arguments of `{name}` changed, and its checks or cleanups depend on them."
+                        "The arguments of `{name}` changed, which may affect its checks or cleanups."
                     ));
                 }
                 self.compare_values(old, new, reasons);
@@ -355,7 +361,7 @@ impl Judge<'_> {
             (Statement::For { name, body, .. }, _) => {
                 reasons.add_if(
                     self.protects(body) || self.decides(&name.node),
-                    "The loop's items changed, and its checks or nodes depend on them.",
+                    "The loop's items changed, which may affect its checks or the nodes it acts on.",
                 );
                 self.compare_values(&head_of(old), &head_of(new), reasons);
             }
@@ -364,7 +370,7 @@ impl Judge<'_> {
                 Statement::Confirm { .. } | Statement::Manual { .. } => {
                     "The prompt for the operator changed."
                 }
-                Statement::Outage { .. } => "The question that confirms the outage changed.",
+                Statement::Outage { .. } => "The confirmation prompt for the outage changed.",
                 Statement::Within { .. } => "The block's time limit changed.",
                 Statement::Retry { .. } => "Failed steps are now retried differently.",
                 Statement::Losing { .. } => {
@@ -416,7 +422,7 @@ impl Judge<'_> {
         let is_unclear = !is_alike || before != now || find_all::<Expression>(old).iter().any(asks);
         reasons.add_if(
             is_unclear && reasons.0.len() == known,
-            "The steps inside this value changed, and may check less.",
+            "The steps that compute this value changed, and may perform fewer checks.",
         );
     }
 
@@ -445,19 +451,21 @@ impl Judge<'_> {
             }
             (Declaration::Verb(verb), _) => reasons.add_if(
                 self.arguments_decide(&verb.name.node),
-                "The verb's parameters changed, and its checks or cleanups depend on them.",
+                "The verb's parameters changed, which may affect its checks or cleanups.",
             ),
             (Declaration::Runbook(_) | Declaration::Language(_) | Declaration::Simulate(_), _) => {}
             (Declaration::Module(_), _) => {
                 reasons.add("The module was renamed, so different settings may apply.")
             }
-            _ => reasons.add("Its parameters or its type changed, so checks may give different results."),
+            _ => reasons.add(
+                "The parameters or type of this declaration changed, so checks may give different results.",
+            ),
         }
     }
 }
 
 pub(super) const NOT_UNDERSTOOD: &str =
-    "This changed, and quorate cannot prove that it is as safe as before.";
+    "This code changed, and quorate cannot prove that it is as safe as before.";
 const OTHER_GROUPS: &str = "The module's guards and budgets may now count different nodes.";
 
 fn depends_on(variable: &str) -> String {
@@ -486,7 +494,9 @@ fn describe_changed_clause(clause: &ServiceClause) -> &'static str {
             "Services may start or stop in a different order."
         }
         ServiceClause::Optional(_) => "The service may now be skipped on different nodes.",
-        ServiceClause::StandsFor(_) => "Commands that bypass the service may no longer be refused.",
+        ServiceClause::StandsFor(_) => {
+            "Commands that control the service directly, bypassing its checks, may now be allowed."
+        }
         _ => NOT_UNDERSTOOD,
     }
 }
@@ -496,7 +506,7 @@ fn judge_new_clause(clause: &ServiceClause, line: Line<'_>) -> Option<&'static s
         ServiceClause::MayLose { .. } | ServiceClause::Needs { .. } | ServiceClause::StandsFor(_) => None,
         ServiceClause::BeforeStop(_) | ServiceClause::AfterStop(_) | ServiceClause::AfterStart(_) => {
             let is_harmless = line.blocks().into_iter().flatten().all(only_checks);
-            (!is_harmless).then_some("A new hook does more than check and wait.")
+            (!is_harmless).then_some("A new hook contains steps other than checks and waits.")
         }
         ServiceClause::Members(_) | ServiceClause::UpWhen(_) => Some("Members are now counted differently."),
         other => Some(describe_changed_clause(other)),

@@ -273,7 +273,7 @@ pub(super) fn describe_settled(settled: &Settled) -> String {
 /// Which block was begun anew.
 pub(super) fn describe_begun_anew(anew: &BegunAnew) -> String {
     format!(
-        "started again after an undo or finally: {}; by {} at {}",
+        "started over after an `undo` or `finally` block ran: {}; by {} at {}",
         StepPath::read(&anew.path),
         anew.who,
         anew.when

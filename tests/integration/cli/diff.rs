@@ -67,17 +67,17 @@ const WEAKENING: &str = r#"
   may lose 2 nodes =>  => old.runbook:16: service `web`: The budget was removed
 may lose 2 nodes => may lose 3 nodes => new.runbook:16: service `web`: The budget is higher
 may lose 2 nodes => may lose a minority => may allow more members
-may lose 2 nodes => may lose 1 node until calm => released from the budget sooner
+may lose 2 nodes => may lose 1 node until calm => stop counting against the budget sooner
 before stop < require calm > =>  => The checks before a stop were removed
 before stop < require calm > => before stop < require calm most=0 > => The check changed
-calm holding 10s => calm holding 5s => now has to hold for a shorter time
+calm holding 10s => calm holding 5s => must hold is now shorter
 value is "active" => value is not "failed" => may now count as up
 ok=[0 3] => ok=[0 3 4] => fact `states`: Exit status 4
 check $servers more than $most => check $servers at least $most => guard `calm`: The check changed
 mds | count\n => mds | unique | count\n => `$servers` changed
 most: int = 2 => most: int = 0 => guard `calm`: Its parameters
 at least 1 > => at least 1; require quorum > => A measurement changed
-rm -f /tmp/lock => true => This verb changed, and is used in a cleanup
+rm -f /tmp/lock => true => This verb changed; it is called from a cleanup
 let floor = 3 => let floor = 1 => `$floor` changed
 batch: int = 1 => batch: int = 6 => `$batch` changed
 require quorum\n => \n => old.runbook:23: A check was removed
@@ -89,7 +89,7 @@ node[1-3] serially => node[1-5] serially => now also runs on node[4-5]
 node[1-3] serially => node[1-2] serially => checks no longer run on node3
 node[1-3] serially => (mds | get host) serially => may be larger
 serially, => in batches of 2, => in batches of 2 instead of one at a time
-, mds_master last =>  => came last
+, mds_master last =>  => handled last
 tolerating 1 => tolerating 2 => tolerates more failed nodes
 tolerating 1 => tolerating 1, as root => runs as root
 tolerating 1 => tolerating 1, or none => empty set
@@ -105,7 +105,7 @@ limit=10m => limit=10m ok=[0 1 2] => new.runbook:29: Exit statuses 1, 2 now coun
 limit=10m => limit=10h => time limit changed
 limit=10m => limit=10m may disconnect => lost connection
 limit=10m => limit=10m done when (no) => `done when` changed
-limit=10m => limit=10m canary=no => one member first
+limit=10m => limit=10m canary=no => tested on one first
 run "upgrade" limit=10m => try < run "upgrade" limit=10m > else < note "oh" > => A new `try`
 run "upgrade" limit=10m => retry 3 times < run "upgrade" limit=10m > => A new `retry`
  expect=/done/ =>  => no longer checked
@@ -114,13 +114,13 @@ probe "verify" => skip "enough" => A new `skip`
 restart web => outage "why not" < restart web > => A new `outage`
 settle 30s => settle 1s => The arguments of `settle`
   settle 30s =>  => A call was removed
-healthy holding 1m => healthy => now has to hold for a shorter time
+healthy holding 1m => healthy => must hold is now shorter
 healthy holding 1m => quorum holding 1m => a different condition
-healthy holding 1m => healthy holding 1m every 2m => check less often
+healthy holding 1m => healthy holding 1m every 2m => poll less often
 healthy holding 1m => healthy holding 1m else < note "late" > => continue after the wait has failed
 if holds idle => if not holds idle => The condition changed
 note "finished" => on all_nodes in parallel < run "wipe" > => several nodes at once
-note "finished" => let out = on node1 < run "wipe" ok=[0 1] >\nshow $out => exit statuses other than 0
+note "finished" => let out = on node1 < run "wipe" ok=[0 1] >\nshow $out => non-zero exit statuses
 "#;
 
 const HARMLESS: &str = r#"
