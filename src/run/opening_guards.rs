@@ -144,7 +144,7 @@ impl Executor<'_> {
                 self.record(EventKind::Note {
                     place: guard.context.further(FALSE_AT_THE_END).place(),
                     text: format!(
-                        "`{what}` no longer holds; if you resume, quorate will assume that this run caused that"
+                        "`{what}` no longer holds; if you resume, quorate will assume that this run's own changes are the cause"
                     ),
                 });
             }
@@ -276,7 +276,7 @@ impl Executor<'_> {
     fn explain_by_note(&self, guard: &OpeningGuard) -> Option<String> {
         let noted = guard.context.further(FALSE_AT_THE_END).place();
         let count = self.past.as_ref()?.count_told(&(noted.path, noted.node));
-        (count > 0).then(|| "it was already false when the run stopped".to_owned())
+        (count > 0).then(|| "the guard was already false when the run stopped".to_owned())
     }
 
     /// The guards of the standard modules describe a cluster at rest. `context` is the next change.

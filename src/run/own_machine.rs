@@ -12,7 +12,7 @@ pub const OWN_MACHINE: &str = "own-machine";
 pub fn describe_own_machine(command: &str, node: &NodeName) -> (String, String) {
     let why = messages::takes_down_own_machine(&command, node, &"quorate");
     let help = format!(
-        "exclude {node}, or run quorate from another machine; to proceed anyway, pass --override {OWN_MACHINE}=\"why\": quorate will go down with the machine, and `quorate resume` continues the run afterwards"
+        "exclude {node}, or run quorate from another machine; to proceed anyway, pass --override {OWN_MACHINE}=\"why\" (quorate will go down with the machine, so run `quorate resume` once the machine is back)"
     );
     (why, help)
 }

@@ -75,7 +75,7 @@ impl Executor<'_> {
                     true => Some(format!("--until {until} was reached")),
                     false => (longest > left).then(|| {
                         format!(
-                            "hosts have taken up to {took} each, so the next one might not finish by {until}"
+                            "the slowest host so far took {took}, so the next one might not finish by {until}"
                         )
                     }),
                 }

@@ -271,8 +271,8 @@ impl Executor<'_> {
             found,
             finding: STATE_DIFFERS,
             name: STOP_AGAIN,
-            question: "The service may have changed its files since this run worked on them. Stop the service again and continue?",
-            effect: "to stop the service again (its guards still apply), because the next step expects it to be stopped",
+            question: "While running, the service may have changed files that this run had worked on. Stop the service again and continue?",
+            effect: "to stop the service again, as the next step requires (the service's guards still apply)",
         };
         self.record_state(&one.target, node, true);
         let consent = self.ask_about(&there, difference).await;

@@ -106,7 +106,7 @@ impl Executor<'_> {
         done: &str,
     ) -> Result<(), Interrupt> {
         let found = self.masked(format!(
-            "`{words}` may repeat the finished step `{done}`: the journal masks secrets, so the two cannot be compared"
+            "`{words}` may repeat the finished step `{done}`; the two commands cannot be compared because the journal masks secrets"
         ));
         let mut there = context.catching();
         there.path = context.path.comparing();
@@ -260,7 +260,7 @@ impl Executor<'_> {
         match self.question(there, question).await {
             Ok(()) => Ok(Consent::Answered),
             Err(_) => Err(refused.with_help(format!(
-                "resume with --answer {name}=yes {effect}; to continue with things as they are, pass --override {finding}=\"why\""
+                "resume with --answer {name}=yes {effect}; to continue from the current state, pass --override {finding}=\"why\""
             ))),
         }
     }

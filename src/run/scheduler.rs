@@ -359,7 +359,7 @@ impl Scheduler<'_, '_> {
             executor.record(EventKind::Note {
                 place: self.context.place(),
                 text: format!(
-                    "waiting up to {left} until {node} is safe to take down: {}",
+                    "waiting up to {left} for {node} to become safe to take down: {}",
                     obstacle.why
                 ),
             });

@@ -316,7 +316,7 @@ impl Executor<'_> {
             .iter()
             .map(|one| format!("{} on {}", one.name, one.node))
             .collect();
-        let help = "start these services. To restart a service on failure, add `undo < start SERVICE >` after its stop; to keep it stopped, add `leave SERVICE stopped \"why\"`";
+        let help = "start these services by hand; to have a service restarted when a run fails, add `undo < start SERVICE >` after the step that stops it; to keep it stopped, add `leave SERVICE stopped \"why\"`";
         Err(Interrupt::RunFailure(Box::new(RunFailure {
             kind: RunFailureKind::Failed,
             message: messages::left_stopped(&left.join(", ")),
