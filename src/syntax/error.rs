@@ -123,7 +123,7 @@ pub enum SyntaxError {
         #[label("opened here")]
         at: Span,
         /// A hint at the culprit, when the layout gives one away.
-        #[label("judging by its indentation, this bracket closes an outer block")]
+        #[label("the indentation suggests that this bracket was meant to close an outer block")]
         suspect: Option<Span>,
     },
     /// A closing bracket without its opening one.
@@ -252,7 +252,7 @@ pub enum SyntaxError {
         at: Span,
     },
     /// `on locally < … >`
-    #[error("the machine that runs the script is not a node")]
+    #[error("`on` takes nodes, and `locally` is not a node")]
     #[diagnostic(code(syntax::on_locally), help("write `locally < ... >`, without `on`"))]
     OnLocally {
         /// Where.
@@ -268,7 +268,7 @@ pub(super) enum PageError {
     #[diagnostic(code(check::unread_block), help("{help}"))]
     Unread {
         help: &'static str,
-        #[label("its guards and steps would be skipped")]
+        #[label("the guards and steps in this block would be ignored")]
         at: Span,
     },
 

@@ -219,7 +219,7 @@ pub(super) fn foreign_statement(text: &str) -> Option<Foreign> {
         return Some(Foreign::new(
             "variables are declared with `let`",
             format!(
-                "write `let {} = \"{value}\"`; it is evaluated once and used as `${0}`",
+                "write `let {} = \"{value}\"`; the value is computed once, and you refer to it as `${0}`",
                 name.to_lowercase().replace('_', "-")
             ),
         ));

@@ -19,7 +19,7 @@ pub const KEYWORDS: &[(&str, &str)] = &[
     ("reboot", "reboots a node and waits until it is back"),
     (
         "losing",
-        "treats services on a node as unavailable during a block: losing SERVICE < … >",
+        "treats services on a node as unavailable while the block runs: losing SERVICE < … >",
     ),
     (
         "leave",
@@ -32,7 +32,10 @@ pub const KEYWORDS: &[(&str, &str)] = &[
     ),
     ("confirm", "asks a person to confirm: confirm \"QUESTION\""),
     ("manual", "asks a person to do something: manual \"TEXT\""),
-    ("outage", "allows an outage during a block: outage \"WHY\" < … >"),
+    (
+        "outage",
+        "allows downtime while the block runs: outage \"WHY\" < … >",
+    ),
     ("let", "names a value: let NAME = VALUE"),
     ("show", "shows a value: show VALUE"),
     ("note", "prints a note: note \"TEXT\""),
@@ -75,7 +78,7 @@ pub const KEYWORDS: &[(&str, &str)] = &[
     ),
     (
         "steady",
-        "names a value that must not change while a guard holds: steady VALUE",
+        "names a value that must stay the same for the whole `holding` period of a wait: steady VALUE",
     ),
     (
         "irreversible",
@@ -90,11 +93,14 @@ pub const KEYWORDS: &[(&str, &str)] = &[
     ),
     (
         "simulate",
-        "gives the output of a command on the simulated cluster: simulate \"COMMAND\" < … >",
+        "defines what a command prints on the simulated cluster: simulate \"COMMAND\" < … >",
     ),
     ("runbook", "names the runbook: runbook NAME"),
     ("module", "names the module: module NAME"),
-    ("language", "names the version of the language: language 1"),
+    (
+        "language",
+        "declares which language version the file uses: language 1",
+    ),
 ];
 
 /// Whether a word means something to the language at some place: for colours.

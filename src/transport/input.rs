@@ -67,7 +67,7 @@ impl Input {
         let open = |path: &Arc<Path>| {
             if **path == *Path::new(PIPED_INPUT) {
                 return Err(
-                    "its input came from a pipe, and piped input is not saved in the journal; run the `quorate on` command again"
+                    "the input for this command came from a pipe, and piped input is not saved in the journal; run the `quorate on` command again"
                         .to_owned(),
                 );
             }

@@ -6,7 +6,7 @@ use thiserror::Error;
 
 /// A number whose unit is missing or unknown, or that is out of range.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
-#[error("`{0}` has a missing or unknown unit, or is out of range")]
+#[error("`{0}` is out of range, or its unit is missing or unknown")]
 pub struct UnitError(pub String);
 
 /// Numbers with dots between: `6.0.7`. Compared number by number; a number left out is 0.

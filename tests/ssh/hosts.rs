@@ -86,7 +86,7 @@ fn another_host_is_refused() {
             "a new key",
             String::new(),
             format!(
-                "unreachable: its host key is not known: ssh-ed25519 {shown}; compare it with the output of `ssh-keygen -lf` on the host, then add it: ssh-keyscan -p {port} 127.0.0.1 >> {file}"
+                "unreachable: its host key is not known: ssh-ed25519 {shown}; compare it with the output of `ssh-keygen -lf` on the host, then add it to the known hosts: ssh-keyscan -p {port} 127.0.0.1 >> {file}"
             ),
         ),
         (
@@ -129,7 +129,9 @@ fn a_new_key_is_taken_only_when_it_is_asked_for() {
         assert_eq!(reach.run("127.0.0.1", "true"), r#"0 "" """#);
         let told = reach.told.borrow().join("");
         assert!(
-            told.contains("the host key is new, and StrictHostKeyChecking lets `ssh` record it"),
+            told.contains(
+                "the host key is new, and StrictHostKeyChecking allows `ssh` to add it to known_hosts"
+            ),
             "{told}"
         );
         let known = fs::read_to_string(server.at().join("known_hosts")).expect("it is there");

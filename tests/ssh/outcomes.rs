@@ -68,7 +68,7 @@ fn a_command_that_ran_has_its_status() {
             way,
             // That it leaves something behind is not to be seen.
             &reach.run("127.0.0.1", "eval \"sleep 30 $(printf '\\46') echo x\""),
-            r#"0 "x\n" "[a process that this command started still has the output open"#,
+            r#"0 "x\n" "[a process that this command started is still attached to its output"#,
         );
         assert_eq!(
             reach.run("127.0.0.1", "sleep 30 & echo x"),

@@ -273,7 +273,7 @@ fn a_daemon_outlives_the_connection() {
     let script = format!("on 127.0.0.1 < run \"sh {} & echo begun\" >", daemon.display());
     let lives_on = |what: &str, (code, said): (i32, String)| {
         assert_eq!(
-            (code, said.contains("may die on its next")),
+            (code, said.contains("may die the next time")),
             (0, false),
             "{what}: {said}"
         );

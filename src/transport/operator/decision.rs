@@ -109,7 +109,7 @@ impl Person for FailureDialog {
             };
             above = match Reaction::read(&line, failure) {
                 Reaction::Decided(Decision::Skip) if failure.node.is_none() => {
-                    "there is no node to skip here\n".to_owned()
+                    "cannot skip: this failure is not tied to a node\n".to_owned()
                 }
                 Reaction::Decided(decision) => return Some(decision),
                 Reaction::Shell(node) => self.open_shell(node).await,

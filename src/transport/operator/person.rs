@@ -190,9 +190,13 @@ pub fn write_question(question: &Question, cluster: &str, resumes: bool) -> Stri
     let type_cluster = || messages::type_cluster(&format!("`{cluster}`"), &"`no`");
     match question.kind {
         QuestionKind::Confirm => format!("{place}{text} [yes/no] "),
-        QuestionKind::Manual if !resumes => format!("{place}{text}\ntype `done`, or `no` to give up: "),
+        QuestionKind::Manual if !resumes => {
+            format!("{place}{text}\ntype `done` when finished, or `no` to give up: ")
+        }
         QuestionKind::Manual => {
-            format!("{place}{text}\ntype `done`, `no` to give up, or `later` to stop here and resume later: ")
+            format!(
+                "{place}{text}\ntype `done` when finished, `no` to give up, or `later` to stop here and resume later: "
+            )
         }
         QuestionKind::Unsettled => format!(
             "{place}{text}\ntype `done` if the step completed, `not` if it did not (it will run now), or `later` to stop: "

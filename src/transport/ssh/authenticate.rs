@@ -177,7 +177,7 @@ impl Attempt<'_> {
             }
             Err(error) => {
                 self.tried.push(format!(
-                    "the agent at {} (it does not answer: {error})",
+                    "the agent at {} (not responding: {error})",
                     socket.display()
                 ));
                 Vec::new()
@@ -395,7 +395,7 @@ struct Inquiry {
 /// Why an [`Inquiry`] does not sign.
 #[derive(Debug, thiserror::Error)]
 enum NotSigned {
-    #[error("the key was only offered to the host, without a signature")]
+    #[error("quorate only checked that the key would be accepted, and did not log in with it")]
     Inquiry,
     #[error(transparent)]
     Send(#[from] russh::SendError),

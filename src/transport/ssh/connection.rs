@@ -273,7 +273,7 @@ impl Connection {
                 Some(ChannelMsg::ExtendedData { data, ext: 1 }) => reply.errors.push(&data),
                 Some(ChannelMsg::Failure) => {
                     return Err(Lost::NotRun(
-                        "the host's ssh server does not run commands".to_owned(),
+                        "the host's ssh server refused to run the command".to_owned(),
                     ));
                 }
                 Some(ChannelMsg::ExitStatus { exit_status }) => {

@@ -218,7 +218,7 @@ impl Making<'_> {
                 None => "; is its MaxStartups too low?".to_owned(),
             };
             self.wait_for(format!(
-                "{} closed {turned_away} connections before sending its ssh banner{why}",
+                "{} closed {turned_away} connections without sending an ssh banner{why}",
                 self.place()
             ));
             tokio::time::sleep(pause).await;

@@ -150,7 +150,8 @@ impl HostToCheck {
         match self.known.judge(key) {
             Judgement::Known => Ok(()),
             Judgement::New if self.strictness != Strictness::Refuse => Err(Refusal::LeftToClient(
-                "the host key is new, and StrictHostKeyChecking lets `ssh` record it".to_owned(),
+                "the host key is new, and StrictHostKeyChecking allows `ssh` to add it to known_hosts"
+                    .to_owned(),
             )),
             Judgement::Changed { .. } if self.strictness == Strictness::AcceptAny => {
                 Err(Refusal::LeftToClient(
@@ -159,7 +160,7 @@ impl HostToCheck {
             }
             Judgement::New => Err(Refusal::Refused(format!(
                 "its host key is not known: {shown}; compare it with the output of `ssh-keygen -lf` on the host, \
-                 then add it: {}",
+                 then add it to the known hosts: {}",
                 self.adding(key, &file)
             ))),
             Judgement::Changed { place } => Err(Refusal::Refused(format!(

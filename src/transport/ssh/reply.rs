@@ -79,7 +79,7 @@ impl Reply {
         }
         if !self.is_complete {
             return Err(Lost::Unknown(
-                "the login shell printed so much that the command's output could not be found".to_owned(),
+                "the login shell printed so much text at startup that the command's output could not be found".to_owned(),
             ));
         }
         let (errors, output) = (self.errors.noise(), self.output.noise());
