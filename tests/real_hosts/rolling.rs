@@ -105,7 +105,7 @@ fn stop_one_by_one() -> Result<(), Failed> {
 
     // Nor does the guard by itself let another one go.
     let runbook = "runbook ask\nuse etcd\nrequire quorum losing=n3\n";
-    let sentence = "2 of 5 voting members would be in sync; 3 required (majority 3, spare 0); \
+    let sentence = "2 of 5 voting members would be in sync; 3 required (3 for a majority, plus 0 spare); \
                     not counted: n1 (silent), n2 (silent)";
     refuse(&etcd, runbook, sentence)
 }
@@ -117,7 +117,7 @@ fn count_with_a_learner() -> Result<(), Failed> {
     let ran = etcd.site.run_lines(runbook);
     assert_eq!(ran.code, 0, "{}", ran.said);
     etcd.service(etcd.site.host("n1"), "stop");
-    let sentence = "2 of 4 voting members would be in sync; 3 required (majority 3, spare 0); \
+    let sentence = "2 of 4 voting members would be in sync; 3 required (3 for a majority, plus 0 spare); \
                     not counted: n1 (silent), n5 (learner)";
     refuse(&etcd, runbook, sentence)
 }
