@@ -22,7 +22,7 @@ pub(super) fn ask_for_exported(
     let run = &interrupted.opening().run;
     let ended = match project.find_end(run, connection) {
         Some((who, when)) => format!("the nodes report that {who} finished it elsewhere at {when}"),
-        None => "someone may have used the exported file to finish it elsewhere".to_owned(),
+        None => "someone may have finished the run elsewhere, using the exported file".to_owned(),
     };
     let question = Question {
         // `--yes` is said of the questions of the runbook, and does not answer it.

@@ -150,7 +150,7 @@ impl<'a> Announcement<'a> {
             (_, Some(rival)) => (
                 resume_names::CONTINUE_AFTER_OTHERS,
                 format!(
-                    "{} has run {} on this cluster since this run stopped",
+                    "after this run stopped, {} started {} on the same cluster",
                     rival.owner, own.runbook
                 ),
             ),

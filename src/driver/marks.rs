@@ -63,7 +63,7 @@ impl Interrupted {
         let mut open = self.past().open_acts().into_iter();
         if open.any(|act| act.is_kept && act.path == path && act.node.as_deref() == node) {
             return Err(ProjectError::Given(format!(
-                "--mark: the runbook needs the output of `{path}`, so the step must run again; resume from a terminal and, when quorate asks whether the step was done, answer `not`"
+                "--mark: the runbook needs the output of `{path}`, so the step must run again; resume from a terminal and, when quorate asks whether the step was done, type `not` (for \"not done\")"
             )));
         }
         Ok(path)

@@ -278,7 +278,7 @@ impl NodeCheck<'_, '_> {
             Reply::Ran {
                 status: 0, output, ..
             } if !output.trim().is_empty() => Some(format!(
-                "{} runs in {}, not in {units}; correct `{}` in [systems.{}]",
+                "{} is running as {}, but the inventory expects {units}; correct `{}` in [systems.{}]",
                 unit.service,
                 output.trim(),
                 unit.setting("unit"),

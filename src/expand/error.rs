@@ -47,7 +47,7 @@ pub enum ExpandError {
         cluster: String,
     },
     /// A question that reads something.
-    #[error("in a plain shell script, a probe inside a fact or a condition cannot use `input=`")]
+    #[error("cannot expand to a shell script: `input=` is not supported on a probe in a fact or condition")]
     #[diagnostic(
         code(expand::probe_input),
         help("move the probe to a separate statement: let x = probe …")

@@ -243,7 +243,7 @@ fn describe_unsettled(act: &Act, why: &str, left: Duration) -> String {
     let still = match seconds {
         0 => String::new(),
         seconds => format!(
-            "; it may still be running and could take another {}; if you answer `not`, quorate waits that long and asks again",
+            "; it may still be running and could take another {}; if you type `not` (not done), quorate waits that long and asks again",
             write_duration(Duration::from_secs(seconds))
         ),
     };

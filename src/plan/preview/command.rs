@@ -87,7 +87,7 @@ impl PreviewBuilder<'_> {
         let command = Command::new(scope, self.resolver.stand_in(scope, text, None), has_target);
         vec![
             remark(
-                "copy; a run also verifies it, replaces files atomically, and restores them if the block fails",
+                "copies the files; a run also verifies them, replaces old files atomically, and restores those if the block fails",
             ),
             item(&command, with_sudo(&command), has_file, Some(file)),
         ]

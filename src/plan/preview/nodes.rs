@@ -120,7 +120,7 @@ impl<'p> PreviewBuilder<'p> {
         }
         if found.len() > 1 && on.mode != Mode::InParallel {
             let order = format!(
-                "{nodes} take turns{manner}; their steps differ, so they are listed in {} groups",
+                "{nodes} take turns{manner}; nodes with the same steps are shown together, in {} variants",
                 found.len()
             );
             found.insert(0, remark(order));

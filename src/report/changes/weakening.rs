@@ -71,7 +71,7 @@ fn loss(statement: &Statement) -> Option<&'static str> {
         Statement::Irreversible => "The verb no longer needs a guard or a confirmation.",
         Statement::UndoWithCaller => "The verb is no longer rolled back when its caller fails.",
         Statement::Membership { .. } => {
-            "Budgets no longer take this change of group membership into account."
+            "Budgets no longer account for the member that this verb adds or removes."
         }
         Statement::DoneWhen(_) => "The run no longer checks whether an interrupted command took effect.",
         Statement::Command(call) if !call.acts => PROBE_REMOVED,
@@ -110,7 +110,7 @@ fn permission(statement: &Statement) -> Option<&'static str> {
             "A new `skip` bypasses the node's remaining steps and checks."
         }
         Statement::DoneWhen(_) => "An interrupted command may now be repeated or skipped without asking.",
-        Statement::Membership { .. } => "Budgets now take this change of group membership into account.",
+        Statement::Membership { .. } => "Budgets now account for the member that this verb adds or removes.",
         Statement::UndoWithCaller => {
             "The verb is now rolled back when its caller fails, even if the verb itself succeeded."
         }

@@ -340,7 +340,7 @@ fn help_for(statement: &str, said: &str, found: &str, is_clause: bool) -> Option
         ("guard" | "verb" | "service" | "fact", "," | ")") => "add its type: `name: int`",
         ("fact", "<") => "add its type: `fact NAME: table(host: node, status: string) < ... >`",
         ("on", "<") if said.contains(',') => {
-            "join sets of nodes with `+`: `on a + b < ... >`; put a comma before options"
+            "use `+` to join sets of nodes (`on a + b < ... >`); a comma only introduces an option"
         }
         (
             "wait" | "require" | "promise",
