@@ -15,8 +15,11 @@ use crate::plan::Plan;
 /// Ends a line of the library that only a script with the maintenance lock needs.
 const WITH_LOCK: &str = " # with the lock";
 
+/// The condition of lines that only a script which reads this variable needs.
+pub(super) const READS_LAST: &str = "$last";
+
 /// The variables that the shell library keeps, and what they are at the beginning.
-const VARIABLES: [(&str, &str); 41] = [
+const VARIABLES: [(&str, &str); 42] = [
     ("answer_path", "''"),
     ("node", "''"),
     ("body", "0"),
@@ -53,6 +56,7 @@ const VARIABLES: [(&str, &str); 41] = [
     ("due", "''"),
     ("together", "''"),
     ("held", "''"),
+    ("tokens", "''"),
     ("key", "''"),
     ("in_section", "''"),
     ("instance", "''"),
@@ -206,7 +210,8 @@ pub(super) fn whole_runtime(is_simulated: bool) -> Vec<String> {
         true => ShellFeatures::ALL_SIMULATED,
         false => ShellFeatures::ALL,
     });
-    let names = library.names();
+    let mut names = library.names();
+    names.insert(READS_LAST.to_owned());
     let shell = library.only(&names);
     let programs = node_programs(&shell);
     let mut sections = vec![initial_values(&variables_read(&[&shell])), shell];

@@ -9,7 +9,7 @@ use super::guards::inventory::tables_with;
 use super::inputs::Parameters;
 use super::names::Library;
 use super::runtime::{
-    ShellFeatures, awk_function, initial_values, node_programs, shell_functions, variables_read,
+    READS_LAST, ShellFeatures, awk_function, initial_values, node_programs, shell_functions, variables_read,
 };
 use super::steps::lines::{all_of, block, function, grouped, single};
 use super::steps::lock::check_lock;
@@ -167,8 +167,13 @@ impl Expander<'_> {
 
     /// One file that has only the functions that it can reach.
     fn single_file(&self, parts: &Parts) -> String {
+        let mut used = parts.used.clone();
+        let own = [&parts.steps, &parts.services, &parts.library].map(|part| part.only(&used));
+        if variables_read(&own.each_ref().map(String::as_str)).contains("last") {
+            used.insert(READS_LAST.to_owned());
+        }
         let [steps, services, tables, library] =
-            [&parts.steps, &parts.services, &parts.tables, &parts.library].map(|part| part.only(&parts.used));
+            [&parts.steps, &parts.services, &parts.tables, &parts.library].map(|part| part.only(&used));
         let shell = [steps.as_str(), &services, &tables, &library];
         let read = variables_read(&shell);
         let program = self.awk_of_runbook(parts, &shell);

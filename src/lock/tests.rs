@@ -313,7 +313,7 @@ fn of_a_take_over_that_was_killed_the_wait_is_not_lost() {
         });
         place.block_on(next.take(&tell)).expect("it may");
         assert!(place.clock.now() - began > LEASE, "{run} {is_sole}");
-        assert!(told.borrow().contains("quorate waits 1m1s"), "{told:?}");
+        assert!(told.borrow().contains("quorate will wait 1m1s"), "{told:?}");
     }
 }
 
@@ -433,7 +433,7 @@ fn after_the_lease_nothing_is_begun_unless_the_lock_is_still_ours() {
     let TransportError::Locked { why, .. } = refused else {
         panic!("{refused:?}")
     };
-    assert!(why.contains("gone from 3 of 3"), "{why}");
+    assert!(why.contains("missing on 3 of 3"), "{why}");
     assert_eq!((inner.acts.get(), place.holders()), (1, vec![String::new(); 3]));
     act(Purpose::Act).expect_err("it stays lost");
     act(Purpose::Probe).expect("who looks needs no lock");

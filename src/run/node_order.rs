@@ -193,7 +193,7 @@ impl Executor<'_> {
             }
             let difference = Difference {
                 found: format!(
-                    "{node} has become `{}` and should go last, but this run has already started work on it",
+                    "{node} now has the `{}` role and should go last, but this run has already started work on it",
                     fact.node
                 ),
                 finding: STATE_DIFFERS,

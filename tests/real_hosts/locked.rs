@@ -319,7 +319,7 @@ fn broken_off(yard: &Yard, taker: &dyn Fn() -> Command) -> Result<(), Failed> {
     taker.wait()?;
     let over = yard.run(&["--take-over", "both are gone"]);
     assert_eq!(over.code, 0, "{}", over.said);
-    assert!(over.said.contains("waits 9s"), "{}", over.said);
+    assert!(over.said.contains("will wait 9s"), "{}", over.said);
     yard.let_go();
     first.send("CONT");
     let ended = first.end();

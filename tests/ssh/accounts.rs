@@ -47,11 +47,11 @@ fn a_shell_that_ends_before_the_command_did_not_run_it() {
     let cases = [
         (
             "quits",
-            "unreachable: the login shell ended with status 3 before the command: closed for repairs",
+            "unreachable: the login shell ended with status 3 before the command started: closed for repairs",
         ),
         (
             "nologin",
-            "unreachable: the login shell ended with status 1 before the command: \
+            "unreachable: the login shell ended with status 1 before the command started: \
              This account is currently not available.",
         ),
     ];

@@ -176,7 +176,7 @@ fn an_authority_speaks_for_its_hosts() {
             "stranger",
             "127.0.0.1",
             &[],
-            "unreachable: its host certificate is not valid: ssh-ed25519 SHA256:",
+            "unreachable: its host certificate is not valid: it is signed by ssh-ed25519 SHA256:",
         ),
     ];
     for (what, with, names, more, expected) in cases {

@@ -66,7 +66,7 @@ const CHECK_FOR_SIGNALS: [&str; 14] = [
     "bind_arguments",
     "decide",
     "defer",
-    "fail",
+    "fail_step",
     "in_parallel",
     "print_note",
     "require",

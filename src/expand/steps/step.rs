@@ -165,7 +165,7 @@ impl Expander<'_> {
                 let what = describe(&value.node);
                 format!("print_note {} ", single(&format!("  {what} =")))
             }
-            SimpleWord::Fail => "fail ".to_owned(),
+            SimpleWord::Fail => "fail_step ".to_owned(),
             SimpleWord::Skip => "skip ".to_owned(),
         };
         let value = self.said_word(context, value)?;

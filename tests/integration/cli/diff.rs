@@ -75,7 +75,7 @@ value is "active" => value is not "failed" => may now count as up
 ok=[0 3] => ok=[0 3 4] => fact `states`: Exit status 4
 check $servers more than $most => check $servers at least $most => guard `calm`: The check changed
 mds | count\n => mds | unique | count\n => `$servers` changed
-most: int = 2 => most: int = 0 => guard `calm`: Its parameters
+most: int = 2 => most: int = 0 => guard `calm`: The parameters
 at least 1 > => at least 1; require quorum > => A measurement changed
 rm -f /tmp/lock => true => This verb changed; it is called from a cleanup
 let floor = 3 => let floor = 1 => `$floor` changed

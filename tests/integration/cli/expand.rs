@@ -249,7 +249,7 @@ fn local_commands_keep_the_environment_of_whoever_starts_the_script() {
     place.write(
         "a.runbook",
         "param KUBECONFIG: string = \"given\"\nparam http_proxy: string = \"too\"\n\
-         locally < run \"echo $KUBECONFIG $http_proxy; printenv KUBECONFIG http_proxy LC_ALL | xargs\" >\n",
+         locally < run \"echo $KUBECONFIG $http_proxy && printenv KUBECONFIG http_proxy LC_ALL\" >\n",
     );
     let told = place.run(&["expand", "a", "--without-lock", "alone"]);
     let mut command = Command::new("sh");
@@ -261,5 +261,5 @@ fn local_commands_keep_the_environment_of_whoever_starts_the_script() {
     ]);
     Told::of(&["a.sh"], command.output().expect("there is a shell"))
         .ends(0)
-        .prints("    given too\n    mine ours C.UTF-8\n");
+        .prints("    given too\n    mine\n    ours\n    C.UTF-8\n");
 }

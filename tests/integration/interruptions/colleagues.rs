@@ -55,7 +55,7 @@ fn resume_does_not_repeat_the_work_of_a_colleague() {
         cluster
             .quorate("resume --yes --answer stop-again=yes")
             .ends(9)
-            .says("would repeat that work");
+            .says("continue-after-others=yes");
     }
     cluster.has_done("work-a work-a work-b work-c");
     cluster
@@ -73,11 +73,14 @@ fn archive_moves_finished_runs_and_both_journals_verify() {
     cluster.quorate("run long.runbook").ends(0);
     cluster.quorate("archive --older-than 1d").ends(0).says("0 runs");
     // The journal counts in seconds.
-    while !cluster
-        .quorate("archive --older-than 1s --dry-run")
-        .text()
-        .contains(": 2 runs")
-    {}
+    let began = std::time::Instant::now();
+    loop {
+        let found = cluster.quorate("archive --older-than 1s --dry-run").text();
+        if found.contains("found 2 runs") {
+            break;
+        }
+        assert!(began.elapsed().as_secs() < 60, "{found}");
+    }
     cluster
         .quorate("archive --older-than 1s")
         .ends(0)

@@ -38,7 +38,7 @@ fn finished_host_that_is_down_counts_against_a_budget_without_members() {
     cluster
         .quorate("resume --override state-differs=broken")
         .ends(9)
-        .says("the budget allows 1 node down");
+        .says("the budget allows at most 1 node");
     cluster.has_done("work-a");
 }
 

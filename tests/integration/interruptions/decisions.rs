@@ -80,7 +80,7 @@ fn budgets_count_a_host_that_is_left_out() {
         cluster
             .quorate("resume --skip b")
             .ends(4)
-            .says("the budget allows 1 node down");
+            .says("the budget allows at most 1 node");
         cluster.has_done("work-a");
         cluster.remove("stopped-b");
         cluster.quorate("resume").ends(0).says("skipped");
@@ -91,7 +91,7 @@ fn budgets_count_a_host_that_is_left_out() {
         cluster.write("stopped-c", "");
         cluster
             .quorate("resume --skip c")
-            .says("the budget allows 1 node down");
+            .says("the budget allows at most 1 node");
         cluster.has_done("work-a");
     }
 }

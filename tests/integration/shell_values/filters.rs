@@ -302,10 +302,14 @@ fn apply((name, value, arguments): &Call) -> Option<Case> {
     match apply(value.clone(), arguments) {
         Ok(found) => is_exact(&found).then(|| Case::new(expression, encode_value(&found))),
         // Which of several pairs without an order is named hangs on the way of sorting.
-        Err(error) if filter.name == "sort" && error.to_string().contains(" beside ") => Some(Case::new(
-            format!("substr({expression}, 1, 60)"),
-            format!("!f{error}").get(..60)?,
-        )),
+        Err(error) if filter.name == "sort" && error.to_string().contains(" beside ") => {
+            let message = format!("!f{error}");
+            let (start, _) = message.split_once(" got ").expect("the pair comes last");
+            Some(Case::new(
+                format!("substr({expression}, 1, {})", start.len()),
+                start,
+            ))
+        }
         Err(error) => Some(Case::new(expression, format!("!f{error}"))),
     }
 }

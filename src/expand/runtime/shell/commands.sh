@@ -20,7 +20,7 @@ ssh() {
 # Runs its last argument on the current node and checks the result.
 run_command() {
     while [ "$#" -gt 1 ]; do shift; done
-    act "$node" "$1"
+    ssh "$node" -- "$1"
 }
 
 # The same for a read-only command.

@@ -6,7 +6,7 @@ halt() {
 }
 
 # The `fail` statement of the runbook.
-fail() {
+fail_step() {
     goes_on && halt failed "$1"
 }
 

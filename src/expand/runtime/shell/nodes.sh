@@ -42,13 +42,13 @@ share_batch() {
 # Reads the options of a block: `tolerating COUNT` failed nodes, `at-most COUNT` nodes at once, `sudo` to run commands
 # as root, and `asking-all` for a read-only block that continues after a node has failed.
 read_block_options() {
-    tolerated=0
+    tolerated=0 # if is_over
     at_most=$fan_out # if in_parallel
     option_count=$#
     shift
     while [ "$#" -gt 0 ]; do
         case $1 in
-        tolerating) tolerated=$2 && shift ;;
+        tolerating) tolerated=$2 && shift ;; # if is_over
         at-most) at_most=$2 && shift ;; # if in_parallel
         sudo) as_root=yes ;;
         asking-all) : >"$on/asks_all" ;;
@@ -346,7 +346,8 @@ next_any() {
         node=${nodes%% *}
         : >"$on/begun.$node"
         eval "body=\$body_$depth,\${begun}_\$node"
-        kind='' last=t
+        kind=''
+        last=t # if $last
         [ -n "$1" ] || return 0
         limit=30
         carry_out "$node" true
@@ -362,7 +363,8 @@ next_any() {
 any_ended() {
     case $kind in
     skipped)
-        kind='' last='?skipped'
+        kind=''
+        last='?skipped' # if $last
         ;;
     failed | refused | unreachable)
         trouble_node=${trouble_node:-$node}

@@ -60,7 +60,7 @@ expect() {
     stop "only a run can match /$pattern/ against output that is not ASCII"
   printf '%s\n' "$said" | PATTERN=$pattern LC_ALL=C awk '{ text = text between $0; between = "\n" }
     END { exit !(substr(text, 1, length(text) - 1) ~ ENVIRON["PATTERN"]) }' ||
-    stop "the last command printed nothing that matches /$pattern/"
+    stop "the last command did not print /$pattern/"
 }
 installed() { "$@"; case $? in 0) ;; 1) return 1 ;; *) stop 'it is unknown whether the service is installed' ;; esac; }
 # running SECONDS COMMAND...: waits until the status command of a service succeeds.
