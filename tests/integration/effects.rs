@@ -59,7 +59,10 @@ fn plan_shows_what_is_watched_and_checked_again() {
         plan.contains("restarts etcd; if so, its guards apply\n  ./deploy.sh\n  touch x\n"),
         "{plan}"
     );
-    assert!(plan.contains("sync\n  # guard, checked again: etcd"), "{plan}");
+    assert!(
+        plan.contains("sync\n  # guard, checked again: this node may stop these services: etcd"),
+        "{plan}"
+    );
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use super::PreviewItem;
 use super::builder::{PreviewBuilder, remark};
 use super::items::commands_alone;
+use crate::check::ServiceDefinition;
 use crate::diagnostic::Spanned;
 use crate::evaluate::{Stop, describe};
 use crate::plan::resolve::{Part, Resolved, Scope};
@@ -56,34 +57,42 @@ impl PreviewBuilder<'_> {
 
     /// One line for all services whose guards a step checks a second time.
     pub fn merge_rechecks(&self, resolved: &Resolved<'_>, turns: &mut [Vec<PreviewItem>]) {
-        let (mut services, mut guards) = (Vec::new(), Vec::new());
+        let mut services = Vec::new();
         for (at, part) in resolved.parts.iter().enumerate() {
             let Part::CheckAgain(one) = part else { continue };
-            services.push(one.service.name.as_str());
-            let hooks = self.resolver.plan.hooks.get(&service_key(&one.service));
-            for step in hooks.into_iter().flat_map(|hooks| hooks.rechecks()) {
-                if let StepKind::Require(test, _) | StepKind::Wait { test, .. } = &step.kind
-                    && let Test::Guard(call) = &test.node
-                    && !guards.contains(&call.name.node.as_str())
-                {
-                    guards.push(call.name.node.as_str());
-                }
-            }
+            services.push(self.recheck(&one.service));
             if !matches!(resolved.parts.get(at + 1), Some(Part::CheckAgain(_))) {
                 let perhaps = match resolved.scope.node() {
                     None => ", if it runs them",
                     Some(_) => "",
                 };
-                let names = std::mem::take(&mut services).join(", ");
-                let guards: String = std::mem::take(&mut guards)
-                    .iter()
-                    .map(|it| format!(", {it}"))
-                    .collect();
+                let services = std::mem::take(&mut services).join("; ");
                 turns[at] = vec![remark(format!(
-                    "guard, checked again: {names} can go down on this node{perhaps}  [the allowed number of members down{guards}]"
+                    "guard, checked again: this node may stop these services{perhaps}: {services}"
                 ))];
             }
         }
+    }
+
+    /// A service with its budget, and the names of the guards that a run checks again.
+    fn recheck(&self, service: &ServiceDefinition) -> String {
+        let hooks = self.resolver.plan.hooks.get(&service_key(service));
+        let steps = hooks.into_iter().flat_map(|hooks| hooks.rechecks());
+        let guards = steps.filter_map(|step| match &step.kind {
+            StepKind::Require(test, _) | StepKind::Wait { test, .. } => match &test.node {
+                Test::Guard(call) => Some(format!(" [{}]", call.name.node)),
+                Test::Condition(_) => None,
+            },
+            _ => None,
+        });
+        let budget = service
+            .budget
+            .iter()
+            .map(|it| format!(" ({} may be down at a time)", it.node));
+        std::iter::once(service.name.clone())
+            .chain(budget)
+            .chain(guards)
+            .collect()
     }
 
     /// Only the commands of a block. Its guards are not shown, so they are explained where they appear next.

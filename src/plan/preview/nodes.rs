@@ -78,8 +78,8 @@ impl<'p> PreviewBuilder<'p> {
                 (true, _) => title_block(true, &nodes, ""),
                 (false, 1) => title_block(false, alike, ""),
                 // The line about the whole sequence has the order.
-                (false, _) if alike.len() == 1 && on.mode != Mode::InParallel && groups_differ => {
-                    title_block(false, alike, ", when its turn comes")
+                (false, _) if on.mode != Mode::InParallel && groups_differ => {
+                    title_block(false, alike, ", in the order given above")
                 }
                 (false, _) => title_block(false, alike, &manner),
             };
