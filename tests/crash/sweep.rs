@@ -193,7 +193,7 @@ fn break_off(
         match went {
             RunOutcome::StillUnknown(_) if !was_asked => was_asked = true,
             // What it printed is lost, so that there is no way on but to do it again.
-            RunOutcome::StillUnknown(acts) if acts.iter().all(|act| act.why.contains("is lost")) => {
+            RunOutcome::StillUnknown(acts) if acts.iter().all(|act| act.is_output_lost) => {
                 return Ok(true);
             }
             RunOutcome::Ended(_) => {
