@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use super::describe::{describe, describe_quantifier};
+use super::describe::{describe, describe_demand, describe_quantifier};
 use super::{Ask, Context, EvaluateError, Frame, Reply, Stop};
 use crate::diagnostic::Spanned;
 use crate::guard::Verdict;
@@ -130,8 +130,8 @@ impl Context<'_> {
                 right,
             } => {
                 let (found, wanted) = (self.evaluate(frame, left)?, self.evaluate(frame, right)?);
-                let words = operator.node.words();
-                format!("{} is {found}; expected: {words} {wanted}", describe(&left.node))
+                let demand = describe_demand(operator.node);
+                format!("{} is {found}, {demand} {wanted}", describe(&left.node))
             }
             Expression::Quantified {
                 quantifier,
@@ -191,11 +191,7 @@ impl Context<'_> {
             return Ok(messages::no_rows(&what));
         }
         let words = describe_quantifier(quantifier);
-        let mut text = format!(
-            "{} of {} in {what} match `{rule}`; expected: {words}",
-            counted.yes.len(),
-            counted.total
-        );
+        let mut text = messages::rows_matching(&rule, &counted.yes.len(), &counted.total, &what, &words);
         let breaking = match quantifier {
             Quantifier::None | Quantifier::AtMost(_) => &counted.yes,
             _ => &counted.no,

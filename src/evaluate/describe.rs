@@ -1,8 +1,8 @@
 use super::literal::literal_value;
 use crate::diagnostic::Spanned;
 use crate::syntax::{
-    ABSENT, Arguments, Block, CommandCall, Expression, FilterCall, FilterForm, Mode, NodeExpression, On,
-    OnOption, Quantifier, Quoting, Statement, Template, TemplatePart, Test, Variable,
+    ABSENT, Arguments, Block, CommandCall, CompareOperator, Expression, FilterCall, FilterForm, Mode,
+    NodeExpression, On, OnOption, Quantifier, Quoting, Statement, Template, TemplatePart, Test, Variable,
 };
 
 /// An expression as it is written, on one line, to be named in a message.
@@ -198,6 +198,21 @@ pub fn describe_quantifier(quantifier: &Quantifier) -> String {
         Quantifier::Exactly(number) => format!("exactly {}", inner(number)),
         Quantifier::AtLeast(number) => format!("at least {}", inner(number)),
         Quantifier::AtMost(number) => format!("at most {}", inner(number)),
+    }
+}
+
+/// What a failed comparison demands, between the value that was found and the one that was wanted.
+pub(crate) fn describe_demand(operator: CompareOperator) -> &'static str {
+    match operator {
+        CompareOperator::Is => "but must be",
+        CompareOperator::IsNot => "but must not be",
+        CompareOperator::AtLeast => "but must be at least",
+        CompareOperator::AtMost => "but must be at most",
+        CompareOperator::MoreThan => "but must be more than",
+        CompareOperator::LessThan => "but must be less than",
+        CompareOperator::In => "but must be one of:",
+        CompareOperator::NotIn => "but must not be any of:",
+        CompareOperator::Matches => "but must match",
     }
 }
 

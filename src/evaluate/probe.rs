@@ -243,13 +243,8 @@ impl Context<'_> {
                 found => return found,
             }
         }
-        let (what, why) = (describe_nodes(on), shorten(&said));
-        Err(EvaluateError::Unknown {
-            what: format!("any of {what}"),
-            why,
-            at,
-        }
-        .into())
+        let why = messages::no_usable_answer(&describe_nodes(on), &shorten(&said));
+        Err(EvaluateError::Said { why, at }.into())
     }
 }
 

@@ -4,6 +4,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::DebtKind;
+
 use crate::syntax::AS_BUDGETS_ALLOW;
 
 /// How the nodes of an `on` are taken.
@@ -73,6 +75,37 @@ pub enum CaughtBy {
 
 const DONE_WHEN: &str = "`done when`: it is done";
 const TOLERATED: &str = "tolerated";
+
+const LOSING: &str = "`losing`, which continues";
+
+impl CaughtBy {
+    /// A `losing` block, which continues although the cluster has not noticed the loss.
+    pub(crate) fn losing() -> CaughtBy {
+        CaughtBy::Statement(LOSING.to_owned())
+    }
+
+    /// An `undo` or `finally` that has failed itself.
+    pub(crate) fn failed_cleanup(kind: DebtKind) -> CaughtBy {
+        CaughtBy::Statement(format!("{}, which itself failed", kind.word()))
+    }
+
+    /// What became of the failure, for people. Journals and JSON keep the released words.
+    pub(crate) fn describe(&self) -> String {
+        let cleanups = [DebtKind::Undo, DebtKind::Finally];
+        if let Some(kind) = cleanups
+            .into_iter()
+            .find(|it| CaughtBy::failed_cleanup(*it) == *self)
+        {
+            return format!("the `{}` block failed", kind.word());
+        }
+        match self {
+            CaughtBy::DoneWhen => "`done when` shows that the step succeeded despite an error".to_owned(),
+            CaughtBy::Tolerated => "failure tolerated".to_owned(),
+            by if *by == CaughtBy::losing() => "the `losing` block continues anyway".to_owned(),
+            by => format!("caught by {by}"),
+        }
+    }
+}
 
 impl fmt::Display for CaughtBy {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {

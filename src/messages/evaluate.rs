@@ -34,5 +34,8 @@ messages! {
         "the output of `{command}` on {node} does not match /{pattern}/";
     does_not_hold(condition) = "{condition} does not hold";
     must_not_hold(condition) = "{condition} holds, but must not";
+    rows_matching(rule, count, total, table, wanted) =
+        "`{rule}` is true for {count} of the {total} rows of {table}, but must be true for {wanted}";
+    no_usable_answer(nodes, why) = "no usable answer from {nodes}: {why}";
     no_rows(table) = "{table} has no rows, so nothing was checked";
 }

@@ -11,7 +11,7 @@ messages! {
     login_shell_ended(status) = "the login shell ended with status {status} before the command started";
     printed_nothing() = "it printed nothing";
     may_have_run(command, node, why) = "`{command}` may or may not have run on {node}: {why}";
-    check_first(what) = "check {what} before you do anything else";
+    check_first(node) = "check the state of {node} before you do anything else";
     ended_with(command, status) = "`{command}` ended with status {status}";
     output_differs(command, pattern) = "the output of `{command}` does not match /{pattern}/";
     fetched_twice(path, other) = "{path} would overwrite the local copy of {other}: fetch them to different folders";
@@ -21,8 +21,8 @@ messages! {
 
     guard_does_not_hold(guard, why) = "`{guard}` does not hold: {why}";
     counts_as_failed(guard, why) = "`{guard}` cannot be measured, so it counts as failed: {why}";
-    holds_for(length) = "has been true for {length} of the required";
-    must_hold_for() = "true now, and must stay true for";
+    holds_for(length) = "it has held for {length} of the required";
+    must_hold_for() = "it holds now, and must keep holding for";
     waited_unmeasured(length, guard, why) = "waited {length} for `{guard}`, which cannot be measured: {why}";
     waited_in_vain(length, guard, why) = "timed out after {length} waiting for `{guard}`: {why}";
     gave_up_waiting(guard, length, why) = "gave up on `{guard}` after {length}: {why}";
@@ -55,6 +55,7 @@ messages! {
 
     undo_or_not(failure, undo) = "{failure}. Undo with {undo}?";
     rest_to_do() = "the remaining steps were not run, including any undo and finally steps";
+    answered_no(question) = "you answered no to: {question}";
     no_terminal(question) = "cannot ask without a terminal: {question}";
     type_cluster(cluster, no) = "type the cluster name ({cluster}) to continue, or {no} to stop: ";
     cannot_be_undone() = "the next steps cannot be undone";

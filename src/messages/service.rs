@@ -48,8 +48,8 @@ messages! {
     start_missing() = "start one of the missing members first, and wait until it is available";
     away_already(nodes) = " (already down: {nodes})";
     away_members(nodes) = "{nodes}";
-    away_by_run(nodes) = "{nodes} because of this run";
-    strangers_away(count) = "{count} not in the inventory";
+    away_by_run(nodes) = "{nodes}, taken down by this run";
+    strangers_away(count) = "{count} on hosts that are not in the inventory";
     majority_must_stay(count) = "a majority ({count}) must stay up";
     none_may_be_lost() = "no member is allowed to be down";
     most_lost(budget) = "the budget allows at most {budget} to be down at a time";

@@ -24,10 +24,12 @@ pub(crate) use identity::{Edit, StepNames};
 pub(crate) use limit::{LIMIT_ORDER, LIMIT_SKIPS_STEP, LimitRule, NodeLimit};
 pub use order::{DEFAULT_FAN_OUT, batches, domain_of, order_services};
 pub use outline::{PathParts, describe_step, describe_test, describe_undo, identify_step};
+pub(crate) use preview::{
+    Caption, Captions, ScriptOptions, condition_comment, declares_secret, write_script,
+};
 pub use preview::{
     Obstacles, PreviewContext, PreviewItem, explain_plan, preview_plan, write_commands, write_preview,
 };
-pub(crate) use preview::{ScriptOptions, declares_secret, write_script};
 pub use service_target::{ServiceTarget, service_key};
 pub(crate) use step::steps_within;
 pub use step::{Acting, Hooks, OnStep, Plan, SHORTEST_SECRET, Step, StepId, StepKind};

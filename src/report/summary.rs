@@ -1,10 +1,11 @@
 use super::ledger::{Ledger, NodeState, SetLedger};
 use super::screen::{Paint, write_length};
+use super::wording::{describe_fan_out, describe_override};
 use super::{OwedLedger, StoppedLedger, neutralise_text};
 use crate::diagnostic::text::write_count;
 use crate::diagnostic::{SourceMap, Span};
 use crate::inventory::NodeSet;
-use crate::journal::{CaughtBy, FanOut, RunFailure, RunFailureKind};
+use crate::journal::{FanOut, RunFailure, RunFailureKind};
 use crate::messages;
 
 /// Width of the column that says what a line is about.
@@ -86,7 +87,7 @@ fn headline(ledger: &Ledger, paint: Paint) -> String {
     let aside = match ledger.exit_code {
         Some(0) if ledger.dry_run => {
             let held_back = write_count(ledger.held_back, "change");
-            format!("; {held_back} held back, nothing was changed")
+            format!("; nothing was changed ({held_back} skipped)")
         }
         Some(0) if !clients.is_empty() => format!("; {clients} only ran client commands"),
         _ => String::new(),
@@ -124,11 +125,14 @@ fn describe_set(set: &SetLedger, dry_run: bool, sources: &SourceMap, paint: Pain
         String::new()
     };
     let place = paint.faint(&describe_place(set.span, sources));
-    lines.push(format!("on {}, {}{times}  {place}", fold(&set.nodes), set.mode));
+    lines.push(format!(
+        "{}{times}  {place}",
+        describe_fan_out(&set.nodes, &set.mode)
+    ));
     for (state, nodes) in set.by_state() {
         let word = match state {
             // A dry run does nothing, so nothing is done by it.
-            NodeState::Done if dry_run => "end of plan",
+            NodeState::Done if dry_run => "previewed",
             // Any one of them was wanted.
             NodeState::NotReached if set.mode == FanOut::Any => "not needed",
             _ => state.word(),
@@ -180,10 +184,7 @@ fn describe_failures(
             .as_ref()
             .map(|node| format!("{node}: "))
             .unwrap_or_default();
-        let by = match by {
-            CaughtBy::Tolerated => by.to_string(),
-            by => format!("by {by}"),
-        };
+        let by = by.describe();
         // What is told above is not told again.
         let is_told = ledger
             .failures
@@ -191,25 +192,20 @@ fn describe_failures(
             .any(|(known, _)| known.message == failure.message);
         let text = match is_told {
             true => format!("{on}{by}"),
-            false => format!("{on}{} ({by})", failure.message),
+            false => format!("{on}{by}: {}", failure.message),
         };
         let place = describe_place(failure.at, sources);
-        lines.push(entry(paint.notable("caught"), 6, &text, &place, paint));
+        lines.push(entry(paint.notable("error"), 5, &text, &place, paint));
     }
     for (what, reason, why, node) in &ledger.overridden {
         let on = node
             .as_ref()
             .map(|node| format!(" on {node}"))
             .unwrap_or_default();
-        let said = if reason.is_empty() {
-            String::new()
-        } else {
-            format!(", which reported: {reason}")
-        };
         lines.push(entry(
             paint.notable("overridden"),
             10,
-            &format!("{what}{on}, because {why}{said}"),
+            &format!("{what}{on} {}", describe_override(why, reason)),
             "",
             paint,
         ));
@@ -244,12 +240,15 @@ pub(super) fn describe_stopped(stopped: &StoppedLedger) -> String {
 fn describe_cluster(ledger: &Ledger, paint: Paint, lines: &mut Vec<String>) {
     for outage in &ledger.outages {
         let text = match outage.lasted {
-            Some(length) => format!("{}, {} long", outage.why, write_length(length)),
+            Some(length) => format!("{} (lasted {})", outage.why, write_length(length)),
             None if ledger.open_outages().next().is_none() => {
-                format!("{}, aborted; all stopped services are running again", outage.why)
+                format!(
+                    "{} (ended early; all stopped services are running again)",
+                    outage.why
+                )
             }
             None => format!(
-                "{}, STILL OPEN (it began {} into the run)",
+                "{} (STILL IN PROGRESS; it began {} into the run)",
                 outage.why,
                 write_length(outage.since)
             ),
@@ -305,14 +304,6 @@ fn on_nodes(nodes: &NodeSet) -> String {
         String::new()
     } else {
         format!(" on {nodes}")
-    }
-}
-
-fn fold(nodes: &NodeSet) -> String {
-    if nodes.is_empty() {
-        "no node".to_owned()
-    } else {
-        nodes.to_string()
     }
 }
 

@@ -3,9 +3,9 @@ use std::collections::HashSet;
 use super::gather::{Mark, ReportLine};
 use super::screen::{Paint, neutralise_text};
 use crate::diagnostic::text::replace_internal_names;
-use crate::inventory::{NodeName, name_node};
+use crate::inventory::{NodeName, NodeSet, name_node};
 use crate::journal::{
-    CaughtBy, DebtKind, EventKind, NOBODY, RunFailure, RunFailureKind, StepPlace, StepResult,
+    BLOCK_ENDED, DebtKind, EventKind, FanOut, NOBODY, RunFailure, RunFailureKind, StepPlace, StepResult,
 };
 
 /// Most lines of one command's output that are shown, unless all are asked for.
@@ -30,19 +30,26 @@ pub(super) fn describe_event(what: &EventKind, at_run: bool) -> Option<Descripti
         EventKind::PassedOver { place, what, why } => {
             (place, what.clone(), ": ", format!("skipped, because {why}"))
         }
-        EventKind::CleaningUp { place, what, why } => (place, what.clone(), ", ", format!("because {why}")),
+        EventKind::CleaningUp { place, what, why } => match why == BLOCK_ENDED {
+            true => (
+                place,
+                format!("running `{what}`"),
+                " ",
+                "at the end of the block".to_owned(),
+            ),
+            false => (place, format!("running `{what}`"), "; ", format!("cause: {why}")),
+        },
         EventKind::Overridden {
             place,
             what,
             reason,
             why,
-        } => {
-            let result = match reason.is_empty() {
-                true => format!("because {why}"),
-                false => format!("because {why} (it reported: {reason})"),
-            };
-            (place, format!("OVERRIDDEN: {what}"), ", ", result)
-        }
+        } => (
+            place,
+            format!("OVERRIDDEN: {what}"),
+            " ",
+            describe_override(why, reason),
+        ),
         EventKind::Answered {
             place,
             name,
@@ -63,10 +70,7 @@ pub(super) fn describe_event(what: &EventKind, at_run: bool) -> Option<Descripti
             (place, format!("{service} is left stopped"), ": ", why.clone())
         }
         EventKind::Note { place, text } => (place, "note".to_owned(), ": ", text.clone()),
-        EventKind::Caught { place, by, failure } => match by {
-            CaughtBy::Tolerated => (place, by.to_string(), ": ", failure.message.clone()),
-            _ => (place, format!("caught by {by}"), ": ", failure.message.clone()),
-        },
+        EventKind::Caught { place, by, failure } => (place, by.describe(), ": ", failure.message.clone()),
         _ => return None,
     };
     Some(Description {
@@ -75,6 +79,23 @@ pub(super) fn describe_event(what: &EventKind, at_run: bool) -> Option<Descripti
         joint,
         result,
     })
+}
+
+/// The operator's reason for an override, and what the guard or finding said.
+pub(super) fn describe_override(why: &str, reported: &str) -> String {
+    match reported.is_empty() {
+        true => format!("(reason given: {why})"),
+        false => format!("(reason given: {why}); it reported: {reported}"),
+    }
+}
+
+/// The nodes of an `on`, and how it goes through them.
+pub(super) fn describe_fan_out(nodes: &NodeSet, mode: &FanOut) -> String {
+    match mode {
+        _ if nodes.is_empty() => "no nodes to work on".to_owned(),
+        FanOut::Any => format!("on any one of {nodes}"),
+        mode => format!("on {nodes}, {mode}"),
+    }
 }
 
 /// What a guard answered.
@@ -98,28 +119,10 @@ pub(super) fn with_reason(words: &str, reason: &str) -> String {
     }
 }
 
-/// The line of the live report for an event that is no command.
+/// The line of the live report for an event that is neither a command nor a guard.
 pub(super) fn describe_remark(event: &EventKind, at_run: bool) -> Option<(&StepPlace, ReportLine)> {
     let (mut mark, mut output) = (Mark::Said, String::new());
     let (place, words, said) = match event {
-        EventKind::Asked {
-            place,
-            what,
-            holds,
-            reason,
-            shown_only,
-        } => {
-            let (verdict, verb) = describe_verdict(*holds);
-            let what = write_plain_names(what);
-            // What comes before it was held back, so today's answer is no news, be it good or bad.
-            if *shown_only {
-                let now = with_reason(&format!("; currently it {verb}"), reason);
-                (place, format!("{what}: a real run would check this here"), now)
-            } else {
-                mark = verdict;
-                (place, format!("{what} {verb}"), with_reason("", reason))
-            }
-        }
         EventKind::Shown { place, what, value } => {
             output.clone_from(value);
             let label = match what.strip_prefix("$_") {
@@ -204,14 +207,16 @@ pub(super) fn describe_end(
 ) -> Option<(Mark, &'static str, String)> {
     Some(match result {
         // A dry run does nothing, so nothing is done by it.
-        StepResult::Done if is_dry => (Mark::Passed, "end of plan", String::new()),
+        StepResult::Done if is_dry => (Mark::Passed, "previewed", String::new()),
         StepResult::Done => (Mark::Good, "done", String::new()),
         StepResult::Skipped(why) => (Mark::Passed, "skipped", format!(": {why}")),
         StepResult::NotReached => return None,
         StepResult::RunFailure(failure) => {
             let was_told = told.contains(&(failure.message.clone(), Some(node.clone())));
             let word = match failure.kind {
-                kind @ (RunFailureKind::Unknown | RunFailureKind::Refused) => kind.word(),
+                RunFailureKind::Unknown => "outcome unknown",
+                RunFailureKind::Refused => failure.kind.word(),
+                RunFailureKind::Declined => "stopped",
                 kind if kind.is_pause() => kind.word(),
                 RunFailureKind::Locked => "not started",
                 _ => "failed",

@@ -428,7 +428,7 @@ impl Executor<'_> {
             }
             Err(TransportError::Unknown { node, why, .. }) => {
                 let message = messages::may_have_run(&act.command, &node, &why);
-                let help = messages::check_first(&format!("on {node}"));
+                let help = messages::check_first(&node);
                 Err(context.fail(RunFailureKind::Unknown, message).with_help(help))
             }
         }

@@ -322,7 +322,6 @@ impl Executor<'_> {
         };
         let strangers = match counted.strangers.len() {
             0 => String::new(),
-            1 => messages::strangers_away(&1),
             count => messages::strangers_away(&count),
         };
         let others = counted
@@ -341,7 +340,7 @@ impl Executor<'_> {
         let away = if away.is_empty() {
             String::new()
         } else {
-            messages::away_already(&away.join(", "))
+            messages::away_already(&away.join("; "))
         };
         let rule = match budget {
             Budget::Minority => messages::majority_must_stay(&loss.must_stay()),

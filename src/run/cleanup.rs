@@ -167,7 +167,7 @@ impl Executor<'_> {
             self.leave_undone(&cleanup);
             self.record(EventKind::Caught {
                 place,
-                by: CaughtBy::Statement(format!("{what}, which itself failed")),
+                by: CaughtBy::failed_cleanup(cleanup.debt.kind),
                 failure: (*failure).clone(),
             });
             outcome = match outcome {

@@ -392,7 +392,7 @@ impl Executor<'_> {
                 self.branch(context, condition, body, otherwise, cleanups).await
             }
             StepKind::For(name, list, body) => self.each_turn(context, &name.node, list, body).await,
-            StepKind::Require(test, otherwise) => self.require(context, test, otherwise.as_ref()).await,
+            StepKind::Require(test, otherwise) => self.require(context, step, test, otherwise.as_ref()).await,
             StepKind::Wait { .. } => self.wait(context, step, cleanups).await,
             StepKind::Outage { name, why, body } => self.outage(context, name, why, body, cleanups).await,
             StepKind::Verb {
@@ -507,7 +507,7 @@ impl Executor<'_> {
                 self.record(EventKind::Branch {
                     place: context.place(),
                     what: format!(
-                        "if {} (decided in a real run)",
+                        "if {} (not known in a dry run, so both outcomes follow)",
                         crate::evaluate::describe(&condition.node)
                     ),
                 });
@@ -539,7 +539,7 @@ impl Executor<'_> {
         body: &[Step],
     ) -> StepOutcome {
         let found = if self.has_held_back() && !is_constant(list) {
-            Value::unknown("unknown in a dry run")
+            Value::unknown("only a real run can measure it")
         } else {
             self.value(&context.keeping_replies(), list).await?
         };

@@ -116,10 +116,7 @@ impl Executor<'_> {
                     RunFailureKind::Failed | RunFailureKind::Refused | RunFailureKind::Unreachable
                 ) =>
             {
-                let (place, by) = (
-                    context.place(),
-                    CaughtBy::Statement("`losing`, which continues".to_owned()),
-                );
+                let (place, by) = (context.place(), CaughtBy::losing());
                 self.record(EventKind::Caught {
                     place,
                     by,

@@ -60,7 +60,7 @@ impl Executor<'_> {
         let interrupt = |kind, message: String| Err(context.fail(kind, message));
         match answer {
             Answer::Yes => Ok(()),
-            Answer::No => interrupt(RunFailureKind::Declined, format!("declined: {}", question.text)),
+            Answer::No => interrupt(RunFailureKind::Declined, messages::answered_no(&question.text)),
             Answer::Park => {
                 let help = messages::rest_to_do();
                 interrupt(RunFailureKind::Parked, format!("parked: {}", question.text))

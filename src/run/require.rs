@@ -4,7 +4,7 @@ use crate::diagnostic::Spanned;
 use crate::guard::Verdict;
 use crate::journal::{EventKind, RunFailureKind};
 use crate::messages;
-use crate::plan::{ServiceTarget, describe_test};
+use crate::plan::{ServiceTarget, Step, condition_comment, describe_test};
 use crate::syntax::{Statement, Test, Written};
 use crate::value::{Truth, Value};
 
@@ -13,6 +13,7 @@ impl Executor<'_> {
     pub(super) async fn require(
         &self,
         context: &ExecutionContext,
+        step: &Step,
         test: &Spanned<Test>,
         otherwise: Option<&Written>,
     ) -> StepOutcome {
@@ -37,16 +38,20 @@ impl Executor<'_> {
             return Ok(Value::Bool(verdict.holds()));
         }
         let name = name_of(&test.node);
+        let comment = condition_comment(&self.plan.program, step);
         let message = match (otherwise, &test.node) {
-            (None, _) => refusal(&what, &verdict),
+            (None, _) => refusal(comment.as_ref().unwrap_or(&what), &verdict),
             (Some(why), Test::Guard(_)) => {
                 format!(
-                    "{}: {}",
-                    self.shown(context, why).await?,
-                    refusal(&what, &verdict)
+                    "{}; {}",
+                    refusal(&what, &verdict),
+                    self.shown(context, why).await?
                 )
             }
-            // The script's own words say it; what was measured stands behind them.
+            // Whoever comments on a condition does not expect the operator to read it.
+            (Some(why), Test::Condition(_)) if comment.is_some() && verdict.truth == Truth::No => {
+                self.shown(context, why).await?
+            }
             (Some(why), Test::Condition(_)) => {
                 format!("{} ({})", self.shown(context, why).await?, verdict.reason)
             }
@@ -118,7 +123,7 @@ impl Executor<'_> {
         let given: Vec<String> = given.collect();
         let other = (!given.is_empty()).then(|| {
             format!(
-                "the override of `{}` does not cover this refusal; override `{name}` instead",
+                "you overrode `{}`, but this refusal comes from `{name}`, which needs its own override",
                 given.join("`, `")
             )
         });

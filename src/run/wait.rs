@@ -10,7 +10,7 @@ use super::executor::Executor;
 use crate::guard::{Holding, Look};
 use crate::journal::{EventKind, RunFailureKind};
 use crate::messages;
-use crate::plan::{Step, StepKind, describe_test};
+use crate::plan::{Step, StepKind, condition_comment, describe_test};
 use crate::value::{Truth, Value};
 
 /// How often a wait looks, unless told.
@@ -117,6 +117,7 @@ impl Executor<'_> {
             };
             if now >= end || is_blind || broken.is_some() {
                 let in_vain = InVain {
+                    comment: condition_comment(&self.plan.program, step),
                     what,
                     waited,
                     reason,
@@ -161,6 +162,7 @@ impl Executor<'_> {
         cleanups: &Cleanups,
     ) -> StepOutcome {
         let InVain {
+            comment,
             what,
             waited,
             reason,
@@ -181,6 +183,7 @@ impl Executor<'_> {
             return self.sequence(context.clone(), body, cleanups).await;
         }
         let length = crate::value::write_duration(Duration::from_secs(waited.as_secs()));
+        let what = comment.unwrap_or(what);
         let message = match broken {
             Some(why) => messages::gave_up_waiting(&what, &length, &why),
             None if is_blind => messages::waited_unmeasured(&length, &what, &reason),
@@ -219,6 +222,8 @@ impl Executor<'_> {
 
 /// A wait that has ended without what was waited for.
 struct InVain {
+    /// The comment that stands for its condition.
+    comment: Option<String>,
     what: String,
     waited: Duration,
     /// What was measured last.

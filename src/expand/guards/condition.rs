@@ -194,7 +194,10 @@ impl Expander<'_> {
                 right,
             } => {
                 let what = awk_string(&format!("t{} is ", describe(&left.node)));
-                let words = awk_string(&format!("t; expected: {} ", operator.node.words()));
+                let words = awk_string(&format!(
+                    "t, {} ",
+                    crate::evaluate::describe_demand(operator.node)
+                ));
                 let shown = self.expression(function, scope, right)?;
                 let left = self.expression(function, scope, left)?;
                 format!("say_add(say_add(say_add({what}, {left}), {words}), {shown})")

@@ -3,7 +3,7 @@ use super::step::Lines;
 use crate::diagnostic::Spanned;
 use crate::expand::codegen_context::CodegenContext;
 use crate::expand::expander::Expander;
-use crate::plan::{StepKind, describe_test};
+use crate::plan::{Step, StepKind, condition_comment, describe_test};
 use crate::syntax::{Test, Written};
 use crate::value::Type;
 
@@ -12,6 +12,7 @@ impl Expander<'_> {
     pub fn require(
         &mut self,
         context: &CodegenContext,
+        step: &Step,
         test: &Spanned<Test>,
         otherwise: Option<&Written>,
         gives: bool,
@@ -21,7 +22,7 @@ impl Expander<'_> {
             Test::Guard(call) => call.name.node.as_str(),
             Test::Condition(_) => "condition",
         };
-        let words = describe_test(&test.node);
+        let words = self.name_test(step, test);
         let mut arguments = vec![single(&words), name.to_owned()];
         match otherwise {
             Some(text) => arguments.push(self.text_word(context, text)?),
@@ -39,7 +40,7 @@ impl Expander<'_> {
         Ok(all_of(lines))
     }
 
-    pub fn wait(&mut self, context: &CodegenContext, kind: &StepKind, gives: bool) -> Lines {
+    pub fn wait(&mut self, context: &CodegenContext, step: &Step, gives: bool) -> Lines {
         let StepKind::Wait {
             limit,
             test,
@@ -47,12 +48,12 @@ impl Expander<'_> {
             every,
             as_long_as,
             otherwise,
-        } = kind
+        } = &step.kind
         else {
             return Ok(Vec::new());
         };
         let question = self.ask_verdict(context, test)?;
-        let words = describe_test(&test.node);
+        let words = self.name_test(step, test);
         let mut line = match words == question {
             true => format!("wait_until {question}"),
             false => format!("wait_until {question} meaning {}", single(&words)),
@@ -85,6 +86,10 @@ impl Expander<'_> {
             }
         });
         Ok(all_of(all))
+    }
+
+    fn name_test(&self, step: &Step, test: &Spanned<Test>) -> String {
+        condition_comment(&self.plan.program, step).unwrap_or_else(|| describe_test(&test.node))
     }
 }
 

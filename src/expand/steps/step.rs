@@ -124,8 +124,10 @@ impl Expander<'_> {
                 self.branch(context, condition, body, otherwise, gives)
             }
             StepKind::For(name, list, body) => self.each_turn(context, &name.node, list, body, gives),
-            StepKind::Require(test, otherwise) => self.require(context, test, otherwise.as_ref(), gives),
-            StepKind::Wait { .. } => self.wait(context, &step.kind, gives),
+            StepKind::Require(test, otherwise) => {
+                self.require(context, step, test, otherwise.as_ref(), gives)
+            }
+            StepKind::Wait { .. } => self.wait(context, step, gives),
             StepKind::Outage { name, why, body } => self.outage(context, name, why, body, gives),
             StepKind::Verb {
                 verb,

@@ -10,6 +10,7 @@ use crate::evaluate::Groups;
 use crate::inventory::NodeSet;
 use crate::plan::resolve::{Part, Resolved, Resolver, Role, Scope};
 use crate::plan::{NodeLimit, Plan, Step, StepKind, service_key};
+use crate::plan::condition_comment;
 use crate::syntax::{Arguments, Expression, ServiceAction, SimpleWord, Test};
 use crate::value::{Type, Value, quote};
 
@@ -172,7 +173,7 @@ impl<'p> PreviewBuilder<'p> {
         if let Some(items) = self.cleanup(resolved) {
             return items;
         }
-        let mut items: Vec<PreviewItem> = self.opening(scope, &step.kind).into_iter().collect();
+        let mut items: Vec<PreviewItem> = self.opening(scope, step).into_iter().collect();
         if let StepKind::Wait {
             as_long_as: Some(test),
             ..
@@ -224,9 +225,13 @@ impl<'p> PreviewBuilder<'p> {
     }
 
     /// The line for a step itself, before its commands and bodies.
-    fn opening(&self, scope: &Scope, kind: &StepKind) -> Option<PreviewItem> {
+    fn opening(&self, scope: &Scope, step: &Step) -> Option<PreviewItem> {
         let text = |written: &Spanned<Expression>| self.message(scope, written);
-        Some(remark(match kind {
+        let guard = |test, holding: &str| match condition_comment(&self.resolver.plan.program, step) {
+            Some(about) => about + holding,
+            None => self.guard(scope, test, holding),
+        };
+        Some(remark(match &step.kind {
             StepKind::Manual { text: task, .. } => return Some(PreviewItem::Task { text: text(task) }),
             StepKind::Require(test, otherwise) => {
                 self.note_reason(otherwise.as_deref());
@@ -235,18 +240,19 @@ impl<'p> PreviewBuilder<'p> {
                 {
                     return None;
                 }
-                format!("guard: {}", self.guard(scope, test, ""))
+                format!("guard: {}", guard(test, ""))
             }
             StepKind::Wait {
                 limit, test, holding, ..
             } => {
                 let length = holding.as_ref().map(|length| text(length));
                 if let Some(length) = length.as_ref().filter(|_| self.is_pause(scope, &test.node)) {
-                    return Some(remark(format!("pauses for {length}")));
+                    let purpose = super::captions::pause_purpose(&self.resolver.plan.program, step);
+                    return Some(remark(format!("pauses for {length}{purpose}")));
                 }
                 let length = length.filter(|length| length != "0s");
                 let holding = length.map(|length| format!(", continuously for {length}"));
-                let guard = self.guard(scope, test, &holding.unwrap_or_default());
+                let guard = guard(test, &holding.unwrap_or_default());
                 format!("waits up to {} until {guard}", text(limit))
             }
             StepKind::Confirm { text: question, .. } => format!("asks you: {}", text(question)),
@@ -416,7 +422,7 @@ impl<'p> PreviewBuilder<'p> {
             .plan
             .program
             .guard(&scope.frame.module, &call.name.node);
-        guard.is_some_and(|it| it.module == "base" && it.name == "time-passes")
+        guard.is_some_and(|it| it.is_pause())
     }
 
     /// Where only the run knows the node, the hooks of every service appear, and each needs its condition.

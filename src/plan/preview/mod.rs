@@ -1,6 +1,7 @@
 //! What a plan will do, told before it does anything and without a question to any node.
 
 mod builder;
+mod captions;
 mod cleanup;
 mod command;
 mod english;
@@ -17,6 +18,7 @@ use crate::inventory::NodeSet;
 
 use super::resolve::When;
 pub use builder::{PreviewContext, explain_plan, preview_plan};
+pub(crate) use captions::{Caption, Captions, condition_comment};
 pub(crate) use script::{ScriptOptions, write_script};
 pub(crate) use secrets::declares_secret;
 pub use text::{write_commands, write_preview};

@@ -1,4 +1,5 @@
 mod draw;
+mod guards;
 mod selection;
 #[cfg(test)]
 mod tests;
@@ -8,18 +9,18 @@ use std::io::Write;
 use std::rc::Rc;
 use std::time::Duration;
 
-use self::selection::{is_routine, is_time_to_tell, join_streams};
+use self::selection::{is_routine, join_streams};
 use super::LiveView;
 use super::difference::{show_differences, take_alike};
 use super::gather::{Gather, Gathered, Mark, ReportLine};
 use super::ledger::Ledger;
-use super::screen::{Paint, neutralise_text, write_length};
+use super::screen::{Paint, neutralise_text};
 use super::summary::draw_ledger;
-use super::wording::{describe_end, describe_remark, failure_mark, join_command, write_plain_names};
+use super::wording::{describe_end, describe_fan_out, describe_remark, failure_mark, join_command};
 use crate::diagnostic::SourceMap;
 use crate::inventory::{NodeName, NodeSet, forget_node, name_node};
-use crate::journal::{Event, EventKind, FanOut, NO_STEP, Recorder, StepResult};
-use crate::plan::StepId;
+use crate::journal::{Event, EventKind, FanOut, NO_STEP, Recorder, StepPlace, StepResult};
+use crate::plan::{Captions, Plan, StepId};
 
 /// How the report is drawn.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -49,6 +50,7 @@ pub enum Detail {
 pub struct LiveReport<'a, W: Write> {
     out: W,
     sources: &'a SourceMap,
+    captions: Captions,
     style: ReportStyle,
     view: Option<Rc<LiveView>>,
     is_closed: bool,
@@ -95,6 +97,7 @@ impl<'a, W: Write> LiveReport<'a, W> {
         LiveReport {
             out,
             sources,
+            captions: Captions::default(),
             style,
             view,
             is_closed: false,
@@ -119,6 +122,22 @@ impl<'a, W: Write> LiveReport<'a, W> {
         LiveReport {
             is_at_run: true,
             ..self
+        }
+    }
+
+    /// Explains guards and conditions with the descriptions that this plan has for them.
+    pub(crate) fn explaining(self, plan: &Plan) -> Self {
+        LiveReport {
+            captions: Captions::of(plan),
+            ..self
+        }
+    }
+
+    /// A step's words, and the command to show below them. The title of a script is a sentence by itself.
+    fn name_step(&self, place: &StepPlace, what: &str, command: Option<String>) -> (String, Option<String>) {
+        match command {
+            Some(title) if self.captions.is_titled(place.step) => (title, None),
+            command => join_command(place, what, command),
         }
     }
 
@@ -278,11 +297,7 @@ impl<'a, W: Write> LiveReport<'a, W> {
             true => String::new(),
             false => format!("; {left_out} excluded by --limit"),
         };
-        let whom = match alive.is_empty() {
-            true => "no node".to_owned(),
-            false => alive.to_string(),
-        };
-        let words = format!("on {whom}, {mode}{left}");
+        let words = describe_fan_out(&alive, mode) + &left;
         let number = self.paint().faint(&self.number(place.step));
         let words = self.paint().strong(&words);
         if self.style.detail != Detail::Quiet {
@@ -368,7 +383,7 @@ impl<'a, W: Write> LiveReport<'a, W> {
         if is_own && *result == StepResult::Done && self.style.detail != Detail::Verbose {
             return;
         }
-        let (words, command) = join_command(place, what, command);
+        let (words, command) = self.name_step(place, what, command);
         let mut said = String::new();
         let mark = match result {
             StepResult::Done => Mark::Good,
@@ -397,51 +412,6 @@ impl<'a, W: Write> LiveReport<'a, W> {
             ..ReportLine::of(place.step, mark, words)
         };
         self.show(at, place.node.as_ref(), line, Some(*took));
-    }
-
-    fn show_waiting(&mut self, at: Duration, what: &EventKind) {
-        let EventKind::Waiting {
-            place,
-            what,
-            reason,
-            is_holding,
-            waited,
-            limit,
-        } = what
-        else {
-            return;
-        };
-        // How long it holds already changes all the time, and is no news.
-        let because = if reason.is_empty() || *is_holding {
-            String::new()
-        } else {
-            format!(": {reason}")
-        };
-        let held = if *is_holding {
-            format!(", {reason}")
-        } else {
-            String::new()
-        };
-        let latest = format!("{held} ({} of {})", write_length(*waited), write_length(*limit));
-        let words = format!("waiting for {}", write_plain_names(what));
-        // What is going on shows it already.
-        if self.view.is_some() {
-            return;
-        }
-        let key = (place.step, place.node.clone());
-        let is_new = match self.told_waits.get(&key) {
-            Some((told, when)) => *told != because || waited < when || is_time_to_tell(*when, *waited),
-            None => true,
-        };
-        if is_new {
-            self.told_waits.insert(key, (because.clone(), *waited));
-            let line = ReportLine {
-                said: because,
-                latest,
-                ..ReportLine::of(place.step, Mark::Said, words)
-            };
-            self.show(at, place.node.as_ref(), line, None);
-        }
     }
 
     /// Shows who is away, who is back, and which groups changed; these belong to no step.
@@ -535,8 +505,8 @@ impl<W: Write> Recorder for LiveReport<'_, W> {
             }
             EventKind::StepEnded { .. } => self.end_step(at, &event.what),
             EventKind::HeldBack { place, what, command } => {
-                let (words, command) = join_command(place, what, command.clone());
-                let words = format!("{words} (held back)");
+                let (words, command) = self.name_step(place, what, command.clone());
+                let words = format!("{words} (skipped: dry run)");
                 let line = ReportLine {
                     command,
                     ..ReportLine::of(place.step, Mark::Passed, words)
@@ -544,28 +514,8 @@ impl<W: Write> Recorder for LiveReport<'_, W> {
                 self.show(at, place.node.as_ref(), line, None);
             }
             EventKind::Waiting { .. } => self.show_waiting(at, &event.what),
-            EventKind::Waited {
-                place,
-                what,
-                came,
-                reason,
-                waited,
-            } => {
-                let because = if reason.is_empty() {
-                    String::new()
-                } else {
-                    format!(": {reason}")
-                };
-                let what = write_plain_names(what);
-                let (mark, words) = match came {
-                    true => (Mark::Good, format!("waited for {what}")),
-                    false => (Mark::Bad, format!("gave up waiting for {what}")),
-                };
-                let said = if *came { String::new() } else { because };
-                let line = ReportLine::of(place.step, mark, words).saying(said);
-                self.told_waits.remove(&(place.step, place.node.clone()));
-                self.show(at, place.node.as_ref(), line, Some(*waited));
-            }
+            EventKind::Waited { .. } => self.show_waited(at, &event.what),
+            EventKind::Asked { .. } => self.show_asked(at, &event.what),
             EventKind::TokenTaken { .. }
             | EventKind::TokenReturned { .. }
             | EventKind::GroupChanged { .. } => {

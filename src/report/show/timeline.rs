@@ -396,7 +396,7 @@ fn describe_done(what: &EventKind) -> Option<TimelineEntry> {
         }
         EventKind::HeldBack { place, what, command } => {
             let what = write_step(place, what, command.clone());
-            TimelineEntry::of(Some(place), what, "held back", Tone::Passed)
+            TimelineEntry::of(Some(place), what, "not run (dry run)", Tone::Passed)
         }
         EventKind::GroupChanged {
             group,

@@ -76,7 +76,7 @@ function explain_rows(kind, words, counted, what, rule,    part, place, text) {
     if (failed(counted)) return counted
     split(counted, part, "\036")
     if (substr(part[1], 2) + 0 == 0) return "t" @no_rows(what)
-    text = part[2] " of " substr(part[1], 2) " in " what " match `" rule "`; expected: " words
+    text = @rows_matching(rule, part[2], substr(part[1], 2), what, words)
     place = kind == "none" || kind == "at-most" ? 2 : 3
     text = text unesc(part[place + 5])
     if (part[place] > 5) text = text "\n    and " (part[place] - 5) " more"

@@ -138,7 +138,7 @@ function none_answers(what, said,    reasons, count, why) {
     why = unesc(reasons[2])
     if (count > 2) why = why "; " unesc(reasons[3])
     if (count > 3) why = why "; and " (count - 3) " more"
-    return "!f" @not_measured("any of " what, why)
+    return "!f" @no_usable_answer(what, why)
 }
 
 # Prints the result of the evaluation and exits with status 0.

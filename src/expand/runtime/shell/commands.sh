@@ -239,7 +239,7 @@ judge_outcome() {
             halt failed "@no_answer_to($place, $2, $why)"
         else
             halt unknown "@may_have_run($2, $place, $why)" \
-                "@check_first(on $place)"
+                "@check_first($place)"
         fi
         return 1
         ;;

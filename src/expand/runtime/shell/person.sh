@@ -65,7 +65,7 @@ ask_person() {
     say "${about:+$about: }$3 — $reply"
     case $reply in
     yes) return 0 ;;
-    no) halt declined "declined: $3" ;;
+    no) halt declined "@answered_no($3)" ;;
     later) halt parked "parked: $3" '@rest_to_do()' ;;
     *)
         if [ "$1" = confirm ]; then

@@ -201,14 +201,14 @@ require() {
     n) message="@guard_does_not_hold($2, $reason)" ;;
     *) message="@counts_as_failed($2, $reason)" ;;
     esac
-    required=${3:-${2%% *}} required_reason=$reason
+    required=${3:-${2%% *}} required_reason=$reason required_truth=$truth
     if [ -n "${4-}" ]; then
         text_of "$4" || return 1
-        if [ "$required" = condition ]; then
-            message="$text ($required_reason)"
-        else
-            message="$text: $message"
-        fi
+        case $required:$required_truth:$2 in
+        condition:n:[!\(]*) message=$text ;; # A comment stands for the condition.
+        condition:*) message="$text ($required_reason)" ;;
+        *) message="$message; $text" ;;
+        esac
     fi
     refuse "$required" "$message"
 }

@@ -170,28 +170,8 @@ impl<'a> English<'a> {
         parts.collect()
     }
 
-    /// The first sentence of a description, with the arguments in place of the parameters' names.
     fn describe_call(&self, doc: &str, parameters: &[ParameterDefinition], arguments: &Arguments) -> String {
-        let mut about = as_clause(doc);
-        for (place, parameter) in parameters.iter().enumerate() {
-            let (name, given) = (
-                format!("`{}`", parameter.name),
-                arguments.of_parameter(&parameter.name, place),
-            );
-            if let Some(value) = given
-                .or(parameter.default.as_ref())
-                .filter(|_| about.contains(&name))
-            {
-                about = match self.argument(value).as_str() {
-                    _ if parameter.kind == Type::Secret => about.replace(&name, MASK),
-                    "\"\"" => about
-                        .replace(&format!(" without {name}"), "")
-                        .replace(&name, "none"),
-                    words => about.replace(&name, words),
-                };
-            }
-        }
-        about
+        fill_description(doc, parameters, arguments, |it| self.argument(it))
     }
 
     fn fact_description(&self, written: &Written) -> Option<String> {
@@ -452,6 +432,33 @@ impl<'a> English<'a> {
             }
         }
     }
+}
+
+/// The first sentence of a description, with the arguments in place of the parameters' names.
+pub(super) fn fill_description(
+    doc: &str,
+    parameters: &[ParameterDefinition],
+    arguments: &Arguments,
+    write: impl Fn(&Written) -> String,
+) -> String {
+    let mut about = as_clause(doc);
+    for (place, parameter) in parameters.iter().enumerate() {
+        let name = format!("`{}`", parameter.name);
+        let given = arguments.of_parameter(&parameter.name, place);
+        if let Some(value) = given
+            .or(parameter.default.as_ref())
+            .filter(|_| about.contains(&name))
+        {
+            about = match write(value).as_str() {
+                _ if parameter.kind == Type::Secret => about.replace(&name, MASK),
+                "\"\"" => about
+                    .replace(&format!(" without {name}"), "")
+                    .replace(&name, "none"),
+                words => about.replace(&name, words),
+            };
+        }
+    }
+    about
 }
 
 /// The part of a description, after its first sentence, that mentions an option.

@@ -1,0 +1,132 @@
+//! The lines of the live report about guards and waits.
+
+use std::io::Write;
+use std::time::Duration;
+
+use super::LiveReport;
+use super::selection::is_time_to_tell;
+use crate::journal::EventKind;
+use crate::plan::Caption;
+use crate::report::gather::{Mark, ReportLine};
+use crate::report::screen::write_length;
+use crate::report::wording::{describe_verdict, with_reason, write_plain_names};
+
+impl<W: Write> LiveReport<'_, W> {
+    pub(super) fn show_asked(&mut self, at: Duration, event: &EventKind) {
+        let EventKind::Asked {
+            place,
+            what,
+            holds,
+            reason,
+            shown_only,
+        } = event
+        else {
+            return;
+        };
+        let (mark, verdict) = describe_verdict(*holds);
+        // The changes before it were not made, so today's answer is no news, be it good or bad.
+        let now = format!("; currently it {verdict}");
+        let words = match (self.captions.test(place.step, what), holds) {
+            (Some(Caption::Pause(purpose)), _) if *shown_only => {
+                format!("a real run would pause here{purpose}")
+            }
+            (Some(Caption::Condition(about)), _) if *shown_only => {
+                format!("a real run would check here that {about}{now}")
+            }
+            _ if *shown_only => format!("{what}: a real run would check this here{now}"),
+            (Some(Caption::Condition(about)), Some(true)) => format!("checked that {about}"),
+            (Some(Caption::Condition(about)), Some(false)) => format!("it is not true that {about}"),
+            (Some(Caption::Condition(about)), None) => format!("cannot determine whether {about}"),
+            (Some(Caption::Guard(about)), Some(true)) if reason.is_empty() => {
+                format!("{what} holds: {about}")
+            }
+            _ => format!("{what} {verdict}"),
+        };
+        let mark = if *shown_only { Mark::Said } else { mark };
+        let line = ReportLine::of(place.step, mark, write_plain_names(&words));
+        self.show(
+            at,
+            place.node.as_ref(),
+            line.saying(with_reason("", reason)),
+            None,
+        );
+    }
+
+    pub(super) fn show_waiting(&mut self, at: Duration, event: &EventKind) {
+        let EventKind::Waiting {
+            place,
+            what,
+            reason,
+            is_holding,
+            waited,
+            limit,
+        } = event
+        else {
+            return;
+        };
+        // The view of what is going on shows it already.
+        if self.view.is_some() {
+            return;
+        }
+        let time = format!(
+            " (waited {}, limit {})",
+            write_length(*waited),
+            write_length(*limit)
+        );
+        // How long it has held changes all the time, and is no news.
+        let (because, latest) = match is_holding {
+            true => (String::new(), with_reason("", reason) + &time),
+            false => (with_reason("", reason), time),
+        };
+        let (words, latest) = match self.captions.test(place.step, what) {
+            Some(Caption::Pause(purpose)) => (
+                format!("pausing{purpose}"),
+                format!(" ({} so far)", write_length(*waited)),
+            ),
+            Some(Caption::Condition(about)) => (format!("waiting until {about}"), latest),
+            _ => (format!("waiting for {}", write_plain_names(what)), latest),
+        };
+        let key = (place.step, place.node.clone());
+        let is_new = match self.told_waits.get(&key) {
+            Some((told, when)) => *told != because || waited < when || is_time_to_tell(*when, *waited),
+            None => true,
+        };
+        if is_new {
+            self.told_waits.insert(key, (because.clone(), *waited));
+            let line = ReportLine {
+                said: because,
+                latest,
+                ..ReportLine::of(place.step, Mark::Said, words)
+            };
+            self.show(at, place.node.as_ref(), line, None);
+        }
+    }
+
+    pub(super) fn show_waited(&mut self, at: Duration, event: &EventKind) {
+        let EventKind::Waited {
+            place,
+            what,
+            came,
+            reason,
+            waited,
+        } = event
+        else {
+            return;
+        };
+        let words = match (self.captions.test(place.step, what), came) {
+            (Some(Caption::Pause(_)), true) => "paused".to_owned(),
+            (Some(Caption::Condition(about)), true) => format!("waited until {about}"),
+            (Some(Caption::Condition(about)), false) => format!("gave up waiting until {about}"),
+            (Some(Caption::Guard(about)), true) => format!("waited for {what}: {about}"),
+            (_, true) => format!("waited for {what}"),
+            (_, false) => format!("gave up waiting for {what}"),
+        };
+        let (mark, said) = match came {
+            true => (Mark::Good, String::new()),
+            false => (Mark::Bad, with_reason("", reason)),
+        };
+        let line = ReportLine::of(place.step, mark, write_plain_names(&words)).saying(said);
+        self.told_waits.remove(&(place.step, place.node.clone()));
+        self.show(at, place.node.as_ref(), line, Some(*waited));
+    }
+}
