@@ -32,7 +32,7 @@ pub(in crate::simulator) fn run(world: &mut World, task: &Task) -> Progress {
             let mode = if asked.is_empty() { mode } else { asked };
             let change = match state {
                 "new" => format!("new file, mode {mode}"),
-                _ => "new content".to_owned(),
+                _ => "existing file gets new content".to_owned(),
             };
             let slot = free_slot(world, host, &target, node);
             print(format!(
@@ -83,7 +83,7 @@ pub(in crate::simulator) fn run(world: &mut World, task: &Task) -> Progress {
                 let change = if state == "new" {
                     "new folder"
                 } else {
-                    "new content"
+                    "existing folder gets new content"
                 };
                 print(format!(
                     "{target}\n//is {state} {slot} - -\n//{target}/: {change}\n"
