@@ -68,7 +68,7 @@ impl Checker<'_, '_> {
             let names: Vec<&str> = parameters.iter().map(|it| it.name.as_str()).collect();
             let takes = match names.as_slice() {
                 [] => "no arguments".to_owned(),
-                names => format!("{} only", list_names(names.iter().copied(), "and")),
+                names => format!("only {}", list_names(names.iter().copied(), "and")),
             };
             self.findings.push(TypeError::TooManyArguments {
                 what: what.to_owned(),
@@ -307,7 +307,7 @@ impl Checker<'_, '_> {
             self.findings.push(TypeError::MissingArgument {
                 what: what.to_owned(),
                 name: "service".to_owned(),
-                says: "one or several".to_owned(),
+                says: "one or more service names".to_owned(),
                 example: format!("{} SERVICE", what.trim_matches('`')),
                 at,
                 declared: None,

@@ -294,7 +294,10 @@ impl Bypass {
                 at,
             },
             BypassTarget::Services(services, action) => ServiceError::GoesRoundService {
-                service: list_plainly(services),
+                service: match services.len() {
+                    1 => format!("the service {}", list_plainly(services)),
+                    _ => format!("the services {}", list_plainly(services)),
+                },
                 help: format!(
                     "write `{action} {}`: it runs the same command, with guards",
                     services.join(" ")
@@ -302,7 +305,7 @@ impl Bypass {
                 at,
             },
             BypassTarget::Otherwise(service) => ServiceError::GoesRoundService {
-                service: service.clone(),
+                service: format!("the service {service}"),
                 help: format!(
                     "use a verb from the module that declares {service}, or put `stop {service}` before this command so that the guards are checked"
                 ),

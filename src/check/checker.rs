@@ -153,10 +153,10 @@ impl Body {
             Body::Verb => "a verb",
             Body::Guard => "a guard",
             Body::Fact => "a fact",
-            Body::Model => "the output of a simulated command",
+            Body::Model => "a `simulate` block",
             Body::BeforeStop => "`before stop`",
-            Body::AfterHook => "a hook of a service",
-            Body::Clause => "a clause of a service",
+            Body::AfterHook => "a service hook",
+            Body::Clause => "a service clause",
         }
     }
 
@@ -423,7 +423,7 @@ impl Checker<'_, '_> {
                     let help = self
                         .findings
                         .suggest(&field.node, names())
-                        .unwrap_or_else(|| format!("it has {}", list_names(names(), "and")));
+                        .unwrap_or_else(|| format!("its fields are {}", list_names(names(), "and")));
                     self.findings.push(unknown(Some(help)));
                     Type::Any
                 }

@@ -303,7 +303,7 @@ fn declare_model(module: &Module, simulate: &Simulate, declared: &mut Declared, 
             let first = models.find(|entry| entry.module == module.name && entry.item.pattern == pattern);
             if let Some(first) = first {
                 let name = Spanned::new(text, at);
-                report_twice("model", &name, Err(first.span), findings);
+                report_twice("simulated command", &name, Err(first.span), findings);
                 return;
             }
             declared.models.push(Entry {

@@ -94,7 +94,7 @@ impl Checker<'_, '_> {
                 self.template(template);
             }
             if has_order(&one) || matches!(operator.node, O::Is | O::IsNot) {
-                return self.read_constant(&text, &one, "the value to compare with", right.span);
+                return self.read_constant(&text, &one, "this value", right.span);
             }
         }
         let two = self.infer(right);
@@ -132,7 +132,7 @@ impl Checker<'_, '_> {
                 match text {
                     Some(text) if is_text(one) || has_order(one) || matches!(one, Type::Node) => {
                         if *one != Type::Any {
-                            self.read_constant(&text, one, "the value to compare with", item.span);
+                            self.read_constant(&text, one, "this value", item.span);
                         }
                     }
                     _ => {

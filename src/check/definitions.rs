@@ -167,7 +167,7 @@ impl Checker<'_, '_> {
                 && !matches!(kind, Type::String | Type::Any)
             {
                 let help = Some("join it into one string: `| join \"\\n\"`".to_owned());
-                self.wrong_type("the output of a command", "a text", &kind, last.span, help);
+                self.wrong_type("the result of a `simulate` block", "text", &kind, last.span, help);
             }
             self.close(mark);
         }

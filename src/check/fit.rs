@@ -83,7 +83,7 @@ pub(super) fn name_type(kind: &Type) -> String {
         Type::Choice(words) => format!("one of {}", words.join(", ")),
         Type::List(inner) => match &**inner {
             Type::Any => "a list".to_owned(),
-            Type::String => "a list of texts".to_owned(),
+            Type::String => "a list of strings".to_owned(),
             inner => {
                 let name = name_type(inner);
                 let name = name.strip_prefix("a ").unwrap_or(&name);

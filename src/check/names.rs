@@ -128,7 +128,7 @@ impl Checker<'_, '_> {
             Some(format!("write `${name}` for its value"))
         } else if let Some(near) = self.findings.nearest(name, known) {
             Some(format!(
-                "{} text is quoted: \"{name}\"",
+                "{} If it is text, quote it: \"{name}\"",
                 messages::did_you_mean(&near)
             ))
         } else if self.declared.guards.get(&self.module, name).is_some() {

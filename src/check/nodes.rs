@@ -74,7 +74,7 @@ impl Checker<'_, '_> {
             _ => None,
         };
         self.findings.push(TypeError::WrongType {
-            what: "the value after `on`".to_owned(),
+            what: "the target of `on`".to_owned(),
             wanted: "nodes".to_owned(),
             given: name_type(kind),
             at,

@@ -143,7 +143,7 @@ impl Checker<'_, '_> {
             arguments.positional.push(value);
         }
         if let Some(missing) = places.find(|parameter| parameter.required) {
-            self.wrong_filter(name, &format!("its `{}` is missing", missing.name));
+            self.wrong_filter(name, &format!("needs the argument `{}`", missing.name));
             return Type::Any;
         }
         for (key, word) in &written.named {

@@ -112,11 +112,11 @@ pub(super) fn collect_service(
         at: service.name.span,
     };
     if !seen.contains_key("on") {
-        findings.push(missing("the nodes it runs on", "on GROUP"));
+        findings.push(missing("does not say which nodes it runs on", "on GROUP"));
     }
     if !seen.contains_key("command") {
         findings.push(missing(
-            "the command that stops and starts it",
+            "has no command to stop and start it",
             "command \"service NAME $action\"",
         ));
     }
@@ -126,7 +126,7 @@ pub(super) fn collect_service(
     });
     if seen.contains_key("command") && !says_action {
         findings.push(missing(
-            "`$action` in its command",
+            "has no `$action` in its command, so stop and start would do the same thing",
             "command \"service NAME $action\"",
         ));
     }

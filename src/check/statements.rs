@@ -49,7 +49,7 @@ impl Checker<'_, '_> {
                 if let Some(extra) = arguments.positional.first() {
                     self.findings.push(TypeError::TooManyArguments {
                         what: "`reboot`".to_owned(),
-                        takes: "`limit` only".to_owned(),
+                        takes: "only `limit`".to_owned(),
                         at: extra.span,
                         help: Some("name the nodes: `on NODES < reboot >`".to_owned()),
                     });
@@ -85,7 +85,7 @@ impl Checker<'_, '_> {
                 self.text(text, "the question");
             }
             Statement::Simple(SimpleWord::Note | SimpleWord::Fail | SimpleWord::Skip, text) => {
-                self.text(text, "the text");
+                self.text(text, "the message");
             }
             Statement::Simple(SimpleWord::Show, value)
             | Statement::Steady(value)
@@ -113,7 +113,7 @@ impl Checker<'_, '_> {
             }
             Statement::Finally(body) => self.block_of("finally", body, at),
             Statement::Retry { times, every, body } => {
-                self.expect(times, &Type::Int, "how often");
+                self.expect(times, &Type::Int, "the `retry` count");
                 self.at_least_one("retry", times);
                 self.duration(every.as_ref(), "`every`");
                 self.block_of("retry", body, at);
@@ -137,7 +137,7 @@ impl Checker<'_, '_> {
             Statement::For { name, list, body } => self.for_loop(name, list, body, at),
             Statement::Require { test, otherwise } => {
                 self.test(test);
-                otherwise.iter().for_each(|text| self.text(text, "the text"));
+                otherwise.iter().for_each(|text| self.text(text, "the message"));
             }
             Statement::Wait {
                 limit,
@@ -157,7 +157,7 @@ impl Checker<'_, '_> {
             }
             Statement::Check { condition, otherwise } => {
                 self.condition(condition);
-                otherwise.iter().for_each(|text| self.text(text, "the text"));
+                otherwise.iter().for_each(|text| self.text(text, "the message"));
             }
             Statement::Outage { why, body, name } => {
                 self.question_name(name.as_ref());
@@ -225,7 +225,7 @@ impl Checker<'_, '_> {
         if matches!(kind, Type::Table(_) | Type::Row(_) | Type::Truth) {
             self.wrong_type(
                 what,
-                "a text",
+                "text",
                 &kind,
                 written.span,
                 Some("put it in quotes".to_owned()),
@@ -254,9 +254,9 @@ impl Checker<'_, '_> {
         {
             self.findings.push(EffectError::NoBound {
                 word: "holding",
-                wanted: "shorter than the wait's limit",
+                wanted: "within the wait's time limit",
                 at: holding.span,
-                help: "the `holding` time must not exceed the wait's time limit; raise the limit or shorten the `holding` time",
+                help: "this wait could never succeed; raise the time after `up to`, or shorten the time after `holding`",
             });
         }
     }
@@ -289,7 +289,13 @@ impl Checker<'_, '_> {
             Type::Any => Type::Any,
             other => {
                 let help = Some("write a list: `for x in [a b]`".to_owned());
-                self.wrong_type("the list of a loop", "a list", &other, list.span, help);
+                self.wrong_type(
+                    "the value that `for` loops over",
+                    "a list",
+                    &other,
+                    list.span,
+                    help,
+                );
                 Type::Any
             }
         };
@@ -317,7 +323,7 @@ impl Checker<'_, '_> {
         {
             let what = match &on.nodes.node {
                 NodeExpression::Name(name) => format!("group `{name}`"),
-                _ => "this set".to_owned(),
+                _ => "this node set".to_owned(),
             };
             self.findings.push(NodeError::EmptyNodes {
                 what,
@@ -358,7 +364,7 @@ impl Checker<'_, '_> {
                     self.at_least_one("in batches of", size);
                     if !matches!(kind, Type::Int | Type::Percent | Type::Any) {
                         let wanted = "a number or a percentage";
-                        self.wrong_type("a batch", wanted, &kind, size.span, None);
+                        self.wrong_type("the batch size", wanted, &kind, size.span, None);
                     }
                 }
             }

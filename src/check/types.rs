@@ -103,7 +103,7 @@ impl Checker<'_, '_> {
                 ),
                 _ => Some("compare it: `… is …`, `… at least …`".to_owned()),
             };
-            self.wrong_type("a condition", "yes or no", &kind, written.span, help);
+            self.wrong_type("a condition", "a yes/no value", &kind, written.span, help);
         }
     }
 

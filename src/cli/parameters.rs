@@ -110,12 +110,12 @@ pub(super) fn ask_for_missing(
             .iter()
             .map(|parameter| format!("\n  --set {}=…  {}", parameter.name, parameter.describe()))
             .collect();
-        let verb = if missing.len() == 1 {
-            "a parameter has"
+        let head = if missing.len() == 1 {
+            "a required parameter is missing; set it with"
         } else {
-            "parameters have"
+            "required parameters are missing; set them with"
         };
-        return Err(Stop::Usage(format!("{verb} no value; give:{}", lines.concat())));
+        return Err(Stop::Usage(format!("{head}:{}", lines.concat())));
     }
     for parameter in missing {
         let read = |question: &str| {

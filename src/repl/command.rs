@@ -82,8 +82,8 @@ impl Conversation {
                 Ok(())
             }
             _ => Err(match nearest(word, COMMANDS.iter().map(|(known, ..)| *known)) {
-                Some(near) => format!("there is no `:{word}`; did you mean `:{near}`?"),
-                None => format!("there is no `:{word}`; `:help` lists the commands"),
+                Some(near) => format!("unknown command `:{word}`; did you mean `:{near}`?"),
+                None => format!("unknown command `:{word}`; `:help` lists the commands"),
             }),
         };
         if let Err(why) = done {
@@ -213,9 +213,10 @@ impl Conversation {
             .map_or("all nodes".to_owned(), ToString::to_string);
         let without = match self.dropped.is_empty() {
             true => String::new(),
-            false => format!(", without {}", self.dropped),
+            false => format!(" except {}", self.dropped),
         };
-        let text = format!("statements apply to {limit}{without}; guards still check the whole cluster");
+        let text =
+            format!("from now on, statements act on {limit}{without}; guards still check the whole cluster");
         say!("{text}");
         self.note(&text);
     }
@@ -334,7 +335,7 @@ impl Conversation {
             match is_guard {
                 true => say!("the next statement overrides `{name}` (reason: {why})"),
                 false => say!(
-                    "no guard is named `{name}`, so it is treated as a diagnostic code to override for the next statement (reason: {why})"
+                    "`{name}` is not a guard; the next statement overrides the finding with that code, if there is one (reason: {why})"
                 ),
             }
             self.overrides.push(known);
@@ -369,8 +370,8 @@ impl Conversation {
             }
         };
         match self.poll {
-            Some(poll) => say!("the cluster is checked every {}", write_duration(poll)),
-            None => say!("the cluster is not checked automatically"),
+            Some(poll) => say!("the cluster status is refreshed every {}", write_duration(poll)),
+            None => say!("automatic refresh of the cluster status is off"),
         }
         Ok(())
     }
@@ -422,7 +423,7 @@ impl Conversation {
         Project::write_text(path, &saved.text).map_err(|error| error.to_string())?;
         say!("saved as {text}; `quorate check {text}` finds no problem");
         for left in &saved.left_out {
-            say!("  left out: {}", neutralise_text(left));
+            say!("  not saved: {}", neutralise_text(left));
         }
         Ok(())
     }
@@ -451,7 +452,7 @@ impl Conversation {
             text.push_str("nothing has been done yet\n");
         }
         if let Some(journaled) = &self.journaled {
-            text.push_str(&format!("kept as {}\n", journaled.name()));
+            text.push_str(&format!("recorded in the journal as {}\n", journaled.name()));
         }
         print_paged(&text);
         Ok(())
@@ -486,9 +487,12 @@ impl Conversation {
         match (vocabulary.describe(name), vocabulary.nearest(name)) {
             (Some(text), _) => print_paged(&text),
             (None, Some(near)) => {
-                return Err(format!("there is no `{name}`; {}", messages::did_you_mean(&near)));
+                return Err(format!(
+                    "no help found for `{name}`; {}",
+                    messages::did_you_mean(&near)
+                ));
             }
-            (None, None) => return Err(format!("there is no `{name}`")),
+            (None, None) => return Err(format!("no help found for `{name}`")),
         }
         Ok(())
     }

@@ -39,7 +39,7 @@ pub(super) const COMMANDS: &[(&str, &str, &str)] = &[
     (
         "poll",
         "DURATION|on|off",
-        "sets how often the cluster is checked while you type",
+        "sets how often the cluster status is refreshed",
     ),
     (
         "run",

@@ -100,6 +100,8 @@ pub(super) struct Conversation {
     pub acted_on: NodeSet,
     /// All nodes that the last statement would change, where the limit leaves out every one.
     pub all_left_out: Option<NodeSet>,
+    /// Whether the report of the last preview has already printed the refusal that ended it.
+    pub is_refusal_shown: bool,
     /// What was done, in order.
     pub done: Vec<Done>,
     pub is_over: bool,
@@ -172,6 +174,7 @@ pub fn converse(project: Project, manner: PromptOptions) -> Result<(), ProjectEr
         destination: None,
         acted_on: NodeSet::default(),
         all_left_out: None,
+        is_refusal_shown: false,
         done: Vec::new(),
         is_over: false,
     };
@@ -396,7 +399,11 @@ impl Conversation {
         lines.extend(unknown.map(|one| format!("  outcome unknown: {}", one.text.trim())));
         let stopped = session_state.stopped();
         lines.extend(stopped.iter().map(|one| {
-            let state = if one.is_sure { "stopped" } else { "may be stopped" };
+            let state = if one.is_sure {
+                "still stopped"
+            } else {
+                "may still be stopped"
+            };
             format!("  {state}: {} on {}", one.name, one.node)
         }));
         for (service, node) in session_state.tokens() {
@@ -413,7 +420,7 @@ impl Conversation {
             ));
         }
         for undo in session_state.undos_left() {
-            lines.push(format!("  not undone: {undo}"));
+            lines.push(format!("  undo step that has not run: {undo}"));
         }
         for (group, nodes) in session_state.groups() {
             lines.push(format!(
@@ -421,7 +428,7 @@ impl Conversation {
             ));
         }
         if !lines.is_empty() {
-            lines.insert(0, "this session leaves behind:".to_owned());
+            lines.insert(0, "this session leaves the following unfinished:".to_owned());
         }
         lines
     }

@@ -134,8 +134,12 @@ impl Conversation {
             ..self.options()
         };
         let report = self.report(line.sources(), None, Detail::Quiet);
+        let failed = FailedNodes::default();
         let mut report = WithHeld {
-            inner: WithoutLast(report),
+            inner: WithFailed {
+                inner: WithoutLast(report),
+                failed: Rc::clone(&failed),
+            },
             held: BTreeMap::new(),
             acted_on: NodeSet::default(),
             acts: false,
@@ -143,6 +147,9 @@ impl Conversation {
             passed_over: Vec::new(),
         };
         let ending = self.session.preview(plan, &options, &mut report);
+        self.is_refusal_shown = ending.failure.as_ref().is_some_and(|failure| {
+            failure.kind == RunFailureKind::Refused && failed.borrow().contains_key(&failure.message)
+        });
         let held: Vec<String> = report
             .held
             .iter()
@@ -159,7 +166,8 @@ impl Conversation {
         if ending.failure.is_none() && !held.is_empty() {
             say!(
                 "  {}",
-                self.paint.good(&format!("holds now: {}", held.join("; ")))
+                self.paint
+                    .good(&format!("guards that hold right now: {}", held.join("; ")))
             );
         }
         ending
@@ -182,8 +190,8 @@ impl Conversation {
             return true;
         }
         let question = match self.acted_on.len() {
-            0 | 1 => "do it? [yes/no] ".to_owned(),
-            count => format!("do it on {count} nodes? [yes/no] "),
+            0 | 1 => "run this plan? [yes/no] ".to_owned(),
+            count => format!("run this plan on {count} nodes? [yes/no] "),
         };
         for _ in 0..3 {
             let Some(answer) = self.ask(&question) else {
@@ -279,7 +287,7 @@ impl Conversation {
             let stopped = self.session.session_state().stopped();
             for one in stopped.iter().filter(|one| !stopped_before.contains(one)) {
                 say!(
-                    "  {} is still stopped: on {} < start {} >",
+                    "  {} is still stopped; to start it, type: on {} < start {} >",
                     one.name,
                     one.node,
                     one.name
@@ -304,7 +312,7 @@ impl Conversation {
             .map(|one| format!("on {} < start {} >", one.node, one.name))
             .collect();
         for line in lines {
-            say!("to start what was stopped: {line}");
+            say!("undo: starting the stopped service again with `{line}`");
             self.statement(&line);
         }
     }
@@ -328,9 +336,11 @@ impl Conversation {
             .as_ref()
             .map_or_else(String::new, |node| format!("{node}: "));
         let message = neutralise_text(&format!("{place}{}", failure.message));
-        match failure.message.starts_with(word) {
-            true => say!("{}", self.paint.bad(&message)),
-            false => say!("{}: {message}", self.paint.bad(word)),
+        if !std::mem::take(&mut self.is_refusal_shown) {
+            match failure.message.starts_with(word) {
+                true => say!("{}", self.paint.bad(&message)),
+                false => say!("{}: {message}", self.paint.bad(word)),
+            }
         }
         if let Some(help) = &failure.help {
             say!("  help: {}", neutralise_text(help));
@@ -356,7 +366,7 @@ impl Conversation {
         let limit = self.options().limit.filter(|_| acts);
         let only_here = match (line.holds_secret, limit) {
             (true, _) => Some("it contains a secret".to_owned()),
-            (false, Some(limit)) => Some(format!("it was limited to {limit}")),
+            (false, Some(limit)) => Some(format!("`:limit` or `:drop` restricted it to {limit}")),
             (false, None) if !self.overrides.is_empty() => Some("it used an override".to_owned()),
             (false, None) => None,
         };

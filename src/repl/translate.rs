@@ -14,7 +14,7 @@ impl Conversation {
             return false;
         };
         if let Some(named) = line.destination.as_ref().filter(|_| line.command.is_empty()) {
-            say!("commands now go to {}", named.nodes);
+            say!("shell commands now run on {}", named.nodes);
             self.destination = Some(named.clone());
             return true;
         }

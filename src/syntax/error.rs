@@ -252,7 +252,7 @@ pub enum SyntaxError {
         at: Span,
     },
     /// `on locally < … >`
-    #[error("`on` takes nodes, and `locally` is not a node")]
+    #[error("`locally` is not a node, so it cannot follow `on`")]
     #[diagnostic(code(syntax::on_locally), help("write `locally < ... >`, without `on`"))]
     OnLocally {
         /// Where.

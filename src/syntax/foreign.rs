@@ -238,7 +238,7 @@ pub(super) fn foreign_statement(text: &str) -> Option<Foreign> {
             "write `verb NAME(param: type) < ... >`",
         ),
         "echo" | "printf" => (
-            "there is no `echo`",
+            "`echo` is not a runbook statement",
             "write `note \"text\"` to print a message, `show VALUE` to show a value, or `run \"echo ...\"` to run `echo` on a node",
         ),
         "export" | "local" | "declare" | "readonly" => (
@@ -254,11 +254,11 @@ pub(super) fn foreign_statement(text: &str) -> Option<Foreign> {
             "write `if ... < ... >` or `for x in LIST < ... >`",
         ),
         "elif" => (
-            "there is no `elif`",
+            "`elif` is not a runbook keyword",
             "write `else if CONDITION < ... >` after the block",
         ),
         "case" => (
-            "there is no `case`",
+            "`case` is not a runbook statement",
             "write `if $x is \"a\" < ... > else if $x is \"b\" < ... >`",
         ),
         "while" => (
@@ -266,11 +266,11 @@ pub(super) fn foreign_statement(text: &str) -> Option<Foreign> {
             "write `wait up to 10m until GUARD`, `retry 3 times every 10s < ... >` or `for x in LIST < ... >`",
         ),
         "exit" | "return" => (
-            "there is no `exit`",
+            "`exit` is not a runbook statement",
             "write `fail \"why\"`, or `skip \"why\"` to skip the remaining steps for this node",
         ),
         "sleep" => (
-            "there is no `sleep`",
+            "`sleep` is not a runbook statement",
             "wait for a condition instead: `wait up to 5m until GUARD`",
         ),
         "source" | "import" | "include" => (

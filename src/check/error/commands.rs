@@ -20,7 +20,7 @@ pub enum CommandError {
     },
 
     /// A `$x` inside of quotes of a command text.
-    #[error("`${name}` is inside quotes")]
+    #[error("`${name}` must not be put in shell quotes")]
     #[diagnostic(
         code(check::quoted_value),
         help(
@@ -124,7 +124,7 @@ pub enum CommandError {
     },
 
     /// What stands behind `stands for`, and is no command.
-    #[error("this {why}")]
+    #[error("this command pattern {why}")]
     #[diagnostic(
         code(check::bad_pattern),
         help(
@@ -153,7 +153,7 @@ pub enum CommandError {
     },
 
     /// Something that is no command text where one must be.
-    #[error("{given} is not a command")]
+    #[error("expected a command, but this is {given}")]
     #[diagnostic(code(check::not_a_command), help("{help}"))]
     NotCommand {
         /// With its article.

@@ -71,7 +71,7 @@ pub enum EffectError {
     },
 
     /// `check` or `steady` outside a guard.
-    #[error("`{word}` belongs in a guard")]
+    #[error("`{word}` can be used only inside a guard")]
     #[diagnostic(code(check::only_in_guard), help("{help}"))]
     OnlyInGuard {
         /// `check`, `steady`.
@@ -96,11 +96,8 @@ pub enum EffectError {
     },
 
     /// A declaration inside of a block.
-    #[error("`{word}` belongs at the top of a file")]
-    #[diagnostic(
-        code(check::not_at_top),
-        help("move it out of the block, to the top of the file")
-    )]
+    #[error("`{word}` can be used only at the top level of a file")]
+    #[diagnostic(code(check::not_at_top), help("move it out of the block"))]
     NotAtTop {
         /// The word that opens it.
         word: &'static str,
@@ -131,7 +128,7 @@ pub enum EffectError {
     },
 
     /// A model of a command that is none.
-    #[error("`{text}` {why}")]
+    #[error("the simulated command `{text}` {why}")]
     #[diagnostic(
         code(check::bad_model),
         help(
@@ -149,13 +146,13 @@ pub enum EffectError {
     },
 
     /// `irreversible`, `joins` or `leaves` elsewhere than at the head of a verb.
-    #[error("`{word}` belongs at the start of a verb")]
+    #[error("`{word}` can be used only at the start of a verb")]
     #[diagnostic(code(check::not_at_head), help("{help}"))]
     NotAtHead {
         /// The word.
         word: &'static str,
         /// Where.
-        #[label("allowed only at the start of a verb")]
+        #[label("not allowed here")]
         at: Span,
         /// What to write.
         help: &'static str,
@@ -183,7 +180,7 @@ pub enum EffectError {
     },
 
     /// A loop whose body can never be tried, or without an end.
-    #[error("`{word}` must be {wanted}")]
+    #[error("the value for `{word}` must be {wanted}")]
     #[diagnostic(code(check::no_bound), help("{help}"))]
     NoBound {
         /// `retry`, `tolerating`, …

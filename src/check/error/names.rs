@@ -22,7 +22,7 @@ pub enum NameError {
     },
 
     /// `$row.column`, or `$node.rack`, where there is none.
-    #[error("{owner} has no `{field}`")]
+    #[error("{owner} has no field `{field}`")]
     #[diagnostic(code(check::unknown_column))]
     UnknownField {
         /// `` `$server` ``, `a node of the inventory`.
@@ -190,7 +190,7 @@ pub enum NameError {
     },
 
     /// A name that two modules share.
-    #[error("`{name}` is in {modules}")]
+    #[error("`{name}` is ambiguous: it is declared in the modules {modules}")]
     #[diagnostic(code(check::ambiguous_name), help("write {choices}"))]
     AmbiguousName {
         /// As written.
@@ -221,7 +221,7 @@ pub enum NameError {
     },
 
     /// A name that hides another one.
-    #[error("`${name}` would shadow another `${name}`")]
+    #[error("`${name}` is already defined")]
     #[diagnostic(
         code(check::shadowed_name),
         help("variables cannot be reassigned; choose another name")
@@ -238,7 +238,7 @@ pub enum NameError {
     },
 
     /// A definition that has the name of a used module's.
-    #[error("this {what} `{name}` would shadow the one in module `{module}`")]
+    #[error("{what} `{name}` is already declared in module `{module}`")]
     #[diagnostic(code(check::shadowed_name), help("{help}"))]
     ShadowedDefinition {
         /// `service`, `guard`, …

@@ -7,7 +7,7 @@ use crate::diagnostic::Span;
 #[derive(Debug, Clone, Error, Diagnostic, PartialEq, Eq)]
 pub enum ServiceError {
     /// A budget that cannot see members which went down by themselves.
-    #[error("this budget counts only the members of {service} that the run itself stops")]
+    #[error("`may lose` cannot tell whether members of {service} are already down")]
     #[diagnostic(
         code(check::budget_without_members),
         severity(Warning),
@@ -17,7 +17,7 @@ pub enum ServiceError {
         /// The service.
         service: String,
         /// The `may lose`.
-        #[label("does not count members that are already down")]
+        #[label("counts only the members that the run itself stops")]
         at: Span,
     },
 
@@ -42,8 +42,8 @@ pub enum ServiceError {
     },
 
     /// A clause of a service that is missing.
-    #[error("service `{service}` does not declare {what}")]
-    #[diagnostic(code(check::missing_clause), help("add the line `{example}`"))]
+    #[error("service `{service}` {what}")]
+    #[diagnostic(code(check::missing_clause), help("write a line such as `{example}`"))]
     MissingClause {
         /// The service.
         service: String,
@@ -98,7 +98,7 @@ pub enum ServiceError {
     },
 
     /// A raw command that goes round a declared service.
-    #[error("this bypasses the guards of {service}")]
+    #[error("this command bypasses the guards of {service}")]
     #[diagnostic(code(check::goes_round_service), help("{help}"))]
     GoesRoundService {
         /// The service, or several.
@@ -106,7 +106,7 @@ pub enum ServiceError {
         /// What to write.
         help: String,
         /// The command.
-        #[label("acts on a declared service")]
+        #[label("acts on the service directly")]
         at: Span,
     },
     /// A raw command takes the whole node down, with all its roles.
@@ -125,7 +125,7 @@ pub enum ServiceError {
         at: Span,
     },
     /// A raw command takes away the files of a service that may run.
-    #[error("this removes the files of {service}, which may be running")]
+    #[error("this command removes the files of the service {service}, which may be running")]
     #[diagnostic(
         code(check::goes_round_service),
         help("stop the service first, so that its guards are checked: `leave {service} stopped \"why\"`")
@@ -138,7 +138,7 @@ pub enum ServiceError {
         at: Span,
     },
     /// A raw command that a verb stands for.
-    #[error("this bypasses the guards of verb `{verb}`")]
+    #[error("this command bypasses the guards of the verb `{verb}`")]
     #[diagnostic(
         code(check::goes_round_verb),
         help("write `{verb} …`, which does the same after checking its guards")

@@ -25,7 +25,7 @@ pub enum TypeError {
     },
 
     /// A constant text that cannot be read as what is wanted.
-    #[error("{what} must be {wanted}, but `{text}` is not")]
+    #[error("{what} must be {wanted}, but it is `{text}`")]
     #[diagnostic(code(check::wrong_type))]
     BadValue {
         /// What it is for.
@@ -43,7 +43,7 @@ pub enum TypeError {
     },
 
     /// Two values that cannot be compared.
-    #[error("{left} and {right} cannot be compared with `{operator}`")]
+    #[error("`{operator}` cannot compare {left} with {right}")]
     #[diagnostic(code(check::wrong_type))]
     CannotCompare {
         /// With its article.
@@ -64,7 +64,7 @@ pub enum TypeError {
     },
 
     /// Two values that cannot be calculated with.
-    #[error("cannot calculate {left} {operator} {right}")]
+    #[error("`{operator}` cannot be applied to {left} and {right}")]
     #[diagnostic(code(check::wrong_type))]
     CannotCalculate {
         /// With its article.
@@ -85,7 +85,7 @@ pub enum TypeError {
     },
 
     /// A filter that cannot be used on what flows in, or is misused.
-    #[error("`{filter}` cannot be used this way: {why}")]
+    #[error("filter `{filter}` {why}")]
     #[diagnostic(code(check::wrong_filter))]
     WrongFilter {
         /// The filter.
@@ -101,7 +101,7 @@ pub enum TypeError {
     },
 
     /// A parameter that must be given and is not.
-    #[error("{what} needs `{name}`, {says}")]
+    #[error("{what} needs the argument `{name}` ({says})")]
     #[diagnostic(code(check::missing_argument), help("write `{example}`"))]
     MissingArgument {
         /// `` guard `replication` ``.
@@ -121,7 +121,7 @@ pub enum TypeError {
     },
 
     /// More arguments than parameters.
-    #[error("extra argument: {what} takes {takes}")]
+    #[error("too many arguments: {what} takes {takes}")]
     #[diagnostic(code(check::too_many_arguments))]
     TooManyArguments {
         /// `` verb `rm-cs` ``.
@@ -129,7 +129,7 @@ pub enum TypeError {
         /// `no arguments`, `` `cs` and `force` ``.
         takes: String,
         /// The first one too many.
-        #[label("too many")]
+        #[label("extra argument")]
         at: Span,
         /// What to write instead.
         #[help]

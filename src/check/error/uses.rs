@@ -92,7 +92,7 @@ pub enum UseError {
         /// As written.
         wanted: i64,
         /// Where.
-        #[label("value unavailable")]
+        #[label("unsupported version")]
         at: Span,
     },
 

@@ -408,11 +408,15 @@ impl SafetyAnalysis<'_, '_> {
                 ),
                 Budget::Domains(_, domain) => (
                     format!("{} in {} {domain}s", role.name, loss.count),
-                    format!("its budget is {}", budget.node),
+                    format!("at most {} may be down at once", budget.node),
+                ),
+                Budget::None => (
+                    format!("{} on {} of {members} nodes", role.name, loss.count),
+                    "it must keep running on all of them".to_owned(),
                 ),
                 _ => (
                     format!("{} on {} of {members} nodes", role.name, loss.count),
-                    format!("its budget is {}", budget.node),
+                    format!("at most {} may be down at once", budget.node),
                 ),
             };
             let help = match (loss.does, &role.until) {

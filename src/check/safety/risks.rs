@@ -146,15 +146,15 @@ impl SafetyAnalysis<'_, '_> {
                             && self.count(index, &nodes) > role.budget.as_ref()?.node.of(all).max(1);
                         is_over.then(|| match (adds_up && at_once.count() < 2, risk.scope) {
                             (false, _) => (
-                                format!(", on {count} of {all} hosts at once"),
+                                format!(", and runs on {count} of {all} hosts at once"),
                                 "use `serially`; or, to accept downtime, wrap the step in an `outage`",
                             ),
                             (true, RiskScope::Rolling) => (
-                                format!(", on {count} of {all} hosts with no health check between one host and the next"),
+                                format!(", and runs on {count} of {all} hosts with no health check between one host and the next"),
                                 "add a `wait` to the same block, so that each host is healthy again before the run continues",
                             ),
                             (true, _) => (
-                                format!(", on {count} of {all} hosts before the first host is back in service"),
+                                format!(", and runs on {count} of {all} hosts before the first host is back in service"),
                                 "revert it in the same block, in a `finally`",
                             ),
                         })

@@ -29,9 +29,9 @@ const EXAMPLES: &str = "\
 Examples:
   quorate check update.runbook                find mistakes; no node is contacted
   quorate run update.runbook --sim --yes      try it on the simulated cluster
-  quorate run update.runbook -i cluster.toml  do it
+  quorate run update.runbook -i cluster.toml  run it on the real cluster
 
-Exit codes: 0 done, 1 a step failed, 2 usage, 3 the script has errors, 4 a guard refused,
+Exit codes: 0 done, 1 a step failed, 2 usage, 3 the runbook has errors, 4 a guard refused,
 5 a node could not be reached, 6 an outcome is unknown, 7 the cluster is locked, 8 declined,
 9 parked, 130 interrupted.";
 
@@ -121,7 +121,7 @@ pub(super) enum Command {
         after_help = "Examples:\n  quorate resume                              the newest run, if it is unfinished\n  quorate resume update-nodes --mark done \"run \\\"yum -y update\\\"\" node2 \"done by hand\"\n  quorate resume --from run.json -i cluster.toml"
     )]
     Resume(ResumeFlags),
-    /// Pause a run from another terminal, once the hosts in progress are done.
+    /// Pause a run from another terminal; the hosts in progress finish first.
     #[command(after_help = "Example: quorate pause --reason 'the batch job starts early'")]
     Pause(PauseFlags),
     /// Export a run to a file, for `quorate resume --from FILE` on another machine.
@@ -238,7 +238,7 @@ pub(super) struct RunFlags {
     /// The time limit for commands that do not set one; 5m by default.
     #[arg(long, value_name = "DURATION", value_parser = read_timeout)]
     pub timeout: Option<Duration>,
-    /// Evaluate guards and facts on the cluster, but change nothing.
+    /// Check the guards against the cluster's current state, but change nothing.
     #[arg(long)]
     pub dry_run: bool,
     #[command(flatten)]
@@ -281,7 +281,7 @@ pub(super) struct PlanFlags {
     /// The output format: human-readable text, JSON, or Markdown for a wiki or change request.
     #[arg(long, value_enum, default_value = "human", conflicts_with = "commands")]
     pub format: PlanFormat,
-    /// Evaluate guards and facts on the cluster, but change nothing. Same as `run --dry-run`.
+    /// Check the guards against the cluster's current state, but change nothing. Same as `run --dry-run`.
     #[arg(long, conflicts_with_all = ["commands", "format"])]
     pub measure: bool,
     #[command(flatten)]

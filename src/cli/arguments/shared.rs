@@ -83,7 +83,7 @@ pub(in crate::cli) struct RunbookFlags {
     /// Work on these nodes only; guards still look at the whole cluster.
     #[arg(long, value_name = "NODES")]
     pub limit: Option<String>,
-    /// Override a guard or a finding (a problem reported by the checks), and record the reason.
+    /// Override a guard or a problem that `quorate check` reports, and record the reason.
     #[arg(long = "override", value_name = "NAME[@NODE]=WHY")]
     pub overrides: Vec<String>,
 }

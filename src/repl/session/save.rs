@@ -95,7 +95,13 @@ impl Session {
             .iter()
             .filter(|one| (one.is_done() || one.is_runbook) && one.kind != DoneKind::Declaration);
         let only_here: Vec<String> = only_here
-            .filter_map(|one| Some(format!("{}: {}", one.text.trim(), one.only_here.as_ref()?)))
+            .filter_map(|one| {
+                Some(format!(
+                    "`{}`, because {}",
+                    one.text.trim(),
+                    one.only_here.as_ref()?
+                ))
+            })
             .collect();
         let offers = offer(&statements, self.inventory());
         parts.extend(statements.into_iter().map(Part::statement));

@@ -130,10 +130,15 @@ impl<'a> Reader<'a> {
             let end = from + self.flat[from..to].trim_end().len();
             let place = self.at(end.saturating_sub(1).max(from), end);
             (format!("expected {expected}, but the statement ends here"), place)
+        } else if expected.ends_with("the end of the statement") {
+            // The label lists what else may follow.
+            let place = self.at(start, start + written.len());
+            let says = format!("unexpected `{}` after a complete statement", shorten(written));
+            (says, place)
         } else {
             let place = self.at(start, start + written.len());
             (
-                format!("expected {expected}, found `{}`", shorten(written)),
+                format!("expected {expected}, but found `{}`", shorten(written)),
                 place,
             )
         };
@@ -234,6 +239,8 @@ fn expected_of(wanted: &[Rule]) -> Option<String> {
         names.truncate(4);
         names.push("something similar".to_owned());
     }
+    // Optional words come first: "`done`, `may` or the end of the statement".
+    names.sort_by_key(|name| name == "the end of the statement");
     let last = names.pop()?;
     if names.is_empty() {
         Some(last)
@@ -283,7 +290,7 @@ fn name_of(rule: Rule) -> Option<String> {
         Rule::filter | Rule::plain_filter => "a filter",
         Rule::test | Rule::guard_call => "a guard or a condition in `( )`",
         Rule::type_expression | Rule::table_type | Rule::choice => "a type",
-        Rule::gap => "a blank",
+        Rule::gap => "a space",
         Rule::positional | Rule::bare | Rule::run_of_text | Rule::item => "a word",
         Rule::budget => "`a minority`, `1 node` or `none`",
         Rule::parameter | Rule::parameters => "a parameter (`name: type`)",
@@ -307,7 +314,7 @@ fn help_for(statement: &str, said: &str, found: &str, is_clause: bool) -> Option
     let last = said.split_whitespace().last().unwrap_or("");
     let help = match (statement, found) {
         (_, "else") => {
-            "`else` belongs to `if`, `try`, `wait` (with a block) and to `require`, `check` (with a text)"
+            "write `else < ... >` after `if`, `try` or `wait`, and `else \"why\"` after `require` or `check`"
         }
         ("else", _) => "`else` follows the `>` of an `if`, `try` or `wait`, or a `require` or `check`",
         ("simulate", "") => "add its output: `simulate \"etcdctl member list\" < \"...\" >`",
