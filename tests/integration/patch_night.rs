@@ -269,14 +269,14 @@ fn a_host_leaves_in_order_and_returns_in_reverse() {
     let changes = night.changes_for("db1");
     let mut rest = changes.iter();
     let order = [
-        "silence db1",
+        "silence the alerts of db1",
         "to drain",
         "to maint",
         "switchover",
         "upgrade",
         "reboot",
         "to ready",
-        "end the silence",
+        "remove the Alertmanager silence",
     ];
     for words in order {
         assert!(
@@ -332,7 +332,7 @@ fn a_failure_stops_at_the_canary_and_is_reversed() {
     let changes = night.changes_for("web1");
     assert!(changes.iter().any(|it| it.contains("to ready")), "{changes:#?}");
     assert!(
-        changes.last().is_some_and(|it| it.contains("end the silence")),
+        changes.last().is_some_and(|it| it.contains("remove the Alertmanager silence")),
         "{changes:#?}"
     );
 }
@@ -381,7 +381,7 @@ fn own_runbooks_get_the_take_out_from_the_inventory() {
         let count = |words| changes.iter().filter(|it| it.contains(words)).count();
         let expected = if is_taken_out { (1, 2) } else { (0, 0) };
         assert_eq!(
-            (count("silence web1"), count("to maint")),
+            (count("silence the alerts of web1"), count("to maint")),
             expected,
             "{block}: {changes:#?}"
         );

@@ -14,7 +14,7 @@ use tempfile::TempDir;
 const ASKS: &[&str] = &[
     "pcs1 SIMULATED> ",
     "hosts> ",
-    "do it? [yes/no] ",
+    "run this plan? [yes/no] ",
     "undo, stop? ",
     "to stop: ",
     "or `no` to give up: ",
@@ -317,7 +317,7 @@ fn begin_serially(prompt: &mut Prompt) {
     );
     prompt.terminal.press(&format!("{statement}\r"));
     prompt.terminal.until("the question", |screen| {
-        screen.contains("do it on 2 nodes? [yes/no]")
+        screen.contains("run this plan on 2 nodes? [yes/no]")
     });
     prompt.terminal.press("yes\r");
     prompt.terminal.until("the nodes that are running", |screen| {
@@ -364,7 +364,7 @@ fn a_key_interrupts_the_statement_and_not_the_session() {
         .press("on a < run \"touch begun; until test -e go; do sleep 0.05; done\" >\r");
     prompt
         .terminal
-        .until("the question", |screen| screen.contains("do it? [yes/no]"));
+        .until("the question", |screen| screen.contains("run this plan? [yes/no]"));
     prompt.terminal.press("yes\r");
     prompt.terminal.until("the nodes that are running", |screen| {
         screen.contains("on a: 1 running")

@@ -80,7 +80,7 @@ fn rehearse_as_seen() -> Result<(), Failed> {
     // The runbook asks for a healthy cluster, as it would for real.
     assert_eq!(ran.code, 4, "{}", ran.said);
     for told in [
-        "n2 (n2) is silent",
+        "n2 (member n2) does not answer",
         "--replay none",
         &format!("--sim={}", seen.display()),
     ] {
@@ -105,8 +105,8 @@ fn stop_one_by_one() -> Result<(), Failed> {
 
     // Nor does the guard by itself let another one go.
     let runbook = "runbook ask\nuse etcd\nrequire quorum losing=n3\n";
-    let sentence = "2 of 5 voting members would be in sync; 3 required (3 for a majority, plus 0 spare); \
-                    not counted: n1 (silent), n2 (silent)";
+    let sentence = "2 of 5 voting members would be in sync, but a majority needs 3; \
+                    n1 does not answer, n2 does not answer";
     refuse(&etcd, runbook, sentence)
 }
 
@@ -117,8 +117,8 @@ fn count_with_a_learner() -> Result<(), Failed> {
     let ran = etcd.site.run_lines(runbook);
     assert_eq!(ran.code, 0, "{}", ran.said);
     etcd.service(etcd.site.host("n1"), "stop");
-    let sentence = "2 of 4 voting members would be in sync; 3 required (3 for a majority, plus 0 spare); \
-                    not counted: n1 (silent), n5 (learner)";
+    let sentence = "2 of 4 voting members would be in sync, but a majority needs 3; \
+                    n1 does not answer, n5 is a non-voting learner";
     refuse(&etcd, runbook, sentence)
 }
 

@@ -20,7 +20,7 @@ ln -s ../../elsewhere node/tree/sub; ln -s ../../site node/tree/b; ln -s sub nod
 undone "copy 'tree' to '$PWD/node/'"
 equal "$(readlink node/tree/b node/tree/c | xargs) $(ls elsewhere)" "../../site sub "
 copy tree "n1:$PWD/node/"
-says 'tree/b: a file replaces a link'; says 'tree/c: new target'
+says 'tree/b: a file replaces a link'; says 'tree/c: link gets a new target'
 [ -h node/tree/sub ]; has_text elsewhere/a a; has_text site new; has_text node/tree/c b
 copy tree "n1:$PWD/node/"; says 'unchanged on n1'
 no_leftovers

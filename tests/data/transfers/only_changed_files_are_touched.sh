@@ -5,7 +5,7 @@ inodes() { find node -type f ! -name 7 -printf '%i %p\n' | sort; }
 before=$(inodes)
 echo other >site/a/b/7
 copy site "n1:$PWD/node/"
-says 'site/a/b/7: new content'; equal "$(grep -c 'new content' said)" 1; equal "$(inodes)" "$before"
+says 'site/a/b/7: existing file gets new content'; equal "$(grep -c 'new content' said)" 1; equal "$(inodes)" "$before"
 
 # An expanded script sends the whole folder, and touches no more.
 echo again >site/a/b/7

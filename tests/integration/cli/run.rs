@@ -438,7 +438,7 @@ fn values_make_no_way_round_the_guards() {
         .complains("`service pstorage-mdsd stop` changes the cluster");
     run(&["--set", "name=pstorage-mdsd"])
         .ends(4)
-        .complains("this bypasses the guards of pstorage-mdsd");
+        .complains("this command bypasses the guards of the service pstorage-mdsd");
     run(&["--set", "name=vz"]).ends(4);
     run(&[
         "--set",
