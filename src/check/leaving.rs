@@ -7,6 +7,8 @@ use crate::value::Type;
 
 /// A guard that must hold on a host before `as budgets allow` starts it.
 pub(super) const READY_TO_LEAVE: &str = "ready-to-leave";
+/// The verb for a host that goes down as a whole, with daemons that no service stands for.
+pub(crate) const ON_LEAVE_HOST: &str = "on-leave-host";
 /// The verbs for a host, whichever of its services go down.
 pub(crate) const ON_LEAVE_ALERTS: &str = "on-leave-alerts";
 pub(crate) const ON_LEAVE_POOLS: &str = "on-leave-pools";

@@ -44,7 +44,7 @@ pub use error::{
     UseError,
 };
 pub(crate) use leaving::{
-    ON_HAND_OVER, ON_LEAVE, ON_LEAVE_ALERTS, ON_LEAVE_POOLS, is_called_by_name, is_host_verb,
+    ON_HAND_OVER, ON_LEAVE, ON_LEAVE_ALERTS, ON_LEAVE_HOST, ON_LEAVE_POOLS, is_called_by_name, is_host_verb,
 };
 pub use model::{CommandPattern, ModelDefinition};
 pub use program::{

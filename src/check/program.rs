@@ -129,22 +129,6 @@ impl Program {
             (rest.starts_with(keyword) && !is_first).then(doc)?
         })
     }
-
-    /// The name of the module in whose text a place lies.
-    pub(crate) fn module_at(&self, at: Span) -> Option<&str> {
-        let contains = |module: &&Module| {
-            let offset = at.start.checked_sub(module.base);
-            offset.is_some_and(|offset| (offset as usize) < module.text.len())
-        };
-        Some(&self.written.iter().find(contains)?.name)
-    }
-}
-
-impl GuardDefinition {
-    /// Whether it is the guard that always holds, so that a wait for it is a pause.
-    pub(crate) fn is_pause(&self) -> bool {
-        self.module == "base" && self.name == "time-passes"
-    }
 }
 
 /// The facts of `base` that read a clock.

@@ -175,7 +175,7 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
         Subject::Steps | Subject::Files(_) => Box::new(io::stdout()),
     };
     let output = Output::new(stream, "the report");
-    let mut report = open_report(report_options, color, &project, &plan, output, view, name);
+    let mut report = open_report(report_options, color, &project, output, view, name);
     let connected = (&setting, report_options.passthrough.clone());
     let ended = project.run_connected(&plan, &options, connected, &mut report);
     let passed_over = setting.passed_over.take();
@@ -310,7 +310,6 @@ fn open_report<'p>(
     report_options: &ReportOptions,
     color: Color,
     project: &'p Project,
-    plan: &Plan,
     output: Output<Box<dyn Write>>,
     view: Option<Rc<LiveView>>,
     name: Option<RunName>,
@@ -333,16 +332,11 @@ fn open_report<'p>(
                 report_options.style(color),
                 view,
             )
-            .explaining(plan)
             .at_run(),
         ),
         (Format::Human, _) => {
             let style = report_options.style(color);
-            Box::new(
-                LiveReport::new(output, sources, style, view)
-                    .explaining(plan)
-                    .at_run(),
-            )
+            Box::new(LiveReport::new(output, sources, style, view).at_run())
         }
         (Format::Json, _) => Box::new(JsonRecorder::new(output, sources, name)),
     }

@@ -133,6 +133,11 @@ impl SourceMap {
         self.files.iter().map(|file| (&*file.name, &*file.text))
     }
 
+    /// The name of each file, and the byte at which it begins.
+    pub(crate) fn bases(&self) -> impl Iterator<Item = (&str, u32)> {
+        self.files.iter().map(|file| (&*file.name, file.base))
+    }
+
     /// The stretch from a place to the end of its line: the way back from [`SourceMap::place`].
     ///
     /// Of several files with one name the last is meant.

@@ -10,7 +10,7 @@ use super::service_target::service_key;
 use super::step::{Step, StepId, StepKind};
 use super::take_out::{MARK, TakenOut};
 use crate::check::{
-    ON_HAND_OVER, ON_LEAVE, ON_LEAVE_ALERTS, ON_LEAVE_POOLS, ServiceDefinition, VerbDefinition,
+    ON_HAND_OVER, ON_LEAVE, ON_LEAVE_ALERTS, ON_LEAVE_HOST, ON_LEAVE_POOLS, ServiceDefinition, VerbDefinition,
 };
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::{describe, describe_nodes};
@@ -22,6 +22,7 @@ struct Leaving {
     /// `restart`, `stop`, `reboot`, `losing` or `run`, for verbs that want to know.
     action: &'static str,
     services: Vec<Arc<ServiceDefinition>>,
+    is_whole_host: bool,
     /// Whether the script asks for it. Otherwise a standard module takes part only if `[systems]` lists it: a runbook
     /// with an older inventory keeps its meaning.
     is_requested: bool,
@@ -110,6 +111,7 @@ impl Builder<'_> {
                 .iter()
                 .filter_map(|it| self.program.service(module, it).cloned())
                 .collect(),
+            is_whole_host: false,
             is_requested: false,
         };
         self.around(leaving, at, |it| it.steps(module, rest))
@@ -193,9 +195,14 @@ impl Builder<'_> {
             }
             _ => return None,
         };
+        let is_whole_host = match statement {
+            Statement::Losing { services, .. } => services.names_whole_host(),
+            other => matches!(other, Statement::Reboot(_)),
+        };
         (request != Some(false)).then_some(Leaving {
             action,
             services,
+            is_whole_host,
             is_requested: request == Some(true),
         })
     }
@@ -218,7 +225,8 @@ impl Builder<'_> {
             is_due
         };
         let (mut kinds, mut lost) = (Vec::new(), Vec::new());
-        for name in [ON_LEAVE_ALERTS, ON_LEAVE_POOLS] {
+        let whole_host = leaving.is_whole_host.then_some(ON_LEAVE_HOST);
+        for name in whole_host.into_iter().chain([ON_LEAVE_ALERTS, ON_LEAVE_POOLS]) {
             for verb in program.all_verbs() {
                 if program
                     .leaving_verb(&verb.module, name)

@@ -25,12 +25,13 @@ pub(crate) use limit::{LIMIT_ORDER, LIMIT_SKIPS_STEP, LimitRule, NodeLimit};
 pub use order::{DEFAULT_FAN_OUT, batches, domain_of, order_services};
 pub use outline::{PathParts, describe_step, describe_test, describe_undo, identify_step};
 pub(crate) use preview::{
-    Caption, Captions, ScriptOptions, condition_comment, declares_secret, write_script,
+    DescribedParameter, ScriptOptions, condition_comment, declares_secret, fill_description, pause_purpose,
+    read_whether, write_script,
 };
 pub use preview::{
     Obstacles, PreviewContext, PreviewItem, explain_plan, preview_plan, write_commands, write_preview,
 };
 pub use service_target::{ServiceTarget, service_key};
-pub(crate) use step::steps_within;
 pub use step::{Acting, Hooks, OnStep, Plan, SHORTEST_SECRET, Step, StepId, StepKind};
+pub(crate) use step::{REBOOT_LIMIT, steps_within};
 pub(crate) use take_out::{is_take_out, leaving_verbs};

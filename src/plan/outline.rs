@@ -28,7 +28,7 @@ pub fn describe_step(kind: &StepKind) -> String {
 }
 
 /// The description of a long command: the comment in its first line.
-pub(super) fn find_title(command: &Expression) -> Option<String> {
+fn find_title(command: &Expression) -> Option<String> {
     let Expression::Text(template) = command else {
         return None;
     };

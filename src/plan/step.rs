@@ -42,6 +42,9 @@ pub struct Acting<'p> {
     pub takes_away: bool,
 }
 
+/// How long a reboot may take without `limit=`.
+pub(crate) const REBOOT_LIMIT: std::time::Duration = std::time::Duration::from_secs(15 * 60);
+
 /// The shortest secret that is blotted out of what hosts print, in bytes: a shorter one would take
 /// half of it away.
 pub const SHORTEST_SECRET: usize = 4;

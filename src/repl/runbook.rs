@@ -79,9 +79,7 @@ impl Conversation {
             with_differences: false,
             is_framed: true,
         };
-        let report = LiveReport::new(stdout(), project.sources(), style, None)
-            .explaining(&plan)
-            .at_run();
+        let report = LiveReport::new(stdout(), project.sources(), style, None).at_run();
         let mut recorder = WithOverridden::new(Box::new(report), dropped);
         let ending = self
             .session

@@ -244,7 +244,7 @@ impl Conversation {
             false => Detail::Usual,
         };
         let is_idle = Rc::new(Cell::new(false));
-        let report = WithoutLast(self.report(line.sources(), view, detail).explaining(plan));
+        let report = WithoutLast(self.report(line.sources(), view, detail));
         let report = WithFailed {
             inner: WithIdle::new(report, Rc::clone(&is_idle)),
             failed: Rc::clone(&failed),

@@ -7,7 +7,7 @@ use super::budget::{Counted, count_members};
 use super::cluster_status::{Needs, find_refusing_guard, value_of, verdict_of};
 use super::executor::Executor;
 use super::require::{name_of, refusal};
-use crate::check::ON_HAND_OVER;
+use crate::check::{ON_HAND_OVER, ON_LEAVE_HOST};
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::{Context, ExecutionTarget, Frame, Mask, Stop};
 use crate::inventory::{NodeName, NodeSet};
@@ -35,6 +35,9 @@ pub(super) struct Fleet {
     general: Vec<usize>,
     /// The roles whose leader hands over in the block.
     handed_over: Vec<usize>,
+    /// The hosts that may run daemons which only an `on-leave-host` guards. No budget counts those, so two hosts would
+    /// pass its guards together.
+    one_at_a_time: NodeSet,
 }
 
 /// What the choice depends on besides the cluster.
@@ -120,12 +123,28 @@ impl Executor<'_> {
             steps_within(body).any(|it| matches!((&it.kind, own), (StepKind::Verb { verb, .. }, Some(own)) if verb.span == own.span))
         };
         let handed_over = (0..roles.len()).filter(is_handed_over).collect();
-        let kinds = nodes.iter().map(|node| (node.clone(), kind_of(node))).collect();
+        let kinds: BTreeMap<NodeName, Kind> =
+            nodes.iter().map(|node| (node.clone(), kind_of(node))).collect();
+        let guarding_hosts = steps_within(body).filter_map(|step| match &step.kind {
+            StepKind::Verb { verb, .. } if verb.name == ON_LEAVE_HOST => Some(&verb.module),
+            _ => None,
+        });
+        let modules = Vec::from_iter(guarding_hosts);
+        let is_member = |kind: &Kind| {
+            kind.iter()
+                .any(|at| modules.contains(&&roles[*at].0.service.module))
+        };
+        let one_at_a_time = kinds
+            .iter()
+            .filter(|(_, kind)| !modules.is_empty() && (kind.is_empty() || is_member(kind)))
+            .map(|(node, _)| node.clone())
+            .collect();
         Fleet {
             roles,
             kinds,
             general,
             handed_over,
+            one_at_a_time,
         }
     }
 
@@ -219,6 +238,10 @@ impl Executor<'_> {
 
     /// Whether the hosts at work leave room for this one. That needs no probe.
     pub(super) fn fits_budgets(&self, fleet: &Fleet, node: &NodeName, away: &NodeSet) -> bool {
+        let alone = &fleet.one_at_a_time;
+        if alone.contains(node) && away.iter().any(|it| alone.contains(it)) {
+            return false;
+        }
         fleet.roles_of(node).all(|at| {
             let (role, group) = &fleet.roles[at];
             let counted = Counted {

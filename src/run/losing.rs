@@ -10,12 +10,11 @@ use crate::evaluate::{Ask, Reply};
 use crate::inventory::NodeName;
 use crate::journal::RunFailureKind;
 use crate::messages;
+use crate::plan::REBOOT_LIMIT;
 use crate::plan::{Hooks, ServiceTarget, Step, is_take_out, leaving_verbs};
 use crate::syntax::{Arguments, CommandCall, ServiceAction};
 use crate::value::{CommandLine, Type, Value};
 
-/// How long a reboot may take unless told.
-pub(super) const REBOOT_LIMIT: Duration = Duration::from_secs(15 * 60);
 /// The pause between two looks whether a node is back.
 pub(super) const REBOOT_EVERY: Duration = Duration::from_secs(5);
 /// Tells one boot of a machine from the next.

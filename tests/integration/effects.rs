@@ -60,7 +60,9 @@ fn plan_shows_what_is_watched_and_checked_again() {
         "{plan}"
     );
     assert!(
-        plan.contains("sync\n  # guard, checked again: this node may stop these services: etcd"),
+        plan.contains(
+            "sync\n  # guard, checked again: the cluster can spare these services of this node: etcd"
+        ),
         "{plan}"
     );
 }

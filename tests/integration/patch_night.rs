@@ -332,7 +332,9 @@ fn a_failure_stops_at_the_canary_and_is_reversed() {
     let changes = night.changes_for("web1");
     assert!(changes.iter().any(|it| it.contains("to ready")), "{changes:#?}");
     assert!(
-        changes.last().is_some_and(|it| it.contains("remove the Alertmanager silence")),
+        changes
+            .last()
+            .is_some_and(|it| it.contains("remove the Alertmanager silence")),
         "{changes:#?}"
     );
 }

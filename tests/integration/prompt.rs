@@ -362,9 +362,9 @@ fn a_key_interrupts_the_statement_and_not_the_session() {
     prompt
         .terminal
         .press("on a < run \"touch begun; until test -e go; do sleep 0.05; done\" >\r");
-    prompt
-        .terminal
-        .until("the question", |screen| screen.contains("run this plan? [yes/no]"));
+    prompt.terminal.until("the question", |screen| {
+        screen.contains("run this plan? [yes/no]")
+    });
     prompt.terminal.press("yes\r");
     prompt.terminal.until("the nodes that are running", |screen| {
         screen.contains("on a: 1 running")

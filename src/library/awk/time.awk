@@ -12,7 +12,10 @@ function read_timestamp(text,    days, hour, minute, seconds, offset) {
     if (text ~ /^[0-9]+(\.[0-9]+)?$/) {
         sub(/\..*/, "", text)
         # Milliseconds must not pass for a time in the far future.
-        return length(text) > 11 ? "" : sprintf("%.0f", text + 0)
+        if (length(text) > 11) return ""
+        # BusyBox would read a leading zero as octal.
+        sub(/^0+/, "", text)
+        return sprintf("%.0f", text + 0)
     }
     if (text !~ /^[0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9][Tt ][0-9][0-9]:[0-5][0-9]/) return ""
     days = days_since_1970(substr(text, 1, 4) + 0, substr(text, 6, 2) + 0, substr(text, 9, 2) + 0)

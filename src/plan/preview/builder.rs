@@ -10,8 +10,9 @@ use crate::evaluate::Groups;
 use crate::inventory::NodeSet;
 use crate::plan::resolve::{Part, Resolved, Resolver, Role, Scope};
 use crate::plan::{NodeLimit, Plan, Step, StepKind, service_key};
-use crate::plan::condition_comment;
+use crate::plan::{REBOOT_LIMIT, condition_comment};
 use crate::syntax::{Arguments, Expression, ServiceAction, SimpleWord, Test};
+use crate::value::write_duration;
 use crate::value::{Type, Value, quote};
 
 /// What is known before a plan begins, besides its parameters.
@@ -247,7 +248,8 @@ impl<'p> PreviewBuilder<'p> {
             } => {
                 let length = holding.as_ref().map(|length| text(length));
                 if let Some(length) = length.as_ref().filter(|_| self.is_pause(scope, &test.node)) {
-                    let purpose = super::captions::pause_purpose(&self.resolver.plan.program, step);
+                    let comment = self.resolver.plan.program.doc_of_statement("wait", step.span);
+                    let purpose = super::pause_purpose(comment.as_deref());
                     return Some(remark(format!("pauses for {length}{purpose}")));
                 }
                 let length = length.filter(|length| length != "0s");
@@ -284,8 +286,14 @@ impl<'p> PreviewBuilder<'p> {
         };
         match (part, kind) {
             (Part::Command(command), StepKind::Command(call)) => vec![self.command(scope, command, call)],
-            (Part::Command(command), StepKind::Reboot(_)) => {
-                vec![command.into(), remark("waits until the node is back")]
+            (Part::Command(command), StepKind::Reboot(arguments)) => {
+                let given = arguments.named.iter().find(|(name, _)| name.node == "limit");
+                let limit =
+                    given.map_or_else(|| write_duration(REBOOT_LIMIT), |(_, it)| self.message(scope, it));
+                vec![
+                    command.into(),
+                    remark(format!("waits up to {limit} until the node is back")),
+                ]
             }
             (Part::Command(command), _) => vec![command.into()],
             (Part::MeasuredValue(name, _), StepKind::Let { .. }) if resolved.step.acts() => {
@@ -422,7 +430,7 @@ impl<'p> PreviewBuilder<'p> {
             .plan
             .program
             .guard(&scope.frame.module, &call.name.node);
-        guard.is_some_and(|it| it.is_pause())
+        guard.is_some_and(|it| it.module == "base" && it.name == "time-passes")
     }
 
     /// Where only the run knows the node, the hooks of every service appear, and each needs its condition.

@@ -33,9 +33,13 @@ impl<'p> PreviewBuilder<'p> {
                 let words = doc.map_or(format!("undoes the changes in {module}"), |doc| as_clause(&doc));
                 vec![remark(format!("{when}: {words}"))]
             }
-            (StepKind::Undo(..), [Part::Body(Role::AfterFailure, _, body)]) => {
+            (StepKind::Undo(_, otherwise), [Part::Body(Role::AfterFailure, _, body)]) => {
                 let items = self.without_guards(|| self.steps(body));
+                let explained = self.explained.borrow().clone();
+                let later = self.steps(&self.resolver.resolve(scope.clone(), otherwise));
+                self.explained.replace(explained);
                 let mut cleanups = self.cleanups.borrow_mut();
+                cleanups.after_success.push((step.id, later));
                 let number = (!items.is_empty()).then(|| cleanups.number(step.id));
                 cleanups.pending.push((step.id, items));
                 Vec::from_iter(
@@ -43,6 +47,10 @@ impl<'p> PreviewBuilder<'p> {
                 )
             }
             (StepKind::Undo(..), [Part::Body(_, _, otherwise)]) => {
+                self.cleanups
+                    .borrow_mut()
+                    .after_success
+                    .retain(|(id, _)| *id != step.id);
                 let rollback = self.cleanups.borrow_mut().take(step.id);
                 let number = (!rollback.is_empty()).then(|| self.cleanups.borrow_mut().number(step.id));
                 let title = format!(

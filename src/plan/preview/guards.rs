@@ -51,7 +51,7 @@ impl PreviewBuilder<'_> {
         commands
             .filter(|command| command.len() <= LONGEST_PROBE && !command.contains(['\n', '|']))
             .filter(|command| self.explained.borrow_mut().insert(command.clone()))
-            .map(|command| format!("; first command: `{command}`"))
+            .map(|command| format!("; starts by running `{command}`"))
             .collect()
     }
 
@@ -63,12 +63,12 @@ impl PreviewBuilder<'_> {
             services.push(self.recheck(&one.service));
             if !matches!(resolved.parts.get(at + 1), Some(Part::CheckAgain(_))) {
                 let perhaps = match resolved.scope.node() {
-                    None => ", if it runs them",
+                    None => ", where it has them",
                     Some(_) => "",
                 };
                 let services = std::mem::take(&mut services).join("; ");
                 turns[at] = vec![remark(format!(
-                    "guard, checked again: this node may stop these services{perhaps}: {services}"
+                    "guard, checked again: the cluster can spare these services of this node{perhaps}: {services}"
                 ))];
             }
         }
@@ -89,6 +89,11 @@ impl PreviewBuilder<'_> {
             .budget
             .iter()
             .map(|it| format!(" ({} may be down at a time)", it.node));
+        // The guards of a pool hold its real limit, which is stricter than the budget.
+        if self.resolver.plan.program.is_pool_membership(service) {
+            let name = "its membership in load balancer pools".to_owned();
+            return std::iter::once(name).chain(guards).collect();
+        }
         std::iter::once(service.name.clone())
             .chain(budget)
             .chain(guards)

@@ -10,13 +10,16 @@ use crate::plan::StepId;
 #[derive(Default)]
 pub(super) struct Cleanups {
     pub pending: Vec<(StepId, Vec<PreviewItem>)>,
+    /// The `else` of each pending `undo`, whose values must be explained where they are measured.
+    pub after_success: Vec<(StepId, Vec<PreviewItem>)>,
     /// A rollback has the same number on every node, so that nodes with the same steps are shown once.
     numbered: Vec<StepId>,
 }
 
 impl Cleanups {
     pub fn needs(&self, name: &str) -> bool {
-        self.pending.iter().any(|(_, items)| needs(items, name))
+        let mut all = self.pending.iter().chain(&self.after_success);
+        all.any(|(_, items)| needs(items, name))
     }
 
     pub fn number(&mut self, step: StepId) -> usize {

@@ -1,9 +1,9 @@
 //! What a plan will do, told before it does anything and without a question to any node.
 
 mod builder;
-mod captions;
 mod cleanup;
 mod command;
+mod comments;
 mod english;
 mod guards;
 mod items;
@@ -18,7 +18,8 @@ use crate::inventory::NodeSet;
 
 use super::resolve::When;
 pub use builder::{PreviewContext, explain_plan, preview_plan};
-pub(crate) use captions::{Caption, Captions, condition_comment};
+pub(crate) use comments::{condition_comment, pause_purpose, read_whether};
+pub(crate) use english::{DescribedParameter, fill_description};
 pub(crate) use script::{ScriptOptions, write_script};
 pub(crate) use secrets::declares_secret;
 pub use text::{write_commands, write_preview};

@@ -78,9 +78,10 @@ impl<'p> PreviewBuilder<'p> {
                 (true, _) => title_block(true, &nodes, ""),
                 (false, 1) => title_block(false, alike, ""),
                 // The line about the whole sequence has the order.
-                (false, _) if on.mode != Mode::InParallel && groups_differ => {
-                    title_block(false, alike, ", in the order given above")
-                }
+                (false, _) if on.mode != Mode::InParallel && groups_differ => match alike.len() {
+                    1 => title_block(false, alike, ", when its turn comes"),
+                    _ => title_block(false, alike, ", each when its turn comes"),
+                },
                 (false, _) => title_block(false, alike, &manner),
             };
             PreviewItem::Block {
@@ -120,7 +121,7 @@ impl<'p> PreviewBuilder<'p> {
         }
         if found.len() > 1 && on.mode != Mode::InParallel {
             let order = format!(
-                "{nodes} take turns{manner}; nodes with the same steps are shown together, in {} variants",
+                "works on {nodes}{manner}. The steps differ between nodes, so they are shown in {} groups",
                 found.len()
             );
             found.insert(0, remark(order));
@@ -144,7 +145,7 @@ impl<'p> PreviewBuilder<'p> {
             Mode::By(variable) => format!("one {variable} after another"),
         };
         let options = on.options.iter().filter_map(|option| match &option.node {
-            OnOption::Last(fact) => Some(format!(", and last of all {}", self.english(scope).name(fact))),
+            OnOption::Last(fact) => Some(format!(", ending with {}", self.english(scope).name(fact))),
             OnOption::Tolerating(count) => Some(format!(", of which {} may fail", text(count))),
             OnOption::AtMost(count) => Some(format!(", at most {} at once", text(count))),
             _ => None,

@@ -4,9 +4,9 @@ use std::io::Write;
 use std::time::Duration;
 
 use super::LiveReport;
+use super::captions::Caption;
 use super::selection::is_time_to_tell;
 use crate::journal::EventKind;
-use crate::plan::Caption;
 use crate::report::gather::{Mark, ReportLine};
 use crate::report::screen::write_length;
 use crate::report::wording::{describe_verdict, with_reason, write_plain_names};
@@ -26,7 +26,7 @@ impl<W: Write> LiveReport<'_, W> {
         let (mark, verdict) = describe_verdict(*holds);
         // The changes before it were not made, so today's answer is no news, be it good or bad.
         let now = format!("; currently it {verdict}");
-        let words = match (self.captions.test(place.step, what), holds) {
+        let words = match (self.captions.test(place.span, what), holds) {
             (Some(Caption::Pause(purpose)), _) if *shown_only => {
                 format!("a real run would pause here{purpose}")
             }
@@ -78,7 +78,7 @@ impl<W: Write> LiveReport<'_, W> {
             true => (String::new(), with_reason("", reason) + &time),
             false => (with_reason("", reason), time),
         };
-        let (words, latest) = match self.captions.test(place.step, what) {
+        let (words, latest) = match self.captions.test(place.span, what) {
             Some(Caption::Pause(purpose)) => (
                 format!("pausing{purpose}"),
                 format!(" ({} so far)", write_length(*waited)),
@@ -113,7 +113,7 @@ impl<W: Write> LiveReport<'_, W> {
         else {
             return;
         };
-        let words = match (self.captions.test(place.step, what), came) {
+        let words = match (self.captions.test(place.span, what), came) {
             (Some(Caption::Pause(_)), true) => "paused".to_owned(),
             (Some(Caption::Condition(about)), true) => format!("waited until {about}"),
             (Some(Caption::Condition(about)), false) => format!("gave up waiting until {about}"),

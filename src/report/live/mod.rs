@@ -1,3 +1,4 @@
+mod captions;
 mod draw;
 mod guards;
 mod selection;
@@ -9,6 +10,7 @@ use std::io::Write;
 use std::rc::Rc;
 use std::time::Duration;
 
+use self::captions::Captions;
 use self::selection::{is_routine, join_streams};
 use super::LiveView;
 use super::difference::{show_differences, take_alike};
@@ -20,7 +22,7 @@ use super::wording::{describe_end, describe_fan_out, describe_remark, failure_ma
 use crate::diagnostic::SourceMap;
 use crate::inventory::{NodeName, NodeSet, forget_node, name_node};
 use crate::journal::{Event, EventKind, FanOut, NO_STEP, Recorder, StepPlace, StepResult};
-use crate::plan::{Captions, Plan, StepId};
+use crate::plan::StepId;
 
 /// How the report is drawn.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -50,7 +52,7 @@ pub enum Detail {
 pub struct LiveReport<'a, W: Write> {
     out: W,
     sources: &'a SourceMap,
-    captions: Captions,
+    captions: Captions<'a>,
     style: ReportStyle,
     view: Option<Rc<LiveView>>,
     is_closed: bool,
@@ -97,7 +99,7 @@ impl<'a, W: Write> LiveReport<'a, W> {
         LiveReport {
             out,
             sources,
-            captions: Captions::default(),
+            captions: Captions::new(sources),
             style,
             view,
             is_closed: false,
@@ -125,18 +127,10 @@ impl<'a, W: Write> LiveReport<'a, W> {
         }
     }
 
-    /// Explains guards and conditions with the descriptions that this plan has for them.
-    pub(crate) fn explaining(self, plan: &Plan) -> Self {
-        LiveReport {
-            captions: Captions::of(plan),
-            ..self
-        }
-    }
-
     /// A step's words, and the command to show below them. The title of a script is a sentence by itself.
     fn name_step(&self, place: &StepPlace, what: &str, command: Option<String>) -> (String, Option<String>) {
         match command {
-            Some(title) if self.captions.is_titled(place.step) => (title, None),
+            Some(title) if self.captions.is_titled(place.span) => (title, None),
             command => join_command(place, what, command),
         }
     }

@@ -6,7 +6,7 @@ done
 ends 2 on --act --yes n1 true --dry-run
 ends 2 on --act --yes n1 touch "$PWD/proof" -i staging.toml
 for flag in --act -n; do
-    ends 0 on $flag --dry-run 'n[1-2]' "touch $PWD/proof"; says 'held back'; says "touch $PWD/proof"
+    ends 0 on $flag --dry-run 'n[1-2]' "touch $PWD/proof"; says 'skipped: dry run'; says "touch $PWD/proof"
 done
 [ ! -e proof ]
 

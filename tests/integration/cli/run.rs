@@ -89,7 +89,7 @@ fn a_run_on_this_machine_is_told_from_the_first_line_to_the_ledger() {
     let told = place.run(&["run", "a.runbook", "--dry-run"]);
     told.ends(0)
         .prints("DRY RUN: nothing is changed")
-        .prints("2 changes held back, nothing was changed");
+        .prints("nothing was changed (2 changes skipped)");
     assert!(!told.out.contains("done "), "{}", told.out);
 }
 

@@ -171,6 +171,11 @@ impl<'a> English<'a> {
     }
 
     fn describe_call(&self, doc: &str, parameters: &[ParameterDefinition], arguments: &Arguments) -> String {
+        let parameters = parameters.iter().map(|it| DescribedParameter {
+            name: &it.name,
+            default: it.default.as_ref(),
+            is_secret: it.kind == Type::Secret,
+        });
         fill_description(doc, parameters, arguments, |it| self.argument(it))
     }
 
@@ -434,23 +439,27 @@ impl<'a> English<'a> {
     }
 }
 
+/// A parameter that a description may name.
+pub(crate) struct DescribedParameter<'a> {
+    pub name: &'a str,
+    pub default: Option<&'a Written>,
+    pub is_secret: bool,
+}
+
 /// The first sentence of a description, with the arguments in place of the parameters' names.
-pub(super) fn fill_description(
+pub(crate) fn fill_description<'a>(
     doc: &str,
-    parameters: &[ParameterDefinition],
+    parameters: impl Iterator<Item = DescribedParameter<'a>>,
     arguments: &Arguments,
     write: impl Fn(&Written) -> String,
 ) -> String {
     let mut about = as_clause(doc);
-    for (place, parameter) in parameters.iter().enumerate() {
+    for (place, parameter) in parameters.enumerate() {
         let name = format!("`{}`", parameter.name);
-        let given = arguments.of_parameter(&parameter.name, place);
-        if let Some(value) = given
-            .or(parameter.default.as_ref())
-            .filter(|_| about.contains(&name))
-        {
+        let given = arguments.of_parameter(parameter.name, place);
+        if let Some(value) = given.or(parameter.default).filter(|_| about.contains(&name)) {
             about = match write(value).as_str() {
-                _ if parameter.kind == Type::Secret => about.replace(&name, MASK),
+                _ if parameter.is_secret => about.replace(&name, MASK),
                 "\"\"" => about
                     .replace(&format!(" without {name}"), "")
                     .replace(&name, "none"),
