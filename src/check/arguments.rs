@@ -334,7 +334,10 @@ impl Checker<'_, '_> {
                     what: format!("service `{}`", declared.services.entries[service].name),
                     takes: "no arguments".to_owned(),
                     at: word.span,
-                    help: Some("the service has no instances; delete this argument".to_owned()),
+                    help: Some(
+                        "only a service with several instances per node takes an argument; delete this one"
+                            .to_owned(),
+                    ),
                 }),
                 _ => *last = self.service_named(&Spanned::new(text, word.span)),
             }

@@ -299,7 +299,7 @@ impl Bypass {
                     _ => format!("the services {}", list_plainly(services)),
                 },
                 help: format!(
-                    "write `{action} {}`: it runs the same command, with guards",
+                    "write `{action} {}`: it does the same, but checks the guards first",
                     services.join(" ")
                 ),
                 at,

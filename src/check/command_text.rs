@@ -494,7 +494,7 @@ fn judge_change(
     };
     let unlisted = match names_client(reading, &bypasses.programs) {
         true => {
-            "; quorate assumes that a client subcommand changes something unless a module's `program` line lists it as read-only. If this subcommand is read-only, pass --override acts_while_looking=WHY"
+            "; quorate assumes that every subcommand of this program makes changes, except those that a module lists as read-only in a `program` line. If this subcommand is read-only, pass --override acts_while_looking=WHY"
         }
         false => "",
     };

@@ -53,7 +53,10 @@ impl Checker<'_, '_> {
         };
         result.unwrap_or_else(|| {
             let help = if is_measure(&one) && is_measure(&two) {
-                Some("use the same unit for both values".to_owned())
+                Some(
+                    "check the units: for example, `5` is a number, `5m` is a duration and `5MB` is a size"
+                        .to_owned(),
+                )
             } else if is_text(&one) || is_text(&two) {
                 Some("join strings by interpolation: \"$one$two\"".to_owned())
             } else if matches!(one, Type::Table(_) | Type::List(_))
@@ -110,10 +113,10 @@ impl Checker<'_, '_> {
                 let read = (is_text(&one) && has_order(&two)) || (is_text(&two) && has_order(&one));
                 let help = match (&one, &two) {
                     (Type::Table(_) | Type::List(_), _) | (_, Type::Table(_) | Type::List(_)) => {
-                        Some("count it: `(… | count)`".to_owned())
+                        Some("to compare the number of items, write `(… | count)`".to_owned())
                     }
                     (one, two) if is_measure(one) && is_measure(two) => {
-                        Some("use the same unit for both values".to_owned())
+                        Some("both values must be of the same kind: `5` is a number, `5m` is a duration and `5MB` is a size".to_owned())
                     }
                     _ => None,
                 };

@@ -166,7 +166,8 @@ impl Checker<'_, '_> {
             if let Some(last) = model.body.last()
                 && !matches!(kind, Type::String | Type::Any)
             {
-                let help = Some("join it into one string: `| join \"\\n\"`".to_owned());
+                let help =
+                    Some("write a quoted string; to turn a list into text, add `| join \"\\n\"`".to_owned());
                 self.wrong_type("the result of a `simulate` block", "text", &kind, last.span, help);
             }
             self.close(mark);
@@ -397,7 +398,7 @@ pub(super) fn check_groups(
         let groups = list_names(inventory.group_names().take(MOST_GROUPS), "and");
         let help = match group == name.node {
             true => format!(
-                "the available groups are {groups}; pick one by adding `with {group}=GROUP` to `use {module}`, or add `{group}` to the inventory{}",
+                "the available groups are {groups}; to pick one, write `use {module} with {group}=GROUP`; or add the group `{group}` to the inventory{}",
                 hint_at_own_cluster(inventory, Some(module))
             ),
             false => format!(

@@ -43,7 +43,7 @@ impl CommandShape {
             }
         }
         if text.contains(|letter: char| "|&;<>()$`\"'\\\n#{}".contains(letter)) {
-            return Err("is not a list of plain words: quotes and shell syntax have no meaning here");
+            return Err("must contain only plain words, without quotes or shell syntax");
         }
         let mut words = text.split_whitespace();
         let Some(name) = words.next() else {

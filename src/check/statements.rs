@@ -256,7 +256,7 @@ impl Checker<'_, '_> {
                 word: "holding",
                 wanted: "within the wait's time limit",
                 at: holding.span,
-                help: "this wait could never succeed; raise the time after `up to`, or shorten the time after `holding`",
+                help: "this wait could never succeed; increase the `up to` time, or reduce the `holding` time",
             });
         }
     }
@@ -415,7 +415,10 @@ impl Checker<'_, '_> {
             Statement::Check { .. } | Statement::Steady(_) if body != Body::Guard => {
                 let (word, help) = match written.node {
                     Statement::Steady(_) => ("steady", "move it into a guard"),
-                    _ => ("check", "write `require (CONDITION) else \"why\"`"),
+                    _ => (
+                        "check",
+                        "outside a guard, write `require (CONDITION) else \"REASON\"`",
+                    ),
                 };
                 self.findings.push(EffectError::OnlyInGuard {
                     word,
@@ -459,7 +462,7 @@ impl Checker<'_, '_> {
     pub(super) fn report_act(&mut self, what: &str, at: Span) {
         let help = match (self.place.body, what) {
             (_, "`run`") => {
-                "use `probe` for a command that changes nothing; otherwise move it out of the guard"
+                "use `probe` for a command that changes nothing; otherwise make it a step of the runbook"
             }
             (Body::BeforeStop, _) => {
                 "use only checks here, such as `require GUARD`; move changes into a verb"

@@ -75,7 +75,7 @@ impl Settings {
             } else if is_secret {
                 say(&format!(
                     "warning: --set {name}: other users of this machine can see a secret on a command line; use \
-                     --set {name}=@FILE, or @- for standard input\n"
+                     --set {name}=@FILE to read it from a file, or --set {name}=@- to read it from standard input\n"
                 ));
             }
         }

@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use super::describe::{describe, describe_demand, describe_quantifier};
+use super::describe::{describe, describe_demand, describe_wanted_rows};
 use super::{Ask, Context, EvaluateError, Frame, Reply, Stop};
 use crate::diagnostic::Spanned;
 use crate::guard::Verdict;
@@ -190,14 +190,14 @@ impl Context<'_> {
         if counted.total == 0 {
             return Ok(messages::no_rows(&what));
         }
-        let words = describe_quantifier(quantifier);
+        let words = describe_wanted_rows(quantifier);
         let mut text = messages::rows_matching(&rule, &counted.yes.len(), &counted.total, &what, &words);
         let breaking = match quantifier {
             Quantifier::None | Quantifier::AtMost(_) => &counted.yes,
             _ => &counted.no,
         };
         for row in breaking.iter().take(ROWS_SHOWN) {
-            text.push_str(&format!("\n    {row}"));
+            text.push_str(&format!("\n    {}", messages::faulty_row(row)));
         }
         if breaking.len() > ROWS_SHOWN {
             text.push_str(&format!("\n    and {} more", breaking.len() - ROWS_SHOWN));

@@ -201,6 +201,14 @@ pub fn describe_quantifier(quantifier: &Quantifier) -> String {
     }
 }
 
+/// For how many rows a condition must be true.
+pub(crate) fn describe_wanted_rows(quantifier: &Quantifier) -> String {
+    match quantifier {
+        Quantifier::Some => "at least one".to_owned(),
+        other => describe_quantifier(other),
+    }
+}
+
 /// What a failed comparison demands, between the value that was found and the one that was wanted.
 pub(crate) fn describe_demand(operator: CompareOperator) -> &'static str {
     match operator {

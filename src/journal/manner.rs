@@ -78,7 +78,14 @@ const TOLERATED: &str = "tolerated";
 
 const LOSING: &str = "`losing`, which continues";
 
+const RETRY: &str = "retry ";
+
 impl CaughtBy {
+    /// A `retry`, which will try again.
+    pub(crate) fn retry(attempt: impl fmt::Display, times: impl fmt::Display) -> CaughtBy {
+        CaughtBy::Statement(format!("{RETRY}{attempt} of {times}"))
+    }
+
     /// A `losing` block, which continues although the cluster has not noticed the loss.
     pub(crate) fn losing() -> CaughtBy {
         CaughtBy::Statement(LOSING.to_owned())
@@ -99,10 +106,15 @@ impl CaughtBy {
             return format!("the `{}` block failed", kind.word());
         }
         match self {
-            CaughtBy::DoneWhen => "`done when` shows that the step succeeded despite an error".to_owned(),
+            CaughtBy::DoneWhen => {
+                "the step counts as done because its `done when` condition holds, despite an error".to_owned()
+            }
             CaughtBy::Tolerated => "failure tolerated".to_owned(),
-            by if *by == CaughtBy::losing() => "the `losing` block continues anyway".to_owned(),
-            by => format!("caught by {by}"),
+            by if *by == CaughtBy::losing() => "error tolerated inside `losing`".to_owned(),
+            CaughtBy::Statement(words) => match words.strip_prefix(RETRY) {
+                Some(attempt) => format!("attempt {attempt} failed"),
+                None => format!("caught by {words}"),
+            },
         }
     }
 }

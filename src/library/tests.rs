@@ -250,7 +250,7 @@ fn failures_say_what_was_there() {
         (r#""a\n1" | columns wide=B"#, "`columns` finds no column `B`"),
         (
             r#""a" | match "{n: int}""#,
-            "`match` finds nothing that matches `{n: int}`",
+            "`match` finds no text that fits the pattern `{n: int}`",
         ),
         (
             r#""a" | json"#,

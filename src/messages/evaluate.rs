@@ -25,7 +25,7 @@ messages! {
     no_node_variable(node, name) = "{node} has no `{name}` in the inventory";
     needs_node(what) = "{what} needs a node";
     other_columns(fact, wanted, found) =
-        "fact `{fact}` expects the columns {wanted}, but the output has none of them; the header is {found}";
+        "fact `{fact}` expects the columns {wanted}, but the output has none of them; its header line reads {found}";
     lagging_view(node) = "this run took {node} down, but the cluster status does not reflect that yet";
     probe_printed(command, node) = "`{command}` on {node} printed";
     probe_ended_with(command, node, status) = "`{command}` on {node} ended with status {status}";
@@ -33,9 +33,10 @@ messages! {
     probe_output_differs(command, node, pattern) =
         "the output of `{command}` on {node} does not match /{pattern}/";
     does_not_hold(condition) = "{condition} does not hold";
-    must_not_hold(condition) = "{condition} holds, but must not";
+    must_not_hold(condition) = "{condition} is true, but must be false";
     rows_matching(rule, count, total, table, wanted) =
         "`{rule}` is true for {count} of the {total} rows of {table}, but must be true for {wanted}";
+    faulty_row(row) = "offending row: {row}";
     no_usable_answer(nodes, why) = "no usable answer from {nodes}: {why}";
     no_rows(table) = "{table} has no rows, so nothing was checked";
 }

@@ -40,7 +40,7 @@ messages! {
     unclosed_quote() = "found an opening quote with no closing quote";
     uneven_csv_row(number, cells, headers) = "row {number} of the CSV has the wrong number of cells: {cells} instead of {headers}";
     not_timestamp(text) = "`{text}` is neither a timestamp with a time zone, such as 2024-05-01T12:00:00Z, nor a number of seconds since 1970";
-    nothing_like(template) = "nothing that matches `{template}`";
+    nothing_like(template) = "no text that fits the pattern `{template}`";
     no_line_with(separator) = "no line with `{separator}`";
     part_of_longer(text) = "`{text}` matches only part of a longer word";
     unexpected_line(line) = "the line `{line}` does not have the expected form";

@@ -23,8 +23,8 @@ messages! {
     read_its_log(node) = "see `journalctl` on {node}; to continue anyway, pass --override crash-loop=WHY";
     down_after_losing(service, node) = "{service} is not running on {node} at the end of the `losing` block";
     start_inside_losing(service) = "start it inside the block: start {service}";
-    down_after_outage(services) = "still stopped at the end of the outage: {services}";
-    start_inside_outage() = "start them inside the outage, or write `leave SERVICE stopped \"why\"`";
+    down_after_outage(services) = "the outage block ended with services still stopped: {services}";
+    start_inside_outage() = "start each of these services before the outage block ends, or write `leave SERVICE stopped \"why\"`";
     during_outage(failure, why, length) = "{failure} (during the outage \"{why}\", {length} after it began)";
     left_stopped(services) = "this run left services stopped: {services}";
     stays_stopped(service, why) = "{service} stays stopped: {why}";
@@ -39,26 +39,26 @@ messages! {
     stop_there_first(service) = "stop {service} there first";
 
     unknown_members(service, why) =
-        "cannot determine how many members of {service} are up, so none may be taken down: {why}";
+        "cannot determine how many members of {service} are up, so it is not safe to take one down: {why}";
     find_out_why() = "first find out why the cluster state cannot be read";
     too_few_left(node, left, members, service) =
         "taking {node} down would leave {left} of {members} {service} members running";
     domains_missing(node, service, away, domain) =
         "if {node} were taken down, {service} would have members down in {away} {domain}s";
-    start_missing() = "start one of the missing members first, and wait until it is available";
-    away_already(nodes) = " (already down: {nodes})";
-    away_members(nodes) = "{nodes}";
-    away_by_run(nodes) = "{nodes}, taken down by this run";
-    strangers_away(count) = "{count} on hosts that are not in the inventory";
+    start_missing() = "first start one of the members that are down, and wait until it is available";
+    away_already(nodes) = " ({nodes})";
+    away_members(nodes) = "already down: {nodes}";
+    away_by_run(nodes) = "taken down by this run: {nodes}";
+    strangers_away(count) = "members down outside the inventory: {count}";
     majority_must_stay(count) = "a majority ({count}) must stay up";
     none_may_be_lost() = "no member is allowed to be down";
     most_lost(budget) = "the budget allows at most {budget} to be down at a time";
 
-    not_compared(group, service, why) = "cannot compare {group} with the members of {service}: {why}";
+    not_compared(group, service, why) = "cannot compare the inventory group {group} with the members of {service}: {why}";
     group_differs(group, service, parts) =
-        "the inventory's {group} differs from the members of {service}: {parts}";
+        "the inventory group {group} does not match the members of {service}: {parts}";
     missing_in_group(nodes) = "{nodes} is in the cluster but not in the inventory group";
     no_members(nodes) = "{nodes} is in the inventory group but not in the cluster";
-    unknown_member(why) = "a cluster member is not in the inventory: {why}";
+    unknown_member(why) = "unrecognised member ({why})";
     unnamed_node() = "it has no host name";
 }

@@ -94,9 +94,10 @@ impl Plan {
             });
         match guarded.collect::<Vec<_>>().join("; ") {
             list if list.is_empty() => {
-                "guarded: nothing; run `quorate init` to detect the systems on these hosts".to_owned()
+                "protected by guards: nothing; run `quorate init` to detect the systems on these hosts"
+                    .to_owned()
             }
-            list => format!("guarded: {list}"),
+            list => format!("protected by guards: {list}"),
         }
     }
 }

@@ -44,7 +44,7 @@ pub fn read_overrides(written: &[String], inventory: &Inventory) -> Result<Vec<O
 fn read_override(text: &str, inventory: &Inventory) -> Result<Override, ProjectError> {
     let Some((target, why)) = text.split_once('=') else {
         return Err(ProjectError::Given(format!(
-            "override {text}: write NAME=\"why\" or NAME@NODE=\"why\""
+            "override {text}: write NAME=\"reason\", or NAME@NODE=\"reason\" for one node only"
         )));
     };
     if why.trim().is_empty() {

@@ -152,7 +152,7 @@ impl Conversation {
         }
         if refusal.is_guarded {
             text.push_str(
-                "\nto do it anyway, type `:override NAME=WHY` and repeat the statement. NAME is a guard, or\n`may-lose:SERVICE` for a service's `may lose` limit.\n",
+                "\nto do it anyway, type `:override NAME=WHY` and repeat the statement. NAME is the name of a guard,\nor `may-lose:SERVICE` to override the limit on how many members of SERVICE may be down.\n",
             );
         }
         print_paged(&text);
@@ -335,7 +335,7 @@ impl Conversation {
             match is_guard {
                 true => say!("the next statement overrides `{name}` (reason: {why})"),
                 false => say!(
-                    "`{name}` is not a guard; the next statement overrides the finding with that code, if there is one (reason: {why})"
+                    "`{name}` is not a guard, so it is taken as the code of a finding (an error or warning from `quorate check`) to override in the next statement (reason: {why})"
                 ),
             }
             self.overrides.push(known);

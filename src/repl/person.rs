@@ -21,7 +21,7 @@ use crate::transport::{
 const ATTEMPTS: usize = 3;
 
 /// Shown after a manual step that does nothing in a simulation.
-const UNCHANGED: &str = "the simulated cluster is unchanged; to simulate this manual step, add `rehearsed as \"simulate power-on\"` (or another command) after the step's text";
+const UNCHANGED: &str = "this manual step had no effect on the simulated cluster; to simulate its effect, add `rehearsed as \"simulate power-on\"` (or another command) after the step's text";
 
 /// The person at the prompt.
 #[derive(Clone)]

@@ -120,7 +120,7 @@ impl Conversation {
             return shell.is_some() && self.explain_refusal(meant, &destination);
         };
         if suggestion.starts_with("!quorate resume") && !self.session.is_real() {
-            say!("there is nothing to resume: this cluster is simulated, and keeps no journal");
+            say!("there is nothing to resume: runs on a simulated cluster are not recorded");
             return true;
         }
         let problem = line.problems.iter().find(|problem| problem.is_error());
@@ -141,10 +141,7 @@ impl Conversation {
                 "name the node: {}",
                 neutralise_text(&suggestion.replacen(node, "NODE", 1))
             ),
-            false => self.offer(
-                "did you mean this? Press the right arrow key to accept it",
-                suggestion,
-            ),
+            false => self.offer("suggestion (press the right arrow key to accept it)", suggestion),
         }
         true
     }

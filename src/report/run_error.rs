@@ -23,7 +23,7 @@ impl From<&RunFailure> for RunError {
         let label = match failure.kind {
             RunFailureKind::Declined => "asked here".to_owned(),
             RunFailureKind::Locked => "not started".to_owned(),
-            RunFailureKind::Unreachable => "not reached".to_owned(),
+            RunFailureKind::Unreachable => "could not run this".to_owned(),
             RunFailureKind::Unknown => "outcome unknown".to_owned(),
             kind => format!("{} here", kind.word()),
         };

@@ -89,7 +89,7 @@ fn headline(ledger: &Ledger, paint: Paint) -> String {
             let held_back = write_count(ledger.held_back, "change");
             format!("; nothing was changed ({held_back} skipped)")
         }
-        Some(0) if !clients.is_empty() => format!("; {clients} only ran client commands"),
+        Some(0) if !clients.is_empty() => format!("; {clients} only sent commands to the cluster"),
         _ => String::new(),
     };
     format!(
@@ -227,7 +227,7 @@ pub(super) fn describe_owed(owed: &OwedLedger) -> String {
 pub(super) fn describe_stopped(stopped: &StoppedLedger) -> String {
     let state = match stopped.is_sure {
         true => "not started again",
-        false => "it may not be running",
+        false => "stopped by this run, and not known to be running again",
     };
     let start = match stopped.commands.is_empty() {
         true => String::new(),
@@ -248,7 +248,7 @@ fn describe_cluster(ledger: &Ledger, paint: Paint, lines: &mut Vec<String>) {
                 )
             }
             None => format!(
-                "{} (STILL IN PROGRESS; it began {} into the run)",
+                "{} (OUTAGE NOT OVER; it began {} into the run)",
                 outage.why,
                 write_length(outage.since)
             ),

@@ -59,11 +59,20 @@ pub(super) fn describe_event(what: &EventKind, at_run: bool) -> Option<Descripti
         } => {
             let answer = given.as_ref().filter(|_| at_run).unwrap_or(answer);
             // Journals and JSON keep the released words.
-            let answer = if answer == NOBODY { "not answered" } else { answer };
-            (place, format!("{text} ({name})"), ": ", answer.to_owned())
+            let answer = match answer.as_str() {
+                NOBODY => "not answered",
+                "yes" => "confirmed",
+                other => other,
+            };
+            (
+                place,
+                format!("{text} (question {name})"),
+                ": ",
+                answer.to_owned(),
+            )
         }
         EventKind::Outage { place, why, opens } => {
-            let word = if *opens { "OUTAGE begins" } else { "outage ends" };
+            let word = if *opens { "OUTAGE begins" } else { "OUTAGE ends" };
             (place, word.to_owned(), ": ", why.clone())
         }
         EventKind::LeftStopped { place, service, why } => {
@@ -85,7 +94,7 @@ pub(super) fn describe_event(what: &EventKind, at_run: bool) -> Option<Descripti
 pub(super) fn describe_override(why: &str, reported: &str) -> String {
     match reported.is_empty() {
         true => format!("(reason given: {why})"),
-        false => format!("(reason given: {why}); it reported: {reported}"),
+        false => format!("(reason given: {why}); the check reported: {reported}"),
     }
 }
 
@@ -137,6 +146,9 @@ pub(super) fn describe_remark(event: &EventKind, at_run: bool) -> Option<(&StepP
         EventKind::Named { place, name, value } if value.trim_end().contains('\n') => {
             output.clone_from(value);
             (place, format!("{name} ="), String::new())
+        }
+        EventKind::Named { place, name, value } if value.is_empty() => {
+            (place, format!("{name} is empty"), String::new())
         }
         EventKind::Named { place, name, value } => (place, format!("{name} = "), shorten_line(value)),
         EventKind::Branch { place, what } => (place, String::new(), write_plain_names(what)),

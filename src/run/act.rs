@@ -100,7 +100,7 @@ impl Executor<'_> {
                     what: describe_step(&step.kind),
                     command: command.map(|text| CommandLine::from_quoted(text).to_string()),
                 });
-                return Ok(Value::unknown("not run in a dry run"));
+                return Ok(Value::unknown("the dry run skipped the command"));
             }
             prepared => prepared?,
         };
@@ -125,7 +125,7 @@ impl Executor<'_> {
             Ok(Some(outcome)) => Ok(Value::text(
                 outcome.output.strip_suffix('\n').unwrap_or(&outcome.output),
             )),
-            Ok(None) => Ok(Value::unknown("not run in a dry run")),
+            Ok(None) => Ok(Value::unknown("the dry run skipped the command")),
             Err(Interrupt::RunFailure(failure)) if failure.kind == RunFailureKind::Unknown => {
                 if let Some(test) = &call.done_when {
                     let verdict = self

@@ -63,10 +63,7 @@ impl Executor<'_> {
                             .deadline
                             .is_none_or(|deadline| self.now() + pause < deadline) =>
                 {
-                    let (place, by) = (
-                        context.place(),
-                        CaughtBy::Statement(format!("retry {attempt} of {times}")),
-                    );
+                    let (place, by) = (context.place(), CaughtBy::retry(attempt, times));
                     self.record(EventKind::Caught {
                         place,
                         by,

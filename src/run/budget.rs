@@ -260,7 +260,7 @@ impl Executor<'_> {
                     place,
                     what: what.clone(),
                     reason: format!(
-                        "{} was taken down by this run, and another member may replace it",
+                        "this run took {} down; checking that the cluster has recovered without it",
                         self.tokens_of(target)
                     ),
                     is_holding: false,

@@ -85,7 +85,7 @@ impl Executor<'_> {
             (true, Due::AfterFailure) => self.record(EventKind::Branch {
                 place: place.clone(),
                 what: format!(
-                    "undo if a later step fails: {}",
+                    "if a later step failed, `undo` would do this: {}",
                     fill_in_internal(&debt.what, context)
                 ),
             }),

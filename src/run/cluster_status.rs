@@ -268,9 +268,9 @@ pub(super) fn why_not_stop(
             .is_allowed()
     {
         return Ok(Some(match counted.down.is_empty() {
-            true => format!("{} may lose {}", service.name, budget.node),
+            true => format!("{} can afford to lose only {}", service.name, budget.node),
             false => format!(
-                "{} may lose {} and is already down on {}",
+                "{} can afford to lose only {} and is already down on {}",
                 service.name, budget.node, counted.down
             ),
         }));

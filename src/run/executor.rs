@@ -244,7 +244,7 @@ impl Executor<'_> {
         let nowhere = || {
             context.fail(
                 RunFailureKind::Failed,
-                "this step needs a node, but it is outside any `on` block",
+                "this step needs a node, so it must be inside an `on` block",
             )
         };
         context.node().ok_or_else(nowhere)
@@ -507,7 +507,7 @@ impl Executor<'_> {
                 self.record(EventKind::Branch {
                     place: context.place(),
                     what: format!(
-                        "if {} (not known in a dry run, so both outcomes follow)",
+                        "if {} (not known in a dry run, so both branches are shown)",
                         crate::evaluate::describe(&condition.node)
                     ),
                 });

@@ -25,7 +25,7 @@ impl Executor<'_> {
         let question = Question {
             kind: QuestionKind::Outage,
             name: name.to_owned(),
-            text: format!("outage of {}: {why}", self.plan.inventory.name),
+            text: format!("Begin an outage of {}? Reason: {why}", self.plan.inventory.name),
             node: context.node().cloned(),
             rehearsed_as: None,
             path: context.path.clone(),

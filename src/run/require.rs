@@ -170,10 +170,7 @@ impl Executor<'_> {
         if names.is_empty() {
             return refused;
         }
-        let also = format!(
-            "these guards also refuse, and each needs an override: {}",
-            names.join(", ")
-        );
+        let also = format!("you would also have to override {}", names.join(", "));
         let help = failure.help.iter().cloned().chain([also]);
         let help = help.collect::<Vec<String>>().join("\n");
         refused.with_help(help)

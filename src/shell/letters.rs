@@ -31,7 +31,7 @@ pub(super) fn find_look_alike(text: &str, at: usize) -> Option<LookAlike> {
 
 /// By their names in Unicode.
 fn describe(letter: char) -> Option<(&'static str, &'static str)> {
-    const BLANK: &str = "a blank";
+    const BLANK: &str = "an ordinary space";
     const DASH: &str = "`-`";
     const SINGLE: &str = "`'`";
     const DOUBLE: &str = "`\"`";

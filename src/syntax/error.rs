@@ -59,7 +59,7 @@ pub enum SyntaxError {
     #[error("the file contains a control character ({name})")]
     #[diagnostic(
         code(syntax::control_character),
-        help("remove it; in quotes, write `{escape}`")
+        help("remove it; if you need it in a string, write `{escape}`")
     )]
     ControlCharacter {
         /// How it is called.
@@ -74,7 +74,7 @@ pub enum SyntaxError {
     #[error("the file contains {name} (U+{code:04X}), which most editors do not show")]
     #[diagnostic(
         code(syntax::hidden_character),
-        help("remove it; in quotes, write `\\u{{{code:x}}}`")
+        help("remove it; if you need it in a string, write `\\u{{{code:x}}}`")
     )]
     HiddenCharacter {
         /// How it is called.
@@ -139,7 +139,7 @@ pub enum SyntaxError {
         at: Span,
     },
     /// `( … >`
-    #[error("`{open}` is closed by `{close}`")]
+    #[error("`{open}` is still open when `{close}` is reached")]
     #[diagnostic(
         code(syntax::mismatched),
         help("add the missing `{wanted}` first, or remove the `{open}`")
@@ -186,7 +186,7 @@ pub enum SyntaxError {
         at: Span,
     },
     /// `require quorum and healthy`
-    #[error("this condition is parsed as a guard call with arguments")]
+    #[error("without parentheses, this condition is read as a call to one guard")]
     #[diagnostic(
         code(syntax::bare_condition),
         help("put the condition in parentheses: `{condition}`")
@@ -195,7 +195,7 @@ pub enum SyntaxError {
         /// What to write.
         condition: String,
         /// Where.
-        #[label("a condition")]
+        #[label("needs parentheses")]
         at: Span,
     },
     /// `\q`
@@ -203,7 +203,7 @@ pub enum SyntaxError {
     #[diagnostic(
         code(syntax::unknown_escape),
         help(
-            "write `\\{written}` for a literal backslash; the valid escapes are \\n \\t \\r \\e \\0 \\\\ \\\" \\' \\$ and \\u{{1f4a9}}; text in '...' is literal"
+            "write `\\{written}` for a literal backslash; the valid escapes are \\n \\t \\r \\e \\0 \\\\ \\\" \\' \\$ and \\u{{1f4a9}}; single-quoted text has no escapes"
         )
     )]
     UnknownEscape {
@@ -243,7 +243,7 @@ pub enum SyntaxError {
     #[diagnostic(
         code(syntax::comma),
         help(
-            "words are separated by spaces, not commas: `[a b c]`; quote the word if the comma belongs to it"
+            "words are separated by spaces, not commas: `[a b c]`; if the comma is part of the word, quote the word"
         )
     )]
     Comma {
@@ -256,7 +256,7 @@ pub enum SyntaxError {
     #[diagnostic(code(syntax::on_locally), help("write `locally < ... >`, without `on`"))]
     OnLocally {
         /// Where.
-        #[label("`locally` stands alone")]
+        #[label("not a node")]
         at: Span,
     },
 }

@@ -22,7 +22,7 @@ const REDIRECTION: (&str, &str) = (
 );
 const SUBSTITUTION: (&str, &str) = (
     "command substitution is not supported",
-    "write `let x = locally < probe \"...\" >` (or `on any NODES < probe \"...\" >`), then `$x`",
+    "write `let x = locally < probe \"...\" >` (or `on any NODES < probe \"...\" >`), then refer to the output as `$x`",
 );
 
 /// The token of another shell that begins at `at`, outside quotes and comments, and its length.
@@ -109,7 +109,7 @@ pub(super) fn foreign_token(bytes: &[u8], at: usize, depth: usize) -> Option<(us
             match next {
                 None | Some(b'\n' | b'\r') => Foreign::new(
                     "a backslash does not join lines",
-                    "remove it; a statement continues on the next line inside `( )`, `[ ]` or quotes, or if that line begins with `|` or `else`",
+                    "remove the backslash; a statement can span lines inside `( )`, `[ ]` or quotes, and a line that begins with `|` or `else` continues the previous one",
                 ),
                 _ => Foreign::new(
                     "a backslash is not allowed outside quotes",
@@ -128,7 +128,7 @@ pub(super) fn foreign_token(bytes: &[u8], at: usize, depth: usize) -> Option<(us
             3,
             Foreign::new(
                 "curly quotes cannot be used to start or end a string",
-                "use a straight quote: `'`, or `\"` for text that contains variables",
+                "use straight quotes: `'...'` for literal text, `\"...\"` for text with variables",
             ),
         ),
         _ => return None,
@@ -243,7 +243,7 @@ pub(super) fn foreign_statement(text: &str) -> Option<Foreign> {
         ),
         "export" | "local" | "declare" | "readonly" => (
             "variables are declared with `let`",
-            "write `let name = \"value\"`, then `$name`",
+            "write `let name = \"value\"`, then refer to it as `$name`",
         ),
         "fi" | "done" | "esac" => (
             "blocks end with `>`, not with a keyword",

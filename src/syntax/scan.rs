@@ -357,9 +357,9 @@ impl Scanner<'_> {
                 self.flat[at] = REPORTED;
                 let help = match close {
                     b'>' => {
-                        "remove it; a block is written `< ... >`, a comparison in words (`more than 3`), and a command's redirection belongs inside its quotes"
+                        "remove it; to compare, use words (`more than 3`); to redirect output, put the `>` inside the quoted command"
                     }
-                    b'}' => "remove it; a block that begins with `<` ends with `>`",
+                    b'}' => "remove it; blocks use `< ... >`, not braces",
                     _ => "remove it, or quote the text it belongs to",
                 };
                 let at = self.span(at, at + 1);

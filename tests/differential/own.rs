@@ -193,7 +193,7 @@ on_node node1 7 'uptime'
 [ $? -eq 6 ] && [ "$status" -eq 124 ] || exit 99
 on_node node1 300 'touch /tmp/b'
 [ $? -eq 6 ] && [ "$status" -eq 255 ] || exit 98
-echo "\`touch /tmp/b\` may or may not have run on node1: $(why)" >&2
+echo "the result of \`touch /tmp/b\` on node1 is unknown: $(why)" >&2
 exit 6
 "#,
             ..NOTHING

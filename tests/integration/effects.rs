@@ -61,7 +61,7 @@ fn plan_shows_what_is_watched_and_checked_again() {
     );
     assert!(
         plan.contains(
-            "sync\n  # guard, checked again: the cluster can spare these services of this node: etcd"
+            "sync\n  # guard, checked again in case another node has failed meanwhile: with this node down, etcd"
         ),
         "{plan}"
     );

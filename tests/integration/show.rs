@@ -14,6 +14,7 @@ use quorate::journal::{
     RunFailureKind, Sent, Settled, StepResult,
 };
 use quorate::library::{stdlib, stdlib_names};
+use quorate::project::{InventoryChoice, Project};
 use quorate::report::{
     Detail, LiveReport, ReportStyle, describe_account, write_account, write_html, write_markdown,
 };
@@ -66,7 +67,7 @@ fn style(detail: Detail) -> ReportStyle {
 fn without_options(printed: &str) -> String {
     let mut text = printed.to_owned();
     for option in ["--yes", "--answer"] {
-        for (word, kept) in [("done", "yes"), ("yes", "yes"), ("no", "no")] {
+        for (word, kept) in [("done", "confirmed"), ("yes", "confirmed"), ("no", "no")] {
             text = text.replace(&format!("answered `{word}` by {option}"), kept);
         }
     }
@@ -83,9 +84,16 @@ fn a_reloaded_journal_reports_the_same() {
         if line.command != "run" || !printed.starts_with("cluster ") {
             continue;
         }
+        let choice = InventoryChoice::Simulated(line.shape.as_ref().map(|it| root().join(it)));
+        let script = line.runbook.display().to_string();
+        let (project, _) = Project::open(&root().join(&script), &choice).expect("the runbook can be read");
+        // Only the modules that the run loaded: their guards may share names with those of others.
+        let is_loaded = |text: &str| project.sources().files().any(|(_, loaded)| loaded == text);
         let mut sources = SourceMap::default();
-        for (name, text) in texts(&line.runbook.display().to_string()) {
-            sources.add(name, text);
+        for (name, text) in texts(&script) {
+            if name == script || is_loaded(&text) {
+                sources.add(name, text);
+            }
         }
         // A module of one's own beside the runbook.
         for module in used_beside(&line.runbook) {

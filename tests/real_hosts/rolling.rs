@@ -95,7 +95,7 @@ fn stop_one_by_one() -> Result<(), Failed> {
     let ran = etcd.site.run_lines(&stopping("n1 + n3"));
     assert_eq!(ran.code, 4, "{}", ran.said);
     let sentence = "taking n3 down would leave 2 of 5 etcd members running; a majority (3) must stay up \
-                    (already down: n1, taken down by this run; n2)";
+                    (taken down by this run: n1; already down: n2)";
     for told in [sentence, "done          n1", "failed        n3"] {
         assert!(ran.said.contains(told), "no `{told}`: {}", ran.said);
     }

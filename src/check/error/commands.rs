@@ -42,7 +42,7 @@ pub enum CommandError {
         /// The name.
         name: String,
         /// The word.
-        #[label("without its `$`")]
+        #[label("the `$` is missing")]
         at: Span,
         /// The loop.
         #[label("the loop sets `${name}`")]
@@ -67,7 +67,9 @@ pub enum CommandError {
     #[error("this command is not valid shell: {why}")]
     #[diagnostic(
         code(check::unreadable_command),
-        help("close any open quotes or brackets, and quote special characters that are meant literally")
+        help(
+            "close any open quote, bracket or block, and quote special characters that are meant literally"
+        )
     )]
     Unreadable {
         /// What is wrong.

@@ -175,7 +175,7 @@ pub enum EffectError {
         #[label("called here")]
         at: Span,
         /// The definition.
-        #[label("and declared here")]
+        #[label("declared here")]
         declared: Span,
     },
 

@@ -230,7 +230,7 @@ pub enum NameError {
         /// Without the `$`.
         name: String,
         /// The new one.
-        #[label("named again here")]
+        #[label("defined again here")]
         at: Span,
         /// The hidden one, where it stands in a text.
         #[label("first here")]
@@ -264,7 +264,7 @@ pub enum NameError {
         /// Without the `$`.
         name: String,
         /// Where it is taken.
-        #[label("cannot be set again")]
+        #[label("cannot be redefined")]
         at: Span,
     },
 

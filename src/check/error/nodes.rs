@@ -18,7 +18,7 @@ pub enum NodeError {
     },
 
     /// Something that needs a node, outside of `on`.
-    #[error("{what} needs a node, but it is outside any `on` block")]
+    #[error("{what} needs a node, so it must be inside an `on` block")]
     #[diagnostic(code(check::needs_node), help("{help}"))]
     NeedsNode {
         /// `` `stop` ``, `` guard `mounted` ``.
@@ -43,10 +43,10 @@ pub enum NodeError {
         #[label("could belong to either `on`")]
         at: Span,
         /// The outer one.
-        #[label("this one")]
+        #[label("the outer `on`")]
         outer: Span,
         /// The inner one.
-        #[label("or this one")]
+        #[label("the inner `on`")]
         inner: Span,
     },
 
@@ -78,7 +78,7 @@ pub enum NodeError {
     },
 
     /// A service is acted upon where it does not run.
-    #[error("{service} runs on none of these nodes")]
+    #[error("{service} does not run on any of the selected nodes")]
     #[diagnostic(code(check::not_its_nodes), help("it runs on {members} (group `{group}`)"))]
     NotItsNodes {
         /// The service.

@@ -29,11 +29,15 @@ pub enum SafetyError {
     },
 
     /// Several nodes pass a guard at once, each assuming that it is the only one to go.
-    #[error("{count} nodes can pass this guard at the same moment, and then stop {service} together")]
+    #[error(
+        "{count} nodes can pass this guard at the same moment, and then all stop the service `{service}` at once"
+    )]
     #[diagnostic(
         code(check::guard_race),
         severity(Warning),
-        help("use `serially`, or give {service} a budget with `may lose`")
+        help(
+            "use `serially`, or add a `may lose` line to the service `{service}` to limit how many nodes may be down"
+        )
     )]
     GuardRace {
         /// How many nodes are at work at once.
@@ -72,7 +76,7 @@ pub enum SafetyError {
         #[label("stopped here")]
         at: Span,
         /// The clause.
-        #[label("needed here")]
+        #[label("the dependency is declared here")]
         need: Span,
         /// What to write.
         help: String,
@@ -90,7 +94,7 @@ pub enum SafetyError {
         #[label("{needed} is still stopped here")]
         at: Span,
         /// The clause.
-        #[label("needed here")]
+        #[label("the dependency is declared here")]
         need: Span,
     },
 
@@ -128,7 +132,7 @@ pub enum SafetyError {
         #[label("stopped here")]
         at: Span,
         /// The start.
-        #[label("skipped if `{by}` catches a failure")]
+        #[label("not reached after a failure, although `{by}` lets the run continue")]
         start: Span,
     },
 
@@ -149,7 +153,7 @@ pub enum SafetyError {
         #[label("this skips the remaining steps for the node")]
         skip: Span,
         /// The start.
-        #[label("so this never runs")]
+        #[label("not reached if the `skip` runs")]
         start: Span,
     },
 

@@ -11,13 +11,15 @@ pub enum ServiceError {
     #[diagnostic(
         code(check::budget_without_members),
         severity(Warning),
-        help("add `members are` and `up when`, or a `before stop` guard that checks the other members")
+        help(
+            "add a `members are` line and an `up when` line to the service, or add a `before stop` guard that checks the other members"
+        )
     )]
     BudgetWithoutMembers {
         /// The service.
         service: String,
         /// The `may lose`.
-        #[label("counts only the members that the run itself stops")]
+        #[label("this limit counts only the members that the run stops")]
         at: Span,
     },
 
@@ -26,7 +28,7 @@ pub enum ServiceError {
     #[diagnostic(
         code(check::goes_round_service),
         severity(Warning),
-        help("use {other}, or give this service its own command")
+        help("use the service {other} instead, or give `{name}` a different command")
     )]
     SameCommand {
         /// The new service.
@@ -34,10 +36,10 @@ pub enum ServiceError {
         /// The known one.
         other: String,
         /// The new one.
-        #[label("the same command")]
+        #[label("reuses the command of {other}")]
         at: Span,
         /// The known one.
-        #[label("as this")]
+        #[label("{other} is declared here")]
         first: Span,
     },
 
@@ -134,7 +136,7 @@ pub enum ServiceError {
         /// The service.
         service: String,
         /// The command.
-        #[label("its files")]
+        #[label("removes service files")]
         at: Span,
     },
     /// A raw command that a verb stands for.

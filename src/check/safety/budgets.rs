@@ -424,9 +424,9 @@ impl SafetyAnalysis<'_, '_> {
                     "the service cannot spare a member; to accept downtime, declare `outage \"why\"`".to_owned()
                 }
                 ("stops", Some(until)) => format!(
-                    "start it again in the same block and add `wait … until {until}` before the next stop; or, to accept downtime, declare `outage \"why\"`"
+                    "start the service again in the same block, and add `wait … until {until}` before the next stop; or, to accept downtime, declare `outage \"why\"`"
                 ),
-                ("stops", None) => "start it again in the same block; or, to accept downtime, declare `outage \"why\"`".to_owned(),
+                ("stops", None) => "start the service again in the same block; or, to accept downtime, declare `outage \"why\"`".to_owned(),
                 _ => {
                     "work on fewer nodes at a time, for example with `on … serially < … >`; or, to accept downtime, declare `outage \"why\"`"
                         .to_owned()

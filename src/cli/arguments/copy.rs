@@ -10,7 +10,7 @@ pub(in crate::cli) struct CopyFlags {
     /// The owner of the copies, such as app or app:web; by default a replaced file keeps its owner.
     #[arg(long)]
     pub owner: Option<String>,
-    /// The mode of the copies, such as 640 or go-w. By default, a replaced file keeps its mode. Does not apply to files inside a copied folder.
+    /// The permissions of the copies, such as 640 or go-w; not applied to files inside a copied folder. By default, a replaced file keeps its permissions.
     #[arg(long)]
     pub mode: Option<String>,
     /// Copy as root, through sudo or doas.
@@ -40,7 +40,7 @@ pub(in crate::cli) struct CopyFlags {
 
 #[derive(Debug, Default, Args)]
 pub(in crate::cli) struct FetchFlags {
-    /// Remote files, folders or patterns as NODES:PATH, then a local folder; each is saved as FOLDER/NODE/NAME.
+    /// Remote files, folders or patterns as NODES:PATH, then a local folder. Each fetched file or folder is saved as FOLDER/NODE/NAME.
     #[arg(required = true, num_args = 2.., value_names = ["NODES:PATH", "FOLDER"])]
     pub files: Vec<String>,
     /// Read as root, through sudo or doas.

@@ -18,7 +18,7 @@ pub(in crate::cli) struct InitFlags {
     /// The file to write; use - for standard output.
     #[arg(short, long, value_name = "FILE", default_value = "cluster.toml")]
     pub output: PathBuf,
-    /// When detecting systems, also try your own module NAME.runbook.
+    /// Also look for the system described by your own module, NAME.runbook.
     #[arg(long, value_name = "NAME")]
     pub system: Vec<String>,
     #[command(flatten)]

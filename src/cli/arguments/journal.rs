@@ -7,7 +7,7 @@ use super::shared::{LockFlags, OutputFlags, ReportFlags, SshFlags, WindowFlags, 
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct ResumeFlags {
-    /// The run's name or a part of it; by default the newest run, even if an older one is unfinished.
+    /// The run's name or a part of it; by default the newest run. To resume an older run, give its name.
     pub run: Option<String>,
     /// Read the run from a file written by `quorate export`.
     #[arg(long, value_name = "FILE", conflicts_with = "run")]
@@ -18,10 +18,10 @@ pub(in crate::cli) struct ResumeFlags {
     /// Run the remaining commands as root. Not needed if the run started with --become.
     #[arg(long = "become")]
     pub becomes: bool,
-    /// Record that a step was done by hand or skipped, and why, without running anything. May be repeated.
+    /// Mark a step as done by hand or as skipped, and record the reason. Nothing is run. This option can be repeated.
     #[arg(long, num_args = 4, value_names = ["done|skip", "STEP", "NODE", "WHY"])]
     pub mark: Vec<String>,
-    /// Skip these hosts for the rest of the run; they still count towards each service's `may lose` budget. May be repeated.
+    /// Skip these hosts for the rest of the run; a skipped host that is down still counts against the `may lose` limits of its services. This option can be repeated.
     #[arg(long, value_name = "HOSTS", conflicts_with = "mark")]
     pub skip: Vec<String>,
     /// Show what would be checked, skipped and run. Evaluates guards and facts, but changes nothing.
@@ -32,7 +32,7 @@ pub(in crate::cli) struct ResumeFlags {
     /// The new path of the inventory, if the file has moved.
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Option<PathBuf>,
-    /// Pass a secret again, or set a parameter that was added to the runbook.
+    /// Supply a secret parameter again (secrets are not stored), or set a parameter added to the runbook since the run started.
     #[arg(long = "set", value_name = "NAME=VALUE")]
     pub set_or_read: Vec<String>,
     /// Like --set, but treat a leading @ as part of the value, not as a file reference.
@@ -44,7 +44,7 @@ pub(in crate::cli) struct ResumeFlags {
     /// Answer a question in advance.
     #[arg(long, value_name = "NAME=yes|no")]
     pub answer: Vec<String>,
-    /// Override a guard or a `quorate check` finding, and record the reason. The run's earlier overrides still apply.
+    /// Continue despite a failing guard or a `quorate check` finding, and record the reason. The run's earlier overrides still apply.
     #[arg(long = "override", value_name = "NAME[@NODE]=WHY")]
     pub overrides: Vec<String>,
     #[command(flatten)]
@@ -57,7 +57,7 @@ pub(in crate::cli) struct ResumeFlags {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct PauseFlags {
-    /// The run's name or a part of it; by default the only active run.
+    /// The run's name or a part of it; can be omitted if only one run is active.
     pub run: Option<String>,
     /// The reason for the pause, shown in the run's output and in `quorate status`.
     #[arg(long, value_name = "WHY", value_parser = read_reason)]

@@ -31,9 +31,9 @@ Examples:
   quorate run update.runbook --sim --yes      try it on the simulated cluster
   quorate run update.runbook -i cluster.toml  run it on the real cluster
 
-Exit codes: 0 done, 1 a step failed, 2 usage, 3 the runbook has errors, 4 a guard refused,
-5 a node could not be reached, 6 an outcome is unknown, 7 the cluster is locked, 8 declined,
-9 parked, 130 interrupted.";
+Exit codes: 0 done, 1 a step failed, 2 usage error, 3 the runbook has errors, 4 a guard refused,
+5 a node could not be reached, 6 the outcome of a step is unknown, 7 the cluster is locked,
+8 a question was declined or not answered, 9 the run is paused, 130 interrupted.";
 
 const GUARDS: &str = "\
 Guards: quorate checks budgets and guards before each stop, restart, reboot, package upgrade, and
@@ -124,7 +124,7 @@ pub(super) enum Command {
     /// Pause a run from another terminal; the hosts in progress finish first.
     #[command(after_help = "Example: quorate pause --reason 'the batch job starts early'")]
     Pause(PauseFlags),
-    /// Export a run to a file, for `quorate resume --from FILE` on another machine.
+    /// Export a run to a file, so that `quorate resume --from FILE` can continue it on another machine.
     #[command(after_help = "Example: quorate export update-nodes -o run.json")]
     Export(ExportFlags),
     /// List past runs, newest first.
@@ -146,7 +146,7 @@ pub(super) enum Command {
     Check(CheckFlags),
     /// Test a runbook on a simulated cluster by injecting every fault at every step.
     #[command(
-        after_help = "Examples:\n  quorate rehearse update.runbook --sim              one fault at a time\n  quorate rehearse update.runbook --sim --faults 2   every pair of faults\n  quorate rehearse update.runbook --sim --time 60s   also try random combinations\n  quorate rehearse update.runbook -i cluster.toml --from-live now.toml   from the cluster's current state\n\nExit codes: 0 all safety promises held, 2 usage error, 3 the runbook has errors, 4 a safety promise was broken."
+        after_help = "Examples:\n  quorate rehearse update.runbook --sim              one fault at a time\n  quorate rehearse update.runbook --sim --faults 2   every pair of faults\n  quorate rehearse update.runbook --sim --time 60s   also try random combinations\n  quorate rehearse update.runbook -i cluster.toml --from-live now.toml   from the cluster's current state\n\nExit codes: 0 every safety promise (such as keeping a quorum) held, 2 usage error, 3 the runbook has errors, 4 a promise was broken."
     )]
     Rehearse(RehearseFlags),
     /// Show what a runbook will do, as plain commands with comments; no node is contacted.
@@ -161,7 +161,7 @@ pub(super) enum Command {
     Doc(DocFlags),
     /// Compare two versions of a runbook; changes that reduce safety are listed first.
     #[command(
-        after_help = "Compares the steps, guards, services and modules of both versions, and then their plans.\nIgnores comments and layout, and contacts no node.\nExits with 0 if nothing changed, and with 1 if anything did.\n\nExample: quorate diff old.runbook new.runbook -i cluster.toml"
+        after_help = "Compares the steps, guards, services, modules and resulting plans of the two versions.\nIgnores comments and layout, and contacts no node.\nExits with 0 if nothing changed, and with 1 if anything did.\n\nExample: quorate diff old.runbook new.runbook -i cluster.toml"
     )]
     Diff(DiffFlags),
     /// Turn a runbook into an equivalent standalone POSIX shell script.
@@ -190,7 +190,7 @@ pub(super) enum Command {
         after_help = "Example: quorate lsp -i cluster.toml\n\nYour editor starts the server; see docs/editors.md for setup."
     )]
     Lsp(LspFlags),
-    /// Expand, fold and count sets of nodes.
+    /// Expand, abbreviate or count a set of nodes, such as node[1-5].
     #[command(after_help = "Example: quorate nodes fold node1 node2 node3")]
     Nodes(NodesFlags),
     /// Show the inventory.
@@ -223,10 +223,10 @@ pub(super) struct ReplFlags {
 pub(super) struct RunFlags {
     #[command(flatten)]
     pub runbook: RunbookFlags,
-    /// Answer yes to every `confirm`. On the simulated cluster, answer yes to all other questions too.
+    /// Answer yes to every `confirm` step in the runbook. On a simulated cluster, answer yes to every question.
     #[arg(long)]
     pub yes: bool,
-    /// Answer a question in advance. NAME is the name after `as` in the runbook, or a default such as confirm-1, manual-1 or outage-1.
+    /// Answer a question in advance. NAME is the question's name, set with `as` in the runbook. Unnamed questions are numbered: confirm-1, manual-1, outage-1 and so on.
     #[arg(long, value_name = "NAME=yes|no")]
     pub answer: Vec<String>,
     /// Work on at most this many nodes at once.
@@ -275,7 +275,7 @@ pub(super) enum CheckFormat {
 pub(super) struct PlanFlags {
     #[command(flatten)]
     pub runbook: RunbookFlags,
-    /// Print a shell script to paste or run: plain ssh commands, with a check for each guard and wait. The script stops at the first failure, or at a step that needs `quorate run`.
+    /// Print a shell script to paste or run: plain ssh commands, including the guard checks and the waits. The script stops at the first failure, or at a step that only `quorate run` can perform.
     #[arg(long)]
     pub commands: bool,
     /// The output format: human-readable text, JSON, or Markdown for a wiki or change request.

@@ -25,10 +25,10 @@ pub(in crate::cli) enum SshProgram {
 /// Which cluster is meant.
 #[derive(Debug, Clone, Default, Args)]
 pub(in crate::cli) struct ClusterFlags {
-    /// The inventory; default: $QUORATE_INVENTORY, ./cluster.toml, then /etc/quorate/cluster.toml.
+    /// The inventory file. By default, quorate tries $QUORATE_INVENTORY, then ./cluster.toml, then /etc/quorate/cluster.toml.
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Option<PathBuf>,
-    /// Use a simulated cluster, built from FILE or from the -i inventory. With neither, use the built-in cluster. The = may be omitted if FILE ends in .toml.
+    /// Use a simulated cluster. It is built from FILE if given, otherwise from the inventory given with -i; the default is a built-in example. If FILE ends in .toml, you can also write --sim FILE.
     #[arg(long, value_name = "FILE", num_args = 0..=1, require_equals = true)]
     #[expect(
         clippy::option_option,
@@ -75,7 +75,7 @@ pub(in crate::cli) struct RunbookFlags {
     /// Set a parameter of the runbook; NAME=@FILE reads the value from a file.
     #[arg(long = "set", value_name = "NAME=VALUE")]
     pub set_or_read: Vec<String>,
-    /// Like --set, but a leading @ is part of the value.
+    /// Like --set, but treat a leading @ as part of the value, not as a file reference.
     #[arg(long = "set-literal", value_name = "NAME=VALUE")]
     pub set: Vec<String>,
     #[command(flatten)]
@@ -83,7 +83,7 @@ pub(in crate::cli) struct RunbookFlags {
     /// Work on these nodes only; guards still look at the whole cluster.
     #[arg(long, value_name = "NODES")]
     pub limit: Option<String>,
-    /// Override a guard or a problem that `quorate check` reports, and record the reason.
+    /// Continue despite a failing guard or a `quorate check` finding, and record the reason.
     #[arg(long = "override", value_name = "NAME[@NODE]=WHY")]
     pub overrides: Vec<String>,
 }
@@ -118,13 +118,13 @@ impl SshFlags {
 /// What is said of the maintenance lock of a real cluster.
 #[derive(Debug, Clone, Default, Args)]
 pub(in crate::cli) struct LockFlags {
-    /// The reason for the work; others see it in the maintenance lock.
+    /// The reason for the work; shown to anyone who finds the cluster locked.
     #[arg(long, value_name = "WHY", value_parser = read_reason)]
     pub reason: Option<String>,
     /// Take over the maintenance lock. The current holder will see your reason.
     #[arg(long, value_name = "WHY", value_parser = read_reason)]
     pub take_over: Option<String>,
-    /// If too few nodes are reachable to form a majority, take the maintenance lock on the reachable nodes only.
+    /// Take the maintenance lock on whichever nodes are reachable, even if they are not a majority.
     #[arg(long, value_name = "WHY", value_parser = read_reason)]
     pub degraded_lock: Option<String>,
 }
@@ -150,7 +150,7 @@ pub(in crate::cli) struct WindowFlags {
     /// Pause the run after this many hosts; continue with `quorate resume`.
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..))]
     pub stop_after: Option<u32>,
-    /// Pause the run if the next host is expected to finish after this local time. The estimate is based on the hosts done so far.
+    /// Pause the run rather than start a host that would not finish by this local time. The estimate is based on the slowest host so far.
     #[arg(long, value_name = "HH:MM", value_parser = read_until)]
     pub until: Option<(SystemTime, String)>,
     /// Start each line of the report with the time in UTC, for logs.
@@ -196,10 +196,10 @@ impl Default for OutputFlags {
 pub(in crate::cli) struct ReportFlags {
     #[command(flatten)]
     pub output: OutputFlags,
-    /// Show more: the full output of every command, and which hosts are reached with the system's ssh client.
+    /// Show the full output of every command. Also list the hosts for which quorate uses the system's ssh client.
     #[arg(short, long)]
     pub verbose: bool,
-    /// Show less: failures, the runbook's own output, and the final summary.
+    /// Show only failures, the runbook's own output, and the final summary.
     #[arg(short, long, conflicts_with = "verbose")]
     pub quiet: bool,
     /// Show the most common output in full, and the other outputs as diffs against it.

@@ -2,7 +2,7 @@ use super::encode::awk_string;
 use super::expression::{Code, Scope, compare_function, measures};
 use super::function::Function;
 use crate::diagnostic::Spanned;
-use crate::evaluate::{describe, describe_quantifier};
+use crate::evaluate::describe;
 use crate::expand::expander::Expander;
 use crate::messages;
 use crate::syntax::{Arguments, Expression, GuardCall, Quantifier, Test, Written};
@@ -213,7 +213,7 @@ impl Expander<'_> {
                 format!(
                     "explain_rows({}, {}, {counted}, {}, {})",
                     awk_string(kind),
-                    awk_string(&describe_quantifier(&quantifier.node)),
+                    awk_string(&crate::evaluate::describe_wanted_rows(&quantifier.node)),
                     awk_string(&describe(&table.node)),
                     awk_string(&describe(&condition.node))
                 )

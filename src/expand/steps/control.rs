@@ -196,7 +196,7 @@ impl Expander<'_> {
             }
         };
         all.push(vec![format!(
-            "ask_person outage {name} \"outage of {cluster}: \"{why}"
+            "ask_person outage {name} \"Begin an outage of {cluster}? Reason: \"{why}"
         )]);
         let mut lines = vec![format!("begin_outage {why}")];
         lines.extend(self.steps(context, body, gives)?);

@@ -10,7 +10,7 @@ use crate::evaluate::Groups;
 use crate::inventory::NodeSet;
 use crate::plan::resolve::{Part, Resolved, Resolver, Role, Scope};
 use crate::plan::{NodeLimit, Plan, Step, StepKind, service_key};
-use crate::plan::{REBOOT_LIMIT, condition_comment};
+use crate::plan::{REBOOT_LIMIT, condition_comment, is_take_out};
 use crate::syntax::{Arguments, Expression, ServiceAction, SimpleWord, Test};
 use crate::value::write_duration;
 use crate::value::{Type, Value, quote};
@@ -256,6 +256,10 @@ impl<'p> PreviewBuilder<'p> {
                 let holding = length.map(|length| format!(", continuously for {length}"));
                 let guard = guard(test, &holding.unwrap_or_default());
                 format!("waits up to {} until {guard}", text(limit))
+            }
+            // A take-out has the place of the statement inside it, which has the comment.
+            StepKind::Losing(services, _) if !is_take_out(services) => {
+                as_clause(&self.resolver.plan.program.doc_of_statement("losing", step.span)?)
             }
             StepKind::Confirm { text: question, .. } => format!("asks you: {}", text(question)),
             StepKind::Outage { why, .. } => format!(

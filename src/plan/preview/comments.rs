@@ -18,7 +18,7 @@ pub(crate) fn condition_comment(program: &Program, step: &Step) -> Option<String
 /// The end of a sentence about a pause, from the comment above it.
 pub(crate) fn pause_purpose(comment: Option<&str>) -> String {
     let about = comment.and_then(read_whether);
-    about.map_or(String::new(), |about| format!(", until {about}"))
+    about.map_or(String::new(), |about| format!(" so that {about}"))
 }
 
 /// The clause after "Whether". Other comments do not fit into a sentence.

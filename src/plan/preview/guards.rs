@@ -6,6 +6,7 @@ use super::items::commands_alone;
 use crate::check::ServiceDefinition;
 use crate::diagnostic::Spanned;
 use crate::evaluate::{Stop, describe};
+use crate::guard::Budget;
 use crate::plan::resolve::{Part, Resolved, Scope};
 use crate::plan::{StepKind, service_key};
 use crate::syntax::{Expression, Test, first_sentence};
@@ -55,49 +56,48 @@ impl PreviewBuilder<'_> {
             .collect()
     }
 
-    /// One line for all services whose guards a step checks a second time.
+    /// One line for all services whose budgets and guards a step checks a second time.
     pub fn merge_rechecks(&self, resolved: &Resolved<'_>, turns: &mut [Vec<PreviewItem>]) {
-        let mut services = Vec::new();
+        let (mut limits, mut guards) = (Vec::new(), Vec::new());
         for (at, part) in resolved.parts.iter().enumerate() {
             let Part::CheckAgain(one) = part else { continue };
-            services.push(self.recheck(&one.service));
-            if !matches!(resolved.parts.get(at + 1), Some(Part::CheckAgain(_))) {
-                let perhaps = match resolved.scope.node() {
-                    None => ", where it has them",
-                    Some(_) => "",
-                };
-                let services = std::mem::take(&mut services).join("; ");
-                turns[at] = vec![remark(format!(
-                    "guard, checked again: the cluster can spare these services of this node{perhaps}: {services}"
-                ))];
+            limits.extend(self.describe_budget(&one.service));
+            guards.extend(self.repeated_guards(&one.service));
+            if matches!(resolved.parts.get(at + 1), Some(Part::CheckAgain(_))) {
+                continue;
             }
+            let (limits, guards) = (std::mem::take(&mut limits), std::mem::take(&mut guards));
+            let limits = (!limits.is_empty()).then(|| format!("with this node down, {}", limits.join(", ")));
+            let guards = (!guards.is_empty()).then(|| format!("repeats {} from above", guards.join(" ")));
+            let parts = Vec::from_iter(limits.into_iter().chain(guards)).join("; ");
+            turns[at] = vec![remark(format!(
+                "guard, checked again in case another node has failed meanwhile: {parts}"
+            ))];
         }
     }
 
-    /// A service with its budget, and the names of the guards that a run checks again.
-    fn recheck(&self, service: &ServiceDefinition) -> String {
+    fn describe_budget(&self, service: &ServiceDefinition) -> Option<String> {
+        // The guards of a pool hold its real limit, which is stricter than the budget.
+        if self.resolver.plan.program.is_pool_membership(service) {
+            return None;
+        }
+        Some(match &service.budget.as_ref()?.node {
+            Budget::None => format!("{} has no member down", service.name),
+            budget => format!("{} has at most {budget} down", service.name),
+        })
+    }
+
+    fn repeated_guards(&self, service: &ServiceDefinition) -> Vec<String> {
         let hooks = self.resolver.plan.hooks.get(&service_key(service));
         let steps = hooks.into_iter().flat_map(|hooks| hooks.rechecks());
         let guards = steps.filter_map(|step| match &step.kind {
             StepKind::Require(test, _) | StepKind::Wait { test, .. } => match &test.node {
-                Test::Guard(call) => Some(format!(" [{}]", call.name.node)),
+                Test::Guard(call) => Some(format!("[{}]", call.name.node)),
                 Test::Condition(_) => None,
             },
             _ => None,
         });
-        let budget = service
-            .budget
-            .iter()
-            .map(|it| format!(" ({} may be down at a time)", it.node));
-        // The guards of a pool hold its real limit, which is stricter than the budget.
-        if self.resolver.plan.program.is_pool_membership(service) {
-            let name = "its membership in load balancer pools".to_owned();
-            return std::iter::once(name).chain(guards).collect();
-        }
-        std::iter::once(service.name.clone())
-            .chain(budget)
-            .chain(guards)
-            .collect()
+        guards.collect()
     }
 
     /// Only the commands of a block. Its guards are not shown, so they are explained where they appear next.

@@ -121,7 +121,7 @@ impl<'p> PreviewBuilder<'p> {
         }
         if found.len() > 1 && on.mode != Mode::InParallel {
             let order = format!(
-                "works on {nodes}{manner}. The steps differ between nodes, so they are shown in {} groups",
+                "works on {nodes}{manner}. The steps differ between nodes, so they are shown in {} groups, not in the order of the run",
                 found.len()
             );
             found.insert(0, remark(order));
@@ -140,7 +140,7 @@ impl<'p> PreviewBuilder<'p> {
                 format!("in batches of {}", sizes.join(" "))
             }
             Mode::By(_) if on.mode.follows_budgets() => {
-                "first one node alone, then as many at once as the guards allow".to_owned()
+                "first one node alone, then several at once if the guards below hold with all of them down (the others wait their turn)".to_owned()
             }
             Mode::By(variable) => format!("one {variable} after another"),
         };

@@ -69,7 +69,7 @@ impl<W: Write> LiveReport<'_, W> {
             return;
         }
         let time = format!(
-            " (waited {}, limit {})",
+            " ({} into a wait of at most {})",
             write_length(*waited),
             write_length(*limit)
         );

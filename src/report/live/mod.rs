@@ -413,8 +413,8 @@ impl<'a, W: Write> LiveReport<'a, W> {
         let (node, words, latest) = match what {
             EventKind::TokenTaken { service, node, sum } => (
                 node,
-                format!("{service} counts as down"),
-                format!("; this run now has {sum}"),
+                format!("{service} now counts as down"),
+                format!("; total for this run: {sum}"),
             ),
             EventKind::TokenReturned { service, node } => (node, format!("{service} is back"), String::new()),
             EventKind::GroupChanged {

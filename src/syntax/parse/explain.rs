@@ -219,7 +219,7 @@ fn expected_of(wanted: &[Rule]) -> Option<String> {
             "a name",
             "a quoted string",
             "`$name`",
-            "a number with its unit",
+            "a number",
             "`(`",
             "`[`",
         ];
@@ -281,7 +281,7 @@ fn name_of(rule: Rule) -> Option<String> {
         Rule::name | Rule::name_path | Rule::field_name => "a name",
         Rule::string => "a quoted string",
         Rule::variable | Rule::dollar | Rule::braced => "`$name`",
-        Rule::number => "a number with its unit",
+        Rule::number => "a number",
         Rule::regex => "a regular expression (`/.../`)",
         Rule::expression | Rule::pipeline | Rule::row_condition | Rule::quantified | Rule::call => "a value",
         Rule::on | Rule::locally | Rule::command | Rule::holds | Rule::succeeds | Rule::row | Rule::truth => {
@@ -325,10 +325,10 @@ fn help_for(statement: &str, said: &str, found: &str, is_clause: bool) -> Option
             "write `on NODES in parallel < ... >`"
         }
         ("on", "serial" | "sequentially" | "one-by-one" | "series") => {
-            "write `on NODES serially < ... >`, or omit the option: one node at a time is the default"
+            "write `on NODES serially < ... >`, or leave out the mode: one node at a time is the default"
         }
-        ("on", "do" | "then" | "begin" | ":") => "a block is written `< ... >`: `on NODES < ... >`",
-        ("on", "or") => "put a comma before it: `on NODES, or none < ... >`",
+        ("on", "do" | "then" | "begin" | ":") => "put the steps between `<` and `>`: `on NODES < ... >`",
+        ("on", "or") => "put a comma before `or none`: `on NODES, or none < ... >`",
         ("on", "tolerating" | "at" | "as") => {
             "put a comma before each option: `on NODES serially, tolerating 1 < ... >`"
         }
@@ -344,8 +344,8 @@ fn help_for(statement: &str, said: &str, found: &str, is_clause: bool) -> Option
         ("require" | "promise", "|") => "put the condition in parentheses: `require ((mds | count) is 3)`",
         ("if" | "check" | "require" | "promise", "=") => "`=` is only for named arguments; compare with `is`",
         ("param", "=" | "") => "add its type: `param NAME: int = 5`",
-        ("guard" | "verb" | "service" | "fact", "," | ")") => "add its type: `name: int`",
-        ("fact", "<") => "add its type: `fact NAME: table(host: node, status: string) < ... >`",
+        ("guard" | "verb" | "service" | "fact", "," | ")") => "add the parameter's type: `name: int`",
+        ("fact", "<") => "add the fact's type: `fact NAME: table(host: node, status: string) < ... >`",
         ("on", "<") if said.contains(',') => {
             "use `+` to join sets of nodes (`on a + b < ... >`); a comma only introduces an option"
         }
@@ -371,7 +371,7 @@ fn help_for(statement: &str, said: &str, found: &str, is_clause: bool) -> Option
         ("outage", "") => "add a block with the steps: `outage \"why\" < ... >`",
         (_, "&") => "background jobs are not supported; use `on NODES in parallel < ... >`",
         (_, ",") => {
-            "words are separated by spaces, not commas; put the text in quotes if the comma belongs to it"
+            "words are separated by spaces, not commas; if the comma is part of the text, quote the text"
         }
         _ => return None,
     };

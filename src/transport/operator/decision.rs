@@ -11,8 +11,8 @@ use crate::inventory::{Inventory, NodeName};
 use crate::transport::{Answer, Decision, Failure, Person, Question, TerminalPerson, ssh_words};
 
 pub(crate) const CHOICES_EXPLAINED: &str = "  retry  repeats the step
-  skip   skips this node (without a node: this step) and continues
-  shell  opens a shell on the node, and asks again
+  skip   skips this node (or this step, if it has no node) and continues
+  shell  opens a shell on the node; this question returns when you exit
   undo   stops, and undoes what the statement did
   stop   stops, and leaves everything as it is";
 
@@ -115,7 +115,7 @@ impl Person for FailureDialog {
                 Reaction::Shell(node) => self.open_shell(node).await,
                 Reaction::Other => {
                     CHOICES_EXPLAINED
-                        .replace(" (without a node: this step)", "")
+                        .replace(" (or this step, if it has no node)", "")
                         .replace("statement", "run")
                         + "\n"
                 }

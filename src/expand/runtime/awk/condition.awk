@@ -19,7 +19,7 @@ function counted_add(counted, row, found,    part, place) {
     } else {
         place = found == "byes" ? 2 : 3
         part[place]++
-        if (part[place] <= 5) part[place + 5] = part[place + 5] "\n    " esc(show(row))
+        if (part[place] <= 5) part[place + 5] = part[place + 5] "\n    " @faulty_row(esc(show(row)))
     }
     return part[1] "\036" part[2] "\036" part[3] "\036" part[4] "\036" part[5] "\036" part[6] "\036" part[7] "\036" part[8]
 }
