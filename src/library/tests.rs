@@ -258,12 +258,9 @@ fn failures_say_what_was_there() {
         ),
         (
             r#""a\n1\n2" | columns | only"#,
-            "`only` expects exactly one item, but there are 2",
+            "expected exactly one result, but there are 2",
         ),
-        (
-            r#"[] | only"#,
-            "`only` expects exactly one item, but there is none",
-        ),
+        (r#"[] | only"#, "expected exactly one result, but there is none"),
         (r#"[] | first"#, "`first` got no rows or values"),
         (
             r#"[6.0.7 6.0.8 6.0.7] | same"#,

@@ -14,10 +14,10 @@ messages! {
     ordered_values() = "comparable values of one type";
     numbers_of_one_kind() = "numbers, durations, sizes or percentages, all of one type";
     finds(filter, what) = "`{filter}` finds {what}";
-    not_blank(found, line, instead) = "{found} in `{line}`; `or none` applies only when the input is blank, so {instead}";
+    not_blank(found, line, instead) = "{found} in `{line}`, and `or none` accepts only blank input. {instead}";
     keep_lines_first(filter) =
-        "select the relevant lines first: lines | where it matches /…/ | join \"\\n\" | {filter} … or none";
-    takes_exactly_one(found) = "`only` expects exactly one item, but there {found}";
+        "Filter out the other lines first, which leaves the input blank if none matches: `lines | where it matches /…/ | join \"\\n\" | {filter} … or none`";
+    takes_exactly_one(found) = "expected exactly one result, but there {found}";
     nothing_to_choose(filter) = "`{filter}` got no rows or values";
     not_the_same(who) = "the values differ: {who}";
     finds_no_column(filter, column) = "`{filter}` finds no column `{column}`";
@@ -33,7 +33,7 @@ messages! {
     empty_last_cell() = "the last cell of the row is empty";
     no_matching_line(pattern) = "no line that matches /{pattern}/";
     ask_whether_line_matches(pattern) =
-        "test for it first: if $text matches /{pattern}/ < … > else < \"\" >";
+        "Check for a matching line first: `if $text matches /{pattern}/ < … > else < \"\" >`";
     missing_separator() = "needs a separator, such as pairs \":\"";
     empty_separator() = "needs a non-empty separator, such as split \",\"";
     bad_csv_separator() = "takes one punctuation mark, space or tab as its separator, such as separator=\";\"";

@@ -195,7 +195,7 @@ fn describe_failures(
             false => format!("{on}{by}: {}", failure.message),
         };
         let place = describe_place(failure.at, sources);
-        lines.push(entry(paint.notable("error"), 5, &text, &place, paint));
+        lines.push(entry(paint.notable("warning"), 7, &text, &place, paint));
     }
     for (what, reason, why, node) in &ledger.overridden {
         let on = node

@@ -145,12 +145,12 @@ pub(super) fn describe_remark(event: &EventKind, at_run: bool) -> Option<(&StepP
         EventKind::Branch { what, .. } if what.starts_with('_') => return None,
         EventKind::Named { place, name, value } if value.trim_end().contains('\n') => {
             output.clone_from(value);
-            (place, format!("{name} ="), String::new())
+            (place, format!("${name} ="), String::new())
         }
         EventKind::Named { place, name, value } if value.is_empty() => {
-            (place, format!("{name} is empty"), String::new())
+            (place, format!("${name} is empty"), String::new())
         }
-        EventKind::Named { place, name, value } => (place, format!("{name} = "), shorten_line(value)),
+        EventKind::Named { place, name, value } => (place, format!("${name} = "), shorten_line(value)),
         EventKind::Branch { place, what } => (place, String::new(), write_plain_names(what)),
         _ => match (describe_event(event, at_run)?, event) {
             // A question has its values filled in already.
@@ -233,10 +233,12 @@ pub(super) fn describe_end(
                 RunFailureKind::Locked => "not started",
                 _ => "failed",
             };
-            let why = match was_told {
-                true => String::new(),
+            let elsewhere = failure.node.as_ref().filter(|other| *other != node);
+            let why = match (was_told, elsewhere) {
+                (true, _) => String::new(),
+                (false, Some(other)) => format!(": its step on {other} did not succeed (see above)"),
                 // It quotes the script, where `$node` is the node in hand.
-                false => format!(": {}", name_node(&failure.message, node.as_str())),
+                (false, None) => format!(": {}", name_node(&failure.message, node.as_str())),
             };
             (failure_mark(failure), word, why)
         }

@@ -315,10 +315,10 @@ impl Executor<'_> {
             return messages::unknown_members(&service, &why);
         }
         let held = self.tokens_of(target);
-        let by_run = if held.is_empty() {
-            String::new()
-        } else {
-            messages::away_by_run(&held)
+        // Inside `losing`, the node itself counts as down already.
+        let by_run = match held.difference(&std::iter::once(node.clone()).collect()) {
+            others if others.is_empty() => String::new(),
+            others => messages::away_by_run(&others),
         };
         let strangers = match counted.strangers.len() {
             0 => String::new(),

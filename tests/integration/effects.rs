@@ -60,9 +60,7 @@ fn plan_shows_what_is_watched_and_checked_again() {
         "{plan}"
     );
     assert!(
-        plan.contains(
-            "sync\n  # guard, checked again in case another node has failed meanwhile: with this node down, etcd"
-        ),
+        plan.contains("sync\n  # guard, just before the next step: a majority of the etcd nodes"),
         "{plan}"
     );
 }

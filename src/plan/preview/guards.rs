@@ -67,12 +67,11 @@ impl PreviewBuilder<'_> {
                 continue;
             }
             let (limits, guards) = (std::mem::take(&mut limits), std::mem::take(&mut guards));
-            let limits = (!limits.is_empty()).then(|| format!("with this node down, {}", limits.join(", ")));
-            let guards = (!guards.is_empty()).then(|| format!("repeats {} from above", guards.join(" ")));
+            let limits = (!limits.is_empty()).then(|| limits.join(", and "));
+            let guards = (!guards.is_empty())
+                .then(|| format!("the guards {} are also checked again", guards.join(" ")));
             let parts = Vec::from_iter(limits.into_iter().chain(guards)).join("; ");
-            turns[at] = vec![remark(format!(
-                "guard, checked again in case another node has failed meanwhile: {parts}"
-            ))];
+            turns[at] = vec![remark(format!("guard, just before the next step: {parts}"))];
         }
     }
 
@@ -81,9 +80,12 @@ impl PreviewBuilder<'_> {
         if self.resolver.plan.program.is_pool_membership(service) {
             return None;
         }
+        let name = &service.name;
         Some(match &service.budget.as_ref()?.node {
-            Budget::None => format!("{} has no member down", service.name),
-            budget => format!("{} has at most {budget} down", service.name),
+            Budget::None => format!("no {name} node goes down"),
+            Budget::Minority => format!("a majority of the {name} nodes stays up without this one"),
+            Budget::Nodes(1) => format!("no other {name} node is down"),
+            budget => format!("{name} has at most {budget} down, counting this node"),
         })
     }
 

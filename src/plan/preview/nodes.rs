@@ -78,10 +78,11 @@ impl<'p> PreviewBuilder<'p> {
                 (true, _) => title_block(true, &nodes, ""),
                 (false, 1) => title_block(false, alike, ""),
                 // The line about the whole sequence has the order.
-                (false, _) if on.mode != Mode::InParallel && groups_differ => match alike.len() {
-                    1 => title_block(false, alike, ", when its turn comes"),
-                    _ => title_block(false, alike, ", each when its turn comes"),
-                },
+                (false, _) if on.mode != Mode::InParallel && groups_differ => {
+                    let each = if alike.len() > 1 { "each " } else { "" };
+                    let lacking = self.lacking_services(alike, nodes);
+                    title_block(false, alike, &format!("{lacking}, {each}when its turn comes"))
+                }
                 (false, _) => title_block(false, alike, &manner),
             };
             PreviewItem::Block {
@@ -129,6 +130,23 @@ impl<'p> PreviewBuilder<'p> {
         found
     }
 
+    /// The services that others of these nodes run and a group of them does not: the usual reason for other steps.
+    fn lacking_services(&self, group: &NodeSet, all: &NodeSet) -> String {
+        let plan = self.resolver.plan;
+        let services = plan.program.all_services().into_iter();
+        let lacking = services.filter(|service| {
+            let members = plan
+                .inventory
+                .group(&service.group)
+                .filter(|_| service.budget.is_some());
+            members.is_some_and(|it| it.intersection(group).is_empty() && !it.intersection(all).is_empty())
+        });
+        match Vec::from_iter(lacking.map(|it| it.name.as_str())).join(", ") {
+            names if names.is_empty() => names,
+            names => format!(" (without {names})"),
+        }
+    }
+
     /// How the nodes of an `on` are taken.
     fn manner(&self, scope: &Scope, on: &OnStep) -> String {
         let text = |written: &Spanned<Expression>| self.message(scope, written);
@@ -140,12 +158,15 @@ impl<'p> PreviewBuilder<'p> {
                 format!("in batches of {}", sizes.join(" "))
             }
             Mode::By(_) if on.mode.follows_budgets() => {
-                "first one node alone, then several at once if the guards below hold with all of them down (the others wait their turn)".to_owned()
+                "one node alone first; after that, a node starts as soon as the guards below hold without it and the nodes already in progress".to_owned()
             }
             Mode::By(variable) => format!("one {variable} after another"),
         };
         let options = on.options.iter().filter_map(|option| match &option.node {
-            OnOption::Last(fact) => Some(format!(", ending with {}", self.english(scope).name(fact))),
+            OnOption::Last(fact) => Some(format!(
+                ", ending with {} (found out during the run)",
+                self.english(scope).name(fact)
+            )),
             OnOption::Tolerating(count) => Some(format!(", of which {} may fail", text(count))),
             OnOption::AtMost(count) => Some(format!(", at most {} at once", text(count))),
             _ => None,
