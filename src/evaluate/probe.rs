@@ -88,7 +88,7 @@ impl Context<'_> {
                 let said = error_summary(&errors, &output);
                 let why = match error {
                     EvaluateError::OutputDiffers { .. } if errors.trim().is_empty() => {
-                        format!("{error}{said}")
+                        format!("{error}; {}{said}", messages::its_output())
                     }
                     EvaluateError::OutputDiffers { .. } => {
                         messages::probe_printed(&abbreviate(&ask.command), &node) + &said
@@ -243,7 +243,11 @@ impl Context<'_> {
                 found => return found,
             }
         }
-        let why = messages::no_usable_answer(&describe_nodes(on), &shorten(&said));
+        // The cause names its node, so a single one needs no introduction.
+        let why = match &said[..] {
+            [only] => only.clone(),
+            _ => messages::no_usable_answer(&describe_nodes(on), &shorten(&said)),
+        };
         Err(EvaluateError::Said { why, at }.into())
     }
 }

@@ -29,13 +29,14 @@ messages! {
     lagging_view(node) = "this run took {node} down, but the cluster status does not reflect that yet";
     probe_printed(command, node) = "`{command}` on {node} printed";
     probe_ended_with(command, node, status) = "`{command}` on {node} ended with status {status}";
-    no_answer_to(node, command, why) = "{node} did not answer `{command}`: {why}";
+    no_answer_to(node, command, why) = "`{command}` on {node} gave no result: {why}";
     probe_output_differs(command, node, pattern) =
         "the output of `{command}` on {node} does not match /{pattern}/";
     does_not_hold(condition) = "{condition} does not hold";
     must_not_hold(condition) = "{condition} is true, but must be false";
     rows_matching(rule, count, total, table, wanted) =
         "`{rule}` is true for {count} of the {total} rows of {table}, but must be true for {wanted}";
+    its_output() = "its output was";
     faulty_row(row) = "offending row: {row}";
     no_usable_answer(nodes, why) = "no usable answer from {nodes}: {why}";
     no_rows(table) = "{table} has no rows, so nothing was checked";

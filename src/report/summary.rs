@@ -89,7 +89,9 @@ fn headline(ledger: &Ledger, paint: Paint) -> String {
             let held_back = write_count(ledger.held_back, "change");
             format!("; nothing was changed ({held_back} skipped)")
         }
-        Some(0) if !clients.is_empty() => format!("; {clients} only sent commands to the cluster"),
+        Some(0) if !clients.is_empty() => {
+            format!("; quorate used {clients} to run cluster commands, but did no maintenance there")
+        }
         _ => String::new(),
     };
     format!(

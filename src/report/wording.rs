@@ -60,16 +60,12 @@ pub(super) fn describe_event(what: &EventKind, at_run: bool) -> Option<Descripti
             let answer = given.as_ref().filter(|_| at_run).unwrap_or(answer);
             // Journals and JSON keep the released words.
             let answer = match answer.as_str() {
-                NOBODY => "not answered",
-                "yes" => "confirmed",
-                other => other,
+                NOBODY => "not answered".to_owned(),
+                "yes" => "confirmed".to_owned(),
+                _ if at_run && given.is_some() => answer.clone(),
+                other => format!("answered `{other}`"),
             };
-            (
-                place,
-                format!("{text} (question {name})"),
-                ": ",
-                answer.to_owned(),
-            )
+            (place, format!("{text} (question {name})"), ": ", answer)
         }
         EventKind::Outage { place, why, opens } => {
             let word = if *opens { "OUTAGE begins" } else { "OUTAGE ends" };

@@ -1,11 +1,12 @@
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use crate::diagnostic::Spanned;
+use crate::evaluate::describe;
 use crate::guard::Verdict;
 use crate::journal::{EventKind, RunFailureKind};
 use crate::messages;
 use crate::plan::{ServiceTarget, Step, condition_comment, describe_test};
-use crate::syntax::{Statement, Test, Written};
+use crate::syntax::{Expression, Statement, Test, Written};
 use crate::value::{Truth, Value};
 
 impl Executor<'_> {
@@ -25,7 +26,7 @@ impl Executor<'_> {
             place: context.place(),
             what: what.clone(),
             holds: verdict.truth.known(),
-            reason: verdict.reason.clone(),
+            reason: reason_or_values(context, &test.node, &verdict),
             shown_only,
         });
         if verdict.holds() {
@@ -175,6 +176,52 @@ impl Executor<'_> {
         let help = help.collect::<Vec<String>>().join("\n");
         refused.with_help(help)
     }
+}
+
+/// Longer values would bury the line, and a `let` has shown them.
+const LONGEST_VALUE: usize = 60;
+
+/// What was measured. A guard that holds gives no reason, so the values of its variables say what it was asked about.
+pub(super) fn reason_or_values(context: &ExecutionContext, test: &Test, verdict: &Verdict) -> String {
+    let (Test::Guard(call), true) = (test, verdict.holds() && verdict.reason.is_empty()) else {
+        return verdict.reason.clone();
+    };
+    let named = call.arguments.named.iter().map(|(_, value)| value);
+    let values = call
+        .arguments
+        .positional
+        .iter()
+        .chain(named)
+        .filter_map(|written| {
+            let Expression::Variable(variable) = &written.node else {
+                return None;
+            };
+            // Only the frame is asked: a constant could run a probe.
+            let whole = context
+                .frame
+                .scope
+                .get(&variable.name.node)
+                .filter(|_| variable.name.node != "node")?;
+            let value = variable
+                .fields
+                .iter()
+                .try_fold(whole, |value, field| match value {
+                    Value::Row(row) => row.get(&field.node),
+                    _ => None,
+                })?;
+            let shown = match value {
+                Value::Table(_) | Value::Row(_) | Value::Secret(_) => return None,
+                other => other.to_string(),
+            };
+            match shown.len() {
+                0 => Some(format!("{} is empty", describe(&written.node))),
+                1..=LONGEST_VALUE if !shown.contains('\n') => {
+                    Some(format!("{} is {shown}", describe(&written.node)))
+                }
+                _ => None,
+            }
+        });
+    values.collect::<Vec<_>>().join(", ")
 }
 
 /// The name of a guard for `--override`.

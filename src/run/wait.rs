@@ -7,6 +7,7 @@ use futures_util::future::{Either, select};
 use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
+use super::require::reason_or_values;
 use crate::guard::{Holding, Look};
 use crate::journal::{EventKind, RunFailureKind};
 use crate::messages;
@@ -86,7 +87,7 @@ impl Executor<'_> {
             }
             let look = window.look(&verdict, now, needed);
             if look == Look::Enough {
-                let (place, reason) = (context.place(), verdict.reason);
+                let (place, reason) = (context.place(), reason_or_values(context, &test.node, &verdict));
                 self.record(EventKind::Waited {
                     place,
                     what,

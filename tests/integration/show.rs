@@ -67,7 +67,11 @@ fn style(detail: Detail) -> ReportStyle {
 fn without_options(printed: &str) -> String {
     let mut text = printed.to_owned();
     for option in ["--yes", "--answer"] {
-        for (word, kept) in [("done", "confirmed"), ("yes", "confirmed"), ("no", "no")] {
+        for (word, kept) in [
+            ("done", "confirmed"),
+            ("yes", "confirmed"),
+            ("no", "answered `no`"),
+        ] {
             text = text.replace(&format!("answered `{word}` by {option}"), kept);
         }
     }

@@ -68,10 +68,10 @@ impl PreviewBuilder<'_> {
             }
             let (limits, guards) = (std::mem::take(&mut limits), std::mem::take(&mut guards));
             let limits = (!limits.is_empty()).then(|| limits.join(", and "));
-            let guards = (!guards.is_empty())
-                .then(|| format!("the guards {} are also checked again", guards.join(" ")));
+            let guards =
+                (!guards.is_empty()).then(|| format!("also repeats {} from above", guards.join(" ")));
             let parts = Vec::from_iter(limits.into_iter().chain(guards)).join("; ");
-            turns[at] = vec![remark(format!("guard, just before the next step: {parts}"))];
+            turns[at] = vec![remark(format!("guard: {parts}"))];
         }
     }
 
@@ -82,10 +82,12 @@ impl PreviewBuilder<'_> {
         }
         let name = &service.name;
         Some(match &service.budget.as_ref()?.node {
-            Budget::None => format!("no {name} node goes down"),
-            Budget::Minority => format!("a majority of the {name} nodes stays up without this one"),
-            Budget::Nodes(1) => format!("no other {name} node is down"),
-            budget => format!("{name} has at most {budget} down, counting this node"),
+            Budget::None => format!("{name} keeps running on all its nodes"),
+            Budget::Minority => {
+                format!("{name} is running on a majority of its nodes, not counting this one")
+            }
+            Budget::Nodes(1) => format!("{name} is running on all its other nodes"),
+            budget => format!("{name} is stopped on at most {budget}, counting this node"),
         })
     }
 

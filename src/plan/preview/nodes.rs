@@ -158,7 +158,7 @@ impl<'p> PreviewBuilder<'p> {
                 format!("in batches of {}", sizes.join(" "))
             }
             Mode::By(_) if on.mode.follows_budgets() => {
-                "one node alone first; after that, a node starts as soon as the guards below hold without it and the nodes already in progress".to_owned()
+                "one node alone first, then several in parallel (a node waits until the guards below would pass even if it and all nodes in progress were down)".to_owned()
             }
             Mode::By(variable) => format!("one {variable} after another"),
         };

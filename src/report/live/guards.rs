@@ -25,7 +25,11 @@ impl<W: Write> LiveReport<'_, W> {
         };
         let (mark, verdict) = describe_verdict(*holds);
         // The changes before it were not made, so today's answer is no news, be it good or bad.
-        let now = format!("; currently it {verdict}");
+        let now = match holds {
+            Some(true) => "; the check would pass now",
+            Some(false) => "; the check would fail now",
+            None => "; the check cannot be made now",
+        };
         let words = match (self.captions.test(place.span, what), holds) {
             (Some(Caption::Pause(purpose)), _) if *shown_only => {
                 format!("a real run would pause here{purpose}")
@@ -37,7 +41,7 @@ impl<W: Write> LiveReport<'_, W> {
             (Some(Caption::Condition(about)), Some(true)) => format!("checked that {about}"),
             (Some(Caption::Condition(about)), Some(false)) => format!("it is not true that {about}"),
             (Some(Caption::Condition(about)), None) => format!("cannot determine whether {about}"),
-            (Some(Caption::Guard(about)), Some(true)) if reason.is_empty() => {
+            (Some(Caption::Guard(about)), Some(true)) => {
                 format!("{what} holds: {about}")
             }
             _ => format!("{what} {verdict}"),
@@ -47,7 +51,7 @@ impl<W: Write> LiveReport<'_, W> {
         self.show(
             at,
             place.node.as_ref(),
-            line.saying(with_reason("", reason)),
+            line.saying(describe_reason(*holds == Some(true), reason)),
             None,
         );
     }
@@ -121,12 +125,18 @@ impl<W: Write> LiveReport<'_, W> {
             (_, true) => format!("waited for {what}"),
             (_, false) => format!("gave up waiting for {what}"),
         };
-        let (mark, said) = match came {
-            true => (Mark::Good, String::new()),
-            false => (Mark::Bad, with_reason("", reason)),
-        };
+        let mark = if *came { Mark::Good } else { Mark::Bad };
+        let said = describe_reason(*came, reason);
         let line = ReportLine::of(place.step, mark, write_plain_names(&words)).saying(said);
         self.told_waits.remove(&(place.step, place.node.clone()));
         self.show(at, place.node.as_ref(), line, Some(*waited));
+    }
+}
+
+/// The cause of a refusal, or the values that a guard which holds was asked about.
+fn describe_reason(holds: bool, reason: &str) -> String {
+    match holds && !reason.is_empty() {
+        true => format!(" ({})", write_plain_names(reason)),
+        false => with_reason("", reason),
     }
 }

@@ -241,7 +241,7 @@ fn the_time_of_a_wait_stands_before_its_rows() {
     let printed = report(&happenings);
     let first = printed.lines().find(|line| line.contains("waiting for"));
     assert!(
-        first.is_some_and(|line| line.ends_with("1 of 2 have up (1.0s of 30s)")),
+        first.is_some_and(|line| line.ends_with("1 of 2 have up (1.0s into a wait of at most 30s)")),
         "{printed}"
     );
 }

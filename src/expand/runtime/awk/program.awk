@@ -136,6 +136,7 @@ function rest_add(list, v, code,    count, at) {
 function none_answers(what, said,    reasons, count, why) {
     count = split(said, reasons, "\036")
     why = unesc(reasons[2])
+    if (count == 2) return "!f" why
     if (count > 2) why = why "; " unesc(reasons[3])
     if (count > 3) why = why "; and " (count - 3) " more"
     return "!f" @no_usable_answer(what, why)
