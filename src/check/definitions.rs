@@ -398,7 +398,7 @@ pub(super) fn check_groups(
         let groups = list_names(inventory.group_names().take(MOST_GROUPS), "and");
         let help = match group == name.node {
             true => format!(
-                "the available groups are {groups}; to pick one, write `use {module} with {group}=GROUP`; or add the group `{group}` to the inventory{}",
+                "add the group `{group}` to the inventory, or map it to an existing group by writing `use {module} with {group}=GROUP`; the available groups are {groups}{}",
                 hint_at_own_cluster(inventory, Some(module))
             ),
             false => format!(

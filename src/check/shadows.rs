@@ -80,9 +80,9 @@ fn report_hidden<T>(
         let module = hidden.module.clone();
         let help = match what {
             "service" | "verb" => {
-                format!("use the one from {module}, which has guards, or choose another name")
+                format!("use the {what} from module `{module}`, which has guards, or choose another name")
             }
-            "guard" => format!("use the one from {module}, or choose another name"),
+            "guard" => format!("use the guard from module `{module}`, or choose another name"),
             _ => "choose another name here".to_owned(),
         };
         findings.push(NameError::ShadowedDefinition {

@@ -147,7 +147,7 @@ impl Checker<'_, '_> {
                 as_long_as,
                 otherwise,
             } => {
-                self.duration(Some(limit), "`wait up to`");
+                self.duration(Some(limit), "the time limit after `wait up to`");
                 self.test(test);
                 as_long_as.iter().for_each(|test| self.test(test));
                 self.duration(holding.as_ref(), "`holding`");
@@ -254,7 +254,7 @@ impl Checker<'_, '_> {
         {
             self.findings.push(EffectError::NoBound {
                 word: "holding",
-                wanted: "within the wait's time limit",
+                wanted: "no longer than the `up to` time",
                 at: holding.span,
                 help: "this wait could never succeed; increase the `up to` time, or reduce the `holding` time",
             });
@@ -467,6 +467,7 @@ impl Checker<'_, '_> {
             (Body::BeforeStop, _) => {
                 "use only checks here, such as `require GUARD`; move changes into a verb"
             }
+            (Body::Model, _) => "move this step out of the `simulate` block",
             _ => "make the change in a separate step, after `require GUARD`",
         };
         self.findings.push(EffectError::ActsWhileLooking {

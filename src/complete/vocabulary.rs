@@ -306,6 +306,7 @@ fn entry(kind: MeaningKind, head: &str, module: &str, doc: Option<&String>) -> M
         module
     };
     let doc = doc.map_or("", String::as_str);
+    let doc = doc.replace(" without `losing`", " without the hosts in `losing`");
     let body = doc.lines().map(str::to_owned).collect();
     Meaning::new(kind, format!("{head}  ({from})"), body)
 }

@@ -197,7 +197,11 @@ impl Context<'_> {
             _ => &counted.no,
         };
         for row in breaking.iter().take(ROWS_SHOWN) {
-            text.push_str(&format!("\n    {}", messages::faulty_row(row)));
+            let line = match quantifier {
+                Quantifier::None | Quantifier::AtMost(_) => messages::matching_row(row),
+                _ => messages::faulty_row(row),
+            };
+            text.push_str(&format!("\n    {line}"));
         }
         if breaking.len() > ROWS_SHOWN {
             text.push_str(&format!("\n    and {} more", breaking.len() - ROWS_SHOWN));

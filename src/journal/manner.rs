@@ -110,7 +110,9 @@ impl CaughtBy {
                 "the step counts as done because its `done when` condition holds, despite an error".to_owned()
             }
             CaughtBy::Tolerated => "failure tolerated".to_owned(),
-            by if *by == CaughtBy::losing() => "error tolerated inside `losing`".to_owned(),
+            by if *by == CaughtBy::losing() => {
+                "continuing although the cluster has not confirmed that the service is down".to_owned()
+            }
             CaughtBy::Statement(words) => match words.strip_prefix(RETRY) {
                 Some(attempt) => format!("attempt {attempt} failed"),
                 None => format!("caught by {words}"),

@@ -176,7 +176,7 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
             return Value::unknown(messages::part_of_longer(&shown));
         }
         let value = Value::read(part.as_str().trim(), &column.kind, &|_| None);
-        value.unwrap_or_else(|error| Value::unknown(format!("`{}`: {error}", column.name)))
+        value.unwrap_or_else(|error| Value::unknown(format!("in column `{}`, {error}", column.name)))
     });
     Row {
         columns: template.columns.clone(),

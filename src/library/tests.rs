@@ -244,13 +244,16 @@ fn failures_say_what_was_there() {
     let cases = [
         (
             r#""a\nb" | section /^X/"#,
-            "`section` finds no line that matches /^X/",
+            "the text parser (`section`) found no line that matches /^X/",
         ),
-        (r#""a b" | columns"#, "`columns` finds no rows below the header"),
+        (
+            r#""a b" | columns"#,
+            "the text parser (`columns`) found no rows below the header",
+        ),
         (r#""a\n1" | columns wide=B"#, "`columns` finds no column `B`"),
         (
             r#""a" | match "{n: int}""#,
-            "`match` finds no text that fits the pattern `{n: int}`",
+            "the text parser (`match`) found no text that fits the pattern `{n: int}`",
         ),
         (
             r#""a" | json"#,

@@ -36,8 +36,9 @@ messages! {
     must_not_hold(condition) = "{condition} is true, but must be false";
     rows_matching(rule, count, total, table, wanted) =
         "`{rule}` is true for {count} of the {total} rows of {table}, but must be true for {wanted}";
+    matching_row(row) = "matching row: {row}";
     its_output() = "its output was";
-    faulty_row(row) = "offending row: {row}";
+    faulty_row(row) = "non-matching row: {row}";
     no_usable_answer(nodes, why) = "no usable answer from {nodes}: {why}";
     no_rows(table) = "{table} has no rows, so nothing was checked";
 }

@@ -13,10 +13,10 @@ messages! {
     text_or_number() = "text or a whole number";
     ordered_values() = "comparable values of one type";
     numbers_of_one_kind() = "numbers, durations, sizes or percentages, all of one type";
-    finds(filter, what) = "`{filter}` finds {what}";
+    finds(filter, what) = "the text parser (`{filter}`) found {what}";
     not_blank(found, line, instead) = "{found} in `{line}`, and `or none` accepts only blank input. {instead}";
     keep_lines_first(filter) =
-        "Filter out the other lines first, which leaves the input blank if none matches: `lines | where it matches /…/ | join \"\\n\" | {filter} … or none`";
+        "To accept input with no matching lines, filter it first: `lines | where it matches /…/ | join \"\\n\" | {filter} … or none`";
     takes_exactly_one(found) = "expected exactly one result, but there {found}";
     nothing_to_choose(filter) = "`{filter}` got no rows or values";
     not_the_same(who) = "the values differ: {who}";

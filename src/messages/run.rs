@@ -22,10 +22,10 @@ messages! {
     guard_does_not_hold(guard, why) = "`{guard}` does not hold: {why}";
     counts_as_failed(guard, why) = "`{guard}` cannot be measured, so it counts as failed: {why}";
     holds_for(length) = "it has held for {length} of the required";
-    must_hold_for() = "this is true now, but must stay true for";
+    must_hold_for() = "this is true now, but must stay true for another";
     waited_unmeasured(length, guard, why) = "waited {length} for `{guard}`, which cannot be measured: {why}";
     waited_in_vain(length, guard, why) = "timed out after {length} waiting for `{guard}`: {why}";
-    gave_up_waiting(guard, length, why) = "abandoned the wait for `{guard}` after {length}, because {why}";
+    gave_up_waiting(guard, length, why) = "stopped waiting for `{guard}` after {length}; this wait requires another condition to remain true, but {why}";
     not_a_count(value) = "expected a count of 0 or more, but got {value}";
 
     script_is_serial() = "this script works on one host at a time, in name order, and stops if a budget or guard blocks work on a host; `quorate run` works on as many hosts at once as the budgets allow";
@@ -37,7 +37,7 @@ messages! {
     done_too_early(nodes, fact) = "{nodes} now has the `{fact}` role, which should go last, but this host has already been processed";
     change_last(nodes, fact) = "move the `{fact}` role to a host that has not been processed yet ({nodes}), or continue with --override leader-done=WHY";
     leads_early(nodes, fact) = "{nodes} now has the `{fact}` role but has already been processed; the other hosts will follow in the usual order";
-    limit_skips_step(nodes) = "the selected hosts need this step to run on {nodes}, which --limit excludes";
+    limit_skips_step(nodes) = "--limit excludes {nodes}, where this step must run on behalf of the selected hosts";
     widen_limit(nodes) = "add {nodes} to --limit, or skip the step with --override limit-skips-step=WHY";
     limit_breaks_order(nodes, fact, others) = "{nodes} has the `{fact}` role and must go last, after {others}, which --limit excludes";
     finish_others_first(others) = "run the runbook on {others} first; if you already have, pass --override limit-order=WHY";

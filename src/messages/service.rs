@@ -49,7 +49,7 @@ messages! {
     away_already(nodes) = " ({nodes})";
     away_members(nodes) = "already down: {nodes}";
     away_by_run(nodes) = "taken down by this run: {nodes}";
-    strangers_away(count) = "also down: {count} that the inventory does not list";
+    strangers_away(count) = "members missing from the inventory, counted as down: {count}";
     majority_must_stay(count) = "a majority ({count}) must stay up";
     none_may_be_lost() = "no member is allowed to be down";
     most_lost(budget) = "the budget allows at most {budget} to be down at a time";
@@ -59,6 +59,6 @@ messages! {
         "the inventory group {group} does not match the members of {service}: {parts}";
     missing_in_group(nodes) = "{nodes} is in the cluster but not in the inventory group";
     no_members(nodes) = "{nodes} is in the inventory group but not in the cluster";
-    unknown_member(why) = "unrecognised member ({why})";
+    unknown_member(why) = "a member cannot be matched to a node ({why})";
     unnamed_node() = "it has no host name";
 }

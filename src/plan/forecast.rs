@@ -94,10 +94,10 @@ impl Plan {
             });
         match guarded.collect::<Vec<_>>().join("; ") {
             list if list.is_empty() => {
-                "protected by guards: nothing; run `quorate init` to detect the systems on these hosts"
+                "services protected by guards: none; run `quorate init` to detect the systems on these hosts"
                     .to_owned()
             }
-            list => format!("protected by guards: {list}"),
+            list => format!("services protected by guards: {list}"),
         }
     }
 }

@@ -44,7 +44,7 @@ pub fn read_overrides(written: &[String], inventory: &Inventory) -> Result<Vec<O
 fn read_override(text: &str, inventory: &Inventory) -> Result<Override, ProjectError> {
     let Some((target, why)) = text.split_once('=') else {
         return Err(ProjectError::Given(format!(
-            "override {text}: write NAME=\"reason\", or NAME@NODE=\"reason\" for one node only"
+            "override {text}: a reason is required; write NAME=\"reason\", or NAME@NODE=\"reason\" for one node only"
         )));
     };
     if why.trim().is_empty() {
@@ -125,7 +125,7 @@ pub fn check_overrides(
             .chain(RUN_FINDINGS.iter().copied());
         let help = nearest(&known.name, names).map(|near| format!("; {}", messages::did_you_mean(&near)));
         return Err(ProjectError::Given(format!(
-            "override {}: there is no such guard or finding here{}; use a guard's name, a finding's code such as `stops_too_many`, or `may-lose:SERVICE` for a service's `may lose` limit",
+            "override {}: there is no such guard or finding here{}; name a guard, a `quorate check` error or warning (such as `stops_too_many`), or a service's `may lose` limit (as `may-lose:SERVICE`)",
             known.name,
             help.unwrap_or_default()
         )));

@@ -325,7 +325,7 @@ pub fn describe_passed_over(passed_over: &PassedOver) -> Vec<String> {
         }
         lines
     };
-    let mut lines = list("not judged", &passed_over.not_judged);
+    let mut lines = list("not simulated, so not judged", &passed_over.not_judged);
     lines.extend(list("assumed to succeed", &passed_over.looks));
     lines
 }

@@ -335,7 +335,7 @@ impl Conversation {
             match is_guard {
                 true => say!("the next statement overrides `{name}` (reason: {why})"),
                 false => say!(
-                    "`{name}` is not a guard, so it is taken as the code of a finding (an error or warning from `quorate check`) to override in the next statement (reason: {why})"
+                    "`{name}` is not a guard, so the next statement will override the `quorate check` error or warning of that name, if there is one (reason: {why})"
                 ),
             }
             self.overrides.push(known);

@@ -366,7 +366,7 @@ impl Conversation {
         let limit = self.options().limit.filter(|_| acts);
         let only_here = match (line.holds_secret, limit) {
             (true, _) => Some("it contains a secret".to_owned()),
-            (false, Some(limit)) => Some(format!("`:limit` or `:drop` allowed it to act only on {limit}")),
+            (false, Some(limit)) => Some(format!("you had limited the session to {limit} when it ran")),
             (false, None) if !self.overrides.is_empty() => Some("it used an override".to_owned()),
             (false, None) => None,
         };

@@ -315,6 +315,8 @@ impl Ledger {
             (known.kind, &known.message, known.at) == (failure.kind, &failure.message, failure.at)
         };
         match self.failures.iter_mut().find(|(known, _)| is_same(known)) {
+            // The node of an outer `on` only passes on the failure of a node that is listed already.
+            Some((_, nodes)) if failure.node.as_ref().is_some_and(|own| nodes.contains(own)) => {}
             Some((_, nodes)) => nodes.insert(node.clone()),
             None => self
                 .failures

@@ -222,14 +222,19 @@ fn describe_failures(
 
 /// An `undo` or `finally` that is owed: where, and why.
 pub(super) fn describe_owed(owed: &OwedLedger) -> String {
-    format!("{}{}: {}", owed.what, on_nodes(&owed.nodes), owed.why())
+    format!(
+        "complete the `{}` block{} by hand; {}",
+        owed.what,
+        on_nodes(&owed.nodes),
+        owed.why()
+    )
 }
 
 /// A service that was stopped and not started again, and what starts it.
 pub(super) fn describe_stopped(stopped: &StoppedLedger) -> String {
     let state = match stopped.is_sure {
         true => "not started again",
-        false => "stopped by this run, and not known to be running again",
+        false => "this run stopped it and has not confirmed that it is back up",
     };
     let start = match stopped.commands.is_empty() {
         true => String::new(),

@@ -69,7 +69,8 @@ pub(super) fn describe_event(what: &EventKind, at_run: bool) -> Option<Descripti
         }
         EventKind::Outage { place, why, opens } => {
             let word = if *opens { "OUTAGE begins" } else { "OUTAGE ends" };
-            (place, word.to_owned(), ": ", why.clone())
+            let joint = if *opens { ": " } else { "; the reason for it was: " };
+            (place, word.to_owned(), joint, why.clone())
         }
         EventKind::LeftStopped { place, service, why } => {
             (place, format!("{service} is left stopped"), ": ", why.clone())
@@ -99,6 +100,7 @@ pub(super) fn describe_fan_out(nodes: &NodeSet, mode: &FanOut) -> String {
     match mode {
         _ if nodes.is_empty() => "no nodes to work on".to_owned(),
         FanOut::Any => format!("on any one of {nodes}"),
+        mode if mode.follows_budgets() => format!("on {nodes}, as many at once as can safely be down"),
         mode => format!("on {nodes}, {mode}"),
     }
 }

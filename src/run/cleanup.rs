@@ -246,7 +246,10 @@ fn fill_in_internal(words: &str, context: &ExecutionContext) -> String {
 /// failed step: a lost lock, an interrupt, an unreachable node or an unknown outcome.
 fn after_cleanup(first: RunFailure, second: RunFailure, what: &str) -> RunFailure {
     let (decides, also) = match second.kind > first.kind && second.kind > RunFailureKind::Failed {
-        true => (second, format!("`{what}` ran because: {}", first.message)),
+        true => (
+            second,
+            format!("`{what}` was triggered by this failure: {}", first.message),
+        ),
         false => (first, format!("`{what}` also failed: {}", second.message)),
     };
     let help = match &decides.help {

@@ -139,7 +139,7 @@ pub enum SyntaxError {
         at: Span,
     },
     /// `( … >`
-    #[error("`{open}` is still open when `{close}` is reached")]
+    #[error("`{open}` is not closed before `{close}`")]
     #[diagnostic(
         code(syntax::mismatched),
         help("add the missing `{wanted}` first, or remove the `{open}`")
@@ -167,7 +167,7 @@ pub enum SyntaxError {
         /// What to write.
         instead: String,
         /// Where.
-        #[label("shell syntax, not quorate syntax")]
+        #[label("not quorate syntax")]
         at: Span,
     },
     /// Something else was expected.
@@ -186,7 +186,7 @@ pub enum SyntaxError {
         at: Span,
     },
     /// `require quorum and healthy`
-    #[error("without parentheses, this condition is read as a call to one guard")]
+    #[error("without parentheses, this condition is read as a guard name followed by its arguments")]
     #[diagnostic(
         code(syntax::bare_condition),
         help("put the condition in parentheses: `{condition}`")

@@ -286,7 +286,7 @@ pub(super) fn foreign_statement(text: &str) -> Option<Foreign> {
             "write `on NODES serially, as root < run \"command\" >`",
         ),
         "if" if rest.starts_with('[') || ends_like(rest, "then") => (
-            "`if` does not use shell syntax; it takes a condition, then a block",
+            "a shell-style `if` is not supported; `if` takes a condition, then a block",
             "write `if $x is \"a\" < ... > else < ... >`",
         ),
         "if" if rest.starts_with('!') => ("`!` is not an operator", "write `if not CONDITION < ... >`"),

@@ -179,7 +179,7 @@ fn convert_cell(cell: Value, column: &Column, find_node: &dyn Fn(&str) -> Option
         (Type::String, _) if trimmed.len() == text.len() => return Value::Text(text),
         (kind, trimmed) => Value::read(trimmed, kind, find_node),
     };
-    read.unwrap_or_else(|error| Value::unknown(format!("`{}`: {error}", column.name)))
+    read.unwrap_or_else(|error| Value::unknown(format!("in column `{}`, {error}", column.name)))
 }
 
 #[cfg(test)]

@@ -287,7 +287,7 @@ pub enum NameError {
     #[error("two questions have the name `{name}`")]
     #[diagnostic(
         code(check::question_twice),
-        help("give each question its own name: `--answer {name}=yes` would answer both")
+        help("give each question its own name; otherwise `--answer {name}=yes` would answer both")
     )]
     QuestionTwice {
         /// The name after `as`.

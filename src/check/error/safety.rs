@@ -30,7 +30,7 @@ pub enum SafetyError {
 
     /// Several nodes pass a guard at once, each assuming that it is the only one to go.
     #[error(
-        "{count} nodes can pass this guard at the same moment, and then all stop the service `{service}` at once"
+        "{count} nodes can pass this guard at the same time, so the service `{service}` could go down on all of them at once"
     )]
     #[diagnostic(
         code(check::guard_race),

@@ -7,7 +7,7 @@ use crate::diagnostic::Span;
 #[derive(Debug, Clone, Error, Diagnostic, PartialEq, Eq)]
 pub enum ServiceError {
     /// A budget that cannot see members which went down by themselves.
-    #[error("`may lose` cannot tell whether members of {service} are already down")]
+    #[error("`may lose` cannot tell whether any members of the service {service} are already down")]
     #[diagnostic(
         code(check::budget_without_members),
         severity(Warning),
@@ -123,7 +123,7 @@ pub enum ServiceError {
         /// The command's own word.
         command: String,
         /// The command.
-        #[label("no budget or guard is checked here")]
+        #[label("no guard or `may lose` limit is checked here")]
         at: Span,
     },
     /// A raw command takes away the files of a service that may run.

@@ -50,7 +50,7 @@ pub enum UseError {
     },
 
     /// A `with` that stands for nothing.
-    #[error("module `{module}` does not use a group named `{group}`")]
+    #[error("module `{module}` has no group named `{group}`")]
     #[diagnostic(code(check::unknown_group))]
     UnknownModuleGroup {
         /// The module.

@@ -14,7 +14,7 @@ pub(super) enum CommandWarning {
         code(check::no_canary),
         severity(Warning),
         help(
-            "run the command `serially`, or add `canary=no` if it restarts nothing. Alternatively, add a `[systems]` section to cluster.toml, so that quorate tries the command on one member first"
+            "run the command `serially`, or add a `[systems]` section to cluster.toml so that quorate tries it on one member first (a canary). If the command restarts nothing, add `canary=no` to it"
         )
     )]
     NoCanary {

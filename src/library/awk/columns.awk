@@ -28,7 +28,7 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
         table = table "\036" row
     }
     if (row_count(table) || or_none) return table
-    return "!f`columns` finds no " (width ? "rows below the header" : "header line")
+    return "!f" @finds("columns", ("no " (width ? "rows below the header" : "header line")))
 }
 
 # The start of the last header, if single spaces and wider gaps are mixed: a header may then have several words.

@@ -57,7 +57,7 @@ function read_field_value(piece,    text, v) {
     if ((piece == 1 && is_number_kind(field_kind[piece]) && goes_on_before(field_start[piece])) || (piece == piece_count && is_number_kind(field_kind[piece]) && goes_on_after(field_end[piece])))
         return "?" @part_of_longer(show_line(text))
     v = read_value(trim(text), field_kind[piece])
-    return failed(v) ? "?`" field_name[piece] "`: " message(v) : v
+    return failed(v) ? "?in column `" field_name[piece] "`, " message(v) : v
 }
 
 # Whether a field of this type must not match part of a longer value, such as the 13 of 13.5.

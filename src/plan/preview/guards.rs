@@ -52,7 +52,7 @@ impl PreviewBuilder<'_> {
         commands
             .filter(|command| command.len() <= LONGEST_PROBE && !command.contains(['\n', '|']))
             .filter(|command| self.explained.borrow_mut().insert(command.clone()))
-            .map(|command| format!("; starts by running `{command}`"))
+            .map(|command| format!("; its first query is `{command}`"))
             .collect()
     }
 
@@ -84,9 +84,9 @@ impl PreviewBuilder<'_> {
         Some(match &service.budget.as_ref()?.node {
             Budget::None => format!("{name} keeps running on all its nodes"),
             Budget::Minority => {
-                format!("{name} is running on a majority of its nodes, not counting this one")
+                format!("without this node, more than half of all {name} nodes are still up")
             }
-            Budget::Nodes(1) => format!("{name} is running on all its other nodes"),
+            Budget::Nodes(1) => format!("every other {name} node is up"),
             budget => format!("{name} is stopped on at most {budget}, counting this node"),
         })
     }

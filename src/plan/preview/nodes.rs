@@ -158,7 +158,7 @@ impl<'p> PreviewBuilder<'p> {
                 format!("in batches of {}", sizes.join(" "))
             }
             Mode::By(_) if on.mode.follows_budgets() => {
-                "one node alone first, then several in parallel (a node waits until the guards below would pass even if it and all nodes in progress were down)".to_owned()
+                "one node alone first; once it has succeeded, as many in parallel as can be down together without failing a guard below (the others wait, and a node that never becomes safe is skipped and fails the run)".to_owned()
             }
             Mode::By(variable) => format!("one {variable} after another"),
         };

@@ -6,7 +6,7 @@ use crate::value::{as_root_text, quote, with_environment};
 
 /// Commands that differ in one word are written as a loop from so many on.
 const LOOP_FROM: usize = 3;
-const BY_HAND: &str = "you do this by hand: ";
+const BY_HAND: &str = "the run waits while you do this by hand: ";
 
 /// A plan as a person writes it on a wiki page: commands, and comments for all that decides about them.
 pub fn write_preview(items: &[PreviewItem]) -> String {

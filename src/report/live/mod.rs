@@ -414,7 +414,7 @@ impl<'a, W: Write> LiveReport<'a, W> {
             EventKind::TokenTaken { service, node, sum } => (
                 node,
                 format!("{service} now counts as down"),
-                format!("; total for this run: {sum}"),
+                format!("; this run now has {sum}"),
             ),
             EventKind::TokenReturned { service, node } => (node, format!("{service} is back"), String::new()),
             EventKind::GroupChanged {

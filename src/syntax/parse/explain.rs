@@ -347,7 +347,7 @@ fn help_for(statement: &str, said: &str, found: &str, is_clause: bool) -> Option
         ("guard" | "verb" | "service" | "fact", "," | ")") => "add the parameter's type: `name: int`",
         ("fact", "<") => "add the fact's type: `fact NAME: table(host: node, status: string) < ... >`",
         ("on", "<") if said.contains(',') => {
-            "use `+` to join sets of nodes (`on a + b < ... >`); a comma only introduces an option"
+            "use `+` to join sets of nodes (`on a + b < ... >`); a comma starts an option, such as `, mds_master last`"
         }
         (
             "wait" | "require" | "promise",

@@ -27,7 +27,7 @@ fn a_markdown_page_is_a_runbook() {
         .ends(0)
         .prints("page.md: nothing wrong");
     place.run(&["plan", "page.md"]).ends(0).prints(
-        "# == Look\n# on a:\n  true\n\n# == Go on\n# you do this by hand: look at it\n# on a:\n  echo   b\n",
+        "# == Look\n# on a:\n  true\n\n# == Go on\n# the run waits while you do this by hand: look at it\n# on a:\n  echo   b\n",
     );
     place.run(&["fmt", "--check", "page.md"]).ends(0);
     place

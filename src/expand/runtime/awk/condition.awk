@@ -19,7 +19,8 @@ function counted_add(counted, row, found,    part, place) {
     } else {
         place = found == "byes" ? 2 : 3
         part[place]++
-        if (part[place] <= 5) part[place + 5] = part[place + 5] "\n    " @faulty_row(esc(show(row)))
+        if (place == 2 && part[2] <= 5) part[7] = part[7] "\n    " @matching_row(esc(show(row)))
+        if (place == 3 && part[3] <= 5) part[8] = part[8] "\n    " @faulty_row(esc(show(row)))
     }
     return part[1] "\036" part[2] "\036" part[3] "\036" part[4] "\036" part[5] "\036" part[6] "\036" part[7] "\036" part[8]
 }

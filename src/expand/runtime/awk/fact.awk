@@ -86,7 +86,7 @@ function convert_cell(table, cells, place, column,    name, kind, v, tag, text, 
     if (trim(text) == "" && kind != "t") return "?" @empty_cell(name)
     text = trim(text)
     found = read_value(text, kind)
-    return failed(found) ? "?`" name "`: " message(found) : found
+    return failed(found) ? "?in column `" name "`, " message(found) : found
 }
 
 # Whether a column identifies the subject of a row rather than describing its state.
