@@ -381,9 +381,7 @@ pub fn gather(values: Vec<(NodeName, Value)>) -> Value {
 /// The first reasons of many: after two the rest say the same as a rule.
 fn shorten(said: &[String]) -> String {
     match said {
-        [first, second, rest @ ..] if !rest.is_empty() => {
-            format!("{first}; {second}; and {} more", rest.len())
-        }
+        [first, second, rest @ ..] if !rest.is_empty() => messages::more_failures(first, second, &rest.len()),
         few => few.join("; "),
     }
 }

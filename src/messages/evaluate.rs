@@ -37,6 +37,7 @@ messages! {
     rows_matching(rule, count, total, table, wanted) =
         "`{rule}` is true for {count} of the {total} rows of {table}, but must be true for {wanted}";
     matching_row(row) = "matching row: {row}";
+    more_failures(first, second, count) = "{first}; {second}; the query also failed on {count} more";
     its_output() = "its output was";
     faulty_row(row) = "non-matching row: {row}";
     no_usable_answer(nodes, why) = "no usable answer from {nodes}: {why}";

@@ -94,7 +94,8 @@ impl Conversation {
         };
         say!(
             "{}",
-            self.paint.faint(&neutralise_text(&format!("{statement}{hint}")))
+            self.paint
+                .faint(&neutralise_text(&format!("running: {statement}{hint}")))
         );
         Some(read)
     }

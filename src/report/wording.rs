@@ -91,7 +91,7 @@ pub(super) fn describe_event(what: &EventKind, at_run: bool) -> Option<Descripti
 pub(super) fn describe_override(why: &str, reported: &str) -> String {
     match reported.is_empty() {
         true => format!("(reason given: {why})"),
-        false => format!("(reason given: {why}); the check reported: {reported}"),
+        false => format!("(reason given: {why})\nthe check reported: {reported}"),
     }
 }
 

@@ -60,7 +60,7 @@ fn plan_shows_what_is_watched_and_checked_again() {
         "{plan}"
     );
     assert!(
-        plan.contains("sync\n  # guard: without this node, more than half of all etcd nodes"),
+        plan.contains("sync\n  # guard: counting this node and going by the cluster's status, etcd"),
         "{plan}"
     );
 }

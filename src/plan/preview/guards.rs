@@ -67,9 +67,13 @@ impl PreviewBuilder<'_> {
                 continue;
             }
             let (limits, guards) = (std::mem::take(&mut limits), std::mem::take(&mut guards));
-            let limits = (!limits.is_empty()).then(|| limits.join(", and "));
-            let guards =
-                (!guards.is_empty()).then(|| format!("also repeats {} from above", guards.join(" ")));
+            let limits = (!limits.is_empty()).then(|| limits.join("; "));
+            let guards = (!guards.is_empty()).then(|| {
+                format!(
+                    "repeats {} from above, as before every step that may stop a service",
+                    guards.join(" ")
+                )
+            });
             let parts = Vec::from_iter(limits.into_iter().chain(guards)).join("; ");
             turns[at] = vec![remark(format!("guard: {parts}"))];
         }
@@ -81,14 +85,18 @@ impl PreviewBuilder<'_> {
             return None;
         }
         let name = &service.name;
-        Some(match &service.budget.as_ref()?.node {
-            Budget::None => format!("{name} keeps running on all its nodes"),
-            Budget::Minority => {
-                format!("without this node, more than half of all {name} nodes are still up")
-            }
-            Budget::Nodes(1) => format!("every other {name} node is up"),
-            budget => format!("{name} is stopped on at most {budget}, counting this node"),
-        })
+        let limit = match &service.budget.as_ref()?.node {
+            Budget::None => "no node".to_owned(),
+            Budget::Minority => "only a minority of its nodes".to_owned(),
+            budget => format!("at most {budget}"),
+        };
+        let source = match service.members {
+            Some(_) => "the cluster's status",
+            None => "this run's own stops",
+        };
+        Some(format!(
+            "counting this node and going by {source}, {name} is down on {limit} [may-lose:{name}]"
+        ))
     }
 
     fn repeated_guards(&self, service: &ServiceDefinition) -> Vec<String> {

@@ -158,7 +158,7 @@ impl<'p> PreviewBuilder<'p> {
                 format!("in batches of {}", sizes.join(" "))
             }
             Mode::By(_) if on.mode.follows_budgets() => {
-                "one node alone first; once it has succeeded, as many in parallel as can be down together without failing a guard below (the others wait, and a node that never becomes safe is skipped and fails the run)".to_owned()
+                "one node alone first; once it has succeeded, as many in parallel as can be down together without failing a guard below (here a failing guard makes a node wait; if it still fails when all others are done, the node is skipped and the run ends as refused)".to_owned()
             }
             Mode::By(variable) => format!("one {variable} after another"),
         };

@@ -30,7 +30,11 @@ impl<W: Write> LiveReport<'_, W> {
             Some(false) => "; the check would fail now",
             None => "; the check cannot be made now",
         };
-        let words = match (self.captions.test(place.span, what), holds) {
+        let (caption, what) = (self.captions.test(place.span, what), quote_call(what));
+        // A dry run has not made the change that the condition is about, so its rows explain nothing.
+        let is_moot = *shown_only && holds.is_some() && matches!(caption, Some(Caption::Condition(_)));
+        let reason = if is_moot { "" } else { reason };
+        let words = match (caption, holds) {
             (Some(Caption::Pause(purpose)), _) if *shown_only => {
                 format!("a real run would pause here{purpose}")
             }
@@ -88,7 +92,10 @@ impl<W: Write> LiveReport<'_, W> {
                 format!(" ({} so far)", write_length(*waited)),
             ),
             Some(Caption::Condition(about)) => (format!("waiting until {about}"), latest),
-            _ => (format!("waiting for {}", write_plain_names(what)), latest),
+            _ => (
+                format!("waiting for {}", write_plain_names(&quote_call(what))),
+                latest,
+            ),
         };
         let key = (place.step, place.node.clone());
         let is_new = match self.told_waits.get(&key) {
@@ -117,7 +124,8 @@ impl<W: Write> LiveReport<'_, W> {
         else {
             return;
         };
-        let words = match (self.captions.test(place.span, what), came) {
+        let (caption, what) = (self.captions.test(place.span, what), quote_call(what));
+        let words = match (caption, came) {
             (Some(Caption::Pause(_)), true) => "paused".to_owned(),
             (Some(Caption::Condition(about)), true) => format!("waited until {about}"),
             (Some(Caption::Condition(about)), false) => format!("gave up waiting until {about}"),
@@ -138,5 +146,13 @@ fn describe_reason(holds: bool, reason: &str) -> String {
     match holds && !reason.is_empty() {
         true => format!(" ({})", write_plain_names(reason)),
         false => with_reason("", reason),
+    }
+}
+
+/// A guard with arguments would run into the sentence around it. A condition has its own parentheses.
+fn quote_call(test: &str) -> String {
+    match test.contains(' ') && !test.starts_with('(') {
+        true => format!("`{test}`"),
+        false => test.to_owned(),
     }
 }

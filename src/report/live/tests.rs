@@ -218,7 +218,7 @@ fn notes_and_reasons_stay_each_nodes_own() {
     happenings.push((1, EventKind::RunEnded { failure, exit_code }));
     let printed = report(&happenings);
     assert!(
-        printed.contains("n[1-3]  ✓ quorum losing=$node holds"),
+        printed.contains("n[1-3]  ✓ `quorum losing=$node` holds"),
         "{printed}"
     );
     assert!(printed.contains("n2    note: I am n2, not $node"), "{printed}");

@@ -137,8 +137,8 @@ function none_answers(what, said,    reasons, count, why) {
     count = split(said, reasons, "\036")
     why = unesc(reasons[2])
     if (count == 2) return "!f" why
-    if (count > 2) why = why "; " unesc(reasons[3])
-    if (count > 3) why = why "; and " (count - 3) " more"
+    if (count == 3) why = why "; " unesc(reasons[3])
+    if (count > 3) why = @more_failures(why, unesc(reasons[3]), (count - 3))
     return "!f" @no_usable_answer(what, why)
 }
 
