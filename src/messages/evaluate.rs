@@ -35,7 +35,7 @@ messages! {
     does_not_hold(condition) = "{condition} does not hold";
     must_not_hold(condition) = "{condition} is true, but must be false";
     rows_matching(rule, count, total, table, wanted) =
-        "`{rule}` is true for {count} of the {total} rows of {table}, but must be true for {wanted}";
+        "{count} of {total} rows match `{rule}` (required: {wanted}; table: {table})";
     matching_row(row) = "matching row: {row}";
     more_failures(first, second, count) = "{first}; {second}; the query also failed on {count} more";
     its_output() = "its output was";

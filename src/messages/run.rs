@@ -15,15 +15,15 @@ messages! {
     ended_with(command, status) = "`{command}` ended with status {status}";
     output_differs(command, pattern) = "the output of `{command}` does not match /{pattern}/";
     fetched_twice(path, other) = "{path} would overwrite the local copy of {other}: fetch them to different folders";
-    time_is_over() = "the `within` time limit has expired, so no more steps will start";
+    time_is_over() = "the `within` block ran out of time, so its remaining steps are skipped";
 
     brought_back(service) = "the run is ending early, so quorate is starting {service} again before it exits";
 
     guard_does_not_hold(guard, why) = "`{guard}` does not hold: {why}";
-    counts_as_failed(guard, why) = "`{guard}` cannot be measured, so it counts as failed: {why}";
+    counts_as_failed(guard, why) = "`{guard}` cannot be checked, so it counts as failed: {why}";
     holds_for(length) = "it has held for {length} of the required";
     must_hold_for() = "this is true now, but must stay true for another";
-    waited_unmeasured(length, guard, why) = "waited {length} for `{guard}`, which cannot be measured: {why}";
+    waited_unmeasured(length, guard, why) = "waited {length} for `{guard}`, which cannot be checked: {why}";
     waited_in_vain(length, guard, why) = "timed out after {length} waiting for `{guard}`: {why}";
     gave_up_waiting(guard, length, why) = "stopped waiting for `{guard}` after {length}; this wait requires another condition to remain true, but {why}";
     not_a_count(value) = "expected a count of 0 or more, but got {value}";

@@ -49,7 +49,7 @@ messages! {
     away_already(nodes) = " ({nodes})";
     away_members(nodes) = "already down: {nodes}";
     away_by_run(nodes) = "taken down by this run: {nodes}";
-    strangers_away(count) = "another {count} count as down because the inventory does not list them";
+    strangers_away(count) = "not in the inventory, and therefore counted as down: {count} of the members";
     majority_must_stay(count) = "a majority ({count}) must stay up";
     none_may_be_lost() = "no member is allowed to be down";
     most_lost(budget) = "the budget allows at most {budget} to be down at a time";

@@ -4,6 +4,7 @@ use super::messages;
 
 messages! {
     did_you_mean(name) = "did you mean `{name}`?";
+    expected_values(words) = "one of the expected values ({words})";
     whole_number() = "a whole number";
     yes_or_no() = "`yes` or `no`";
     duration_example() = "a duration such as 30s or 5m";

@@ -110,7 +110,7 @@ pub(super) fn describe_verdict(holds: Option<bool>) -> (Mark, &'static str) {
     match holds {
         Some(true) => (Mark::Good, "holds"),
         Some(false) => (Mark::Bad, "does not hold"),
-        None => (Mark::Unknown, "cannot be measured"),
+        None => (Mark::Unknown, "cannot be checked"),
     }
 }
 

@@ -260,7 +260,7 @@ impl Executor<'_> {
                     place,
                     what: what.clone(),
                     reason: format!(
-                        "this run took {} down; checking that the cluster has recovered without it",
+                        "this run took {} down earlier; checking that the rest of the cluster has recovered",
                         self.tokens_of(target)
                     ),
                     is_holding: false,

@@ -234,7 +234,7 @@ impl Value {
             })),
             Type::Choice(words) => {
                 if !words.iter().any(|word| word == text) {
-                    return Err(no(&format!("one of {}", words.join(", "))));
+                    return Err(no(&messages::expected_values(&words.join(", "))));
                 }
                 Value::text(text)
             }

@@ -149,9 +149,9 @@ fn describe_reason(holds: bool, reason: &str) -> String {
     }
 }
 
-/// A guard with arguments would run into the sentence around it. A condition has its own parentheses.
+/// A condition, or a guard with arguments, would run into the sentence around it.
 fn quote_call(test: &str) -> String {
-    match test.contains(' ') && !test.starts_with('(') {
+    match test.contains(' ') {
         true => format!("`{test}`"),
         false => test.to_owned(),
     }

@@ -52,7 +52,7 @@ function read_choice(text, words,    known, count, at) {
     for (at = 1; at <= count; at++)
         if ((known[at] "") == (text "")) return "t" text
     gsub(/ /, ", ", words)
-    return not_read(text, "one of " words)
+    return not_read(text, @expected_values(words))
 }
 
 # Parses a list of words separated by commas or spaces, optionally in brackets.
