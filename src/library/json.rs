@@ -36,7 +36,11 @@ fn read_json(value: Value, _: &FilterArguments) -> Result<Value, FilterError> {
     };
     // The reader itself refuses what is nested too deep.
     let read: serde_json::Value = serde_json::from_str(&text).map_err(|error| FilterError::NotJson {
-        why: error.to_string(),
+        // The words of an expanded script, which has another parser.
+        why: match text.trim().is_empty() {
+            true => "empty input".to_owned(),
+            false => error.to_string(),
+        },
         shown: show_lines(&text),
     })?;
     Ok(convert_json(read))

@@ -268,7 +268,7 @@ on a <
     place
         .run(&["show"])
         .ends(0)
-        .says("finally on a: it was not done\n              on a: rm -f 'in maintenance'");
+        .says("complete the `finally` block on a by hand; it was not done\n              on a: rm -f 'in maintenance'");
     place.run(&["resume", "--yes"]).ends(0);
     place.run(&["show"]).ends(0).lacks("it was not done");
 }

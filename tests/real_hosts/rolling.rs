@@ -80,7 +80,7 @@ fn rehearse_as_seen() -> Result<(), Failed> {
     // The runbook asks for a healthy cluster, as it would for real.
     assert_eq!(ran.code, 4, "{}", ran.said);
     for told in [
-        "n2 (member n2) does not answer",
+        "not all members are in sync: n2 (member n2)",
         "--replay none",
         &format!("--sim={}", seen.display()),
     ] {

@@ -65,6 +65,6 @@ def convert($kept):
   end;
 
 if length == 1 then .[0] | convert(null) | .text
-elif length == 0 then error("there is no value in it")
+elif length == 0 then error("empty input")
 else error("there is more than one value in it")
 end

@@ -50,7 +50,9 @@ fn flags_are_checked_before_anything_runs() {
     place
         .run(&[&set[..], &["--override", "hidden_status=drill"]].concat())
         .ends(0);
-    run(&["--override", "quorum"]).ends(2).complains("NAME=\"why\"");
+    run(&["--override", "quorum"])
+        .ends(2)
+        .complains("NAME=\"reason\"");
     run(&["--override", "quorum= "])
         .ends(2)
         .complains("give a reason");

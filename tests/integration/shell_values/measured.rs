@@ -200,7 +200,7 @@ fn quantifiers_give_the_same() {
             let explained = format!(
                 "explain_rows({}, {}, {counted}, \"$t\", \"well\")",
                 awk_string(kind),
-                awk_string(words)
+                awk_string(if kind == "some" { "at least one" } else { words })
             );
             cases.push(Case::new(explained, format!("t{}", judged.reason)));
         }
