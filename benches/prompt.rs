@@ -160,7 +160,7 @@ fn main() {
     let mut prompt = Terminal::start(quorate(path, &["--sim=nodes.toml"]));
     prompt.until("SIMULATED> ");
     prompt.press(":poll off\r");
-    prompt.until("looked at by itself");
+    prompt.until("is off");
     prompt.until("SIMULATED> ");
     for number in 0..500 {
         prompt.press(&format!("let a{number} = {number}\r"));
