@@ -307,7 +307,7 @@ impl Bypass {
             BypassTarget::Otherwise(service) => ServiceError::GoesRoundService {
                 service: format!("the service {service}"),
                 help: format!(
-                    "use a verb from the module that declares {service}, or put `stop {service}` before this command so that the guards are checked"
+                    "put `stop {service}` before this command, so that the guards are checked; or use a `verb` that the module of {service} provides for this"
                 ),
                 at,
             },

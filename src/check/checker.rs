@@ -360,7 +360,7 @@ impl Checker<'_, '_> {
             }),
             NodeInHand::Local => self.findings.push(NodeError::NodeOutsideOn {
                 at,
-                help: "`locally` has no current node; change the enclosing `on` to `on each server of …`, then refer to the node as `$server`"
+                help: "`locally` runs on this machine, so `$node` is not set. To use a node name, write `on each server of NODES < locally < … > >`; `$server` then holds the name"
                     .to_owned(),
             }),
         }

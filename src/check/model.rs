@@ -43,7 +43,7 @@ impl CommandPattern {
     pub fn read(text: &str) -> Result<CommandPattern, String> {
         let words: Vec<Word> = text.split_whitespace().map(read_word).collect::<Result<_, _>>()?;
         if let Some(letter) = text.chars().find(|letter| SHELL.contains(letter)) {
-            return Err(format!("contains the shell character `{letter}`"));
+            return Err(format!("must be plain words, but contains `{letter}`"));
         }
         match words.first() {
             None => return Err("is empty".to_owned()),
@@ -153,8 +153,8 @@ mod tests {
             ("ctl {}", "letters, digits"),
             ("ctl {a}}", "two placeholders in the word"),
             ("ctl a}", "without its `{`"),
-            ("ctl 'a b'", "the shell character"),
-            ("ctl a | cat", "the shell character"),
+            ("ctl 'a b'", "but contains `'`"),
+            ("ctl a | cat", "but contains `|`"),
         ] {
             let error = CommandPattern::read(text).expect_err(text);
             assert!(error.contains(why), "{text}: {error}");

@@ -116,7 +116,7 @@ pub(super) fn collect_service(
     }
     if !seen.contains_key("command") {
         findings.push(missing(
-            "has no command to stop and start it",
+            "has no stop and start command",
             "command \"service NAME $action\"",
         ));
     }

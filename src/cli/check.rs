@@ -13,7 +13,7 @@ pub(super) fn check_files(flags: &CheckFlags, color: Color) -> Result<Exit, Stop
     for (index, file) in flags.files.iter().enumerate() {
         let mut project = Project::for_script(file, &choice)?;
         if index == 0 && choice == InventoryChoice::FoundOrSimulated && project.is_simulated() {
-            say("no inventory found: checked against the simulated cluster\n");
+            say("no inventory found: checked against the built-in example cluster\n");
         }
         let problems = match project.check_file(file) {
             Ok(problems) => problems,

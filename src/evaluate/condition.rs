@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use super::describe::{describe, describe_demand, describe_wanted_rows};
+use super::describe::{describe, describe_compared, describe_demand, describe_quantifier};
 use super::{Ask, Context, EvaluateError, Frame, Reply, Stop};
 use crate::diagnostic::Spanned;
 use crate::guard::Verdict;
@@ -131,7 +131,7 @@ impl Context<'_> {
             } => {
                 let (found, wanted) = (self.evaluate(frame, left)?, self.evaluate(frame, right)?);
                 let demand = describe_demand(operator.node);
-                format!("{} is {found}, {demand} {wanted}", describe(&left.node))
+                format!("{} is {found}, {demand} {wanted}", describe_compared(&left.node))
             }
             Expression::Quantified {
                 quantifier,
@@ -169,6 +169,9 @@ impl Context<'_> {
         let (ask, reply) = self.answered(frame, command, &arguments.named, written.span)?;
         let node = name_place(&ask);
         Ok(match reply {
+            Reply::Ran { status: 0, .. } => {
+                messages::probe_succeeded(&super::probe::abbreviate(&ask.command), &node)
+            }
             Reply::Ran { status, .. } => {
                 messages::probe_ended_with(&super::probe::abbreviate(&ask.command), &node, &status)
             }
@@ -190,8 +193,15 @@ impl Context<'_> {
         if counted.total == 0 {
             return Ok(messages::no_rows(&what));
         }
-        let words = describe_wanted_rows(quantifier);
-        let mut text = messages::rows_matching(&rule, &counted.yes.len(), &counted.total, &what, &words);
+        let words = describe_quantifier(quantifier);
+        let (yes, no, total) = (counted.yes.len(), counted.no.len(), counted.total);
+        let mut text = match quantifier {
+            // No row is more at fault than another.
+            Quantifier::Some => return Ok(messages::no_row_matches(&rule, &total, &what)),
+            Quantifier::None => messages::no_row_may_match(&rule, &yes, &total, &what),
+            Quantifier::All => messages::some_rows_differ(&rule, &no, &total, &what),
+            _ => messages::rows_matching(&rule, &yes, &total, &what, &words),
+        };
         let breaking = match quantifier {
             Quantifier::None | Quantifier::AtMost(_) => &counted.yes,
             _ => &counted.no,

@@ -201,11 +201,11 @@ pub fn describe_quantifier(quantifier: &Quantifier) -> String {
     }
 }
 
-/// For how many rows a condition must be true.
-pub(crate) fn describe_wanted_rows(quantifier: &Quantifier) -> String {
-    match quantifier {
-        Quantifier::Some => "at least one".to_owned(),
-        other => describe_quantifier(other),
+/// The left side of a failed comparison. Reports put the node's name for `$node`, which would give "n1 is n1".
+pub(crate) fn describe_compared(left: &Expression) -> String {
+    match left {
+        Expression::Variable(it) if it.name.node == "node" && it.fields.is_empty() => "this node".to_owned(),
+        other => describe(other),
     }
 }
 

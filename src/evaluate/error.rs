@@ -11,7 +11,7 @@ pub enum EvaluateError {
     #[error("{}", messages::not_measured(what, why))]
     #[diagnostic(
         code(evaluate::unknown),
-        help("find out why the value cannot be measured, then run the step again")
+        help("find out why the value cannot be determined, then run the step again")
     )]
     Unknown {
         /// What was asked for.

@@ -25,7 +25,7 @@ mod text;
 pub use crate::renamed::evaluate::*;
 pub use context::{Context, ExecutionTarget, Frame, Groups, Mask, Scope};
 pub use describe::{describe, describe_nodes, describe_quantifier};
-pub(crate) use describe::{describe_demand, describe_wanted_rows};
+pub(crate) use describe::{describe_compared, describe_demand};
 pub use error::EvaluateError;
 pub use measured::{Ask, Measured, Memo, Reply, Stop};
 pub(crate) use probe::error_summary;

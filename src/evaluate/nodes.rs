@@ -44,7 +44,7 @@ impl Context<'_> {
                         Truth::Yes => kept.insert(node.clone()),
                         Truth::No => {}
                         Truth::Unknown(why) => {
-                            let what = messages::whether_in_set(&node);
+                            let what = messages::whether_among(&node);
                             return Err(EvaluateError::Unknown {
                                 what,
                                 why: why.to_string(),

@@ -382,6 +382,6 @@ pub fn gather(values: Vec<(NodeName, Value)>) -> Value {
 fn shorten(said: &[String]) -> String {
     match said {
         [first, second, rest @ ..] if !rest.is_empty() => messages::more_failures(first, second, &rest.len()),
-        few => few.join("; "),
+        few => few.join("\n    "),
     }
 }

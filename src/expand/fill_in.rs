@@ -159,7 +159,7 @@ mod tests {
             ),
             (
                 r#""!f" @not_measured(@whether_among(it), "a(" why)"#,
-                r#""!fwhether " it " is among them cannot be measured: a(" why"#,
+                r#""!fwhether " it " belongs to the set cannot be determined: a(" why"#,
             ),
             (
                 r#"(a ? @yes_or_no() " b" : "")"#,

@@ -43,9 +43,9 @@ impl Expander<'_> {
         lines.push(format!("How to run it:  sh {file}{arguments}"));
         lines.extend(self.environment_help().map(str::to_owned));
         lines.extend([
-            "Exit codes: 0 done, 1 a step failed, 2 usage, 4 a guard refused, 5 a node was unreachable,"
+            "Exit codes: 0 done, 1 a step failed, 2 usage error, 4 a guard refused, 5 a node was unreachable,"
                 .to_owned(),
-            "  6 outcome unknown, 7 locked, 8 declined, 9 parked at a manual step, 130 interrupted."
+            "  6 outcome unknown, 7 locked, 8 declined, 9 paused at a manual step, 130 interrupted."
                 .to_owned(),
         ]);
         let mut header = vec!["#!/bin/sh".to_owned()];

@@ -115,7 +115,7 @@ impl CaughtBy {
             }
             CaughtBy::Statement(words) => match words.strip_prefix(RETRY) {
                 Some(attempt) => format!("attempt {attempt} failed"),
-                None => format!("caught by {words}"),
+                None => crate::messages::caught_by(words),
             },
         }
     }

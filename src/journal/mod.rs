@@ -13,6 +13,7 @@ mod event;
 mod exchange;
 mod failure;
 mod gaps;
+mod guard_values;
 mod hash;
 mod heading;
 mod journal_store;
@@ -51,6 +52,7 @@ pub use entry::{
 pub use error::JournalError;
 pub use event::{Event, EventKind, NO_STEP, NOBODY, StepPlace};
 pub use failure::{RunFailure, RunFailureKind, StepResult};
+pub(crate) use guard_values::{read_guard_value, write_guard_values};
 pub(crate) use hash::fingerprint;
 pub(crate) use heading::RunHeading;
 pub use journal_store::{JournalStore, MemoryPages};

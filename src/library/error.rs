@@ -33,8 +33,8 @@ pub enum FilterError {
     },
 
     /// `or none` was said, and the text is not blank: it may be one that nobody here can read.
-    #[error("{}", messages::not_blank(&messages::finds(filter, what), shown, instead))]
-    #[diagnostic(code(library::not_blank))]
+    #[error("{}", messages::not_blank(&messages::finds(filter, what), shown))]
+    #[diagnostic(code(library::not_blank), help("{instead}"))]
     NotBlank {
         /// The filter.
         filter: &'static str,

@@ -244,16 +244,16 @@ fn failures_say_what_was_there() {
     let cases = [
         (
             r#""a\nb" | section /^X/"#,
-            "the text parser (`section`) found no line that matches /^X/",
+            "the `section` parser found no line that matches /^X/",
         ),
         (
             r#""a b" | columns"#,
-            "the text parser (`columns`) found no rows below the header",
+            "the `columns` parser found no rows below the header",
         ),
         (r#""a\n1" | columns wide=B"#, "`columns` finds no column `B`"),
         (
             r#""a" | match "{n: int}""#,
-            "the text parser (`match`) found no text that fits the pattern `{n: int}`",
+            "the `match` parser found no text that fits the pattern `{n: int}`",
         ),
         (
             r#""a" | json"#,
@@ -261,9 +261,12 @@ fn failures_say_what_was_there() {
         ),
         (
             r#""a\n1\n2" | columns | only"#,
-            "expected exactly one result, but there are 2",
+            "exactly one matching entry was expected, but there are 2",
         ),
-        (r#"[] | only"#, "expected exactly one result, but there is none"),
+        (
+            r#"[] | only"#,
+            "exactly one matching entry was expected, but there is none",
+        ),
         (r#"[] | first"#, "`first` got no rows or values"),
         (
             r#"[6.0.7 6.0.8 6.0.7] | same"#,

@@ -198,7 +198,7 @@ impl Server {
         self.publish(uri, Some(version), found);
         if is_simulated && !self.has_told_simulated {
             self.has_told_simulated = true;
-            self.log("no inventory found: checked against the simulated cluster");
+            self.log("no inventory found: checked against the built-in example cluster");
         }
     }
 

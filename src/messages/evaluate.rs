@@ -4,11 +4,10 @@ use super::messages;
 
 messages! {
     is_not(found, wanted) = "{found} is not {wanted}";
-    not_measured(what, why) = "{what} cannot be measured: {why}";
+    not_measured(what, why) = "{what} cannot be determined: {why}";
     number_of_rows() = "the number of rows";
     no_nodes_left() = "none of these nodes remains";
-    whether_in_set(node) = "whether {node} belongs to the set";
-    whether_among(node) = "whether {node} is among them";
+    whether_among(node) = "whether {node} belongs to the set";
     unmeasured_row() = "the value for one of the rows could not be determined";
     node_set() = "a set of nodes";
     row_or_node() = "a row or a node";
@@ -25,21 +24,25 @@ messages! {
     no_node_variable(node, name) = "{node} has no `{name}` in the inventory";
     needs_node(what) = "{what} needs a node";
     other_columns(fact, wanted, found) =
-        "fact `{fact}` expects the columns {wanted}, but the output has none of them; its header line reads {found}";
+        "fact `{fact}` expects the columns {wanted}, but the output has these columns instead: {found}";
     lagging_view(node) = "this run took {node} down, but the cluster status does not reflect that yet";
     probe_printed(command, node) = "`{command}` on {node} printed";
     probe_ended_with(command, node, status) = "`{command}` on {node} ended with status {status}";
+    probe_succeeded(command, node) = "`{command}` succeeded on {node}";
     no_answer_to(node, command, why) = "`{command}` on {node} gave no result: {why}";
     probe_output_differs(command, node, pattern) =
         "the output of `{command}` on {node} does not match /{pattern}/";
-    does_not_hold(condition) = "{condition} does not hold";
-    must_not_hold(condition) = "{condition} is true, but must be false";
+    does_not_hold(condition) = "`{condition}` is false";
+    must_not_hold(condition) = "`{condition}` must be false, but is true";
     rows_matching(rule, count, total, table, wanted) =
-        "{count} of {total} rows match `{rule}` (required: {wanted}; table: {table})";
-    matching_row(row) = "matching row: {row}";
-    more_failures(first, second, count) = "{first}; {second}; the query also failed on {count} more";
+        "{wanted} of the {total} rows in {table} must match `{rule}`; the number that match is {count}";
+    no_row_may_match(rule, count, total, table) = "no row in {table} may match `{rule}`, but there is a match in {count} of the {total} rows";
+    no_row_matches(rule, total, table) = "none of the {total} rows in {table} matches `{rule}`";
+    some_rows_differ(rule, count, total, table) = "every row in {table} must match `{rule}`, but that fails for {count} of the {total} rows";
+    matching_row(row) = "offending row: {row}";
+    more_failures(first, second, count) = "{first}\n    {second}\n    the query also failed on {count} of the other nodes";
     its_output() = "its output was";
-    faulty_row(row) = "non-matching row: {row}";
-    no_usable_answer(nodes, why) = "no usable answer from {nodes}: {why}";
-    no_rows(table) = "{table} has no rows, so nothing was checked";
+    faulty_row(row) = "row that does not match: {row}";
+    no_usable_answer(nodes, why) = "no usable answer from {nodes}:\n    {why}";
+    no_rows(table) = "{table} has no rows at all; that may mean a faulty query, so quorate does not accept it";
 }

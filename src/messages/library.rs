@@ -13,11 +13,12 @@ messages! {
     text_or_number() = "text or a whole number";
     ordered_values() = "comparable values of one type";
     numbers_of_one_kind() = "numbers, durations, sizes or percentages, all of one type";
-    finds(filter, what) = "the text parser (`{filter}`) found {what}";
-    not_blank(found, line, instead) = "{found} in `{line}`, and `or none` accepts only blank input. {instead}";
+    finds(filter, what) = "the `{filter}` parser found {what}";
+    not_blank(found, line) =
+        "{found} in its input, which begins with `{line}` (`or none` excuses only empty input)";
     keep_lines_first(filter) =
-        "To accept input with no matching lines, filter it first: `lines | where it matches /…/ | join \"\\n\" | {filter} … or none`";
-    takes_exactly_one(found) = "expected exactly one result, but there {found}";
+        "to ignore lines that do not fit, filter them out first: `lines | where it matches /…/ | join \"\\n\" | {filter} … or none`";
+    takes_exactly_one(found) = "exactly one matching entry was expected, but there {found}";
     nothing_to_choose(filter) = "`{filter}` got no rows or values";
     not_the_same(who) = "the values differ: {who}";
     finds_no_column(filter, column) = "`{filter}` finds no column `{column}`";
@@ -30,10 +31,10 @@ messages! {
     uneven_row(row, cells, headers) = "the row `{row}` has the wrong number of cells: {cells} instead of {headers}";
     several_words_in_cell() = "; if the cells of a column contain spaces, name that column with wide=HEADER";
     several_words_in_header() = "; if a header contains spaces, read the lines with `match`";
-    empty_last_cell() = "the last cell of the row is empty";
+    empty_last_cell() = "a row of the output has no value in the last column";
     no_matching_line(pattern) = "no line that matches /{pattern}/";
     ask_whether_line_matches(pattern) =
-        "Check for a matching line first: `if $text matches /{pattern}/ < … > else < \"\" >`";
+        "test for such a line first: `if $text matches /{pattern}/ < … > else < \"\" >`";
     missing_separator() = "needs a separator, such as pairs \":\"";
     empty_separator() = "needs a non-empty separator, such as split \",\"";
     bad_csv_separator() = "takes one punctuation mark, space or tab as its separator, such as separator=\";\"";

@@ -15,6 +15,7 @@ messages! {
     ended_with(command, status) = "`{command}` ended with status {status}";
     output_differs(command, pattern) = "the output of `{command}` does not match /{pattern}/";
     fetched_twice(path, other) = "{path} would overwrite the local copy of {other}: fetch them to different folders";
+    caught_by(statement) = "`{statement}` caught a failure";
     time_is_over() = "the `within` block ran out of time, so its remaining steps are skipped";
 
     brought_back(service) = "the run is ending early, so quorate is starting {service} again before it exits";
@@ -22,10 +23,11 @@ messages! {
     guard_does_not_hold(guard, why) = "`{guard}` does not hold: {why}";
     counts_as_failed(guard, why) = "`{guard}` cannot be checked, so it counts as failed: {why}";
     holds_for(length) = "it has held for {length} of the required";
-    must_hold_for() = "this is true now, but must stay true for another";
+    must_hold_for() = "the condition is met now, but must stay met for another";
     waited_unmeasured(length, guard, why) = "waited {length} for `{guard}`, which cannot be checked: {why}";
     waited_in_vain(length, guard, why) = "timed out after {length} waiting for `{guard}`: {why}";
-    gave_up_waiting(guard, length, why) = "stopped waiting for `{guard}` after {length}; this wait requires another condition to remain true, but {why}";
+    wait_is_pointless(guard, why) = "{why}, which breaks the condition `as long as {guard}`";
+    gave_up_waiting(guard, length, why) = "stopped waiting for `{guard}` after {length}: {why}";
     not_a_count(value) = "expected a count of 0 or more, but got {value}";
 
     script_is_serial() = "this script works on one host at a time, in name order, and stops if a budget or guard blocks work on a host; `quorate run` works on as many hosts at once as the budgets allow";
@@ -33,13 +35,13 @@ messages! {
     no_nodes() = "the set of nodes is empty";
     allow_no_nodes() = "add `or none` if an empty set is acceptable here";
     not_a_batch_size(value) = "{value} is not a batch size: write a count or a percentage";
-    unknown_order(fact, why) = "cannot tell which node must go last, because reading `{fact}` failed: {why}";
+    unknown_order(fact, why) = "cannot tell which node `{fact} last` refers to, because {why}";
     done_too_early(nodes, fact) = "{nodes} now has the `{fact}` role, which should go last, but this host has already been processed";
     change_last(nodes, fact) = "move the `{fact}` role to a host that has not been processed yet ({nodes}), or continue with --override leader-done=WHY";
     leads_early(nodes, fact) = "{nodes} now has the `{fact}` role but has already been processed; the other hosts will follow in the usual order";
-    limit_skips_step(nodes) = "--limit excludes {nodes}, where this step must run on behalf of the selected hosts";
+    limit_skips_step(nodes) = "this step must run on {nodes} before the work can continue, but --limit excludes {nodes}";
     widen_limit(nodes) = "add {nodes} to --limit, or skip the step with --override limit-skips-step=WHY";
-    limit_breaks_order(nodes, fact, others) = "{nodes} has the `{fact}` role and must go last, after {others}, which --limit excludes";
+    limit_breaks_order(nodes, fact, others) = "{nodes} has the `{fact}` role and must go last, but --limit excludes {others}, which must go before it";
     finish_others_first(others) = "run the runbook on {others} first; if you already have, pass --override limit-order=WHY";
     nothing_more_started() = "interrupted: no further step was started";
     no_others_started() = "interrupted: the nodes in progress were allowed to finish, and no others were started";
@@ -53,10 +55,10 @@ messages! {
     not_back(node, why) = "{node} has not come back after its reboot: {why}";
     takes_down_own_machine(command, node, who) = "`{command}` would take down {node}, the machine on which {who} is running";
 
-    undo_or_not(failure, undo) = "{failure}. Undo with {undo}?";
+    undo_or_not(failure, undo) = "{failure}. Run the undo step ({undo})?";
     rest_to_do() = "the remaining steps were not run, including any undo and finally steps";
-    answered_no(question) = "you answered no to: {question}";
-    no_terminal(question) = "cannot ask without a terminal: {question}";
+    answered_no(question) = "you answered no to \"{question}\"";
+    no_terminal(question) = "there is no terminal on which to ask \"{question}\"";
     type_cluster(cluster, no) = "type the cluster name ({cluster}) to continue, or {no} to stop: ";
     cannot_be_undone() = "the next steps cannot be undone";
     counts_as(answer) = "this counts as {answer}";
@@ -65,5 +67,5 @@ messages! {
     refused_by_guard() = "refused by a guard";
     cluster_locked() = "the cluster is locked";
     node_not_reached() = "a node could not be reached";
-    outcome_unknown() = "an outcome is unknown";
+    outcome_unknown() = "the outcome of a step is unknown";
 }

@@ -23,9 +23,9 @@ messages! {
     read_its_log(node) = "see `journalctl` on {node}; to continue anyway, pass --override crash-loop=WHY";
     down_after_losing(service, node) = "{service} is not running on {node} at the end of the `losing` block";
     start_inside_losing(service) = "start it inside the block: start {service}";
-    down_after_outage(services) = "the outage block ended with services still stopped: {services}";
+    down_after_outage(services) = "these services are still stopped at the end of the `outage` block: {services}";
     start_inside_outage() = "start each of these services before the outage block ends, or write `leave SERVICE stopped \"why\"`";
-    during_outage(failure, why, length) = "{failure} (during the outage \"{why}\", {length} after it began)";
+    during_outage(failure, why, length) = "{failure} (the outage began {length} earlier; reason for the outage: {why})";
     left_stopped(services) = "this run left services stopped: {services}";
     stays_stopped(service, why) = "{service} stays stopped: {why}";
 
@@ -49,16 +49,17 @@ messages! {
     away_already(nodes) = " ({nodes})";
     away_members(nodes) = "already down: {nodes}";
     away_by_run(nodes) = "taken down by this run: {nodes}";
-    strangers_away(count) = "not in the inventory, and therefore counted as down: {count} of the members";
+    stranger_away() = "1 member is not in the inventory, so it counts as down";
+    strangers_away(count) = "{count} members are not in the inventory, so they count as down";
     majority_must_stay(count) = "a majority ({count}) must stay up";
     none_may_be_lost() = "no member is allowed to be down";
-    most_lost(budget) = "the budget allows at most {budget} to be down at a time";
+    most_lost(budget) = "at most {budget} may be down at a time";
 
-    not_compared(group, service, why) = "cannot compare the inventory group {group} with the members of {service}: {why}";
+    not_compared(group, service, why) = "cannot compare the inventory group {group} with the members of the service {service}: {why}";
     group_differs(group, service, parts) =
         "the inventory group {group} does not match the members of {service}: {parts}";
     missing_in_group(nodes) = "{nodes} is in the cluster but not in the inventory group";
     no_members(nodes) = "{nodes} is in the inventory group but not in the cluster";
-    unknown_member(why) = "a member cannot be matched to a node ({why})";
+    unknown_member(why) = "one member is unknown ({why})";
     unnamed_node() = "it has no host name";
 }

@@ -18,6 +18,6 @@ messages! {
     column_not_in_output(column, header) = "there is no column `{column}` in the output; its columns are {header}";
     columns_differ_in_case(column) = "several columns match `{column}` and differ only in case";
     empty_cell(column) = "the cell under `{column}` is empty";
-    unknown_cell(why) = "?: {why}";
+    unknown_cell(why) = "? means unknown: {why}";
     perhaps_more_rows() = "(possibly incomplete: some rows could not be read)";
 }

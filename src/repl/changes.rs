@@ -1,6 +1,6 @@
 use std::collections::BTreeSet;
 
-use super::prompt::{describe_verdict, short_name};
+use super::prompt::short_name;
 use crate::run::ClusterStatus;
 use crate::value::{Row, Table, Type, Value};
 
@@ -56,10 +56,16 @@ pub(super) fn compare_status(before: &ClusterStatus, now: &ClusterStatus, watche
         let is_watched = watched.contains(name);
         let name = short_name(name);
         match (known.holds(), verdict.holds()) {
-            (true, false) => news.push(News::bad(format!("{name} no longer holds: {}", verdict.reason))),
-            (false, true) => news.push(News::good(format!("{name} holds again"))),
+            (true, false) => news.push(News::bad(format!(
+                "guard `{name}` no longer holds: {}",
+                verdict.reason
+            ))),
+            (false, true) => news.push(News::good(format!("guard `{name}` holds again"))),
             (false, false) if is_watched && known.reason != verdict.reason => {
-                news.push(News::bad(format!("{name} does not hold: {}", verdict.reason)));
+                news.push(News::bad(format!(
+                    "guard `{name}` does not hold: {}",
+                    verdict.reason
+                )));
             }
             _ => {}
         }
@@ -90,10 +96,18 @@ pub(super) fn list_changes(before: &ClusterStatus, now: &ClusterStatus) -> Vec<S
     }
     for (name, verdict) in &now.guards {
         if let Some((_, known)) = before.guards.iter().find(|(known, _)| known == name) {
-            let (known, verdict) = (describe_verdict(known), describe_verdict(verdict));
-            if known != verdict {
-                changes.push(format!("{}: {known} → {verdict}", short_name(name)));
-            }
+            let change = match (known.holds(), verdict.holds()) {
+                (true, false) => format!("no longer holds: {}", verdict.reason),
+                (false, true) => format!("holds again (before: {})", known.reason),
+                (false, false) if known.reason != verdict.reason => {
+                    format!(
+                        "still does not hold: {} (before: {})",
+                        verdict.reason, known.reason
+                    )
+                }
+                _ => continue,
+            };
+            changes.push(format!("guard `{}` {change}", short_name(name)));
         }
     }
     changes

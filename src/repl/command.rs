@@ -215,8 +215,9 @@ impl Conversation {
             true => String::new(),
             false => format!(" except {}", self.dropped),
         };
-        let text =
-            format!("from now on, statements act on {limit}{without}; guards still check the whole cluster");
+        let text = format!(
+            "from now on, statements may act on {limit}{without}; guards still check the whole cluster"
+        );
         say!("{text}");
         self.note(&text);
     }
@@ -335,7 +336,7 @@ impl Conversation {
             match is_guard {
                 true => say!("the next statement overrides `{name}` (reason: {why})"),
                 false => say!(
-                    "`{name}` is not a guard, so the next statement will override the `quorate check` error or warning of that name, if there is one (reason: {why})"
+                    "no guard is called `{name}`. If the next statement has an error or warning of that name, quorate will override it (reason: {why})"
                 ),
             }
             self.overrides.push(known);

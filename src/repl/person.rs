@@ -122,8 +122,8 @@ impl Person for PromptPerson {
     async fn decide(&self, failure: &Failure) -> Option<Decision> {
         let _turn = self.terminal.take().await;
         let choices = match failure.node {
-            Some(_) => "retry, skip this node, shell, undo, stop? ",
-            None => "retry, skip, undo, stop? ",
+            Some(_) => "what now? [retry / skip this node / shell / undo / stop] ",
+            None => "what now? [retry / skip / undo / stop] ",
         };
         let mut question = format!("{}\n{choices}", describe_failed_step(failure));
         let decision = loop {

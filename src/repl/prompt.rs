@@ -43,10 +43,10 @@ impl StateRow {
         parts.extend(status.roles.iter().map(|role| draw_role(role, paint)));
         parts.extend(status.words.iter().map(|words| neutralise_text(words)));
         for role in status.roles.iter().filter(|role| role.exhausted.is_some()) {
-            parts.push(paint.bad(&format!("✗ unsafe to stop more {}", role.name)));
+            parts.push(paint.bad(&format!("✗ {}: unsafe to stop another", role.name)));
         }
         for (name, _) in status.guards.iter().filter(|(_, verdict)| !verdict.holds()) {
-            parts.push(paint.bad(&format!("✗ {}", short_name(name))));
+            parts.push(paint.bad(&format!("✗ guard `{}` fails", short_name(name))));
         }
         self.parts = parts;
         self.refuses = Some(status.refuses());
@@ -151,9 +151,9 @@ pub(super) fn write_status(cluster: &str, is_simulated: bool, status: &ClusterSt
         let further = role
             .exhausted
             .as_ref()
-            .map(|why| format!(", no more may be stopped: {why}"));
+            .map(|why| format!("; unsafe to stop another, because {why}"));
         parts.push(format!(
-            "{} {up}/{}{down}{}",
+            "{} {up}/{} up{down}{}",
             role.name,
             role.members,
             further.unwrap_or_default()
@@ -162,15 +162,15 @@ pub(super) fn write_status(cluster: &str, is_simulated: bool, status: &ClusterSt
     parts.extend(status.words.iter().cloned());
     for (name, verdict) in &status.guards {
         let name = short_name(name);
-        parts.push(format!("{name} {}", describe_verdict(verdict)));
+        parts.push(format!("guard `{name}` {}", describe_verdict(verdict)));
     }
     let simulated = if is_simulated { " (SIMULATED)" } else { "" };
-    let text = format!("{cluster}{simulated} {now}: {}", parts.join("; "));
+    let text = format!("{cluster}{simulated} {now} | {}", parts.join(" | "));
     // It is pasted into a channel: one line it is.
     neutralise_text(&text).replace('\n', " ")
 }
 
-pub(super) fn describe_verdict(verdict: &Verdict) -> String {
+fn describe_verdict(verdict: &Verdict) -> String {
     match verdict.holds() {
         true => "holds".to_owned(),
         false => format!("does not hold: {}", verdict.reason),

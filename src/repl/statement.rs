@@ -339,6 +339,7 @@ impl Conversation {
         if !std::mem::take(&mut self.is_refusal_shown) {
             match failure.message.starts_with(word) {
                 true => say!("{}", self.paint.bad(&message)),
+                false if failure.node.is_some() => say!("{} on {message}", self.paint.bad(word)),
                 false => say!("{}: {message}", self.paint.bad(word)),
             }
         }
@@ -349,7 +350,7 @@ impl Conversation {
             say!("{outcome}");
         }
         if failure.kind == RunFailureKind::Refused {
-            let hint = "  `:why` shows what was measured";
+            let hint = "  type `:why` to see what was measured";
             say!("{}", self.paint.faint(hint));
         }
         self.refusal = Some(Refusal {
@@ -520,9 +521,9 @@ struct WithHeld<R> {
 fn describe_held(what: &str, nodes: &NodeSet) -> String {
     let name = nodes.to_string();
     let text = match nodes.len() {
-        0 => what.to_owned(),
-        1 => name_node(what, &name),
-        _ => format!("{what} on {name}"),
+        0 => format!("`{what}`"),
+        1 => format!("`{}`", name_node(what, &name)),
+        _ => format!("`{what}` on {name}"),
     };
     neutralise_text(&text)
 }

@@ -154,7 +154,7 @@ impl Conversation {
         write_out(&refused.render(self.style()));
         if background.accepts(&probe) {
             self.offer(
-                "quorate cannot determine whether this command changes anything. If it is read-only, press the right arrow key to accept it as a probe",
+                "quorate cannot determine whether this command changes anything. If it is read-only, press the right arrow key to use this read-only form",
                 probe,
             );
         }

@@ -106,7 +106,7 @@ impl Present {
                     measured: one_line(reason),
                 };
                 let since = event.at.saturating_sub(*waited);
-                self.begin(since, place, &format!("waiting for {what}"), Some(wait));
+                self.begin(since, place, &format!("waiting for `{what}`"), Some(wait));
             }
             EventKind::RunEnded { .. } => *self = Present::default(),
             _ => {}
@@ -471,7 +471,7 @@ mod tests {
         assert_eq!(
             rows[1..],
             [
-                "  30s of 10m00s  n1  waiting for quorum losing=n1",
+                "  30s of 10m00s  n1  waiting for `quorum losing=n1`",
                 "         4 of 5 answer"
             ]
         );

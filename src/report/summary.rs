@@ -90,7 +90,7 @@ fn headline(ledger: &Ledger, paint: Paint) -> String {
             format!("; nothing was changed ({held_back} skipped)")
         }
         Some(0) if !clients.is_empty() => {
-            format!("; quorate used {clients} to run cluster commands, but did no maintenance there")
+            format!("; commands for the cluster were sent from {clients}")
         }
         _ => String::new(),
     };
@@ -207,7 +207,7 @@ fn describe_failures(
         lines.push(entry(
             paint.notable("overridden"),
             10,
-            &format!("{what}{on} {}", describe_override(why, reason)),
+            &format!("`{what}`{on} {}", describe_override(why, reason)),
             "",
             paint,
         ));
@@ -233,12 +233,12 @@ pub(super) fn describe_owed(owed: &OwedLedger) -> String {
 /// A service that was stopped and not started again, and what starts it.
 pub(super) fn describe_stopped(stopped: &StoppedLedger) -> String {
     let state = match stopped.is_sure {
-        true => "not started again",
+        true => "this run stopped it and did not start it again",
         false => "this run stopped it and has not confirmed that it is back up",
     };
     let start = match stopped.commands.is_empty() {
         true => String::new(),
-        false => format!("; to start it: {}", stopped.commands.join("; ")),
+        false => format!("; to start it, run `{}`", stopped.commands.join("; ")),
     };
     format!("{}{}: {state}{start}", stopped.service, on_nodes(&stopped.nodes))
 }
@@ -247,15 +247,15 @@ pub(super) fn describe_stopped(stopped: &StoppedLedger) -> String {
 fn describe_cluster(ledger: &Ledger, paint: Paint, lines: &mut Vec<String>) {
     for outage in &ledger.outages {
         let text = match outage.lasted {
-            Some(length) => format!("{} (lasted {})", outage.why, write_length(length)),
+            Some(length) => format!("\"{}\" (lasted {})", outage.why, write_length(length)),
             None if ledger.open_outages().next().is_none() => {
                 format!(
-                    "{} (ended early; all stopped services are running again)",
+                    "\"{}\" (ended early; all stopped services are running again)",
                     outage.why
                 )
             }
             None => format!(
-                "{} (OUTAGE NOT OVER; it began {} into the run)",
+                "\"{}\" (OUTAGE NOT OVER; it began {} into the run)",
                 outage.why,
                 write_length(outage.since)
             ),
@@ -263,7 +263,7 @@ fn describe_cluster(ledger: &Ledger, paint: Paint, lines: &mut Vec<String>) {
         lines.push(entry(paint.notable("outage"), 6, &text, "", paint));
     }
     for (service, nodes, why) in &ledger.left_stopped {
-        let text = format!("{service}{}: {why}", on_nodes(nodes));
+        let text = format!("{service}{} (reason: {why})", on_nodes(nodes));
         lines.push(entry(paint.notable("left stopped"), 12, &text, "", paint));
     }
     for stopped in &ledger.stopped {
@@ -286,7 +286,10 @@ fn describe_cluster(ledger: &Ledger, paint: Paint, lines: &mut Vec<String>) {
             lines.push(entry(
                 paint.bad("not ready"),
                 9,
-                &format!("{service}{}: not confirmed to be working again", on_nodes(nodes)),
+                &format!(
+                    "{service}{}: quorate has not confirmed that this service is back up",
+                    on_nodes(nodes)
+                ),
                 "",
                 paint,
             ));

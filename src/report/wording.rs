@@ -28,7 +28,12 @@ pub(super) struct Description<'e> {
 pub(super) fn describe_event(what: &EventKind, at_run: bool) -> Option<Description<'_>> {
     let (place, subject, joint, result) = match what {
         EventKind::PassedOver { place, what, why } => {
-            (place, what.clone(), ": ", format!("skipped, because {why}"))
+            // The steps inside `losing` still run.
+            let subject = match what.strip_prefix("losing ") {
+                Some(services) => format!("the guards of {services}"),
+                None => what.clone(),
+            };
+            (place, subject, ": ", format!("skipped, because {why}"))
         }
         EventKind::CleaningUp { place, what, why } => match why == BLOCK_ENDED {
             true => (
@@ -46,7 +51,7 @@ pub(super) fn describe_event(what: &EventKind, at_run: bool) -> Option<Descripti
             why,
         } => (
             place,
-            format!("OVERRIDDEN: {what}"),
+            format!("OVERRIDDEN: `{what}`"),
             " ",
             describe_override(why, reason),
         ),
@@ -65,18 +70,27 @@ pub(super) fn describe_event(what: &EventKind, at_run: bool) -> Option<Descripti
                 _ if at_run && given.is_some() => answer.clone(),
                 other => format!("answered `{other}`"),
             };
-            (place, format!("{text} (question {name})"), ": ", answer)
+            // After a table, the answer would pass for a part of its last row.
+            let (headline, details) = text.split_at(text.find('\n').unwrap_or(text.len()));
+            let subject = format!("question `{name}`: \"{}\"", headline.trim_end_matches(':'));
+            (place, subject, " → ", answer + details)
         }
         EventKind::Outage { place, why, opens } => {
             let word = if *opens { "OUTAGE begins" } else { "OUTAGE ends" };
-            let joint = if *opens { ": " } else { "; the reason for it was: " };
-            (place, word.to_owned(), joint, why.clone())
+            (place, word.to_owned(), ": ", format!("\"{why}\""))
         }
-        EventKind::LeftStopped { place, service, why } => {
-            (place, format!("{service} is left stopped"), ": ", why.clone())
-        }
+        EventKind::LeftStopped { place, service, why } => (
+            place,
+            format!("{service} is left stopped"),
+            " ",
+            format!("(reason: {why})"),
+        ),
         EventKind::Note { place, text } => (place, "note".to_owned(), ": ", text.clone()),
-        EventKind::Caught { place, by, failure } => (place, by.describe(), ": ", failure.message.clone()),
+        EventKind::Caught { place, by, failure } => {
+            let elsewhere = failure.node.as_ref().filter(|_| failure.node != place.node);
+            let on = elsewhere.map_or_else(String::new, |node| format!(" on {node}"));
+            (place, by.describe() + &on, ": ", failure.message.clone())
+        }
         _ => return None,
     };
     Some(Description {
@@ -119,6 +133,17 @@ pub(super) fn write_plain_names(words: &str) -> String {
     replace_internal_names(words, |name| Some(format!("${}", &name[1..])))
 }
 
+/// Puts a node's name for `$node`, except in a quoted condition, where it would give `(n1 is not n1)`.
+pub(super) fn fill_in_node(words: &str, node: &str) -> String {
+    let pieces = words.split('`').enumerate().map(|(index, piece)| {
+        match index % 2 == 1 && piece.starts_with('(') && piece.ends_with(')') {
+            true => piece.to_owned(),
+            false => name_node(piece, node),
+        }
+    });
+    pieces.collect::<Vec<_>>().join("`")
+}
+
 pub(super) fn with_reason(words: &str, reason: &str) -> String {
     match reason.is_empty() {
         true => words.to_owned(),
@@ -134,6 +159,7 @@ pub(super) fn describe_remark(event: &EventKind, at_run: bool) -> Option<(&StepP
             output.clone_from(value);
             let label = match what.strip_prefix("$_") {
                 Some(name) if !name.is_empty() && !name.contains(' ') => format!("{name}:"),
+                _ if what.starts_with('(') => format!("value of {}:", write_plain_names(what)),
                 _ => write_plain_names(what),
             };
             (place, label, String::new())
@@ -226,7 +252,7 @@ pub(super) fn describe_end(
             let word = match failure.kind {
                 RunFailureKind::Unknown => "outcome unknown",
                 RunFailureKind::Refused => failure.kind.word(),
-                RunFailureKind::Declined => "stopped",
+                RunFailureKind::Declined => "cancelled",
                 kind if kind.is_pause() => kind.word(),
                 RunFailureKind::Locked => "not started",
                 _ => "failed",
@@ -234,9 +260,11 @@ pub(super) fn describe_end(
             let elsewhere = failure.node.as_ref().filter(|other| *other != node);
             let why = match (was_told, elsewhere) {
                 (true, _) => String::new(),
-                (false, Some(other)) => format!(": its step on {other} did not succeed (see above)"),
+                (false, Some(other)) => format!(
+                    ": the work on this node includes a step on {other}, which did not succeed (see above)"
+                ),
                 // It quotes the script, where `$node` is the node in hand.
-                (false, None) => format!(": {}", name_node(&failure.message, node.as_str())),
+                (false, None) => format!(": {}", fill_in_node(&failure.message, node.as_str())),
             };
             (failure_mark(failure), word, why)
         }

@@ -322,6 +322,7 @@ impl Executor<'_> {
         };
         let strangers = match counted.strangers.len() {
             0 => String::new(),
+            1 => messages::stranger_away().to_owned(),
             count => messages::strangers_away(&count),
         };
         let others = counted

@@ -248,7 +248,10 @@ fn after_cleanup(first: RunFailure, second: RunFailure, what: &str) -> RunFailur
     let (decides, also) = match second.kind > first.kind && second.kind > RunFailureKind::Failed {
         true => (
             second,
-            format!("`{what}` was triggered by this failure: {}", first.message),
+            format!(
+                "`{what}` was running because of an earlier failure: {}",
+                first.message
+            ),
         ),
         false => (first, format!("`{what}` also failed: {}", second.message)),
     };

@@ -268,10 +268,10 @@ pub(super) fn why_not_stop(
             .is_allowed()
     {
         return Ok(Some(match counted.down.is_empty() {
-            true => format!("{} can afford to lose only {}", service.name, budget.node),
+            true => format!("{} may lose only {}", service.name, budget.node),
             false => format!(
-                "{} can afford to lose only {} and is already down on {}",
-                service.name, budget.node, counted.down
+                "{} is already down on {}, and may lose only {}",
+                service.name, counted.down, budget.node
             ),
         }));
     }

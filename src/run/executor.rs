@@ -507,7 +507,7 @@ impl Executor<'_> {
                 self.record(EventKind::Branch {
                     place: context.place(),
                     what: format!(
-                        "if {} (not known in a dry run, so both branches are shown)",
+                        "a dry run cannot evaluate `if {}`, so both branches are shown",
                         crate::evaluate::describe(&condition.node)
                     ),
                 });
@@ -539,7 +539,7 @@ impl Executor<'_> {
         body: &[Step],
     ) -> StepOutcome {
         let found = if self.has_held_back() && !is_constant(list) {
-            Value::unknown("only a real run can measure it")
+            Value::unknown("only a real run can determine it")
         } else {
             self.value(&context.keeping_replies(), list).await?
         };

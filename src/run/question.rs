@@ -48,7 +48,7 @@ impl Executor<'_> {
         let option = self.io.person.option_for(&question);
         let given = option
             .zip(counts_as)
-            .map(|(option, word)| format!("answered `{word}` by {option}"));
+            .map(|(option, word)| format!("answered `{word}` (from {option})"));
         let (name, text) = (question.name.clone(), question.text.clone());
         self.record(EventKind::Answered {
             place,
@@ -57,10 +57,13 @@ impl Executor<'_> {
             answer: said.to_owned(),
             given,
         });
+        // Further lines list details, such as processes, which would break the sentence around the quotation.
+        let first_line = question.text.lines().next().unwrap_or_default();
+        let headline = first_line.strip_suffix(':').unwrap_or(first_line);
         let interrupt = |kind, message: String| Err(context.fail(kind, message));
         match answer {
             Answer::Yes => Ok(()),
-            Answer::No => interrupt(RunFailureKind::Declined, messages::answered_no(&question.text)),
+            Answer::No => interrupt(RunFailureKind::Declined, messages::answered_no(&headline)),
             Answer::Park => {
                 let help = messages::rest_to_do();
                 interrupt(RunFailureKind::Parked, format!("parked: {}", question.text))
@@ -77,7 +80,7 @@ impl Executor<'_> {
                     }
                     _ => format!("run it at a terminal, or pass --answer {}=yes", question.name),
                 };
-                let message = messages::no_terminal(&question.text);
+                let message = messages::no_terminal(&headline);
                 interrupt(RunFailureKind::Declined, message).map_err(|interrupt| interrupt.with_help(help))
             }
         }

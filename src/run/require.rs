@@ -3,7 +3,7 @@ use super::executor::Executor;
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
 use crate::guard::Verdict;
-use crate::journal::{EventKind, RunFailureKind};
+use crate::journal::{EventKind, RunFailureKind, write_guard_values};
 use crate::messages;
 use crate::plan::{ServiceTarget, Step, condition_comment, describe_test};
 use crate::syntax::{Expression, Statement, Test, Written};
@@ -124,7 +124,7 @@ impl Executor<'_> {
         let given: Vec<String> = given.collect();
         let other = (!given.is_empty()).then(|| {
             format!(
-                "you overrode `{}`, but this refusal comes from `{name}`, which needs its own override",
+                "your override of `{}` does not cover this refusal; to get past it, also override `{name}`",
                 given.join("`, `")
             )
         });
@@ -171,15 +171,15 @@ impl Executor<'_> {
         if names.is_empty() {
             return refused;
         }
-        let also = format!("you would also have to override {}", names.join(", "));
+        let also = format!(
+            "even then, {} would refuse next, and would need an override too",
+            names.join(" and ")
+        );
         let help = failure.help.iter().cloned().chain([also]);
         let help = help.collect::<Vec<String>>().join("\n");
         refused.with_help(help)
     }
 }
-
-/// Longer values would bury the line, and a `let` has shown them.
-const LONGEST_VALUE: usize = 60;
 
 /// What was measured. A guard that holds gives no reason, so the values of its variables say what it was asked about.
 pub(super) fn reason_or_values(context: &ExecutionContext, test: &Test, verdict: &Verdict) -> String {
@@ -209,19 +209,12 @@ pub(super) fn reason_or_values(context: &ExecutionContext, test: &Test, verdict:
                     Value::Row(row) => row.get(&field.node),
                     _ => None,
                 })?;
-            let shown = match value {
-                Value::Table(_) | Value::Row(_) | Value::Secret(_) => return None,
-                other => other.to_string(),
-            };
-            match shown.len() {
-                0 => Some(format!("{} is empty", describe(&written.node))),
-                1..=LONGEST_VALUE if !shown.contains('\n') => {
-                    Some(format!("{} is {shown}", describe(&written.node)))
-                }
-                _ => None,
+            match value {
+                Value::Table(_) | Value::Row(_) | Value::Secret(_) => None,
+                other => Some((describe(&written.node), other.to_string())),
             }
         });
-    values.collect::<Vec<_>>().join(", ")
+    write_guard_values(values)
 }
 
 /// The name of a guard for `--override`.

@@ -111,7 +111,7 @@ impl Executor<'_> {
                     let verdict = self
                         .wait_unless_interrupted(context, &what, self.judge(context, test))
                         .await??;
-                    let why = || messages::guard_does_not_hold(&describe_test(&test.node), &verdict.reason);
+                    let why = || messages::wait_is_pointless(&describe_test(&test.node), &verdict.reason);
                     matches!(verdict.truth, Truth::No).then(why)
                 }
                 None => None,

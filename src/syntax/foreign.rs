@@ -138,7 +138,7 @@ pub(super) fn foreign_token(bytes: &[u8], at: usize, depth: usize) -> Option<(us
 
 fn comparison(written: &str, instead: &str) -> Foreign {
     Foreign::new(
-        format!("`{written}` is not a comparison operator"),
+        format!("comparisons are written in words, not as `{written}`"),
         format!("write `{instead}`"),
     )
 }

@@ -55,9 +55,9 @@ impl Person for Witness {
 
 /// A text without how long somebody waited, or an outage has been open: that hangs on the very second.
 pub fn without_measured_time(text: &str) -> String {
-    let measured = regex::Regex::new("(waited )[0-9][0-9a-z.]*|[0-9][0-9a-z.]*( after it began)")
-        .expect("the pattern is valid");
-    measured.replace_all(text, "$1…$2").into_owned()
+    let measured =
+        regex::Regex::new("(waited |the outage began )[0-9][0-9a-z.]*").expect("the pattern is valid");
+    measured.replace_all(text, "$1…").into_owned()
 }
 
 /// The word by which a script names a kind of question.

@@ -121,8 +121,8 @@ impl Asked {
         };
         match self.settle(answer, |context, frame| context.judge(frame, test)) {
             Ok(verdict) if verdict.holds() => "holds".to_owned(),
-            Ok(verdict) if verdict.truth == Truth::No => format!("refuses: {}", verdict.reason),
-            Ok(verdict) => format!("cannot be measured: {}", verdict.reason),
+            Ok(verdict) if verdict.truth == Truth::No => format!("does not hold: {}", verdict.reason),
+            Ok(verdict) => format!("cannot be checked: {}", verdict.reason),
             Err(why) => format!("fails: {why}"),
         }
     }

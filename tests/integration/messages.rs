@@ -7,7 +7,7 @@ use regex::Regex;
 use crate::sources::{product_code, sources};
 
 /// Runs of words that stand in a library and in other code all the same.
-const BY_CHANCE: [&str; 12] = [
+const BY_CHANCE: [&str; 9] = [
     // Parts of messages that only one of them prints.
     "cannot be read",
     "cannot be written",
@@ -17,10 +17,6 @@ const BY_CHANCE: [&str; 12] = [
     "leave SERVICE stopped",
     "on this machine",
     "the outcome of",
-    // awk replaces one message by the other.
-    "belongs to the set",
-    "cannot be measured",
-    "is among them",
     // A journal keeps these words, so they must not change with a message.
     "it is done",
 ];

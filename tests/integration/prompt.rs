@@ -15,7 +15,7 @@ const ASKS: &[&str] = &[
     "pcs1 SIMULATED> ",
     "hosts> ",
     "run this plan? [yes/no] ",
-    "undo, stop? ",
+    "undo / stop] ",
     "to stop: ",
     "or `no` to give up: ",
     "[yes/no] ",

@@ -72,7 +72,7 @@ fn without_options(printed: &str) -> String {
             ("yes", "confirmed"),
             ("no", "answered `no`"),
         ] {
-            text = text.replace(&format!("answered `{word}` by {option}"), kept);
+            text = text.replace(&format!("answered `{word}` (from {option})"), kept);
         }
     }
     text

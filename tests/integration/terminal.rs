@@ -82,13 +82,13 @@ fn a_wait_shows_what_was_measured_last() {
                   wait up to 10m until ready every 1s\n";
     let mut run = Run::start(80, script, &[]);
     let screen = run.until("a measurement", |screen| screen.contains("there are 0 parts"));
-    assert!(screen.contains("of 10m00s  waiting for ready"), "{screen}");
+    assert!(screen.contains("of 10m00s  waiting for `ready`"), "{screen}");
     run.let_go("part1");
     run.until("the next one", |screen| screen.contains("there are 1 parts"));
     run.let_go("part2");
     let (code, screen) = run.end();
     assert_eq!(code, Some(0), "{screen}");
-    assert!(screen.contains("✓ waited for ready"), "{screen}");
+    assert!(screen.contains("✓ waited for `ready`"), "{screen}");
 }
 
 #[test]

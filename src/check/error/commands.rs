@@ -94,7 +94,9 @@ pub enum CommandError {
     },
 
     /// A letter outside of quotes that looks like another one.
-    #[error("the shell treats this {name} (U+{code:04X}) as an ordinary character, not as syntax")]
+    #[error(
+        "this {name} (U+{code:04X}) only looks like shell syntax; the shell would take it as part of a word"
+    )]
     #[diagnostic(
         code(check::look_alike),
         help("write {plain} instead; if you meant the character literally, put it in quotes")
@@ -155,7 +157,7 @@ pub enum CommandError {
     },
 
     /// Something that is no command text where one must be.
-    #[error("expected a command, but this is {given}")]
+    #[error("this value must have the type `command`, but it is {given}")]
     #[diagnostic(code(check::not_a_command), help("{help}"))]
     NotCommand {
         /// With its article.

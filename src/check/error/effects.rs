@@ -146,7 +146,7 @@ pub enum EffectError {
     },
 
     /// `irreversible`, `joins` or `leaves` elsewhere than at the head of a verb.
-    #[error("`{word}` can be used only at the start of a verb")]
+    #[error("`{word}` can be used only at the start of a `verb` definition")]
     #[diagnostic(code(check::not_at_head), help("{help}"))]
     NotAtHead {
         /// The word.

@@ -51,7 +51,7 @@ pub enum SafetyError {
 
     /// The same inside a standard verb. No released runbook can have it, so it is an error.
     #[error(
-        "this verb must run on one node at a time, but {count} nodes would pass its guard simultaneously"
+        "this step must run on one node at a time; here, {count} nodes would check its guard at once, each unaware of the others going down"
     )]
     #[diagnostic(code(check::guard_race), help("call it inside `on … serially`"))]
     VerbRace {

@@ -7,7 +7,7 @@ use crate::diagnostic::Span;
 #[derive(Debug, Clone, Error, Diagnostic, PartialEq, Eq)]
 pub enum ServiceError {
     /// A budget that cannot see members which went down by themselves.
-    #[error("`may lose` cannot tell whether any members of the service {service} are already down")]
+    #[error("the `may lose` limit of the service `{service}` cannot count members that are already down")]
     #[diagnostic(
         code(check::budget_without_members),
         severity(Warning),
@@ -77,7 +77,7 @@ pub enum ServiceError {
     #[diagnostic(
         code(check::bad_members),
         help(
-            "specify a fact, an optional filter, and a column, such as `members are (mds | get host)`; `up when` goes on a separate line"
+            "name a table (a `fact`) and its column of nodes, as in `members are (mds | get host)`; `up when` goes on a separate line"
         )
     )]
     BadMembers {
@@ -130,7 +130,9 @@ pub enum ServiceError {
     #[error("this command removes the files of the service {service}, which may be running")]
     #[diagnostic(
         code(check::goes_round_service),
-        help("stop the service first, so that its guards are checked: `leave {service} stopped \"why\"`")
+        help(
+            "put `leave {service} stopped \"why\"` first: it checks the guards, and stops the service for good"
+        )
     )]
     TakesFiles {
         /// The service.
@@ -140,7 +142,7 @@ pub enum ServiceError {
         at: Span,
     },
     /// A raw command that a verb stands for.
-    #[error("this command bypasses the guards of the verb `{verb}`")]
+    #[error("this command does the same as `{verb}`, but bypasses its guards")]
     #[diagnostic(
         code(check::goes_round_verb),
         help("write `{verb} …`, which does the same after checking its guards")

@@ -8,13 +8,13 @@ use crate::diagnostic::Span;
 #[derive(Debug, Error, Diagnostic)]
 pub(super) enum CommandWarning {
     #[error(
-        "this command runs on {count} members at once, and quorate cannot determine whether it restarts {service}"
+        "this command runs at once on {count} nodes that have {service}, and quorate cannot determine whether it restarts that service"
     )]
     #[diagnostic(
         code(check::no_canary),
         severity(Warning),
         help(
-            "run the command `serially`, or add a `[systems]` section to cluster.toml so that quorate tries it on one member first (a canary). If the command restarts nothing, add `canary=no` to it"
+            "run the command `serially`; or, if it restarts nothing, add `canary=no` to it. With an inventory that lists your systems under `[systems]` (`quorate init` writes one), quorate would try it on one node first"
         )
     )]
     NoCanary {
@@ -57,7 +57,7 @@ pub(super) enum CommandWarning {
         extent: String,
         #[help]
         help: String,
-        #[label("no guard covers this")]
+        #[label("nothing prevents downtime here")]
         at: Span,
     },
 }

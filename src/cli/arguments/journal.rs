@@ -18,10 +18,10 @@ pub(in crate::cli) struct ResumeFlags {
     /// Run the remaining commands as root. Not needed if the run started with --become.
     #[arg(long = "become")]
     pub becomes: bool,
-    /// Mark a step as done by hand or as skipped, and record the reason. Nothing is run. This option can be repeated.
+    /// Mark a step as done by hand or as skipped, and record the reason. STEP is its line number or its text. Nothing is run. This option can be repeated.
     #[arg(long, num_args = 4, value_names = ["done|skip", "STEP", "NODE", "WHY"])]
     pub mark: Vec<String>,
-    /// Skip these hosts for the rest of the run; a skipped host that is down still counts against the `may lose` limits of its services. This option can be repeated.
+    /// Skip these hosts for the rest of the run; guards still take into account any of them that are down. This option can be repeated.
     #[arg(long, value_name = "HOSTS", conflicts_with = "mark")]
     pub skip: Vec<String>,
     /// Show what would be checked, skipped and run. Evaluates guards and facts, but changes nothing.

@@ -19,13 +19,13 @@ pub(in crate::cli) struct RehearseFlags {
     /// Try every combination of this many faults.
     #[arg(long, value_name = "COUNT", default_value_t = 1, value_parser = clap::value_parser!(u8).range(0..=4))]
     pub faults: u8,
-    /// Also try random combinations of faults for this long, after those covered by --faults.
+    /// After the systematic tests, try random combinations of faults for this long.
     #[arg(long, value_name = "DURATION", value_parser = read_timeout)]
     pub time: Option<std::time::Duration>,
     /// The random seed for --time; the same seed gives the same combinations of faults.
     #[arg(long, value_name = "NUMBER", default_value_t = 1)]
     pub seed: u64,
-    /// Replay one sequence of faults from a rehearsal report, such as "17:lost,23:host-fails". Use "none" to run without faults.
+    /// Replay one sequence of faults copied from a rehearsal report, such as "17:lost,23:host-fails". Use "none" to run without faults.
     #[arg(long, value_name = "SCHEDULE", value_parser = read_schedule)]
     pub replay: Option<Schedule>,
     /// Exit with status 6 if a command cannot be simulated (reported as "not judged"), or if none of the simulated runs gets as far as making a change.

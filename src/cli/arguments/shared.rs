@@ -91,7 +91,7 @@ pub(in crate::cli) struct RunbookFlags {
 /// How real hosts are reached.
 #[derive(Debug, Clone, Default, Args)]
 pub(in crate::cli) struct SshFlags {
-    /// Use the system's ssh for every connection.
+    /// Use the system's ssh client, instead of the built-in one, for every connection.
     #[arg(long, value_enum, hide_possible_values = true, value_name = "openssh")]
     pub ssh: Option<SshProgram>,
     /// Use only this ssh configuration file.
@@ -150,7 +150,7 @@ pub(in crate::cli) struct WindowFlags {
     /// Pause the run after this many hosts; continue with `quorate resume`.
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..))]
     pub stop_after: Option<u32>,
-    /// Pause the run rather than start a host that would not finish by this local time. The estimate is based on the slowest host so far.
+    /// Pause before the next host if the work on it would not finish by this local time. The estimate is based on the slowest host so far.
     #[arg(long, value_name = "HH:MM", value_parser = read_until)]
     pub until: Option<(SystemTime, String)>,
     /// Start each line of the report with the time in UTC, for logs.

@@ -193,7 +193,10 @@ impl Expander<'_> {
                 operator,
                 right,
             } => {
-                let what = awk_string(&format!("t{} is ", describe(&left.node)));
+                let what = awk_string(&format!(
+                    "t{} is ",
+                    crate::evaluate::describe_compared(&left.node)
+                ));
                 let words = awk_string(&format!(
                     "t, {} ",
                     crate::evaluate::describe_demand(operator.node)
@@ -213,7 +216,7 @@ impl Expander<'_> {
                 format!(
                     "explain_rows({}, {}, {counted}, {}, {})",
                     awk_string(kind),
-                    awk_string(&crate::evaluate::describe_wanted_rows(&quantifier.node)),
+                    awk_string(&crate::evaluate::describe_quantifier(&quantifier.node)),
                     awk_string(&describe(&table.node)),
                     awk_string(&describe(&condition.node))
                 )

@@ -390,8 +390,7 @@ impl Expander<'_> {
             }
             NodeExpression::Where { nodes, condition } => {
                 let nodes = self.nodes(function, scope, nodes)?;
-                let call = self.where_call(scope, &nodes, condition)?;
-                format!("belonging({call})")
+                self.where_call(scope, &nodes, condition)?
             }
         })
     }

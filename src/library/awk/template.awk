@@ -11,7 +11,7 @@ function filter_match(value, template, strict, or_none,    why, table) {
     if (strict !~ /^([bt](yes|no))?$/) return "!f`match` " @strict_is_yes_or_no()
     table = table_under(template_header) (strict ~ /yes/ ? rows_of_lines(substr(value, 2)) : rows_of_matches(substr(value, 2)))
     if (row_count(table)) return table
-    why = nothing_found("match", @nothing_like(show_line(argument_text(template))), substr(value, 2), or_none, keep_lines_first("match"))
+    why = nothing_found("match", @nothing_like(show_line(argument_text(template))), substr(value, 2), or_none)
     return why == "" ? table : why
 }
 

@@ -61,7 +61,7 @@ function filter_section(value, from, until, or_none,    text, lines, count, at, 
         if (inside) found = found lines[at] (at < count ? "\n" : "")
     }
     if (inside) return "t" found
-    found = nothing_found("section", @no_matching_line(written_pattern(from)), text, or_none, @ask_whether_line_matches(written_pattern(from)))
+    found = nothing_found("section", @no_matching_line(written_pattern(from)), text, or_none)
     return found == "" ? "t" : found
 }
 
@@ -82,6 +82,6 @@ function filter_pairs(value, separator, or_none,    mark, lines, count, at, plac
         table = table "\036" key "\037" esc("t" trim(substr(lines[at], place + length(mark))))
     }
     if (row_count(table)) return table
-    key = nothing_found("pairs", @no_line_with(show_line(mark)), substr(value, 2), or_none, keep_lines_first("pairs"))
+    key = nothing_found("pairs", @no_line_with(show_line(mark)), substr(value, 2), or_none)
     return key == "" ? table : key
 }

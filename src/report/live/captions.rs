@@ -9,6 +9,7 @@ use std::rc::Rc;
 
 use crate::diagnostic::{Problems, SourceMap, Span, Spanned};
 use crate::evaluate::describe;
+use crate::journal::read_guard_value;
 use crate::plan::{DescribedParameter, describe_test, fill_description, pause_purpose, read_whether};
 use crate::syntax::{
     Declaration, Expression, GuardCall, Parameter, Statement, Test, TypeExpression, find_all, is_page,
@@ -50,7 +51,9 @@ impl<'a> Captions<'a> {
     }
 
     /// The caption of a statement's own test. A statement may ask other guards too, such as those of a budget.
-    pub fn test(&mut self, at: Span, what: &str) -> Option<Caption> {
+    ///
+    /// `values` is the reason of a guard that holds, or empty.
+    pub fn test(&mut self, at: Span, what: &str, values: &str) -> Option<Caption> {
         let (text, base) = self.sources.whole(at.start)?;
         let own = self.read(text, base);
         let (test, comment) = own
@@ -75,7 +78,7 @@ impl<'a> Captions<'a> {
         };
         match name {
             PAUSE if is_base() => Some(Caption::Pause(pause_purpose(comment.as_deref()))),
-            _ => caption_guard(&self.read(text, base), name, call),
+            _ => caption_guard(&self.read(text, base), name, call, values),
         }
     }
 
@@ -154,16 +157,28 @@ fn declares_guard(text: &str, name: &str) -> bool {
         .any(|rest| rest.starts_with([' ', '(']))
 }
 
-fn caption_guard(file: &Comments, name: &str, call: &GuardCall) -> Option<Caption> {
+fn caption_guard(file: &Comments, name: &str, call: &GuardCall, values: &str) -> Option<Caption> {
     let (parameters, description) = file.guards.get(name)?;
     let parameters = parameters.iter().map(|it| DescribedParameter {
         name: &it.name.node,
         default: it.default.as_ref(),
         is_secret: matches!(&it.kind.node, TypeExpression::Name(kind) if kind == "secret"),
     });
-    let about = fill_description(description, parameters, &call.arguments, |it| match &it.node {
-        Expression::List(items) if items.is_empty() => "\"\"".to_owned(),
-        other => describe(other),
+    let about = fill_description(description, parameters, &call.arguments, |it| {
+        write_argument(&it.node, values)
     });
     Some(Caption::Guard(about))
+}
+
+/// An argument's value if it is known, else the argument as written. An empty one is `""`.
+fn write_argument(argument: &Expression, values: &str) -> String {
+    let written = match argument {
+        Expression::Group(inner) if matches!(inner.node, Expression::Name(_)) => describe(&inner.node),
+        Expression::List(items) if items.is_empty() => String::new(),
+        other => describe(other),
+    };
+    match read_guard_value(values, &written).unwrap_or(&written) {
+        "" => "\"\"".to_owned(),
+        value => value.to_owned(),
+    }
 }

@@ -2,11 +2,10 @@ use std::io::Write;
 use std::time::Duration;
 
 use super::{Detail, LiveReport};
-use crate::inventory::name_node;
 use crate::journal::NO_STEP;
 use crate::report::gather::{Mark, ReportLine};
 use crate::report::screen::{neutralise_text, write_length};
-use crate::report::wording::{MOST_LINES, draw_output};
+use crate::report::wording::{MOST_LINES, draw_output, fill_in_node};
 
 impl<W: Write> LiveReport<'_, W> {
     /// Draws a line, its command and its output, each under the other.
@@ -38,10 +37,10 @@ impl<W: Write> LiveReport<'_, W> {
         let took = took
             .map(|took| format!("  {}", paint.faint(&write_length(took))))
             .unwrap_or_default();
-        let words = name_node(&line.words, &nodes);
+        let words = fill_in_node(&line.words, &nodes);
         let said = match line.latest.is_empty() {
             true => line.said.clone(),
-            false => name_node(&line.said, &nodes),
+            false => fill_in_node(&line.said, &nodes),
         };
         // What changes all the time stands before the rows, or it would pass for one of them.
         let (said, rows) = match said.find('\n') {

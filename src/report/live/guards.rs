@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::LiveReport;
 use super::captions::Caption;
 use super::selection::is_time_to_tell;
-use crate::journal::EventKind;
+use crate::journal::{EventKind, read_guard_value};
 use crate::report::gather::{Mark, ReportLine};
 use crate::report::screen::write_length;
 use crate::report::wording::{describe_verdict, with_reason, write_plain_names};
@@ -24,16 +24,26 @@ impl<W: Write> LiveReport<'_, W> {
             return;
         };
         let (mark, verdict) = describe_verdict(*holds);
-        // The changes before it were not made, so today's answer is no news, be it good or bad.
+        // An earlier change that was not made may well be why the check fails.
         let now = match holds {
-            Some(true) => "; the check would pass now",
-            Some(false) => "; the check would fail now",
+            Some(true) => "; the check passes now",
+            Some(false) if self.has_skipped_change => {
+                "; the check fails now, perhaps because the dry run skipped the changes above"
+            }
+            Some(false) => "; the check fails now",
             None => "; the check cannot be made now",
         };
-        let (caption, what) = (self.captions.test(place.span, what), quote_call(what));
-        // A dry run has not made the change that the condition is about, so its rows explain nothing.
-        let is_moot = *shown_only && holds.is_some() && matches!(caption, Some(Caption::Condition(_)));
-        let reason = if is_moot { "" } else { reason };
+        let values = if *holds == Some(true) { reason } else { "" };
+        let caption = self.captions.test(place.span, what, values);
+        let what = quote_call(what, caption.as_ref().map_or("", |_| values));
+        let said = match (&caption, holds) {
+            (Some(Caption::Guard(_)), Some(true)) => String::new(),
+            // A dry run has not made the change that the condition is about, so its rows explain nothing.
+            (Some(Caption::Condition(_)), Some(_)) if *shown_only => String::new(),
+            (Some(Caption::Condition(_)), Some(false)) => format!("\ndetail: {reason}"),
+            (_, Some(false) | None) if *shown_only => format!("\ndetail: {reason}"),
+            _ => describe_reason(*holds == Some(true), reason),
+        };
         let words = match (caption, holds) {
             (Some(Caption::Pause(purpose)), _) if *shown_only => {
                 format!("a real run would pause here{purpose}")
@@ -41,9 +51,9 @@ impl<W: Write> LiveReport<'_, W> {
             (Some(Caption::Condition(about)), _) if *shown_only => {
                 format!("a real run would check here that {about}{now}")
             }
-            _ if *shown_only => format!("{what}: a real run would check this here{now}"),
+            _ if *shown_only => format!("a real run would check {what} here{now}"),
             (Some(Caption::Condition(about)), Some(true)) => format!("checked that {about}"),
-            (Some(Caption::Condition(about)), Some(false)) => format!("failed the check that {about}"),
+            (Some(Caption::Condition(about)), Some(false)) => format!("it is not true that {about}"),
             (Some(Caption::Condition(about)), None) => format!("cannot determine whether {about}"),
             (Some(Caption::Guard(about)), Some(true)) => {
                 format!("{what} holds: {about}")
@@ -52,12 +62,7 @@ impl<W: Write> LiveReport<'_, W> {
         };
         let mark = if *shown_only { Mark::Said } else { mark };
         let line = ReportLine::of(place.step, mark, write_plain_names(&words));
-        self.show(
-            at,
-            place.node.as_ref(),
-            line.saying(describe_reason(*holds == Some(true), reason)),
-            None,
-        );
+        self.show(at, place.node.as_ref(), line.saying(said), None);
     }
 
     pub(super) fn show_waiting(&mut self, at: Duration, event: &EventKind) {
@@ -82,18 +87,20 @@ impl<W: Write> LiveReport<'_, W> {
             write_length(*limit)
         );
         // How long it has held changes all the time, and is no news.
+        let caption = self.captions.test(place.span, what, "");
         let (because, latest) = match is_holding {
             true => (String::new(), with_reason("", reason) + &time),
+            false if matches!(caption, Some(Caption::Condition(_))) => (format!("\ndetail: {reason}"), time),
             false => (with_reason("", reason), time),
         };
-        let (words, latest) = match self.captions.test(place.span, what) {
+        let (words, latest) = match caption {
             Some(Caption::Pause(purpose)) => (
                 format!("pausing{purpose}"),
                 format!(" ({} so far)", write_length(*waited)),
             ),
             Some(Caption::Condition(about)) => (format!("waiting until {about}"), latest),
             _ => (
-                format!("waiting for {}", write_plain_names(&quote_call(what))),
+                format!("waiting for {}", write_plain_names(&quote_call(what, ""))),
                 latest,
             ),
         };
@@ -124,7 +131,13 @@ impl<W: Write> LiveReport<'_, W> {
         else {
             return;
         };
-        let (caption, what) = (self.captions.test(place.span, what), quote_call(what));
+        let values = if *came { reason } else { "" };
+        let caption = self.captions.test(place.span, what, values);
+        let what = quote_call(what, caption.as_ref().map_or("", |_| values));
+        let said = match caption {
+            Some(Caption::Guard(_)) if *came => String::new(),
+            _ => describe_reason(*came, reason),
+        };
         let words = match (caption, came) {
             (Some(Caption::Pause(_)), true) => "paused".to_owned(),
             (Some(Caption::Condition(about)), true) => format!("waited until {about}"),
@@ -134,7 +147,6 @@ impl<W: Write> LiveReport<'_, W> {
             (_, false) => format!("gave up waiting for {what}"),
         };
         let mark = if *came { Mark::Good } else { Mark::Bad };
-        let said = describe_reason(*came, reason);
         let line = ReportLine::of(place.step, mark, write_plain_names(&words)).saying(said);
         self.told_waits.remove(&(place.step, place.node.clone()));
         self.show(at, place.node.as_ref(), line, Some(*waited));
@@ -149,10 +161,21 @@ fn describe_reason(holds: bool, reason: &str) -> String {
     }
 }
 
-/// A condition, or a guard with arguments, would run into the sentence around it.
-fn quote_call(test: &str) -> String {
-    match test.contains(' ') {
-        true => format!("`{test}`"),
-        false => test.to_owned(),
+/// Quotes a test, which would otherwise run into the sentence around it. A variable that is one word gives way to it.
+fn quote_call(test: &str, values: &str) -> String {
+    // The wait for a cluster to recover has the runbook's `holding` in its test.
+    if let Some((guard, length)) = test.rsplit_once(" holding ")
+        && length.bytes().all(|it| it.is_ascii_alphanumeric())
+        && length.starts_with(|it: char| it.is_ascii_digit())
+    {
+        return format!("`{guard}` to stay true for {length}");
     }
+    let fill_in = |word: &str| {
+        let (option, argument) = word.split_at(word.find('=').map_or(0, |at| at + 1));
+        match read_guard_value(values, argument) {
+            Some(value) if !value.is_empty() && !value.contains(' ') => format!("{option}{value}"),
+            _ => word.to_owned(),
+        }
+    };
+    format!("`{}`", Vec::from_iter(test.split(' ').map(fill_in)).join(" "))
 }

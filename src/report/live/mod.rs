@@ -18,9 +18,11 @@ use super::gather::{Gather, Gathered, Mark, ReportLine};
 use super::ledger::Ledger;
 use super::screen::{Paint, neutralise_text};
 use super::summary::draw_ledger;
-use super::wording::{describe_end, describe_fan_out, describe_remark, failure_mark, join_command};
+use super::wording::{
+    describe_end, describe_fan_out, describe_remark, failure_mark, fill_in_node, join_command,
+};
 use crate::diagnostic::SourceMap;
-use crate::inventory::{NodeName, NodeSet, forget_node, name_node};
+use crate::inventory::{NodeName, NodeSet, forget_node};
 use crate::journal::{Event, EventKind, FanOut, NO_STEP, Recorder, StepPlace, StepResult};
 use crate::plan::StepId;
 
@@ -69,6 +71,8 @@ pub struct LiveReport<'a, W: Write> {
     /// the end of an `outage` is asked of all of them.
     afterwards: NodeSet,
     is_dry: bool,
+    /// Whether a dry run has skipped a change so far.
+    has_skipped_change: bool,
     /// The commands of the steps in flight.
     in_flight: HashMap<(Option<NodeName>, StepId), Option<String>>,
     /// What each wait said last, and when.
@@ -111,6 +115,7 @@ impl<'a, W: Write> LiveReport<'a, W> {
             gather: Gather::default(),
             afterwards: NodeSet::default(),
             is_dry: false,
+            has_skipped_change: false,
             in_flight: HashMap::new(),
             told_waits: HashMap::new(),
             told: HashSet::new(),
@@ -377,6 +382,7 @@ impl<'a, W: Write> LiveReport<'a, W> {
         if is_own && *result == StepResult::Done && self.style.detail != Detail::Verbose {
             return;
         }
+        let quoted = command.as_ref().map(|command| format!("`{command}`"));
         let (words, command) = self.name_step(place, what, command);
         let mut said = String::new();
         let mark = match result {
@@ -391,7 +397,11 @@ impl<'a, W: Write> LiveReport<'a, W> {
             }
             StepResult::RunFailure(failure) => {
                 let node = place.node.as_ref().map_or("", NodeName::as_str);
-                said = format!(": {}", name_node(&failure.message, node));
+                said = format!(": {}", fill_in_node(&failure.message, node));
+                // The line of a `run` or `probe` begins with its command.
+                if let Some(quoted) = quoted.filter(|_| command.is_none()) {
+                    said = said.replacen(&quoted, "the command", 1);
+                }
                 self.told.insert((failure.message.clone(), place.node.clone()));
                 failure_mark(failure)
             }
@@ -413,10 +423,12 @@ impl<'a, W: Write> LiveReport<'a, W> {
         let (node, words, latest) = match what {
             EventKind::TokenTaken { service, node, sum } => (
                 node,
-                format!("{service} now counts as down"),
-                format!("; this run now has {sum}"),
+                format!("service {service} now counts as down"),
+                format!("; this run has taken {sum}"),
             ),
-            EventKind::TokenReturned { service, node } => (node, format!("{service} is back"), String::new()),
+            EventKind::TokenReturned { service, node } => {
+                (node, format!("service {service} is back"), String::new())
+            }
             EventKind::GroupChanged {
                 group,
                 node,
@@ -424,7 +436,11 @@ impl<'a, W: Write> LiveReport<'a, W> {
                 now,
             } => {
                 let verb = if *joined { "joins" } else { "leaves" };
-                (node, format!("{verb} {group}"), format!(", which is now {now}"))
+                (
+                    node,
+                    format!("{verb} the group {group}"),
+                    format!(", which is now {now}"),
+                )
             }
             _ => return,
         };
@@ -499,6 +515,7 @@ impl<W: Write> Recorder for LiveReport<'_, W> {
             }
             EventKind::StepEnded { .. } => self.end_step(at, &event.what),
             EventKind::HeldBack { place, what, command } => {
+                self.has_skipped_change = true;
                 let (words, command) = self.name_step(place, what, command.clone());
                 let words = format!("{words} (skipped: dry run)");
                 let line = ReportLine {

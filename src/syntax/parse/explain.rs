@@ -135,6 +135,9 @@ impl<'a> Reader<'a> {
             let place = self.at(start, start + written.len());
             let says = format!("unexpected `{}` after a complete statement", shorten(written));
             (says, place)
+        } else if written == "=" && first_word(said) == "if" {
+            let says = "`=` does not compare values".to_owned();
+            (says, self.at(start, start + written.len()))
         } else {
             let place = self.at(start, start + written.len());
             (
@@ -347,7 +350,7 @@ fn help_for(statement: &str, said: &str, found: &str, is_clause: bool) -> Option
         ("guard" | "verb" | "service" | "fact", "," | ")") => "add the parameter's type: `name: int`",
         ("fact", "<") => "add the fact's type: `fact NAME: table(host: node, status: string) < ... >`",
         ("on", "<") if said.contains(',') => {
-            "use `+` to join sets of nodes (`on a + b < ... >`); a comma starts an option, such as `, mds_master last`"
+            "to join sets of nodes, write `on a + b < ... >`; quorate took the comma for the start of an option, as in `on a, mds_master last`"
         }
         (
             "wait" | "require" | "promise",
@@ -361,6 +364,9 @@ fn help_for(statement: &str, said: &str, found: &str, is_clause: bool) -> Option
         }
         ("run" | "probe", _) if last == statement => {
             "write the command as one quoted string: `run \"umount $mount\"`; each variable in it is shell-quoted automatically"
+        }
+        ("run" | "probe", _) if found.starts_with(['"', '\'']) => {
+            "put the whole command in one pair of quotes; only options, such as `limit=5m` or `done when GUARD`, may follow it"
         }
         ("wait", _) if last == "wait" => "every wait needs a time limit: `wait up to 10m until GUARD`",
         ("if" | "check", "contains") => "write `\"a\" in $list`, or `matches /a/`",

@@ -12,8 +12,8 @@ use crate::transport::{Answer, Decision, Failure, Person, Question, TerminalPers
 
 pub(crate) const CHOICES_EXPLAINED: &str = "  retry  repeats the step
   skip   skips this node (or this step, if it has no node) and continues
-  shell  opens a shell on the node; this question returns when you exit
-  undo   stops, and undoes what the statement did
+  shell  opens a shell on the node; you are asked again when you exit it
+  undo   stops, and undoes the changes made so far
   stop   stops, and leaves everything as it is";
 
 /// What a person types after a failure.
@@ -96,8 +96,8 @@ impl Person for FailureDialog {
             .announce("what-now", &failure.message, failure.node.as_ref());
         // Outside a host, `skip` would lift a guard of the whole runbook with one letter.
         let choices = match failure.node {
-            Some(_) => "retry, skip this node, shell, undo, stop? ",
-            None => "retry, undo, stop? ",
+            Some(_) => "what now? [retry / skip this node / shell / undo / stop] ",
+            None => "what now? [retry / undo / stop] ",
         };
         let mut above = (self.neutralise)(&describe_failed_step(failure)) + "\n";
         loop {

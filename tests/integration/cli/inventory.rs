@@ -9,7 +9,7 @@ fn inventories_are_found_in_order() {
     place
         .run(&["check", "a.runbook"])
         .ends(0)
-        .complains("no inventory found: checked against the simulated cluster");
+        .complains("no inventory found: checked against the built-in example cluster");
     place
         .run(&["run", "a.runbook"])
         .ends(2)

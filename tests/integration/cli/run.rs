@@ -216,7 +216,7 @@ fn a_mistyped_override_is_told_beside_findings() {
     assert!(told.err.contains("check::stops_too_many"), "{}", told.err);
     assert!(
         told.err
-            .contains("override stops_to_many: there is no such guard or finding"),
+            .contains("cannot override `stops_to_many`: the name is unknown"),
         "{}",
         told.err
     );
@@ -304,7 +304,7 @@ fn acts_are_asked_for_and_timed_as_told() {
     place
         .run(&["run", "sleep.runbook", "--sim", "--step"])
         .ends(8)
-        .complains("cannot ask without a terminal");
+        .complains("there is no terminal");
     place
         .run(&["run", "sleep.runbook", "--sim", "--step", "--yes"])
         .ends(0)

@@ -8,7 +8,7 @@ fn donor_is_not_stopped() {
     for (state, verdict) in [
         ("Synced", "holds"),
         ("Joined", "holds"),
-        ("Donor/Desynced", "refuses"),
+        ("Donor/Desynced", "does not hold"),
     ] {
         let status = format!(
             "wsrep_local_state_comment\t{state}\nwsrep_cluster_size\t3\nwsrep_cluster_status\tPrimary\nwsrep_ready\tON\n"
@@ -28,9 +28,9 @@ fn host_without_data_does_not_block_a_cold_start() {
     ];
     for (positions, verdict) in [
         ([ours, ours, none], "holds"),
-        ([none, ours, ours], "refuses"),
-        ([ours, other, none], "refuses"),
-        ([none; 3], "refuses"),
+        ([none, ours, ours], "does not hold"),
+        ([ours, other, none], "does not hold"),
+        ([none; 3], "does not hold"),
     ] {
         // The hosts are asked in their order.
         let next = std::cell::Cell::new(0);

@@ -35,14 +35,34 @@ fn patroni_counts_only_replicas_that_can_take_over() {
     let guards = ["healthy", "led losing=n3", "reached-leader n2"];
     for (name, successors, verdicts) in [
         ("3.0.2/streaming", "n2 n3", ["holds", "holds", "holds"]),
-        ("3.0.2/disconnected", "", ["refuses", "refuses", "refuses"]),
+        (
+            "3.0.2/disconnected",
+            "",
+            ["does not hold", "does not hold", "does not hold"],
+        ),
         ("4.1.5/streaming", "n2 n3", ["holds", "holds", "holds"]),
-        ("4.1.5/disconnected", "", ["refuses", "refuses", "refuses"]),
-        ("4.1.5/stalled", "n2 n3", ["holds", "holds", "refuses"]),
-        ("4.1.5/nofailover", "n3", ["holds", "refuses", "refuses"]),
-        ("4.1.5/priority_zero", "n3", ["holds", "refuses", "refuses"]),
+        (
+            "4.1.5/disconnected",
+            "",
+            ["does not hold", "does not hold", "does not hold"],
+        ),
+        ("4.1.5/stalled", "n2 n3", ["holds", "holds", "does not hold"]),
+        (
+            "4.1.5/nofailover",
+            "n3",
+            ["holds", "does not hold", "does not hold"],
+        ),
+        (
+            "4.1.5/priority_zero",
+            "n3",
+            ["holds", "does not hold", "does not hold"],
+        ),
         ("4.1.5/preferred", "n3 n2", ["holds", "holds", "holds"]),
-        ("4.1.5/synchronous", "n3", ["holds", "refuses", "refuses"]),
+        (
+            "4.1.5/synchronous",
+            "n3",
+            ["holds", "does not hold", "does not hold"],
+        ),
     ] {
         let recording = sample(&format!("patroni/{name}"));
         let answer = replay(&recording);
@@ -75,12 +95,12 @@ fn only_a_standby_leader_may_read_from_an_archive() {
         .replace("running", "in archive recovery");
     assert_eq!(asked.guard("healthy", &replay(&standby)), "holds");
     let all = standby.replace("streaming", "in archive recovery");
-    assert!(asked.guard("healthy", &replay(&all)).starts_with("refuses"));
+    assert!(asked.guard("healthy", &replay(&all)).starts_with("does not hold"));
 }
 
 #[test]
 fn rabbitmq_counts_the_serving_members_of_the_whole_cluster() {
-    let minority = "refuses: 1 of 3 servers would be running; a majority is required";
+    let minority = "does not hold: 1 of 3 servers would be running; a majority is required";
     let cases: [(&str, &[u8], &str, &str); 7] = [
         ("healthy", &[1, 2, 3], "healthy", "holds"),
         ("healthy", &[1, 2, 3], "quorum losing=n3", "holds"),

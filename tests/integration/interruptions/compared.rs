@@ -38,7 +38,7 @@ fn finished_host_that_is_down_counts_against_a_budget_without_members() {
     cluster
         .quorate("resume --override state-differs=broken")
         .ends(9)
-        .says("the budget allows at most 1 node");
+        .says("at most 1 node may be down");
     cluster.has_done("work-a");
 }
 
@@ -305,7 +305,7 @@ fn service_whose_stop_was_edited_away_is_not_forgotten() {
     cluster
         .quorate("resume --accept-changes --yes")
         .ends(9)
-        .says("kv on b: not started again");
+        .says("kv on b: this run stopped it and did not start it again");
     cluster
         .quorate("resume --answer out-of-order=yes")
         .ends(1)

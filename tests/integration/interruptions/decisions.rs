@@ -5,7 +5,7 @@ use crate::pty::Terminal;
 
 fn answer(terminal: &mut Terminal, count: usize, word: &str) {
     terminal.until("the choices", |screen| {
-        screen.matches("undo, stop?").count() == count
+        screen.matches("undo / stop]").count() == count
     });
     terminal.press(&format!("{word}\r"));
 }
@@ -30,7 +30,7 @@ fn retry_measures_the_services_again() {
     let cluster = Cluster::new(OFFLINE);
     cluster.write("fail-offline-a", "");
     let mut terminal = cluster.at_terminal("run a.runbook");
-    terminal.until("the choices", |screen| screen.contains("undo, stop?"));
+    terminal.until("the choices", |screen| screen.contains("undo / stop]"));
     cluster.remove("fail-offline-a");
     cluster.remove("stopped-a");
     terminal.press("retry\r");
@@ -80,7 +80,7 @@ fn budgets_count_a_host_that_is_left_out() {
         cluster
             .quorate("resume --skip b")
             .ends(4)
-            .says("the budget allows at most 1 node");
+            .says("at most 1 node may be down");
         cluster.has_done("work-a");
         cluster.remove("stopped-b");
         cluster.quorate("resume").ends(0).says("skipped");
@@ -91,7 +91,7 @@ fn budgets_count_a_host_that_is_left_out() {
         cluster.write("stopped-c", "");
         cluster
             .quorate("resume --skip c")
-            .says("the budget allows at most 1 node");
+            .says("at most 1 node may be down");
         cluster.has_done("work-a");
     }
 }

@@ -93,7 +93,8 @@ function succeeds(place, command, limit, no,    why) {
 function explain_status(place, command, limit,    why) {
     why = answer(place, command, limit)
     if (why != "") return why
-    return "t" (answer_silent != "" ? not_answered() : ended_with())
+    if (answer_silent != "") return "t" not_answered()
+    return "t" (answer_status + 0 == 0 ? @probe_succeeded(answer_command, answer_place) : ended_with())
 }
 
 # The message for a probe that got no response.

@@ -7,18 +7,13 @@ function not_taken(name, takes, v) {
 }
 
 # The error for a filter that found nothing. Empty if `or none` is given and the text is blank.
-function nothing_found(name, what, text, or_none, instead,    lines, count, at) {
+function nothing_found(name, what, text, or_none,    lines, count, at) {
     what = "!f" @finds(name, what)
     if (!or_none) return what
     count = text_lines(text, lines)
     for (at = 1; at <= count && trim(lines[at]) == ""; at++);
     if (at > count) return ""
-    return @not_blank(what, show_line(trim(lines[at])), instead)
-}
-
-# The hint to select the relevant lines before searching mixed output.
-function keep_lines_first(name) {
-    return @keep_lines_first(name)
+    return @not_blank(what, show_line(trim(lines[at])))
 }
 
 # Whether an argument is a text of some kind.

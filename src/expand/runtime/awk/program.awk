@@ -101,12 +101,6 @@ function each_item(v) {
     return items(v)
 }
 
-# The nodes of a set that a condition keeps.
-function belonging(v) {
-    if (failed(v)) sub(/ is among them cannot be measured/, " belongs to the set cannot be measured", v)
-    return v
-}
-
 # A variable of the script.
 function var(name) {
     return import_value(ENVIRON[name])
@@ -137,7 +131,7 @@ function none_answers(what, said,    reasons, count, why) {
     count = split(said, reasons, "\036")
     why = unesc(reasons[2])
     if (count == 2) return "!f" why
-    if (count == 3) why = why "; " unesc(reasons[3])
+    if (count == 3) why = why "\n    " unesc(reasons[3])
     if (count > 3) why = @more_failures(why, unesc(reasons[3]), (count - 3))
     return "!f" @no_usable_answer(what, why)
 }

@@ -179,7 +179,7 @@ may_undo() {
 catches_failure() {
     case $kind in
     failed | refused | unreachable)
-        say "  caught by $1: $trouble"
+        say "  @caught_by($1): $trouble"
         rm -f "$work/timed_out.$trouble_node" # if begin_within
         kind=''
         return 0

@@ -63,15 +63,17 @@ ask_person() {
     ask "$1" "$2" "$3"
     forget_services # if remember_state
     say "${about:+$about: }$3 — $reply"
+    headline=${3%%"$newline"*}
+    headline=${headline%:}
     case $reply in
     yes) return 0 ;;
-    no) halt declined "@answered_no($3)" ;;
+    no) halt declined "@answered_no($headline)" ;;
     later) halt parked "parked: $3" '@rest_to_do()' ;;
     *)
         if [ "$1" = confirm ]; then
-            halt declined "@no_terminal($3)" "set QUORATE_ANSWERS='$2=yes' or QUORATE_YES=1"
+            halt declined "@no_terminal($headline)" "set QUORATE_ANSWERS='$2=yes' or QUORATE_YES=1"
         else
-            halt declined "@no_terminal($3)" "run it at a terminal, or set QUORATE_ANSWERS='$2=yes'"
+            halt declined "@no_terminal($headline)" "run it at a terminal, or set QUORATE_ANSWERS='$2=yes'"
         fi
         ;;
     esac

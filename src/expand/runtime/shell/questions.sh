@@ -310,7 +310,7 @@ poll_until() {
         if [ -n "${6-}" ]; then
             waited_for=$reason
             judge "$6" || return 1
-            if [ "$truth" = n ]; then broken=yes waited_for="@guard_does_not_hold($7, $reason)"; fi
+            if [ "$truth" = n ]; then broken=yes waited_for="@wait_is_pointless($7, $reason)"; fi
             reason=$waited_for
         fi
         if [ "$now" -ge "$wait_end" ] || [ -n "$blind$broken" ]; then

@@ -460,7 +460,7 @@ pub(crate) fn fill_description<'a>(
         if let Some(value) = given.or(parameter.default).filter(|_| about.contains(&name)) {
             about = match write(value).as_str() {
                 _ if parameter.is_secret => about.replace(&name, MASK),
-                "\"\"" => about
+                "\"\"" => without_exception(&about, &name)
                     .replace(&format!(" without {name}"), "")
                     .replace(&name, "none"),
                 words => about.replace(&name, words),
@@ -468,6 +468,14 @@ pub(crate) fn fill_description<'a>(
         }
     }
     about
+}
+
+/// Drops a closing ", not counting … `name`", which excepts nothing if the argument is empty.
+fn without_exception<'a>(about: &'a str, name: &str) -> &'a str {
+    match about.rsplit_once(", not counting ") {
+        Some((rule, exception)) if exception.ends_with(name) => rule,
+        _ => about,
+    }
 }
 
 /// The part of a description, after its first sentence, that mentions an option.
