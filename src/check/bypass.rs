@@ -307,7 +307,7 @@ impl Bypass {
             BypassTarget::Otherwise(service) => ServiceError::GoesRoundService {
                 service: format!("the service {service}"),
                 help: format!(
-                    "put `stop {service}` before this command, so that the guards are checked; or use a `verb` that the module of {service} provides for this"
+                    "put `stop {service}` before this command, so that the guards are checked; or use one of the operations that its module provides"
                 ),
                 at,
             },

@@ -525,7 +525,7 @@ fn find_pipefail(reading: &Reading) -> Option<Range<usize>> {
 
 fn hidden_status(sign: &'static str, at: Span) -> CommandError {
     let help = if sign == "|" {
-        "filter with quorate instead: `probe \"…\" | lines | where $it matches /…/`, or write the first \
+        "filter the output in the runbook instead: `probe \"…\" | lines | where $it matches /…/`, or write the first \
          command's output to a file"
     } else {
         "replace `;` with `&&`, or write two statements"

@@ -141,7 +141,7 @@ impl Checker<'_, '_> {
             Some(format!("did you mean `${name}`?"))
         } else if let Some((module, _)) = needed_by {
             Some(format!(
-                "module {module} needs the group `{name}`; add it to the inventory (in an Ansible inventory, add `[{name}:children]` with the name of your existing group on the next line){}",
+                "the module `{module}` needs the group `{name}`; add it to the inventory (in an Ansible inventory, add `[{name}:children]` with the name of your existing group on the next line){}",
                 hint_at_own_cluster(self.inventory, Some(module))
             ))
         } else if self.declared.services.get(&self.module, name).is_some() {

@@ -116,7 +116,7 @@ pub(super) fn collect_service(
     }
     if !seen.contains_key("command") {
         findings.push(missing(
-            "has no stop and start command",
+            "has no command for stopping and starting it",
             "command \"service NAME $action\"",
         ));
     }

@@ -194,14 +194,12 @@ impl Context<'_> {
             return Ok(messages::no_rows(&what));
         }
         let words = describe_quantifier(quantifier);
-        let (yes, no, total) = (counted.yes.len(), counted.no.len(), counted.total);
-        let mut text = match quantifier {
-            // No row is more at fault than another.
-            Quantifier::Some => return Ok(messages::no_row_matches(&rule, &total, &what)),
-            Quantifier::None => messages::no_row_may_match(&rule, &yes, &total, &what),
-            Quantifier::All => messages::some_rows_differ(&rule, &no, &total, &what),
-            _ => messages::rows_matching(&rule, &yes, &total, &what, &words),
-        };
+        let (yes, total) = (counted.yes.len(), counted.total);
+        // No row is more at fault than another.
+        if matches!(quantifier, Quantifier::Some) {
+            return Ok(messages::no_row_matches(&rule, &total, &what));
+        }
+        let mut text = messages::rows_matching(&rule, &yes, &total, &what, &words);
         let breaking = match quantifier {
             Quantifier::None | Quantifier::AtMost(_) => &counted.yes,
             _ => &counted.no,

@@ -210,7 +210,7 @@ mod tests {
             ("@*", "there is no group `*`", 0),
             (
                 "n1,-rf",
-                "a name cannot begin with `-`, which commands would read as an option",
+                "`-` cannot begin a name; to subtract nodes, write `!`, as in `web!web1`",
                 3,
             ),
             ("n1,@mds", "there is no group `mds`", 3),

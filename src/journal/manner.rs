@@ -107,7 +107,7 @@ impl CaughtBy {
         }
         match self {
             CaughtBy::DoneWhen => {
-                "the step counts as done because its `done when` condition holds, despite an error".to_owned()
+                "a step counts as done, because its `done when` condition holds, although it reported an error".to_owned()
             }
             CaughtBy::Tolerated => "failure tolerated".to_owned(),
             by if *by == CaughtBy::losing() => {

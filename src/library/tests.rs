@@ -261,11 +261,11 @@ fn failures_say_what_was_there() {
         ),
         (
             r#""a\n1\n2" | columns | only"#,
-            "exactly one matching entry was expected, but there are 2",
+            "the lookup needs exactly one result, but there are 2",
         ),
         (
             r#"[] | only"#,
-            "exactly one matching entry was expected, but there is none",
+            "the lookup needs exactly one result, but there is none",
         ),
         (r#"[] | first"#, "`first` got no rows or values"),
         (

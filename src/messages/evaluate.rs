@@ -24,7 +24,7 @@ messages! {
     no_node_variable(node, name) = "{node} has no `{name}` in the inventory";
     needs_node(what) = "{what} needs a node";
     other_columns(fact, wanted, found) =
-        "fact `{fact}` expects the columns {wanted}, but the output has these columns instead: {found}";
+        "fact `{fact}` expects the columns {wanted}, but the first line of the output, read as a header, has {found}";
     lagging_view(node) = "this run took {node} down, but the cluster status does not reflect that yet";
     probe_printed(command, node) = "`{command}` on {node} printed";
     probe_ended_with(command, node, status) = "`{command}` on {node} ended with status {status}";
@@ -35,14 +35,12 @@ messages! {
     does_not_hold(condition) = "`{condition}` is false";
     must_not_hold(condition) = "`{condition}` must be false, but is true";
     rows_matching(rule, count, total, table, wanted) =
-        "{wanted} of the {total} rows in {table} must match `{rule}`; the number that match is {count}";
-    no_row_may_match(rule, count, total, table) = "no row in {table} may match `{rule}`, but there is a match in {count} of the {total} rows";
+        "`{rule}` matches {count} of the {total} rows in {table}; it should match {wanted}";
     no_row_matches(rule, total, table) = "none of the {total} rows in {table} matches `{rule}`";
-    some_rows_differ(rule, count, total, table) = "every row in {table} must match `{rule}`, but that fails for {count} of the {total} rows";
     matching_row(row) = "offending row: {row}";
     more_failures(first, second, count) = "{first}\n    {second}\n    the query also failed on {count} of the other nodes";
     its_output() = "its output was";
     faulty_row(row) = "row that does not match: {row}";
-    no_usable_answer(nodes, why) = "no usable answer from {nodes}:\n    {why}";
-    no_rows(table) = "{table} has no rows at all; that may mean a faulty query, so quorate does not accept it";
+    no_usable_answer(nodes, why) = "the query failed on the nodes of {nodes}:\n    {why}";
+    no_rows(table) = "{table} is empty, and an empty table counts as a failure, because the query may be wrong";
 }

@@ -8,7 +8,7 @@ messages! {
     nested_bracket() = "brackets cannot be nested";
     unclosed_bracket() = "`[` is never closed";
     not_in_names(letter) = "`{letter}` cannot appear in a name";
-    dash_before_name() = "a name cannot begin with `-`, which commands would read as an option";
+    dash_before_name() = "`-` cannot begin a name; to subtract nodes, write `!`, as in `web!web1`";
     missing_name(letter) = "a name is missing before `{letter}`";
     missing_last_name() = "a name is missing at the end";
     missing_group_name() = "a group's name is missing after `@`";

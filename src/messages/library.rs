@@ -15,10 +15,10 @@ messages! {
     numbers_of_one_kind() = "numbers, durations, sizes or percentages, all of one type";
     finds(filter, what) = "the `{filter}` parser found {what}";
     not_blank(found, line) =
-        "{found} in its input, which begins with `{line}` (`or none` excuses only empty input)";
+        "{found}. The input begins with `{line}`; `or none` applies only when the input is empty";
     keep_lines_first(filter) =
         "to ignore lines that do not fit, filter them out first: `lines | where it matches /…/ | join \"\\n\" | {filter} … or none`";
-    takes_exactly_one(found) = "exactly one matching entry was expected, but there {found}";
+    takes_exactly_one(found) = "the lookup needs exactly one result, but there {found}";
     nothing_to_choose(filter) = "`{filter}` got no rows or values";
     not_the_same(who) = "the values differ: {who}";
     finds_no_column(filter, column) = "`{filter}` finds no column `{column}`";
@@ -31,7 +31,7 @@ messages! {
     uneven_row(row, cells, headers) = "the row `{row}` has the wrong number of cells: {cells} instead of {headers}";
     several_words_in_cell() = "; if the cells of a column contain spaces, name that column with wide=HEADER";
     several_words_in_header() = "; if a header contains spaces, read the lines with `match`";
-    empty_last_cell() = "a row of the output has no value in the last column";
+    empty_last_cell() = "the output of a command has a row whose last column is empty";
     no_matching_line(pattern) = "no line that matches /{pattern}/";
     ask_whether_line_matches(pattern) =
         "test for such a line first: `if $text matches /{pattern}/ < … > else < \"\" >`";
@@ -42,7 +42,7 @@ messages! {
     uneven_csv_row(number, cells, headers) = "row {number} of the CSV has the wrong number of cells: {cells} instead of {headers}";
     not_timestamp(text) = "`{text}` is neither a timestamp with a time zone, such as 2024-05-01T12:00:00Z, nor a number of seconds since 1970";
     nothing_like(template) = "no text that fits the pattern `{template}`";
-    no_line_with(separator) = "no line with `{separator}`";
+    no_line_with(separator) = "no line that contains `{separator}`";
     part_of_longer(text) = "`{text}` matches only part of a longer word";
     unexpected_line(line) = "the line `{line}` does not have the expected form";
     strict_is_yes_or_no() = "takes strict=yes or strict=no";

@@ -26,7 +26,7 @@ messages! {
     must_hold_for() = "the condition is met now, but must stay met for another";
     waited_unmeasured(length, guard, why) = "waited {length} for `{guard}`, which cannot be checked: {why}";
     waited_in_vain(length, guard, why) = "timed out after {length} waiting for `{guard}`: {why}";
-    wait_is_pointless(guard, why) = "{why}, which breaks the condition `as long as {guard}`";
+    wait_is_pointless(guard, why) = "its `as long as` condition, `{guard}`, is false ({why})";
     gave_up_waiting(guard, length, why) = "stopped waiting for `{guard}` after {length}: {why}";
     not_a_count(value) = "expected a count of 0 or more, but got {value}";
 
@@ -35,7 +35,7 @@ messages! {
     no_nodes() = "the set of nodes is empty";
     allow_no_nodes() = "add `or none` if an empty set is acceptable here";
     not_a_batch_size(value) = "{value} is not a batch size: write a count or a percentage";
-    unknown_order(fact, why) = "cannot tell which node `{fact} last` refers to, because {why}";
+    unknown_order(fact, why) = "cannot put the nodes in order (`{fact} last`), because {why}";
     done_too_early(nodes, fact) = "{nodes} now has the `{fact}` role, which should go last, but this host has already been processed";
     change_last(nodes, fact) = "move the `{fact}` role to a host that has not been processed yet ({nodes}), or continue with --override leader-done=WHY";
     leads_early(nodes, fact) = "{nodes} now has the `{fact}` role but has already been processed; the other hosts will follow in the usual order";

@@ -25,7 +25,7 @@ messages! {
     start_inside_losing(service) = "start it inside the block: start {service}";
     down_after_outage(services) = "these services are still stopped at the end of the `outage` block: {services}";
     start_inside_outage() = "start each of these services before the outage block ends, or write `leave SERVICE stopped \"why\"`";
-    during_outage(failure, why, length) = "{failure} (the outage began {length} earlier; reason for the outage: {why})";
+    during_outage(failure, why, length) = "{failure} (this happened {length} into the planned outage; outage reason: {why})";
     left_stopped(services) = "this run left services stopped: {services}";
     stays_stopped(service, why) = "{service} stays stopped: {why}";
 
@@ -60,6 +60,6 @@ messages! {
         "the inventory group {group} does not match the members of {service}: {parts}";
     missing_in_group(nodes) = "{nodes} is in the cluster but not in the inventory group";
     no_members(nodes) = "{nodes} is in the inventory group but not in the cluster";
-    unknown_member(why) = "one member is unknown ({why})";
+    unknown_member(why) = "a member is not in the inventory ({why})";
     unnamed_node() = "it has no host name";
 }

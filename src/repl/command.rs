@@ -336,7 +336,7 @@ impl Conversation {
             match is_guard {
                 true => say!("the next statement overrides `{name}` (reason: {why})"),
                 false => say!(
-                    "no guard is called `{name}`. If the next statement has an error or warning of that name, quorate will override it (reason: {why})"
+                    "override set for the next statement (reason: {why}). `{name}` is not a guard, so the override applies only if that statement raises an error or warning with this name"
                 ),
             }
             self.overrides.push(known);
@@ -424,7 +424,7 @@ impl Conversation {
         Project::write_text(path, &saved.text).map_err(|error| error.to_string())?;
         say!("saved as {text}; `quorate check {text}` finds no problem");
         for left in &saved.left_out {
-            say!("  not saved: {}", neutralise_text(left));
+            say!("  left out of the file: {}", neutralise_text(left));
         }
         Ok(())
     }

@@ -43,7 +43,7 @@ impl StateRow {
         parts.extend(status.roles.iter().map(|role| draw_role(role, paint)));
         parts.extend(status.words.iter().map(|words| neutralise_text(words)));
         for role in status.roles.iter().filter(|role| role.exhausted.is_some()) {
-            parts.push(paint.bad(&format!("✗ {}: unsafe to stop another", role.name)));
+            parts.push(paint.bad(&format!("✗ unsafe to stop any more {}", role.name)));
         }
         for (name, _) in status.guards.iter().filter(|(_, verdict)| !verdict.holds()) {
             parts.push(paint.bad(&format!("✗ guard `{}` fails", short_name(name))));

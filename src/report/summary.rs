@@ -90,7 +90,7 @@ fn headline(ledger: &Ledger, paint: Paint) -> String {
             format!("; nothing was changed ({held_back} skipped)")
         }
         Some(0) if !clients.is_empty() => {
-            format!("; commands for the cluster were sent from {clients}")
+            format!("; cluster-wide commands ran on {clients}")
         }
         _ => String::new(),
     };

@@ -28,10 +28,10 @@ pub(super) struct Description<'e> {
 pub(super) fn describe_event(what: &EventKind, at_run: bool) -> Option<Description<'_>> {
     let (place, subject, joint, result) = match what {
         EventKind::PassedOver { place, what, why } => {
-            // The steps inside `losing` still run.
-            let subject = match what.strip_prefix("losing ") {
-                Some(services) => format!("the guards of {services}"),
-                None => what.clone(),
+            // Unquoted, this keyword reads as if the service were being lost.
+            let subject = match what.starts_with("losing ") {
+                true => format!("`{what}`"),
+                false => what.clone(),
             };
             (place, subject, ": ", format!("skipped, because {why}"))
         }
@@ -260,9 +260,7 @@ pub(super) fn describe_end(
             let elsewhere = failure.node.as_ref().filter(|other| *other != node);
             let why = match (was_told, elsewhere) {
                 (true, _) => String::new(),
-                (false, Some(other)) => format!(
-                    ": the work on this node includes a step on {other}, which did not succeed (see above)"
-                ),
+                (false, Some(other)) => format!(": a nested step did not succeed on {other} (see above)"),
                 // It quotes the script, where `$node` is the node in hand.
                 (false, None) => format!(": {}", fill_in_node(&failure.message, node.as_str())),
             };

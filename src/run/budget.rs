@@ -260,7 +260,7 @@ impl Executor<'_> {
                     place,
                     what: what.clone(),
                     reason: format!(
-                        "this run took {} down earlier; checking that the rest of the cluster has recovered",
+                        "the cluster must first recover from the loss of {}, which this run took down",
                         self.tokens_of(target)
                     ),
                     is_holding: false,

@@ -256,7 +256,7 @@ fn after_cleanup(first: RunFailure, second: RunFailure, what: &str) -> RunFailur
         false => (first, format!("`{what}` also failed: {}", second.message)),
     };
     let help = match &decides.help {
-        Some(help) => format!("{help}; {also}"),
+        Some(help) => format!("{help}\n{also}"),
         None => also,
     };
     RunFailure {

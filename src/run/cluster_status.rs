@@ -268,9 +268,9 @@ pub(super) fn why_not_stop(
             .is_allowed()
     {
         return Ok(Some(match counted.down.is_empty() {
-            true => format!("{} may lose only {}", service.name, budget.node),
+            true => format!("{} can spare at most {}", service.name, budget.node),
             false => format!(
-                "{} is already down on {}, and may lose only {}",
+                "{} is already down on {}, and can spare at most {}",
                 service.name, counted.down, budget.node
             ),
         }));

@@ -124,7 +124,7 @@ impl Executor<'_> {
         let given: Vec<String> = given.collect();
         let other = (!given.is_empty()).then(|| {
             format!(
-                "your override of `{}` does not cover this refusal; to get past it, also override `{name}`",
+                "Your override of `{}` does not apply here. This refusal comes from `{name}`, which needs its own override.",
                 given.join("`, `")
             )
         });
@@ -171,10 +171,7 @@ impl Executor<'_> {
         if names.is_empty() {
             return refused;
         }
-        let also = format!(
-            "even then, {} would refuse next, and would need an override too",
-            names.join(" and ")
-        );
+        let also = format!("So does {}, which would refuse next.", names.join(" and "));
         let help = failure.help.iter().cloned().chain([also]);
         let help = help.collect::<Vec<String>>().join("\n");
         refused.with_help(help)

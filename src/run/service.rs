@@ -340,7 +340,11 @@ impl Executor<'_> {
         verb: &str,
         why: &str,
     ) {
-        let (what, why) = (format!("{verb} {}", target.name()), why.to_owned());
+        let what = format!("{verb} {}", target.name());
+        let why = match verb {
+            "losing" => format!("{why}; the steps inside that block still run"),
+            _ => why.to_owned(),
+        };
         self.record(EventKind::PassedOver {
             place: context.place(),
             what,

@@ -56,7 +56,7 @@ impl Person for Witness {
 /// A text without how long somebody waited, or an outage has been open: that hangs on the very second.
 pub fn without_measured_time(text: &str) -> String {
     let measured =
-        regex::Regex::new("(waited |the outage began )[0-9][0-9a-z.]*").expect("the pattern is valid");
+        regex::Regex::new("(waited |this happened )[0-9][0-9a-z.]*").expect("the pattern is valid");
     measured.replace_all(text, "$1…").into_owned()
 }
 

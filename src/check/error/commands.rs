@@ -95,7 +95,7 @@ pub enum CommandError {
 
     /// A letter outside of quotes that looks like another one.
     #[error(
-        "this {name} (U+{code:04X}) only looks like shell syntax; the shell would take it as part of a word"
+        "this {name} (U+{code:04X}) is not the ASCII character that it resembles; the shell would take it as part of a word"
     )]
     #[diagnostic(
         code(check::look_alike),
@@ -118,7 +118,7 @@ pub enum CommandError {
     #[diagnostic(
         code(check::pipefail),
         help(
-            "filter with quorate instead: `probe \"…\" | lines | where $it matches /…/`; or, if the nodes have bash, write `bash -c 'set -o pipefail; …'`"
+            "filter the output in the runbook instead: `probe \"…\" | lines | where $it matches /…/`; or, if the nodes have bash, write `bash -c 'set -o pipefail; …'`"
         )
     )]
     Pipefail {

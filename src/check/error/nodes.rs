@@ -18,7 +18,7 @@ pub enum NodeError {
     },
 
     /// Something that needs a node, outside of `on`.
-    #[error("{what} needs a node to run on, so it must be inside an `on` block")]
+    #[error("{what} must be inside an `on` block, which says where it runs")]
     #[diagnostic(code(check::needs_node), help("{help}"))]
     NeedsNode {
         /// `` `stop` ``, `` guard `mounted` ``.

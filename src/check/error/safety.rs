@@ -30,7 +30,7 @@ pub enum SafetyError {
 
     /// Several nodes pass a guard at once, each assuming that it is the only one to go.
     #[error(
-        "{count} nodes can pass this guard at the same time, so the service `{service}` could go down on all of them at once"
+        "{count} nodes can pass this guard at the same time, so `{service}` could go down on all of them at once"
     )]
     #[diagnostic(
         code(check::guard_race),
@@ -51,7 +51,7 @@ pub enum SafetyError {
 
     /// The same inside a standard verb. No released runbook can have it, so it is an error.
     #[error(
-        "this step must run on one node at a time; here, {count} nodes would check its guard at once, each unaware of the others going down"
+        "this step must run on one node at a time; here, all {count} nodes would pass the safety check before any of them has gone down"
     )]
     #[diagnostic(code(check::guard_race), help("call it inside `on … serially`"))]
     VerbRace {

@@ -7,7 +7,9 @@ use crate::diagnostic::Span;
 #[derive(Debug, Clone, Error, Diagnostic, PartialEq, Eq)]
 pub enum ServiceError {
     /// A budget that cannot see members which went down by themselves.
-    #[error("the `may lose` limit of the service `{service}` cannot count members that are already down")]
+    #[error(
+        "the `may lose` limit of the service `{service}` ignores members that are already down, because quorate has no way to detect them"
+    )]
     #[diagnostic(
         code(check::budget_without_members),
         severity(Warning),
@@ -73,7 +75,7 @@ pub enum ServiceError {
     },
 
     /// `members are` that names no fact and column.
-    #[error("`members are` does not specify which column contains the node names")]
+    #[error("the `members are` line does not say which column contains the node names")]
     #[diagnostic(
         code(check::bad_members),
         help(
@@ -112,7 +114,7 @@ pub enum ServiceError {
         at: Span,
     },
     /// A raw command takes the whole node down, with all its roles.
-    #[error("`{command}` takes down every service on the node without checking their guards")]
+    #[error("this `{command}` command would take down every service on the node, bypassing their guards")]
     #[diagnostic(
         code(check::goes_round_roles),
         help(
@@ -131,7 +133,7 @@ pub enum ServiceError {
     #[diagnostic(
         code(check::goes_round_service),
         help(
-            "put `leave {service} stopped \"why\"` first: it checks the guards, and stops the service for good"
+            "add `leave {service} stopped \"why\"` before this command; it checks the guards, stops {service}, and does not start it again"
         )
     )]
     TakesFiles {

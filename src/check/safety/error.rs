@@ -8,7 +8,7 @@ use crate::diagnostic::Span;
 #[derive(Debug, Error, Diagnostic)]
 pub(super) enum CommandWarning {
     #[error(
-        "this command runs at once on {count} nodes that have {service}, and quorate cannot determine whether it restarts that service"
+        "this command runs in parallel on {count} nodes that have {service}, and quorate cannot determine whether it restarts that service"
     )]
     #[diagnostic(
         code(check::no_canary),

@@ -18,7 +18,7 @@ pub(in crate::cli) struct InitFlags {
     /// The file to write; use - for standard output.
     #[arg(short, long, value_name = "FILE", default_value = "cluster.toml")]
     pub output: PathBuf,
-    /// Also look for the system described by your own module, NAME.runbook.
+    /// Also look on the hosts for the software described in NAME.runbook (a module that you wrote).
     #[arg(long, value_name = "NAME")]
     pub system: Vec<String>,
     #[command(flatten)]

@@ -16,7 +16,7 @@ pub(in crate::cli) struct RehearseFlags {
     pub from_live: Option<PathBuf>,
     #[command(flatten)]
     pub ssh: SshFlags,
-    /// Try every combination of this many faults.
+    /// How many faults to inject in each simulated run; every combination is tried.
     #[arg(long, value_name = "COUNT", default_value_t = 1, value_parser = clap::value_parser!(u8).range(0..=4))]
     pub faults: u8,
     /// After the systematic tests, try random combinations of faults for this long.

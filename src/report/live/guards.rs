@@ -53,7 +53,7 @@ impl<W: Write> LiveReport<'_, W> {
             }
             _ if *shown_only => format!("a real run would check {what} here{now}"),
             (Some(Caption::Condition(about)), Some(true)) => format!("checked that {about}"),
-            (Some(Caption::Condition(about)), Some(false)) => format!("it is not true that {about}"),
+            (Some(Caption::Condition(about)), Some(false)) => format!("check failed (expected: {about})"),
             (Some(Caption::Condition(about)), None) => format!("cannot determine whether {about}"),
             (Some(Caption::Guard(about)), Some(true)) => {
                 format!("{what} holds: {about}")

@@ -110,7 +110,9 @@ pub(super) fn differences(world: &World, task: &Task, target: &str) -> String {
 /// The kind, hash, mode and names of a file or folder on the machine that runs the script.
 pub(super) fn describe_own(world: &World, path: &str, mode: &str) -> Result<[String; 4], String> {
     match world.read_own_file(Path::new(path)) {
-        None => Err(format!("the source {path} does not exist on this machine")),
+        None => Err(format!(
+            "the source {path} does not exist on the machine that runs quorate"
+        )),
         Some(text) if text.starts_with(ARCHIVE) && !mode.is_empty() => Err(format!(
             "{path} is a folder, so a mode cannot be applied: omit the mode (the files keep their own modes)"
         )),

@@ -125,7 +125,7 @@ impl<'a> Reader<'a> {
         if written == "else" && self.foreign_blocks > 0 {
             return;
         }
-        let expected = expected.unwrap_or_else(|| "the end of the statement".to_owned());
+        let mut expected = expected.unwrap_or_else(|| "the end of the statement".to_owned());
         let (says, at) = if written.is_empty() {
             let end = from + self.flat[from..to].trim_end().len();
             let place = self.at(end.saturating_sub(1).max(from), end);
@@ -137,6 +137,7 @@ impl<'a> Reader<'a> {
             (says, place)
         } else if written == "=" && first_word(said) == "if" {
             let says = "`=` does not compare values".to_owned();
+            expected = "`is`".to_owned();
             (says, self.at(start, start + written.len()))
         } else {
             let place = self.at(start, start + written.len());

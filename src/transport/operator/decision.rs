@@ -13,7 +13,7 @@ use crate::transport::{Answer, Decision, Failure, Person, Question, TerminalPers
 pub(crate) const CHOICES_EXPLAINED: &str = "  retry  repeats the step
   skip   skips this node (or this step, if it has no node) and continues
   shell  opens a shell on the node; you are asked again when you exit it
-  undo   stops, and undoes the changes made so far
+  undo   stops, and undoes what this runbook or statement has done
   stop   stops, and leaves everything as it is";
 
 /// What a person types after a failure.

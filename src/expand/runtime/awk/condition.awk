@@ -79,9 +79,7 @@ function explain_rows(kind, words, counted, what, rule,    part, place, text, to
     if (substr(part[1], 2) + 0 == 0) return "t" @no_rows(what)
     total = substr(part[1], 2)
     if (kind == "some") return "t" @no_row_matches(rule, total, what)
-    if (kind == "none") text = @no_row_may_match(rule, part[2], total, what)
-    else if (kind == "all") text = @some_rows_differ(rule, part[3], total, what)
-    else text = @rows_matching(rule, part[2], total, what, words)
+    text = @rows_matching(rule, part[2], total, what, words)
     place = kind == "none" || kind == "at-most" ? 2 : 3
     text = text unesc(part[place + 5])
     if (part[place] > 5) text = text "\n    and " (part[place] - 5) " more"
