@@ -161,7 +161,7 @@ fn describe_reason(holds: bool, reason: &str) -> String {
     }
 }
 
-/// Quotes a test, which would otherwise run into the sentence around it. A variable that is one word gives way to it.
+/// Quotes a test, which would otherwise run into the sentence around it. One-word values replace their variables.
 fn quote_call(test: &str, values: &str) -> String {
     // The wait for a cluster to recover has the runbook's `holding` in its test.
     if let Some((guard, length)) = test.rsplit_once(" holding ")
