@@ -264,7 +264,7 @@ impl Interrupted {
     pub(crate) fn outdated_files(&self) -> Vec<&str> {
         let current = |file: &str| match self.shipped_runbook() {
             Some(runbook) if runbook.file == file => Some(runbook.text),
-            _ => StandardModule::of_file(file).map(|module| &**module.file.text()),
+            _ => StandardModule::of_file(file).map(|module| &**module.file().text()),
         };
         let texts = self.texts.iter();
         texts

@@ -112,6 +112,7 @@ impl Context<'_> {
             return Truth::Unknown(why);
         }
         match (left, right) {
+            (Value::Text(left), Value::Text(right)) => Truth::from(left == right),
             (Value::AtLeast(number, why), Value::Int(wanted))
             | (Value::Int(wanted), Value::AtLeast(number, why)) => {
                 if wanted < number {
@@ -164,6 +165,11 @@ impl Context<'_> {
     }
 
     fn contained(&self, left: &Value, right: &Value, at: Span) -> Result<Truth, Stop> {
+        if let (Value::Text(text), Value::List(values)) = (left, right)
+            && let Some(is_there) = self.measured.find_text(values, text)
+        {
+            return Ok(Truth::from(is_there));
+        }
         match right {
             Value::List(values) => Ok(values
                 .iter()

@@ -251,9 +251,12 @@ impl Context<'_> {
             or_more: rows.or_more.clone(),
             ..Counted::default()
         };
-        for row in &rows.rows {
+        let truths = self.for_all(&rows.rows, |row| {
             let row = Arc::new(row.clone());
-            match self.truth(&frame.looking_at(Arc::clone(&row)), condition)? {
+            Ok((self.truth(&frame.looking_at(Arc::clone(&row)), condition)?, row))
+        })?;
+        for (truth, row) in truths {
+            match truth {
                 Truth::Yes => counted.yes.push(Value::Row(row)),
                 Truth::No => counted.no.push(Value::Row(row)),
                 Truth::Unknown(why) => {

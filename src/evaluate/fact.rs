@@ -40,8 +40,7 @@ impl Context<'_> {
             ""
         };
         let key = [&fact.module, ".", &fact.name, "(", &given, ")@", node, user].concat();
-        let circumstances = self.circumstances();
-        if let Some(value) = self.measured.fact(&key, &circumstances) {
+        if let Some(value) = self.measured.fact(&key, self.groups.key(), self.masks) {
             return Ok(value);
         }
         self.measured.begin_fact();
@@ -50,7 +49,7 @@ impl Context<'_> {
             measured => measured,
         };
         self.measured
-            .end_fact(key, &circumstances, measured.as_ref().ok());
+            .end_fact(key, self.groups.key(), self.masks, measured.as_ref().ok());
         measured
     }
 
@@ -72,15 +71,6 @@ impl Context<'_> {
         let value = self.body(&frame, &model.body)?;
         let value = self.wholly_known(value, "what it prints", model.span)?;
         Ok(value.to_string())
-    }
-
-    /// What the value of a fact depends on, besides what is measured.
-    fn circumstances(&self) -> String {
-        let mut text = String::new();
-        for mask in self.masks {
-            text.extend([" ", &mask.fact, "!", mask.node.as_str()]);
-        }
-        text + self.groups.key()
     }
 
     fn measure(
@@ -144,10 +134,8 @@ impl Context<'_> {
     /// Hides what the rows of masked members say, but for ids and nodes: the view lags.
     fn mask(&self, fact: &FactDefinition, value: Value) -> Value {
         let Value::Table(table) = &value else { return value };
-        if self.masks.is_empty() {
-            return value;
-        }
         let key = fact.qualified_name();
+        self.measured.note_table(&key);
         let masks = self.masks.iter().filter(|mask| *mask.fact == *key);
         let masked: HashSet<&NodeName> = masks.map(|mask| &mask.node).collect();
         if masked.is_empty() {

@@ -2,11 +2,13 @@ use std::cell::{Cell, RefCell};
 use std::fmt;
 use std::hash::BuildHasher;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use foldhash::quality::FixedState;
 
-use super::EvaluateError;
+use super::text_index::TextIndexes;
+use super::{EvaluateError, Mask};
 use crate::inventory::NodeName;
 use crate::value::{CommandLine, Secret, Value};
 
@@ -70,8 +72,7 @@ type HashMap<K, V> = std::collections::HashMap<K, V, FixedState>;
 /// The replies to probes.
 type Replies = HashMap<Ask, Rc<Reply>>;
 
-/// What one statement has measured so far: facts are measured anew for each statement that
-/// asks, and once within it.
+/// What one statement has measured so far. It measures each fact once.
 #[derive(Debug, Default)]
 pub struct Measured {
     replies: RefCell<Replies>,
@@ -79,7 +80,7 @@ pub struct Measured {
     source: Option<Source>,
     facts: RefCell<HashMap<String, Known>>,
     /// What was asked by the facts that are being measured, the innermost last.
-    asked: RefCell<Vec<Vec<Ask>>>,
+    asked: RefCell<Vec<Inputs>>,
     memo: Rc<Memo>,
     /// Whether the evaluation is inside a block `as root`, which also covers the facts that it calls.
     pub(super) as_root: Cell<bool>,
@@ -99,7 +100,46 @@ impl fmt::Debug for Source {
 #[derive(Debug, Clone)]
 struct Known {
     value: Value,
-    asks: Rc<[Ask]>,
+    inputs: Rc<Inputs>,
+}
+
+#[derive(Debug, Default)]
+struct Inputs {
+    asks: Vec<Ask>,
+    /// The facts with tables that it has read. Masks on other facts do not change it.
+    tables: Vec<Rc<str>>,
+    /// Whether it has met a row that a mask on any fact would hide.
+    has_blank_row: bool,
+}
+
+impl Inputs {
+    fn add(&mut self, other: &Inputs) {
+        // A fact that is called for each row would otherwise bring its probes each time.
+        if !self.asks.ends_with(&other.asks) {
+            self.asks.extend_from_slice(&other.asks);
+        }
+        for table in &other.tables {
+            if !self.tables.contains(table) {
+                self.tables.push(table.clone());
+            }
+        }
+        self.has_blank_row |= other.has_blank_row;
+    }
+
+    fn depend_on(&self, masks: &[Mask]) -> bool {
+        masks
+            .iter()
+            .any(|mask| self.has_blank_row || self.tables.contains(&mask.fact))
+    }
+}
+
+/// Where a fact is remembered: with the groups, and with the masks that it depends on.
+fn place_of(key: &str, groups: &str, masks: &[Mask]) -> String {
+    let mut text = key.to_owned();
+    for mask in masks {
+        text.extend([" ", &mask.fact, "!", mask.node.as_str()]);
+    }
+    text + groups
 }
 
 impl Measured {
@@ -151,7 +191,7 @@ impl Measured {
     pub fn reply(&self, ask: &Ask) -> Option<Rc<Reply>> {
         let reply = self.answer(ask)?;
         if let Some(asked) = self.asked.borrow_mut().last_mut() {
-            asked.push(ask.clone());
+            asked.asks.push(ask.clone());
         }
         Some(reply)
     }
@@ -178,51 +218,74 @@ impl Measured {
     }
 
     /// A fact that this statement has measured already, or that the same replies have come to before.
-    ///
-    /// `circumstances` is what its value hangs on beside the replies.
-    pub(super) fn fact(&self, key: &str, circumstances: &str) -> Option<Value> {
+    pub(super) fn fact(&self, key: &str, groups: &str, masks: &[Mask]) -> Option<Value> {
         let known = self.facts.borrow().get(key).cloned();
         let known = match known {
             Some(known) => known,
             None => {
-                let place = [key, circumstances].concat();
-                if self.source.is_some() {
-                    // A fact only looks: what it asked last may be asked before it is needed.
-                    for ask in self.memo.shape_of(&place)?.iter() {
-                        self.answer(ask);
-                    }
-                }
-                let known = self.memo.find(&place, &self.replies.borrow())?;
+                // Each host at work has other masks, but most facts are the same for all of them.
+                let unmasked = self.recall(&place_of(key, groups, &[]));
+                let known = match unmasked.filter(|it| !it.inputs.depend_on(masks)) {
+                    None if !masks.is_empty() => self.recall(&place_of(key, groups, masks))?,
+                    known => known?,
+                };
                 self.facts.borrow_mut().insert(key.to_owned(), known.clone());
                 known
             }
         };
-        if let Some(asked) = self.asked.borrow_mut().last_mut() {
-            asked.extend(known.asks.iter().cloned());
+        if let Some(around) = self.asked.borrow_mut().last_mut() {
+            around.add(&known.inputs);
         }
         Some(known.value)
     }
 
+    fn recall(&self, place: &str) -> Option<Known> {
+        let shape = self.memo.shape_of(place)?;
+        if self.source.is_some() {
+            // A fact only looks: what it asked last may be asked before it is needed.
+            shape.asks.iter().for_each(|ask| _ = self.answer(ask));
+        }
+        self.memo.find(place, &shape.asks, &self.replies.borrow())
+    }
+
     /// A fact begins to be measured.
     pub(super) fn begin_fact(&self) {
-        self.asked.borrow_mut().push(Vec::new());
+        self.asked.borrow_mut().push(Inputs::default());
+    }
+
+    /// The fact that is being measured is this table, which masks may apply to.
+    pub(super) fn note_table(&self, fact: &str) {
+        if let Some(inputs) = self.asked.borrow_mut().last_mut() {
+            inputs.tables.push(fact.into());
+        }
+    }
+
+    pub(super) fn note_blank_row(&self) {
+        if let Some(inputs) = self.asked.borrow_mut().last_mut() {
+            inputs.has_blank_row = true;
+        }
     }
 
     /// It was measured, or it could not be.
-    pub(super) fn end_fact(&self, key: String, circumstances: &str, value: Option<&Value>) {
+    pub(super) fn end_fact(&self, key: String, groups: &str, masks: &[Mask], value: Option<&Value>) {
         let mut asked = self.asked.borrow_mut();
-        let asks = asked.pop().unwrap_or_default();
+        let inputs = asked.pop().unwrap_or_default();
         if let Some(around) = asked.last_mut() {
-            around.extend(asks.iter().cloned());
+            around.add(&inputs);
         }
         let Some(value) = value else { return };
+        let place = place_of(&key, groups, if inputs.depend_on(masks) { masks } else { &[] });
         let known = Known {
             value: value.clone(),
-            asks: asks.into(),
+            inputs: Rc::new(inputs),
         };
-        self.memo
-            .keep([&key, circumstances].concat(), &known, &self.replies.borrow());
+        self.memo.keep(place, &known, &self.replies.borrow());
         self.facts.borrow_mut().insert(key, known);
+    }
+
+    /// Whether a list has a text; `None` unless it is a long list of texts.
+    pub(super) fn find_text(&self, list: &Arc<Vec<Value>>, text: &str) -> Option<bool> {
+        self.memo.indexes.find(list, text)
     }
 }
 
@@ -233,7 +296,8 @@ const MOST_REMEMBERED: usize = 8 << 20;
 #[derive(Debug, Default)]
 pub struct Memo {
     /// What each fact asked last.
-    shapes: RefCell<HashMap<String, Rc<[Ask]>>>,
+    shapes: RefCell<HashMap<String, Rc<Inputs>>>,
+    indexes: TextIndexes,
     /// A new generation begins when one is full, and the one before the last is forgotten.
     recent: RefCell<Generation>,
     older: RefCell<Generation>,
@@ -254,15 +318,14 @@ struct Remembered {
 
 impl Memo {
     /// What a fact asked last.
-    fn shape_of(&self, key: &str) -> Option<Rc<[Ask]>> {
+    fn shape_of(&self, key: &str) -> Option<Rc<Inputs>> {
         self.shapes.borrow().get(key).cloned()
     }
 
-    fn find(&self, key: &str, replies: &Replies) -> Option<Known> {
-        let asks = self.shape_of(key)?;
-        let found: Vec<Rc<Reply>> = find_all(&asks, replies)?;
+    fn find(&self, key: &str, asks: &[Ask], replies: &Replies) -> Option<Known> {
+        let found: Vec<Rc<Reply>> = find_all(asks, replies)?;
         let place = (key.to_owned(), hash_all(&found));
-        let is_same = |one: &&Remembered| one.known.asks == asks && one.replies == found;
+        let is_same = |one: &&Remembered| one.known.inputs.asks == asks && one.replies == found;
         if let Some(remembered) = self.recent.borrow().known.get(&place).filter(is_same) {
             return Some(remembered.known.clone());
         }
@@ -273,10 +336,10 @@ impl Memo {
     }
 
     fn keep(&self, key: String, known: &Known, replies: &Replies) {
-        let Some(found) = find_all(&known.asks, replies) else {
+        let Some(found) = find_all(&known.inputs.asks, replies) else {
             return;
         };
-        self.shapes.borrow_mut().insert(key.clone(), known.asks.clone());
+        self.shapes.borrow_mut().insert(key.clone(), known.inputs.clone());
         let place = (key, hash_all(&found));
         let remembered = Remembered {
             known: known.clone(),

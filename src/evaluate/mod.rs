@@ -20,6 +20,7 @@ mod nodes;
 mod pipeline;
 mod probe;
 mod text;
+mod text_index;
 
 #[doc(hidden)]
 pub use crate::renamed::evaluate::*;

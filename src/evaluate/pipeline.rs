@@ -48,15 +48,18 @@ impl Context<'_> {
     fn without_hidden(&self, value: Value) -> Value {
         let is_hidden = |row: &Row| {
             let cells = || row.columns.iter().zip(&row.cells);
-            let is_out = cells().any(|(_, cell)| match cell {
+            let mut told = cells().filter(|(column, _)| !column.is_identity()).peekable();
+            if told.peek().is_none() || !told.all(|(_, cell)| cell.is_unknown()) {
+                return false;
+            }
+            self.measured.note_blank_row();
+            cells().any(|(_, cell)| match cell {
                 Value::Node(node) => self.masks.iter().any(|mask| mask.node == *node),
                 _ => false,
-            });
-            let mut told = cells().filter(|(column, _)| !column.is_identity()).peekable();
-            is_out && told.peek().is_some() && told.all(|(_, cell)| cell.is_unknown())
+            })
         };
         match value {
-            Value::Table(table) if !self.masks.is_empty() && table.rows.iter().any(is_hidden) => {
+            Value::Table(table) if table.rows.iter().any(is_hidden) => {
                 let mut table = Arc::unwrap_or_clone(table);
                 table.rows.retain(|row| !is_hidden(row));
                 Value::Table(Arc::new(table))
@@ -123,9 +126,11 @@ impl Context<'_> {
             or_more: table.or_more.clone(),
             is_chosen: true,
         };
-        for row in &table.rows {
-            let inner = frame.looking_at(Arc::new(row.clone()));
-            match self.truth(&inner, condition)? {
+        let truths = self.for_all(&table.rows, |row| {
+            self.truth(&frame.looking_at(Arc::new(row.clone())), condition)
+        })?;
+        for (row, truth) in table.rows.iter().zip(truths) {
+            match truth {
                 Truth::Yes => kept.rows.push(row.clone()),
                 Truth::No => {}
                 Truth::Unknown(why) => {
@@ -198,14 +203,13 @@ impl Context<'_> {
         {
             return Ok(Value::Unknown(why.clone()));
         }
-        let mut values = Vec::new();
-        for item in self.items(value, at)? {
+        let values = self.for_all(self.items(value, at)?, |item| {
             let inner = match &item {
                 Value::Row(row) => frame.looking_at(Arc::clone(row)),
                 _ => frame.with("it", item.clone()),
             };
-            values.push(self.evaluate(&inner, expression)?);
-        }
+            self.evaluate(&inner, expression)
+        })?;
         Ok(of_rows(values))
     }
 }

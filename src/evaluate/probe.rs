@@ -51,7 +51,7 @@ impl Context<'_> {
                 }
                 let output = output.strip_suffix('\n').unwrap_or(&output);
                 if let Some(Value::Regex(pattern)) = self.named(frame, &call.named, "expect", &Type::Regex)? {
-                    let expected = regex::Regex::new(&pattern).expect("the checker has read it");
+                    let expected = crate::library::read_regex(&pattern).expect("the checker has read it");
                     if !expected.is_match(output) {
                         let error = EvaluateError::OutputDiffers {
                             command,
@@ -145,6 +145,34 @@ impl Context<'_> {
         match self.measured.reply(&ask) {
             Some(reply) => Ok((ask, Reply::clone(&reply))),
             None => Err(Stop::Need(vec![ask])),
+        }
+    }
+
+    /// Evaluates something for each item, and asks for the probes of all of them at once.
+    pub(super) fn for_all<I, T>(
+        &self,
+        items: impl IntoIterator<Item = I>,
+        mut evaluate: impl FnMut(I) -> Result<T, Stop>,
+    ) -> Result<Vec<T>, Stop> {
+        let (mut values, mut needed) = (Vec::new(), Vec::new());
+        for item in items {
+            match evaluate(item) {
+                Ok(value) => values.push(value),
+                // An earlier version stopped at the first failure, so its journal may lack the later probes.
+                Err(Stop::Need(asks)) if !self.inventory.installation.is_older_run => {
+                    // The other items will wait for the same fact.
+                    if needed.ends_with(&asks) {
+                        break;
+                    }
+                    needed.extend(asks);
+                }
+                Err(stop) if needed.is_empty() => return Err(stop),
+                Err(_) => break,
+            }
+        }
+        match needed.is_empty() {
+            true => Ok(values),
+            false => Err(Stop::Need(needed)),
         }
     }
 

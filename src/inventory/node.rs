@@ -39,15 +39,18 @@ impl fmt::Display for NodeName {
 
 impl Ord for NodeName {
     fn cmp(&self, other: &Self) -> Ordering {
-        // Most names that are compared differ in their last digit at most.
-        if let ([stem @ .., left], [other_stem @ .., right]) = (self.0.as_bytes(), other.0.as_bytes())
-            && left.is_ascii_digit()
-            && right.is_ascii_digit()
-            && stem == other_stem
-        {
-            return left.cmp(right);
+        // Most names that are compared differ only in the number at their end.
+        let (left, right) = (self.0.as_bytes(), other.0.as_bytes());
+        let same = left.iter().zip(right).take_while(|(a, b)| a == b).count();
+        let is_number = |name: &[u8]| name[same..].iter().all(u8::is_ascii_digit);
+        if left.len() == right.len() && is_number(left) && is_number(right) {
+            return left.get(same).cmp(&right.get(same));
         }
-        natural(&self.0, &other.0).then_with(|| self.0.cmp(&other.0))
+        let stem = left[..same]
+            .iter()
+            .rposition(|it| !it.is_ascii_digit())
+            .map_or(0, |at| at + 1);
+        natural(&left[stem..], &right[stem..]).then_with(|| self.0.cmp(&other.0))
     }
 }
 
@@ -58,8 +61,7 @@ impl PartialOrd for NodeName {
 }
 
 /// Compares runs of digits by their number and the rest byte by byte.
-fn natural(left: &str, right: &str) -> Ordering {
-    let (mut left, mut right) = (left.as_bytes(), right.as_bytes());
+fn natural(mut left: &[u8], mut right: &[u8]) -> Ordering {
     loop {
         match (left.first(), right.first()) {
             (None, None) => return Ordering::Equal,

@@ -169,6 +169,10 @@ impl Replay {
         self.wait_for_row(Row::reply, key, changes).await
     }
 
+    pub(super) fn has_answer(&self, key: &OperationKey) -> bool {
+        self.left.borrow_mut().has(key)
+    }
+
     pub(super) fn lost_output(&self, row: usize) -> Option<(&Row, &LostOutput)> {
         let row = &*self.past.rows()[row];
         Some((row, self.past.lost_output(row)?))

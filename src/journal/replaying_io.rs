@@ -1,4 +1,5 @@
 use std::cell::{Cell, RefCell};
+use std::collections::VecDeque;
 use std::future::{Future, poll_fn};
 use std::pin::pin;
 use std::rc::Rc;
@@ -9,7 +10,8 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 
-use super::entry::{Answered, Replied, Reply, Sent, Settled};
+use super::entry::{Answered, Replied, Sent, Settled};
+use super::entry_forms::{reply_of, without_paths};
 use super::lost_output::OutputRecovery;
 use super::replay::{Phase, Replay, Slot, Turn};
 use super::row::{OperationKey, seconds_now};
@@ -40,6 +42,8 @@ pub struct ReplayingIo<'d> {
     opened_at: Cell<Duration>,
     /// Acts that wait until they are on disk.
     unwritten: RefCell<Vec<Rc<Slot>>>,
+    /// Shared replies that wait for their turn.
+    repeated: RefCell<VecDeque<Rc<Slot>>>,
     /// How many acts are under way.
     acting: Cell<usize>,
     /// Whether what came of an act is written, and may not be on disk yet.
@@ -80,6 +84,35 @@ impl Retraced for ReplayingIo<'_> {
     fn follow_to(&self, position: usize, at: Duration) {
         self.replay.follow_to(position, at);
     }
+}
+
+/// The journal's part in a reply that several steps share. It has the reply once for each, so a replay need not know
+/// which were shared.
+#[async_trait(?Send)]
+pub(crate) trait SharedReplies {
+    /// Whether the reply may come from the journal and not from the host.
+    fn may_answer(&self, request: &Request) -> bool;
+
+    /// Records the reply. As in a replay, it comes when the walk waits everywhere, so hosts keep their order.
+    async fn repeat(&self, request: &Request, outcome: &Outcome);
+}
+
+#[async_trait(?Send)]
+impl SharedReplies for ReplayingIo<'_> {
+    fn may_answer(&self, request: &Request) -> bool {
+        !self.replay.is_live() || self.replay.has_answer(&key_of(request))
+    }
+
+    async fn repeat(&self, request: &Request, outcome: &Outcome) {
+        let slot = Rc::new(Slot::default());
+        self.repeated.borrow_mut().push_back(slot.clone());
+        Turn(slot).await;
+        self.write_reply(key_of(request), request, &Ok(outcome.clone()));
+    }
+}
+
+fn key_of(request: &Request) -> OperationKey {
+    OperationKey::of(&request.path, request.node.as_ref(), request.command.as_str())
 }
 
 /// An act of which still nobody knows whether it was done.
@@ -127,6 +160,7 @@ impl<'d> ReplayingIo<'d> {
             checkpoint: journal.borrow().checkpoint(),
             opened_at: Cell::new(io.clock.now()),
             unwritten: RefCell::default(),
+            repeated: RefCell::default(),
             acting: Cell::new(0),
             owes_sync: Cell::new(false),
             failed: RefCell::default(),
@@ -217,7 +251,13 @@ impl<'d> ReplayingIo<'d> {
                 Advance::Again
             }
             Phase::Settling => self.advance_settling(),
-            Phase::Live => self.write_what_waits(),
+            Phase::Live => match self.repeated.borrow_mut().pop_front() {
+                Some(slot) => {
+                    slot.wake();
+                    Advance::Again
+                }
+                None => self.write_what_waits(),
+            },
         }
     }
 
@@ -395,7 +435,7 @@ enum Advance {
 #[async_trait(?Send)]
 impl Transport for ReplayingIo<'_> {
     async fn carry_out(&self, request: &Request) -> Result<Outcome, TransportError> {
-        let key = OperationKey::of(&request.path, request.node.as_ref(), request.command.as_str());
+        let key = key_of(request);
         let acts = request.purpose == Purpose::Act;
         if let Some((row, known)) = self.replay.command(&key, acts).await {
             if matches!(known, Err(TransportError::Unsettled { .. })) {
@@ -535,54 +575,4 @@ impl Clock for ReplayingIo<'_> {
             self.io.clock.sleep(left).await;
         }
     }
-}
-
-/// An entry without paths, whose words are those of a line with a secret in it.
-fn without_paths(entry: &Entry) -> Entry {
-    fn clear(value: &mut serde_json::Value) {
-        let serde_json::Value::Object(fields) = value else {
-            return;
-        };
-        if let Some(path) = fields.get_mut("path") {
-            *path = serde_json::Value::from("");
-        }
-        fields.values_mut().for_each(clear);
-    }
-    let mut value = serde_json::to_value(entry).expect("an entry has no map with odd keys");
-    clear(&mut value);
-    serde_json::from_value(value).expect("it is an entry still")
-}
-
-/// The written form of what came of a command; none of one that was held back or never sent.
-fn reply_of(replied: &Result<Outcome, TransportError>, may_disconnect: bool) -> Option<Reply> {
-    Some(match replied {
-        Ok(outcome) => Reply::Ran {
-            status: outcome.status,
-            output: outcome.output.clone(),
-            errors: outcome.errors.clone(),
-            is_cut: outcome.is_cut,
-        },
-        Err(
-            TransportError::Unreachable { why, .. }
-            | TransportError::Locked { why, .. }
-            | TransportError::Refused { why, .. },
-        ) => Reply::Unreachable(why.clone()),
-        // It cut its own connection, as it may.
-        Err(TransportError::Unknown { is_late: false, .. }) if may_disconnect => Reply::Ran {
-            status: 0,
-            output: String::new(),
-            errors: String::new(),
-            is_cut: false,
-        },
-        Err(TransportError::Unknown { why, is_late, .. }) => Reply::Unknown {
-            why: why.clone(),
-            is_late: *is_late,
-        },
-        Err(
-            TransportError::HeldBack
-            | TransportError::Settled
-            | TransportError::Unsettled { .. }
-            | TransportError::NotWritten { .. },
-        ) => return None,
-    })
 }

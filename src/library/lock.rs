@@ -10,6 +10,7 @@ pub const LOCK_PROGRAM: &str = include_str!("shell/lock.sh");
 
 /// Claims a host on which nobody else has a record, without starting a process: a run does that on every host that it
 /// changes. Its arguments are the file and the record. It prints `made` or `ours`, or nothing if [`LOCK_PROGRAM`] must decide.
+/// With a third argument it renews the record, and dates it that many seconds ahead.
 pub(crate) const QUICK_CLAIM: &str = include_str!("shell/claim.sh");
 
 /// What each line of the program begins with.

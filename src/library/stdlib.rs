@@ -1,3 +1,7 @@
+use std::sync::LazyLock;
+
+use foldhash::HashMap;
+
 use super::MODULES;
 
 /// The text of the standard module called `name`.
@@ -17,17 +21,18 @@ pub(crate) const RELEASES: [&str; 3] = [
 
 /// The number of the release in which a standard module got a name, from 0; `None` if it is not released yet.
 pub(crate) fn release_of_name(module: &str, kind: &str, name: &str) -> Option<usize> {
-    let wanted = format!("{module} {kind} {name}");
-    RELEASES
-        .iter()
-        .position(|names| names.lines().any(|line| line == wanted))
+    static FIRST: LazyLock<HashMap<&str, usize>> = LazyLock::new(|| {
+        let releases = RELEASES.iter().enumerate().rev();
+        let names = releases.flat_map(|(number, names)| names.lines().map(move |line| (line, number)));
+        names.collect()
+    });
+    FIRST.get([module, kind, name].join(" ").as_str()).copied()
 }
 
 /// Whether a standard module got this name after the first release: a script that has had the same name of
 /// its own since then keeps it.
 pub fn is_later_name(module: &str, kind: &str, name: &str) -> bool {
-    let is_same = |line: &str| line.split(' ').eq([module, kind, name]);
-    stdlib(module).is_some() && !RELEASED.lines().any(is_same)
+    stdlib(module).is_some() && release_of_name(module, kind, name) != Some(0)
 }
 
 /// Whether a standard module came after the first release: a file of the same name beside an inventory has been the

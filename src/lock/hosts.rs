@@ -1,6 +1,7 @@
 //! Extends the lock to each host that a run changes. Another inventory may keep its lock on other nodes.
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::time::Duration;
 
@@ -17,6 +18,18 @@ use crate::messages;
 use crate::transport::{Clock, Purpose, Request, Transport};
 use crate::value::{CommandLine, quote, write_duration};
 
+/// The records of a large run last one lease for each ten hosts, so that their renewals do not grow with the fleet.
+const HOSTS_PER_LEASE: usize = 10;
+/// But the records of a run that has died must not stand in the way for long.
+const MOST_LEASES: usize = 15;
+
+/// When a host was last asked for the lock, and when its record needs the next renewal.
+#[derive(Clone, Copy)]
+struct Renewal {
+    sent: Duration,
+    due: Duration,
+}
+
 /// The records of one run on hosts outside the set of its lock.
 pub(crate) struct HostLocks<'a> {
     transport: &'a dyn Transport,
@@ -25,7 +38,7 @@ pub(crate) struct HostLocks<'a> {
     /// The nodes of the lock itself, and this machine.
     exempt: NodeSet,
     fan_out: usize,
-    wanted: RefCell<NodeSet>,
+    wanted: RefCell<BTreeMap<NodeName, Renewal>>,
     /// The hosts that have our record, or may have it.
     held: RefCell<NodeSet>,
     lost: RefCell<Option<LockError>>,
@@ -58,12 +71,16 @@ impl<'a> HostLocks<'a> {
         hosts: impl Iterator<Item = &NodeName>,
         tell: &dyn Fn(&str),
     ) -> Result<(), LockError> {
+        let hosts: NodeSet = hosts.filter(|it| !self.exempt.contains(it)).cloned().collect();
+        let (sent, lease) = (self.clock.now(), self.claim.holder.lease);
+        let last = |host: &NodeName| self.wanted.borrow().get(host).map(|it| it.sent);
+        // Whoever takes a host over waits for one lease, however long its record would last.
+        let is_old = |host: &&NodeName| last(host).is_some_and(|last| sent >= last + lease);
+        self.renew(lock, &hosts.iter().filter(is_old).cloned().collect())
+            .await;
         self.lost.borrow().clone().map_or(Ok(()), Err)?;
-        let hosts: NodeSet = hosts
-            .filter(|it| !self.exempt.contains(it) && !self.wanted.borrow().contains(it))
-            .cloned()
-            .collect();
-        let contested = self.claim_quickly(lock, &hosts).await;
+        let hosts: NodeSet = hosts.iter().filter(|it| last(it).is_none()).cloned().collect();
+        let contested = self.claim_quickly(lock, &hosts, "").await;
         let (end, mut is_told) = (self.clock.now() + PATIENCE, false);
         while let Some(by) = self
             .ask(lock, "claim", &contested)
@@ -105,19 +122,31 @@ impl<'a> HostLocks<'a> {
             }
             is_told = true;
         }
-        if !hosts.is_empty() {
-            self.wanted.replace_with(|wanted| wanted.union(&hosts));
-        }
+        self.note(&hosts, sent, Duration::ZERO);
         Ok(())
     }
 
-    /// Returns the hosts that need the whole lock program.
-    async fn claim_quickly(&self, lock: &MaintenanceLock<'_>, hosts: &NodeSet) -> NodeSet {
+    /// `extra` is how much longer than one lease their records last.
+    fn note(&self, hosts: &NodeSet, sent: Duration, extra: Duration) {
+        let renewal = Renewal {
+            sent,
+            due: sent + extra,
+        };
+        let renewals = hosts.iter().map(|host| (host.clone(), renewal));
+        self.wanted.borrow_mut().extend(renewals);
+    }
+
+    /// Returns the hosts that need the whole lock program. With `extra`, in seconds, it also renews the records.
+    async fn claim_quickly(&self, lock: &MaintenanceLock<'_>, hosts: &NodeSet, extra: &str) -> NodeSet {
         let Some(record) = lock.record().filter(|_| !hosts.is_empty()) else {
             return hosts.clone();
         };
         let file = lock_file(&self.claim.cluster);
-        let command = format!("set -- {} {}; {QUICK_CLAIM}", quote(&file), quote(&record));
+        let command = format!(
+            "set -- {} {} {extra}; {QUICK_CLAIM}",
+            quote(&file),
+            quote(&record)
+        );
         // An interrupted run must release hosts whose answer is still on its way.
         let before = self.held.replace_with(|held| held.union(hosts));
         let mut contested = NodeSet::default();
@@ -126,7 +155,8 @@ impl<'a> HostLocks<'a> {
             if !matches!(reply, Some(Reply::Made)) && !before.contains(host) {
                 self.held.borrow_mut().remove(host);
             }
-            if reply.is_none() {
+            // A renewal that got no answer is tried again soon.
+            if reply.is_none() || (!extra.is_empty() && matches!(reply, Some(Reply::Silent(_)))) {
                 contested.insert(host.clone());
             }
         }
@@ -137,16 +167,31 @@ impl<'a> HostLocks<'a> {
     pub async fn keep(&self, lock: &MaintenanceLock<'_>) -> Infallible {
         loop {
             self.clock.sleep(self.claim.holder.lease / 3).await;
-            let hosts = self.wanted.borrow().clone();
-            if self.lost.borrow().is_none()
-                && let Some(by) = self.ask(lock, "claim", &hosts).await.sightings().first()
-            {
-                self.lost.replace(Some(LockError::Lost {
-                    cluster: self.claim.cluster.clone(),
-                    why: by.describe(),
-                }));
-            }
+            let due = |(host, it): (&NodeName, &Renewal)| (it.due <= self.clock.now()).then(|| host.clone());
+            let hosts = self.wanted.borrow().iter().filter_map(due).collect();
+            self.renew(lock, &hosts).await;
         }
+    }
+
+    async fn renew(&self, lock: &MaintenanceLock<'_>, hosts: &NodeSet) {
+        if hosts.is_empty() || self.lost.borrow().is_some() || lock.record().is_none() {
+            return;
+        }
+        let leases = self.wanted.borrow().len().div_ceil(HOSTS_PER_LEASE);
+        let extra = self.claim.holder.lease * (leases.clamp(1, MOST_LEASES) - 1) as u32;
+        let sent = self.clock.now();
+        let others = self
+            .claim_quickly(lock, hosts, &extra.as_secs().to_string())
+            .await;
+        let survey = self.ask(lock, "claim", &others).await;
+        if let Some(by) = survey.sightings().first() {
+            self.lost.replace(Some(LockError::Lost {
+                cluster: self.claim.cluster.clone(),
+                why: by.describe(),
+            }));
+        }
+        self.note(hosts, sent, extra);
+        self.note(&others, sent, Duration::ZERO);
     }
 
     /// A record that stays behind expires with its lease.

@@ -15,6 +15,8 @@ mod etcd;
 mod fenced;
 mod held;
 mod holder;
+#[cfg(test)]
+mod host_tests;
 mod hosts;
 mod nodes;
 mod notice;

@@ -12,15 +12,15 @@ use crate::simulator::{Shape, SimulatedCluster, VirtualClock};
 use crate::transport::{Clock, Outcome, Purpose, Request, Transport, TransportError};
 use crate::value::CommandLine;
 
-const LEASE: Duration = Duration::from_secs(60);
+pub(super) const LEASE: Duration = Duration::from_secs(60);
 
 /// What is written on each seat, and since when.
 type Written = Rc<RefCell<Vec<Option<(String, Duration)>>>>;
 
 /// Seats in memory, which all who work on a cluster see.
-struct Place {
+pub(super) struct Place {
     cluster: SimulatedCluster,
-    clock: VirtualClock,
+    pub clock: VirtualClock,
     written: Written,
     /// Which of them answer.
     up: Rc<RefCell<Vec<bool>>>,
@@ -96,7 +96,7 @@ impl Seats for MemorySeats {
 }
 
 impl Place {
-    fn new(count: usize) -> Place {
+    pub(super) fn new(count: usize) -> Place {
         let cluster = SimulatedCluster::new(Shape::default());
         Place {
             clock: cluster.clock(),
@@ -108,7 +108,7 @@ impl Place {
         }
     }
 
-    fn lock(&self, run: &str, change: impl FnOnce(&mut Claim)) -> MaintenanceLock<'_> {
+    pub(super) fn lock(&self, run: &str, change: impl FnOnce(&mut Claim)) -> MaintenanceLock<'_> {
         let seats = MemorySeats {
             clock: self.clock.clone(),
             written: Rc::clone(&self.written),
@@ -153,11 +153,11 @@ impl Place {
             .collect()
     }
 
-    fn block_on<T>(&self, work: impl Future<Output = T>) -> T {
+    pub(super) fn block_on<T>(&self, work: impl Future<Output = T>) -> T {
         self.cluster.block_on(work)
     }
 
-    fn take(&self, lock: &MaintenanceLock<'_>) -> Result<Taken, LockError> {
+    pub(super) fn take(&self, lock: &MaintenanceLock<'_>) -> Result<Taken, LockError> {
         self.block_on(lock.take(&|_| ()))
     }
 

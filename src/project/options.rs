@@ -5,7 +5,7 @@ use super::read::{or_shipped, read_text};
 use super::surroundings::Machine;
 use crate::inventory::{Inventory, NodeName, NodeSet, read_inventory, read_inventory_at};
 use crate::library::CLUSTERS;
-use crate::simulator::{Shape, ShapeError, SimulatedCluster};
+use crate::simulator::{Shape, ShapeError};
 
 /// Where inventories of the machine stand.
 const SYSTEM_INVENTORY: &str = "/etc/quorate/cluster.toml";
@@ -134,14 +134,16 @@ fn explain_sim(error: ProjectError) -> ProjectError {
 }
 
 fn simulate(file: Option<&Path>) -> Result<Chosen, ProjectError> {
-    let shape = match file {
+    let (shape, inventory) = match file {
         Some(path) => {
             let (name, text) = or_shipped(read_text(path), path, CLUSTERS).map_err(explain_sim)?;
-            Shape::read(&name, &text)?
+            Shape::read_with_inventory(&name, &text)?
         }
-        None => Shape::default(),
+        None => {
+            let inventory = Shape::default().inventory()?;
+            (Shape::default(), inventory)
+        }
     };
-    let inventory = SimulatedCluster::new(shape.clone()).inventory();
     Ok(Chosen {
         inventory,
         file: None,

@@ -7,8 +7,9 @@ use crate::syntax::{Script, parse_script};
 /// A standard module, read once for all checks of a program: the prompt checks at each key.
 pub(crate) struct StandardModule {
     name: &'static str,
-    /// Its text, which has one place for all checks.
-    pub file: SourceFile,
+    /// Where its text begins, in all checks.
+    base: u32,
+    file: OnceLock<SourceFile>,
     script: OnceLock<Arc<Script>>,
 }
 
@@ -20,7 +21,8 @@ static MODULES: LazyLock<Vec<StandardModule>> = LazyLock::new(|| {
         end -= text.len() as u32 + 1;
         StandardModule {
             name,
-            file: SourceFile::new(&format!("stdlib/{name}.runbook"), text.into(), end),
+            base: end,
+            file: OnceLock::new(),
             script: OnceLock::new(),
         }
     };
@@ -47,7 +49,7 @@ impl StandardModule {
     ) -> (Arc<Script>, Arc<str>, u32) {
         let is_this = |file: &str| StandardModule::of_file(file).is_some_and(|it| it.name == self.name);
         match stored.iter().find(|(file, _)| is_this(file)) {
-            Some((file, text)) if **text != **self.file.text() => {
+            Some((file, text)) if **text != **self.file().text() => {
                 let base = sources.add(file.as_str(), text.as_str());
                 (
                     Arc::new(parse_script(text, base, problems)),
@@ -56,17 +58,24 @@ impl StandardModule {
                 )
             }
             _ => {
-                sources.add_shared(&self.file);
-                (self.script(), Arc::clone(self.file.text()), self.file.base())
+                sources.add_shared(self.file());
+                (self.script(), Arc::clone(self.file().text()), self.file().base())
             }
         }
+    }
+
+    pub fn file(&self) -> &SourceFile {
+        self.file.get_or_init(|| {
+            let text = stdlib(self.name).unwrap_or_default();
+            SourceFile::new(&format!("stdlib/{}.runbook", self.name), text.into(), self.base)
+        })
     }
 
     /// What it says.
     pub fn script(&self) -> Arc<Script> {
         let read = || {
             let mut problems = Problems::new();
-            let script = parse_script(self.file.text(), self.file.base(), &mut problems);
+            let script = parse_script(self.file().text(), self.file().base(), &mut problems);
             assert!(
                 !problems.has_errors(),
                 "the module `{}` cannot be read",

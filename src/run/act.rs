@@ -294,7 +294,9 @@ impl Executor<'_> {
             is_kept: context.is_kept,
             secrets: self.secrets(),
         };
+        self.end_reading(context);
         let mut replied = self.io.transport.carry_out(&request).await;
+        self.end_reading(context);
         if let Err(TransportError::Unsettled { may_run, .. }) = replied {
             let settlement = self.settle(context, act, may_run).await;
             replied = self.io.transport.settle(&request, &settlement).await;

@@ -71,7 +71,7 @@ impl Executor<'_> {
                     });
                     attempt += 1;
                     let what = format!("attempt {attempt} of {times}");
-                    self.wait_unless_interrupted(context, &what, self.io.clock.sleep(pause))
+                    self.wait_unless_interrupted(context, &what, self.pause(context, pause))
                         .await?;
                     self.check_interrupt(context)?;
                 }

@@ -259,7 +259,9 @@ impl Executor<'_> {
             rehearsed_as: None,
             path: cleanup.context.path.child("undo"),
         };
-        matches!(self.io.person.ask(&question).await, Answer::Yes | Answer::Nobody)
+        let answer = self.io.person.ask(&question).await;
+        self.end_reading(&cleanup.context);
+        matches!(answer, Answer::Yes | Answer::Nobody)
     }
 }
 

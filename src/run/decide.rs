@@ -58,6 +58,7 @@ impl Executor<'_> {
             return Err(interrupt);
         };
         // A person may have started or stopped anything meanwhile.
+        self.end_reading(context);
         self.state.borrow_mut().epoch += 1;
         if self.is_runbook && recorded.is_none() {
             self.resume.compare_again();

@@ -3,6 +3,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
+use super::overlap::NextWait;
 use super::rollout::Turn;
 use crate::diagnostic::Span;
 use crate::evaluate::Frame;
@@ -64,6 +65,10 @@ pub(super) struct ExecutionContext {
     /// Whether replies become values that a resume must not measure again: of a `let`, a list or an order of
     /// nodes.
     pub is_kept: bool,
+    /// Whether probes are for an order, a budget or a guard, so that they share the current reading.
+    pub is_deciding: bool,
+    /// The waits that come right after this step.
+    pub next_waits: Vec<Rc<NextWait>>,
 }
 
 impl ExecutionContext {
@@ -147,6 +152,24 @@ impl ExecutionContext {
             is_kept: true,
             ..self.clone()
         }
+    }
+
+    /// The same context for an order, a budget or a guard.
+    pub fn deciding(&self) -> ExecutionContext {
+        ExecutionContext {
+            is_deciding: true,
+            ..self.clone()
+        }
+    }
+
+    /// Notes which step follows the current one; `after_block` are the waits that follow the last.
+    pub fn expect(&mut self, next: Option<&Step>, after_block: &[Rc<NextWait>]) {
+        self.next_waits = match next {
+            None => after_block.to_vec(),
+            // The waits of one hook follow each other on purpose.
+            Some(_) if self.is_hook || self.outage.is_some() => Vec::new(),
+            Some(next) => Vec::from_iter(NextWait::of(next, &self.frame, self.as_root)),
+        };
     }
 
     /// The same place, further down.

@@ -10,6 +10,7 @@ use super::cleanup::{Cleanup, Cleanups, Due, ErrandState};
 use super::command_effects::CommandEffects;
 use super::decide::Next;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
+use super::reading::Reading;
 use super::resume::Resume;
 use super::rollout::pace::Pace;
 use super::session_state::SessionState;
@@ -117,6 +118,7 @@ pub(super) struct Executor<'w> {
     pub late_pools: RefCell<Vec<(ExecutionContext, Vec<crate::plan::ServiceTarget>)>>,
     /// What facts have come to before.
     pub memo: Rc<Memo>,
+    pub reading: Reading,
     pub errand: ErrandState,
     /// Steps that need not be gone over.
     pub cursor: Option<CacheCursor<'w>>,
@@ -153,6 +155,7 @@ impl<'w> Executor<'w> {
             late_returns: RefCell::default(),
             late_pools: RefCell::default(),
             memo: options.memo.clone().unwrap_or_default(),
+            reading: Reading::default(),
             errand: ErrandState::default(),
             cursor: None,
             is_runbook: false,
@@ -294,7 +297,9 @@ impl Executor<'_> {
             };
             names.iter().map(|name| enclosing.child(name)).collect()
         });
-        for (step, path) in steps.iter().zip(paths.iter()) {
+        let after_block = std::mem::take(&mut context.next_waits);
+        for (index, (step, path)) in steps.iter().zip(paths.iter()).enumerate() {
+            context.expect(steps.get(index + 1), &after_block);
             (context.step, context.span) = (step.id, step.span);
             if self.plan.program.origin(step.span) == Origin::Runbook {
                 context.caller = step.span;
@@ -314,12 +319,14 @@ impl Executor<'_> {
             {
                 replay.go_live(path).await;
             }
-            if context.is_alone() {
+            // A rehearsal starts runs here, and they would lack the reading.
+            if context.is_alone() && self.reading.is_empty() {
                 self.io.transport.begin_step(path);
             }
             last = loop {
                 match self.execute_or_insert(context, step, cleanups).await {
                     Err(interrupt) => {
+                        self.end_reading(context);
                         if let Interrupt::RunFailure(failure) = &interrupt {
                             let mut callers = self.options.stop_requested.callers.borrow_mut();
                             callers.record(failure.at, failure.node.as_ref(), path, context.caller);

@@ -1,5 +1,6 @@
 use super::execution_context::{ExecutionContext, Interrupt, Started};
 use super::executor::Executor;
+use super::overlap::NextWait;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{CaughtBy, EventKind, RunFailureKind};
 use crate::plan::{Hooks, ServiceTarget, Step};
@@ -29,6 +30,7 @@ impl Executor<'_> {
         }
         let mut inner = context.clone();
         inner.is_hook = true;
+        inner.next_waits.retain(|_| action == "start");
         inner.frame = target.frame(&context.frame.place, action).losing_also(away);
         inner.path = context
             .path
@@ -154,6 +156,21 @@ impl Executor<'_> {
         Ok(())
     }
 
+    /// The context for an `after start` that those of `later` follow.
+    pub(super) fn before_starts_of<'t>(
+        &self,
+        context: &ExecutionContext,
+        later: impl Iterator<Item = &'t ServiceTarget>,
+    ) -> ExecutionContext {
+        let waits = later.filter_map(|one| {
+            let frame = one.frame(&context.frame.place, "start");
+            NextWait::of(self.hooks(one)?.after_start.first()?, &frame, context.as_root)
+        });
+        let mut inner = context.clone();
+        inner.next_waits.splice(..0, waits);
+        inner
+    }
+
     /// Asks `after start`, and gives the token back once it holds.
     pub(super) async fn after_start(
         &self,
@@ -165,6 +182,10 @@ impl Executor<'_> {
             self.hook(context, target, "start", &hooks.after_start).await?;
         }
         self.return_token(node, target);
+        if context.is_concurrent {
+            // Another host's reading may still show this member as down.
+            self.reading.end();
+        }
         Ok(())
     }
 }

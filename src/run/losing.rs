@@ -147,16 +147,19 @@ impl Executor<'_> {
             return Ok(());
         }
         target.retain(|one| !context.is_losing(one, node));
-        for one in self.in_start_order(target) {
+        let target = self.in_start_order(target);
+        let is_due = |one: &&ServiceTarget| !later.iter().any(|it| it.is_same_service(one));
+        for (index, one) in target.iter().enumerate() {
             if !self.group_of(&one.service).contains(node) {
-                self.return_token(node, &one);
+                self.return_token(node, one);
                 continue;
             }
-            let one = self.as_journaled(context, one).await;
+            let one = self.as_journaled(context, one.clone()).await;
             self.demand_running(context, node, &one).await?;
             self.rely_on(context, &one, node);
-            if !later.iter().any(|it| it.is_same_service(&one)) {
-                self.after_start(context, &one).await?;
+            if is_due(&&one) {
+                let context = self.before_starts_of(context, target[index + 1..].iter().filter(is_due));
+                self.after_start(&context, &one).await?;
             }
         }
         Ok(())
@@ -282,7 +285,7 @@ impl Executor<'_> {
         self.after_going_down(&inner, &node).await?;
         let mut progress = Progress::new(self, context, "the host is back", limit);
         loop {
-            self.io.clock.sleep(REBOOT_EVERY).await;
+            self.pause(context, REBOOT_EVERY).await;
             let (kind, message) = match self.boot_id(context, &node).await {
                 Ok(now) if now != before => break,
                 Ok(_) => (RunFailureKind::Failed, messages::not_rebooted(&node)),

@@ -1,6 +1,7 @@
 use std::any::Any;
 use std::hash::Hash;
 use std::rc::Rc;
+use std::time::Duration;
 
 use futures_util::stream::{self, StreamExt};
 
@@ -11,7 +12,7 @@ use crate::evaluate::{Ask, Context, EvaluateError, Frame, Groups, Mask, Measured
 use crate::journal::{RunFailure, RunFailureKind, RunHistory};
 use crate::messages;
 use crate::plan::SHORTEST_SECRET;
-use crate::transport::{Purpose, Request, TransportError};
+use crate::transport::{Outcome, Purpose, Request, TransportError};
 use crate::value::{Secret, Type, Value, masked_facts};
 
 /// Why a value is unknown of which only the beginning was kept: half a table is not the cluster's state.
@@ -26,7 +27,7 @@ struct Round {
 }
 
 impl Executor<'_> {
-    /// Evaluates, measuring what is needed, afresh for this call and once within it.
+    /// Evaluates, and sends each probe that this needs once.
     pub(super) async fn measured<T>(
         &self,
         context: &ExecutionContext,
@@ -151,7 +152,7 @@ impl Executor<'_> {
         &self,
         context: &ExecutionContext,
         written: &crate::diagnostic::Spanned<crate::syntax::Expression>,
-    ) -> Result<std::time::Duration, Interrupt> {
+    ) -> Result<Duration, Interrupt> {
         match self.value_as(context, written, &Type::Duration).await? {
             Value::Duration(length) => Ok(length),
             other => Err(context.fail(RunFailureKind::Failed, format!("{other} is not a duration"))),
@@ -171,14 +172,23 @@ impl Executor<'_> {
     }
 
     /// Has probes answered, several at a time.
-    async fn ask_all(&self, context: &ExecutionContext, asks: Vec<Ask>) -> Vec<(Ask, Reply)> {
+    async fn ask_all(&self, context: &ExecutionContext, mut asks: Vec<Ask>) -> Vec<(Ask, Reply)> {
+        // A runbook's own values are measured each time: two of them may be meant to differ.
+        let may_share = context.is_deciding || self.plan.program.origin(context.span).is_standard();
+        if !may_share {
+            self.reading.end();
+        }
         if let [ask] = &asks[..] {
-            return vec![(ask.clone(), self.ask(context, ask).await)];
+            return vec![(ask.clone(), self.answer(context, ask, may_share).await)];
+        }
+        if !self.plan.inventory.installation.is_older_run {
+            let mut known = foldhash::HashSet::default();
+            asks.retain(|ask| known.insert(ask.clone()));
         }
         let width = self.fan_out();
         stream::iter(asks)
             .map(|ask| async move {
-                let reply = self.ask(context, &ask).await;
+                let reply = self.answer(context, &ask, may_share).await;
                 (ask, reply)
             })
             .buffered(width)
@@ -186,8 +196,43 @@ impl Executor<'_> {
             .await
     }
 
-    /// Has one probe answered.
+    /// Whatever is decided from now on needs new replies.
+    pub(super) fn end_reading(&self, context: &ExecutionContext) {
+        self.reading.end();
+        self.state.borrow_mut().windows.forget(&context.bodies);
+    }
+
+    /// Lets time pass between two looks.
+    pub(super) async fn pause(&self, context: &ExecutionContext, length: Duration) {
+        self.io.clock.sleep(length).await;
+        self.end_reading(context);
+    }
+
+    /// Takes the reply from the current reading, or adds it there. Replies from the journal stay out of it: they may be
+    /// hours old.
+    async fn share(&self, ask: &Ask, request: &Request) -> Result<Outcome, TransportError> {
+        let journal = self.resume.journal();
+        if journal.is_some_and(|it| it.may_answer(request)) {
+            return self.io.transport.carry_out(request).await;
+        }
+        let (probe, number) = ((ask.clone(), request.as_root), self.reading.number());
+        if let Some(outcome) = self.reading.find(&probe, self.now()) {
+            if let Some(journal) = journal {
+                journal.repeat(request, &outcome).await;
+            }
+            return Ok(outcome);
+        }
+        let outcome = self.io.transport.carry_out(request).await?;
+        self.reading.keep(number, probe, &outcome, self.now());
+        Ok(outcome)
+    }
+
+    /// Sends one probe.
     pub(super) async fn ask(&self, context: &ExecutionContext, ask: &Ask) -> Reply {
+        self.answer(context, ask, false).await
+    }
+
+    async fn answer(&self, context: &ExecutionContext, ask: &Ask, may_share: bool) -> Reply {
         if ask
             .node
             .as_ref()
@@ -214,7 +259,11 @@ impl Executor<'_> {
             is_kept: context.is_kept,
             secrets: self.secrets(),
         };
-        match self.io.transport.carry_out(&request).await {
+        let replied = match may_share {
+            true => self.share(ask, &request).await,
+            false => self.io.transport.carry_out(&request).await,
+        };
+        match replied {
             Ok(outcome) => {
                 let outcome = outcome.without(&request.secrets);
                 if outcome.is_cut {

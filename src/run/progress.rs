@@ -60,7 +60,7 @@ impl<'p, 'w> Progress<'p, 'w> {
 
     pub async fn pause(&mut self, length: Duration, reason: String) -> Result<(), Interrupt> {
         self.report(reason);
-        let pause = self.run.io.clock.sleep(length);
+        let pause = self.run.pause(self.context, length);
         self.run
             .wait_unless_interrupted(self.context, &self.what, pause)
             .await

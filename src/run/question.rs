@@ -33,6 +33,7 @@ impl Executor<'_> {
         let answer = self.io.person.ask(&question).await;
         // A person may have started or stopped anything meanwhile.
         self.state.borrow_mut().epoch += 1;
+        self.end_reading(context);
         let said = match &answer {
             Answer::Yes => "yes",
             Answer::No => "no",

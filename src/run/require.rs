@@ -84,7 +84,7 @@ impl Executor<'_> {
                 }
             }
         }
-        self.measured_with_cache(context, test.span, |evaluator, frame| {
+        self.measured_with_cache(&context.deciding(), test.span, |evaluator, frame| {
             evaluator.judge(frame, test)
         })
         .await

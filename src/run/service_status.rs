@@ -75,7 +75,7 @@ impl Executor<'_> {
             if state.serves() || self.now() >= began + patience {
                 return Ok(state.serves());
             }
-            let pause = self.io.clock.sleep(STARTING_EVERY);
+            let pause = self.pause(context, STARTING_EVERY);
             self.wait_unless_interrupted(context, &target.name(), pause)
                 .await?;
         }

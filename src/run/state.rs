@@ -25,6 +25,7 @@ pub(super) struct State {
     /// Who is in which group now.
     pub groups: Rc<Groups>,
     pub tokens: Tokens,
+    pub windows: super::overlap::Windows,
     /// The number of the next body.
     pub next_body: BodyId,
     /// Whether a dry run has held an act back: from then on facts are not what they would be.

@@ -1,12 +1,14 @@
 use std::future::Future;
 use std::pin::pin;
+use std::rc::Rc;
 use std::time::Duration;
 
-use futures_util::future::{Either, select};
+use futures_util::future::{Either, join_all, select};
 
 use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
+use super::overlap::{NextWait, is_pause};
 use super::progress::SAY_EVERY;
 use super::require::reason_or_values;
 use crate::guard::{Holding, Look};
@@ -14,10 +16,12 @@ use crate::journal::{EventKind, RunFailureKind};
 use crate::messages;
 use crate::plan::{Step, StepKind, describe_test};
 use crate::preview::condition_comment;
+use crate::syntax::Written;
 use crate::value::{Truth, Value};
 
-/// How often a wait looks, unless told.
-const DEFAULT_INTERVAL: Duration = Duration::from_secs(5);
+/// How often a wait looks, unless told: during its first minute, and from its fifth on or while its condition holds.
+const SHORT_INTERVAL: Duration = Duration::from_secs(1);
+const LONG_INTERVAL: Duration = Duration::from_secs(5);
 /// How long a wait puts up with a guard that cannot be measured at all.
 const UNMEASURED_LIMIT: Duration = Duration::from_secs(15 * 60);
 
@@ -45,20 +49,19 @@ impl Executor<'_> {
             Some(holding) => self.duration(context, holding).await?,
             None => Duration::ZERO,
         };
-        let every = match every {
-            Some(every) => self
-                .duration(context, every)
-                .await?
-                .max(Duration::from_millis(100)),
-            None => DEFAULT_INTERVAL,
-        };
+        let every = self.interval(context, every.as_ref()).await?;
         let what = describe_test(&test.node);
         self.compare_before_check(context).await?;
         if self.awaits_stop_in_vain(context) {
             return Ok(Value::text(""));
         }
         let mut began = self.now();
-        let mut window = Holding::default();
+        let mut window = self.state.borrow_mut().windows.take(context.body(), step.span);
+        let mut ahead = match context.is_hook && !context.next_waits.is_empty() && !is_pause(&test.node) {
+            true => Box::pin(self.waits_ahead(context, every)).await,
+            false => Vec::new(),
+        };
+        let mut was_replaying = self.is_replaying() && self.resume.must_compare();
         let (mut last_said, mut said_at) = (None, began);
         let mut blind_since = None;
         loop {
@@ -85,8 +88,17 @@ impl Executor<'_> {
                 });
                 return Ok(Value::text(""));
             }
+            // Nobody has looked during the interruption.
+            if was_replaying && !self.is_replaying() {
+                (window, was_replaying) = (Holding::default(), false);
+                ahead.iter_mut().for_each(|it| it.1 = Holding::default());
+            }
             let look = window.look(&verdict, now, needed);
             if look == Look::Enough {
+                for (next, window) in ahead {
+                    let windows = &mut self.state.borrow_mut().windows;
+                    windows.keep(context.body(), next.span, window);
+                }
                 let (place, reason) = (context.place(), reason_or_values(context, &test.node, &verdict));
                 self.record(EventKind::Waited {
                     place,
@@ -96,6 +108,10 @@ impl Executor<'_> {
                     waited,
                 });
                 return Ok(Value::text(""));
+            }
+            if !ahead.is_empty() {
+                let looks = Box::pin(self.look_ahead(context, look, &mut ahead));
+                self.wait_unless_interrupted(context, &what, looks).await?;
             }
             match verdict.truth {
                 Truth::Unknown(_) => {
@@ -143,20 +159,65 @@ impl Executor<'_> {
                     limit,
                 });
             }
-            let until_held = match look {
-                Look::HoldsFor(held) => needed.saturating_sub(held),
-                _ => every,
+            let pause = match (look, every) {
+                (Look::HoldsFor(held), _) => every.unwrap_or(LONG_INTERVAL).min(needed.saturating_sub(held)),
+                (_, Some(every)) => every,
+                (_, None) => Duration::from_secs(waited.as_secs() / 60).clamp(SHORT_INTERVAL, LONG_INTERVAL),
             };
             self.check_interrupt(context)?;
-            let pause = every.min(until_held).min(end.saturating_sub(now));
+            let pause = pause.min(end.saturating_sub(now));
             let pause = async {
                 match context.node() {
-                    Some(_) => self.io.clock.sleep(pause).await,
-                    None => self.passing_time(self.io.clock.sleep(pause)).await,
+                    Some(_) => self.pause(context, pause).await,
+                    None => self.passing_time(self.pause(context, pause)).await,
                 }
             };
             self.wait_unless_interrupted(context, &what, pause).await?;
         }
+    }
+
+    async fn interval(
+        &self,
+        context: &ExecutionContext,
+        every: Option<&Written>,
+    ) -> Result<Option<Duration>, Interrupt> {
+        let Some(every) = every else { return Ok(None) };
+        let every = self.duration(context, every).await?;
+        Ok(Some(every.max(Duration::from_millis(100))))
+    }
+
+    /// The next waits for which this one looks often enough, each with its window so far.
+    async fn waits_ahead(&self, context: &ExecutionContext, every: Option<Duration>) -> Vec<Ahead> {
+        let mut ahead = Vec::new();
+        // The journal of an earlier version lacks their probes.
+        if self.plan.inventory.installation.is_older_run {
+            return ahead;
+        }
+        for next in &context.next_waits {
+            let own = self
+                .interval(&context_of(context, next), next.every.as_ref())
+                .await;
+            if own.is_ok_and(|own| own.unwrap_or(LONG_INTERVAL) >= every.unwrap_or(LONG_INTERVAL)) {
+                let window = self.state.borrow_mut().windows.take(context.body(), next.span);
+                ahead.push((next.clone(), window));
+            }
+        }
+        ahead
+    }
+
+    /// Their time counts only while this wait's condition holds, too.
+    async fn look_ahead(&self, context: &ExecutionContext, look: Look, ahead: &mut [Ahead]) {
+        let looks = ahead.iter_mut().map(async |(next, window)| {
+            let verdict = match look {
+                Look::NotYet => None,
+                _ => self.judge(&context_of(context, next), &next.test).await.ok(),
+            };
+            match verdict {
+                Some(verdict) => _ = window.look(&verdict, self.now(), Duration::MAX),
+                None => *window = Holding::default(),
+            }
+        });
+        join_all(looks).await;
     }
 
     /// What follows a wait that was in vain: its `else`, or the end of the step.
@@ -229,6 +290,16 @@ impl Executor<'_> {
                 Err(context.fail(RunFailureKind::Interrupted, message))
             }
         }
+    }
+}
+
+type Ahead = (Rc<NextWait>, Holding);
+
+fn context_of(context: &ExecutionContext, next: &NextWait) -> ExecutionContext {
+    ExecutionContext {
+        frame: next.frame.clone(),
+        as_root: next.as_root,
+        ..context.clone()
     }
 }
 

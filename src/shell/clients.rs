@@ -1,7 +1,8 @@
 //! What a system's own client does, from the `program` lines of modules. Whatever a line does not list is a change.
 
-use std::sync::LazyLock;
+use std::sync::{LazyLock, OnceLock};
 
+use aho_corasick::AhoCorasick;
 use regex::{Captures, Regex};
 
 use super::{Reading, is_mark, own_name};
@@ -23,18 +24,51 @@ pub(crate) struct ClientRule {
     statements: Vec<String>,
 }
 
-/// The rules of shipped modules apply without `use`. Only their paragraphs are parsed, because every check needs them.
-static SHIPPED: LazyLock<Vec<ClientRule>> = LazyLock::new(|| {
-    let paragraphs = MODULES.iter().flat_map(|module| module.text.split("\n\n"));
-    paragraphs
-        .filter(|text| text.lines().any(|line| line.starts_with("program ")))
-        .flat_map(|text| parse_script(text, 0, &mut Problems::default()).statements)
-        .filter_map(|statement| match &statement.node {
-            Statement::Verb(call) if call.name.node == "program" => ClientRule::read(call).ok(),
-            _ => None,
-        })
-        .collect()
+/// A `program` statement of a shipped module. These apply without `use`, so each is parsed only when a command needs it.
+struct ShippedRule {
+    text: &'static str,
+    rule: OnceLock<Option<ClientRule>>,
+}
+
+static SHIPPED: LazyLock<Vec<ShippedRule>> = LazyLock::new(|| {
+    let finder = AhoCorasick::new(["\nprogram "]).expect("it is one short pattern");
+    let starts = MODULES.iter().flat_map(|module| {
+        let found = finder.find_iter(module.text);
+        found.map(|it| &module.text[it.start() + 1..])
+    });
+    let rules = starts.map(|text| {
+        let further = text.split_inclusive('\n').skip(1);
+        let further = further.take_while(|line| line.starts_with([' ', ']']));
+        let length = text.find('\n').map_or(text.len(), |it| it + 1) + further.map(str::len).sum::<usize>();
+        ShippedRule {
+            text: &text[..length],
+            rule: OnceLock::new(),
+        }
+    });
+    rules.collect()
 });
+
+impl ShippedRule {
+    fn may_name(&self, program: &str) -> bool {
+        self.text
+            .split('=')
+            .next()
+            .is_some_and(|names| names.contains(program))
+    }
+
+    fn rule(&self) -> Option<&ClientRule> {
+        let read = || match &parse_script(self.text, 0, &mut Problems::default()).statements[..] {
+            [
+                Spanned {
+                    node: Statement::Verb(call),
+                    ..
+                },
+            ] => ClientRule::read(call).ok(),
+            _ => None,
+        };
+        self.rule.get_or_init(read).as_ref()
+    }
+}
 
 /// What a call of a client does, from the mildest to the worst.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -68,7 +102,8 @@ pub(crate) fn names_client(reading: &Reading, own: &[ClientRule]) -> bool {
 /// All lines about a program, as one.
 fn rule_of(program: &str, own: &[ClientRule]) -> Option<ClientRule> {
     let short = |name| own_name(name).trim_end_matches(".sh");
-    let rules = own.iter().chain(SHIPPED.iter());
+    let shipped = SHIPPED.iter().filter(|it| it.may_name(short(program)));
+    let rules = own.iter().chain(shipped.filter_map(ShippedRule::rule));
     let rules = rules.filter(|rule| rule.names.iter().any(|it| short(it) == short(program)));
     rules.cloned().reduce(|mut all, more| {
         all.reads.extend(more.reads);
@@ -241,5 +276,30 @@ fn texts(written: &Spanned<Expression>) -> Result<Vec<String>, Span> {
             Ok(vec![parts.collect::<Result<_, _>>()?])
         }
         _ => Err(written.span),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_shipped_rule_is_found_whole() {
+        let scripts = MODULES
+            .iter()
+            .map(|it| parse_script(it.text, 0, &mut Problems::default()));
+        let written = Vec::from_iter(
+            scripts
+                .flat_map(|it| it.statements)
+                .filter_map(|it| match &it.node {
+                    Statement::Verb(call) if call.name.node == "program" => ClientRule::read(call).ok(),
+                    _ => None,
+                }),
+        );
+        assert_eq!(written.len(), SHIPPED.len());
+        for (written, shipped) in written.iter().zip(SHIPPED.iter()) {
+            assert_eq!(format!("{:?}", Some(written)), format!("{:?}", shipped.rule()));
+            assert!(written.names.iter().all(|name| shipped.may_name(name)));
+        }
     }
 }

@@ -91,7 +91,7 @@ impl Shape {
 
     fn known(&self, node: &str) -> Result<String, Flaw> {
         let names = self.node_names();
-        match names.iter().find(|(name, _)| name == node) {
+        match names.iter().find(|(name, _)| name.as_str() == node) {
             Some(_) => Ok(node.to_owned()),
             None => Err(flaw(
                 format!("no node `{node}` in [nodes]"),

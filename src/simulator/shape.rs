@@ -234,6 +234,10 @@ impl Shape {
     ///
     /// [`ShapeError`] for text that is not TOML, unknown keys, and clusters that could not be.
     pub fn read(name: &str, text: &str) -> Result<Shape, ShapeError> {
+        Ok(Shape::read_with_inventory(name, text)?.0)
+    }
+
+    pub(crate) fn read_with_inventory(name: &str, text: &str) -> Result<(Shape, Inventory), ShapeError> {
         let mut shape: Shape = toml::from_str(text).map_err(|why| ShapeError::Unreadable {
             name: name.to_owned(),
             why: why.to_string(),
@@ -248,8 +252,8 @@ impl Shape {
         } else if shape.nodes.values().all(|node| !node.mds) {
             shape.leave_out_storage(text);
         }
-        shape.check().map_err(|flaw| flaw.in_file(name))?;
-        Ok(shape)
+        let inventory = shape.check().map_err(|flaw| flaw.in_file(name))?;
+        Ok((shape, inventory))
     }
 
     /// If the groups name other nodes than the default ones, the cluster has those, as in an inventory. A storage
@@ -265,12 +269,7 @@ impl Shape {
         let groups = self.groups.values().filter_map(|set| NodeSet::expand(set).ok());
         let nodes = groups.fold(NodeSet::default(), |all, group| all.with_all(&group));
         // Next to default nodes, another name is more likely a typing error.
-        if self
-            .node_names()
-            .iter()
-            .any(|(name, _)| nodes.contains(&NodeName::from(name.as_str())))
-            && self.cluster.system.is_none()
-        {
+        if self.node_names().iter().any(|(name, _)| nodes.contains(name)) && self.cluster.system.is_none() {
             return;
         }
         self.nodes = BTreeMap::from([(nodes.to_string(), NodeShape::default())]);
@@ -374,25 +373,26 @@ impl Shape {
     }
 
     /// The names of all nodes, each with what stands on it, in order.
-    pub(super) fn node_names(&self) -> Vec<(String, NodeShape)> {
-        let mut named = BTreeMap::new();
+    pub(super) fn node_names(&self) -> Vec<(NodeName, &NodeShape)> {
+        let mut named = Vec::new();
         for (set, shape) in &self.nodes {
             let nodes = NodeSet::expand(set).unwrap_or_default();
-            named.extend(nodes.iter().map(|node| (node.clone(), shape.clone())));
+            named.extend(nodes.iter().map(|node| (node.clone(), shape)));
         }
+        named.sort_by(|one, other| one.0.cmp(&other.0));
         named
-            .into_iter()
-            .map(|(name, shape)| (name.to_string(), shape))
-            .collect()
     }
 
     /// The inventory of the cluster: `mds_nodes` and `cs_nodes` where it holds a storage, and the
     /// groups of the shape.
-    pub(super) fn inventory(&self) -> Result<Inventory, InventoryError> {
-        let named = self.node_names();
+    pub(crate) fn inventory(&self) -> Result<Inventory, InventoryError> {
+        self.inventory_of(&self.node_names())
+    }
+
+    fn inventory_of(&self, named: &[(NodeName, &NodeShape)]) -> Result<Inventory, InventoryError> {
         let group = |is_in: &dyn Fn(&NodeShape) -> bool| -> NodeSet {
             let members = named.iter().filter(|(_, node)| is_in(node));
-            members.map(|(name, _)| NodeName::from(name.as_str())).collect()
+            members.map(|(name, _)| name.clone()).collect()
         };
         let has_storage = named.iter().any(|(_, node)| node.mds);
         let mut groups = BTreeMap::new();
@@ -406,7 +406,7 @@ impl Shape {
         let nodes = named.iter().enumerate().map(|(place, (name, node))| Node {
             aliases: vec![node.address_of(place)],
             variables: node.all_variables(),
-            ..Node::new(NodeName::from(name.as_str()))
+            ..Node::new(name.clone())
         });
         let name = &self.cluster.name;
         let system = self.cluster.system.as_deref();
@@ -434,7 +434,7 @@ impl Shape {
         toml::to_string(self).expect("a shape has only what TOML has")
     }
 
-    pub(super) fn check(&self) -> Result<(), Flaw> {
+    pub(super) fn check(&self) -> Result<Inventory, Flaw> {
         let cluster = &self.cluster;
         if !["6.0", "7", "4.7"].contains(&cluster.edition.as_str()) {
             return Err(flaw(
@@ -460,39 +460,37 @@ impl Shape {
         {
             return Err(flaw(format!("`{full}` is not a valid fraction"), "write 82%"));
         }
-        let mut seen = NodeSet::default();
-        for set in self.nodes.keys() {
-            let nodes = NodeSet::expand(set).map_err(|error| Flaw {
+        let mut nodes = Vec::new();
+        for (set, shape) in &self.nodes {
+            let named = NodeSet::expand(set).map_err(|error| Flaw {
                 why: error.to_string(),
                 help: None,
             })?;
-            if let Some(node) = nodes.iter().find(|node| seen.contains(node)) {
-                return Err(flaw(
-                    format!("`{node}` is in two sets of [nodes]"),
-                    "name each node once",
-                ));
-            }
-            seen.insert_all(&nodes);
+            nodes.extend(named.iter().map(|node| (node.clone(), shape)));
         }
-        self.check_ids()?;
-        self.inventory().map_err(|error| Flaw {
+        nodes.sort_by(|one, other| one.0.cmp(&other.0));
+        if let Some(pair) = nodes.windows(2).find(|pair| pair[0].0 == pair[1].0) {
+            let why = format!("`{}` is in two sets of [nodes]", pair[0].0);
+            return Err(flaw(why, "name each node once"));
+        }
+        Shape::check_ids(&nodes)?;
+        let inventory = self.inventory_of(&nodes).map_err(|error| Flaw {
             why: error.to_string(),
             help: matches!(error, InventoryError::UnknownHost { .. })
                 .then(|| "list the nodes of the simulated cluster: `[nodes.\"n[1-3]\"]`".to_owned()),
         })?;
-        let nodes = self.node_names();
         if nodes.iter().all(|(_, node)| !node.mds) && nodes.iter().any(|(_, node)| node.disks > 0) {
             return Err(flaw(
                 "no node holds a metadata server (group `mds_nodes`), but some hold chunk servers (group `cs_nodes`)".to_owned(),
                 "give some node `mds = true`, or all of them `disks = 0`",
             ));
         }
-        self.check_changes()
+        self.check_changes()?;
+        Ok(inventory)
     }
 
     /// Each chunk server has an id of its own, and each id that is given a disk.
-    fn check_ids(&self) -> Result<(), Flaw> {
-        let nodes = self.node_names();
+    fn check_ids(nodes: &[(NodeName, &NodeShape)]) -> Result<(), Flaw> {
         if let Some((name, node)) = nodes
             .iter()
             .find(|(_, node)| node.chunk_servers.len() > node.disks)

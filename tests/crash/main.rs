@@ -45,7 +45,7 @@ fn main() {
             Trial::test(format!("{word}::{name}"), move || try_case(file, model))
         })
     });
-    libtest_mimic::run(&arguments, trials.collect()).exit();
+    libtest_mimic::run(&arguments, support::sample(trials)).exit();
 }
 
 fn try_case(file: PathBuf, model: Model) -> Result<(), Failed> {

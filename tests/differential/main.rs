@@ -40,10 +40,10 @@ fn main() {
         &arguments,
         own::trials()
             .into_iter()
-            .chain(expanded::trials())
-            .chain(gate::trials())
+            .chain(support::sample(expanded::trials()))
+            .chain(support::sample(gate::trials()))
             .chain(properties::trials())
-            .chain(random::trials())
+            .chain(support::sample(random::trials()))
             .collect(),
     )
     .exit();

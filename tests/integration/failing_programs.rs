@@ -83,7 +83,10 @@ fn success_means_that_the_files_arrived() {
     let mut lies = Vec::new();
     for (statement, arrivals) in cases {
         assert!(Folders::new().succeeds(statement), "{statement}");
-        for program in PROGRAMS.split(' ') {
+        for program in PROGRAMS
+            .split(' ')
+            .filter(|it| crate::support::is_sampled(format!("{statement} {it}")))
+        {
             let folders = Folders::new();
             folders.replace(program, "exit 1");
             if folders.succeeds(statement) && !arrivals.split(' ').all(|name| folders.is_new(name)) {

@@ -35,6 +35,7 @@ mod prompt;
 #[path = "../support/pty.rs"]
 mod pty;
 mod reader;
+mod reading;
 mod released_paths;
 mod resume;
 mod secrets;

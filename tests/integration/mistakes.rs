@@ -9,7 +9,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::support::{Finish, assert_golden, program, root};
+use crate::support::{Finish, assert_golden, is_full, is_sampled, program, root};
 
 const NOT_FOUND: &str = "not found";
 
@@ -94,6 +94,7 @@ fn mistakes_are_found_and_good_runbooks_pass() {
     let files = std::fs::read_dir(&folder).expect("the folder is in the repository");
     let mut files: Vec<_> = files.filter_map(|entry| Some(entry.ok()?.path())).collect();
     files.retain(|file| file.extension().is_some_and(|ending| ending == "runbook"));
+    files.retain(|file| is_sampled(file.display()));
     files.sort();
     let cases = files.iter().map(|file| {
         Case::read(
@@ -109,7 +110,7 @@ fn mistakes_are_found_and_good_runbooks_pass() {
         table.matches(NOT_FOUND).count() <= 1,
         "too many mistakes are not found:\n{table}"
     );
-    assert_golden(&folder.join("found.txt"), &table);
+    assert_found(&folder.join("found.txt"), &table);
 }
 
 /// Full rehearsals of all these take minutes; `QUORATE_BLIND=all` adds them.
@@ -124,7 +125,8 @@ fn blind_sets_keep_their_findings() {
         let folder = tempfile::tempdir().expect("it can be made");
         let file = root().join(format!("tests/data/blind/set-{set}.txt"));
         let text = std::fs::read_to_string(&file).expect("it is in the repository");
-        let cases = text.split("=== ").skip(1).map(|case| {
+        let cases = text.split("=== ").skip(1).filter(|case| is_sampled(case));
+        let cases = cases.map(|case| {
             let (name, text) = case.split_once('\n').expect("a name and a runbook");
             let copied = text
                 .split("copy \"")
@@ -139,7 +141,18 @@ fn blind_sets_keep_their_findings() {
             }
             Case::read(folder.path(), name)
         });
-        assert_golden(&file.with_extension("found"), &judge(cases, ways));
+        assert_found(&file.with_extension("found"), &judge(cases, ways));
+    }
+}
+
+/// A sample has some of the golden file's pairs of lines.
+fn assert_found(golden: &std::path::Path, table: &str) {
+    if is_full() {
+        return assert_golden(golden, table);
+    }
+    let known = std::fs::read_to_string(golden).expect("it is in the repository");
+    for pair in Vec::from_iter(table.split_inclusive('\n')).chunks(2) {
+        assert!(known.contains(&pair.concat()), "{pair:?}");
     }
 }
 

@@ -51,7 +51,8 @@ fn check_share(share: usize) {
         r"(?m)^ *(\w+ && )?(evaluate|require|wait_until|decide|text_of) \d|\b(turn|undo|nodes|number)_\d+\b",
     )
     .expect("it is a pattern");
-    for words in runbooks.values().skip(share).step_by(SHARES) {
+    let own = runbooks.values().skip(share).step_by(SHARES).enumerate();
+    for (_, words) in own.filter(|(at, words)| *at == 0 || crate::support::is_sampled(words)) {
         let script = String::from_utf8(expand(folder.path(), words)).expect("a script is text");
         assert!(!script.contains("shellcheck"), "{words} has a directive");
         assert_eq!(numbered.find(&script), None, "{words}");

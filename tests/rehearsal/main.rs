@@ -62,9 +62,10 @@ fn main() {
     });
     libtest_mimic::run(
         &arguments,
-        trials
+        support::sample(trials)
+            .into_iter()
             .chain(shapes)
-            .chain(shipped)
+            .chain(support::sample(shipped))
             .chain([pair, shared])
             .collect(),
     )

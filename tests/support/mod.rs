@@ -10,6 +10,8 @@ pub mod transfers;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
+use libtest_mimic::Trial;
+
 pub const PROGRAM: &str = env!("CARGO_BIN_EXE_quorate");
 
 /// The repository.
@@ -123,4 +125,34 @@ pub fn path_with_program() -> String {
         folder.display(),
         std::env::var("PATH").unwrap_or_default()
     )
+}
+
+/// Whether a case of an exhaustive sweep is tried. With a seed in `QUORATE_SAMPLE`, about one in four is.
+pub fn is_sampled(case: impl std::fmt::Display) -> bool {
+    let Ok(seed) = std::env::var(SAMPLE) else {
+        return true;
+    };
+    // The same name must be chosen in every checkout.
+    let name = format!("{seed} {case}").replace(&root().display().to_string(), "");
+    let number = name
+        .bytes()
+        .fold(0_u64, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte.into()));
+    fastrand::Rng::with_seed(number).u8(..4) == 0
+}
+
+pub fn is_full() -> bool {
+    std::env::var_os(SAMPLE).is_none()
+}
+
+const SAMPLE: &str = "QUORATE_SAMPLE";
+
+/// Skips the trials that are not in the sample. The first of each kind, as in `KIND::name`, always stays.
+pub fn sample(trials: impl IntoIterator<Item = Trial>) -> Vec<Trial> {
+    let mut kinds = std::collections::BTreeSet::new();
+    let choose = |trial: Trial| {
+        let kind = trial.name().split_once("::").map(|it| it.0.to_owned());
+        let stays = kinds.insert(kind) || is_sampled(trial.name());
+        trial.with_ignored_flag(!stays)
+    };
+    trials.into_iter().map(choose).collect()
 }

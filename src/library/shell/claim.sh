@@ -13,4 +13,5 @@ for other in "${1%/*}"/quorate-lock-*; do
     [ $found = ours ] || rm -f "$1" || : >|"$1"
     exit 0
 done
+[ $# -lt 3 ] || { now=$(date +%s) && touch -c -d "@$((now + $3))" "$1"; } || exit 0
 echo "quorate-lock: $found"

@@ -171,7 +171,8 @@ impl Executor<'_> {
         let Some(members) = &target.service.members else {
             return Ok(Counted::of_group(group));
         };
-        let inner = context.fresh(&target.service.module);
+        let mut inner = context.fresh(&target.service.module);
+        inner.is_deciding = true;
         self.measured_with_cache(&inner, (members.rows.span, &group), |evaluator, frame| {
             count_members(evaluator, frame, members, group.clone())
         })
@@ -261,7 +262,7 @@ impl Executor<'_> {
             }
             self.check_interrupt(context)?;
             self.check_deadline(context)?;
-            let pause = self.io.clock.sleep(LOOK_EVERY.min(needed.saturating_sub(held)));
+            let pause = self.pause(context, LOOK_EVERY.min(needed.saturating_sub(held)));
             self.wait_unless_interrupted(context, &what, pause).await?;
         }
     }

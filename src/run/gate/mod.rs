@@ -18,7 +18,8 @@
 //! 7. An override lifts the one check that it names. An `outage` lifts budgets and guards, but not dependents.
 //! 8. A resume replays a step with the checks that it had. A check that is newer than the journal applies to the
 //!    steps that have yet to act.
-//! 9. After a reboot, a package upgrade or `losing $node`, a host is back only if it is as it was before: `comparison`.
+//! 9. The order, the budgets and the guards before one step judge the same replies: `reading`.
+//! 10. After a reboot, a package upgrade or `losing $node`, a host is back only if it is as it was before: `comparison`.
 //!
 //! The checker, the expanded script and the judge of a rehearsal keep their own versions: they work without a cluster,
 //! without quorate, or as a second opinion. `tests/differential/gate.rs` puts the same situations to all of them.
@@ -122,7 +123,7 @@ impl<'w> Executor<'w> {
         for _ in 0..if may_race { FURTHER_TRIES } else { 0 } {
             match ask(&context.catching()).await {
                 Err(Interrupt::RunFailure(failure)) if failure.kind == RunFailureKind::Refused => {
-                    self.io.clock.sleep(TRY_EVERY).await;
+                    self.pause(context, TRY_EVERY).await;
                 }
                 outcome => return outcome,
             }

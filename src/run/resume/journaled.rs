@@ -90,6 +90,7 @@ pub async fn run_journaled(
         executor.is_runbook = true;
         executor.resume.comparison.is_due.set(past.is_resumed());
         executor.resume.replay = Some(&replaying.replay);
+        executor.resume.journal = Some(&replaying);
         executor.resume.past = Some(past);
         executor.cursor =
             step_cache.map(|(step_cache, shared)| CacheCursor::new(step_cache, shared, &replaying));

@@ -12,7 +12,7 @@ pub(super) mod state_comparison;
 use std::rc::Rc;
 
 use crate::inventory::NodeName;
-use crate::journal::{Replay, RunHistory};
+use crate::journal::{Replay, RunHistory, SharedReplies};
 use state_comparison::StateComparison;
 
 /// What a run with a journal knows about its earlier attempts.
@@ -20,6 +20,7 @@ use state_comparison::StateComparison;
 pub(super) struct Resume<'w> {
     /// How far the walk is in its journal.
     replay: Option<&'w Replay>,
+    journal: Option<&'w dyn SharedReplies>,
     /// What the journal had when this attempt began.
     past: Option<Rc<RunHistory>>,
     comparison: StateComparison,
@@ -28,6 +29,10 @@ pub(super) struct Resume<'w> {
 impl<'w> Resume<'w> {
     pub fn replay(&self) -> Option<&'w Replay> {
         self.replay
+    }
+
+    pub fn journal(&self) -> Option<&'w dyn SharedReplies> {
+        self.journal
     }
 
     pub fn past(&self) -> Option<&RunHistory> {

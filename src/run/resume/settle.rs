@@ -100,7 +100,7 @@ impl Executor<'_> {
                 return found;
             }
             let left = end.saturating_sub(self.now());
-            self.io.clock.sleep(LOOK_EVERY.min(left)).await;
+            self.pause(context, LOOK_EVERY.min(left)).await;
         }
     }
 
@@ -117,7 +117,7 @@ impl Executor<'_> {
                 return asked;
             }
             let left = end.saturating_sub(self.now());
-            self.io.clock.sleep(LOOK_EVERY.min(left)).await;
+            self.pause(context, LOOK_EVERY.min(left)).await;
         }
     }
 
@@ -168,7 +168,7 @@ impl Executor<'_> {
                 Err(why) if self.now() >= last_look => {
                     return (None, format!("the boot id of {node} cannot be read: {why}"));
                 }
-                Ok(_) | Err(_) => self.io.clock.sleep(REBOOT_EVERY).await,
+                Ok(_) | Err(_) => self.pause(context, REBOOT_EVERY).await,
             }
         }
     }
@@ -196,10 +196,10 @@ impl Executor<'_> {
                 Answer::No if left.is_zero() => {
                     break (Some(false), "the operator says that it was not done");
                 }
-                Answer::No if self.wait_until(end).await => {}
+                Answer::No if self.wait_until(context, end).await => {}
                 Answer::Nobody
                     if matches!(act.settles, CompletionCheck::Repetition(_))
-                        && self.wait_until(end).await =>
+                        && self.wait_until(context, end).await =>
                 {
                     break (
                         Some(false),
@@ -223,10 +223,10 @@ impl Executor<'_> {
     }
 
     /// Waits for a time of the run; whether it has come before somebody wanted the run to stop.
-    async fn wait_until(&self, end: Duration) -> bool {
+    async fn wait_until(&self, context: &ExecutionContext, end: Duration) -> bool {
         while self.now() < end && !self.options.stop_requested.is_made() {
             let left = end.saturating_sub(self.now());
-            self.io.clock.sleep(LOOK_EVERY.min(left)).await;
+            self.pause(context, LOOK_EVERY.min(left)).await;
         }
         self.now() >= end
     }

@@ -39,6 +39,7 @@ impl Executor<'_> {
             bodies.push(state.next_body);
         }
         inner.bodies = Rc::new(bodies);
+        inner.next_waits.clear();
         inner.frame.place = ExecutionTarget::Node(node.clone());
         if let Some(name) = &on.each {
             inner = inner.with(name, Value::Node(node.clone()));

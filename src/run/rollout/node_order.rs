@@ -137,7 +137,7 @@ impl Executor<'_> {
         let end = self.now() + ORDER_LIMIT;
         let last = loop {
             // A resume reads it again, unless a change has followed.
-            let read = self.value_as(context, &written, &Type::Nodes).await;
+            let read = self.value_as(&context.deciding(), &written, &Type::Nodes).await;
             match read {
                 Ok(Value::Nodes(nodes)) => break nodes,
                 Err(_) | Ok(_) if self.is_dry_run() && self.has_held_back() => break NodeSet::default(),
@@ -146,7 +146,7 @@ impl Executor<'_> {
                     return Err(Interrupt::RunFailure(failure));
                 }
                 Err(_) => {
-                    let pause = self.io.clock.sleep(ORDER_EVERY);
+                    let pause = self.pause(context, ORDER_EVERY);
                     self.wait_unless_interrupted(context, &fact.node, pause).await?;
                 }
                 Ok(other) => {

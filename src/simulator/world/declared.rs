@@ -1,5 +1,6 @@
 //! Services that modules declare and this simulation knows nothing of: they run, or they do not.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::host::Host;
@@ -188,7 +189,14 @@ impl World {
     /// What `simulated-services` prints: how each declared service truly is, on each node.
     pub fn write_declared(&self) -> String {
         let mut text = "service node state rank age silent\n".to_owned();
-        for (place, host) in self.hosts.iter().enumerate() {
+        let mut orders: BTreeMap<&str, Vec<_>> = BTreeMap::new();
+        for (name, service) in self.hosts.iter().flat_map(|host| &host.services) {
+            if service.pid.is_some() {
+                orders.entry(name).or_default().push(service.order);
+            }
+        }
+        orders.values_mut().for_each(|it| it.sort_unstable());
+        for host in &self.hosts {
             let declared = host.services.iter().filter(|(_, service)| service.is_declared);
             for (name, service) in declared {
                 let state = match (host.is_on, host.has_storage_network, service.pid) {
@@ -197,7 +205,8 @@ impl World {
                     (true, false, Some(_)) => "cut",
                     (true, true, Some(_)) => "running",
                 };
-                let rank = self.rank_of(place, name);
+                let older = || orders[name.as_str()].partition_point(|it| *it < service.order);
+                let rank = service.pid.map_or(0, |_| older() + 1);
                 let age = match state {
                     "running" | "cut" => self.age_of(service).as_secs(),
                     _ => 0,

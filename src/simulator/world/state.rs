@@ -149,8 +149,8 @@ impl World {
     fn build_hosts(&mut self, shape: &Shape) {
         let nodes = shape.node_names();
         for (place, (name, node)) in nodes.iter().enumerate() {
-            let host = Host::build(place, name, node, &self.settings);
-            Rc::make_mut(&mut self.names).insert(name.clone(), place);
+            let host = Host::build(place, name.as_str(), node, &self.settings);
+            Rc::make_mut(&mut self.names).insert(name.to_string(), place);
             self.hosts.push(host);
         }
         let given = nodes.iter().flat_map(|(_, node)| &node.chunk_servers);

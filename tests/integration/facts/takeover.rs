@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;
 
 use quorate::inventory::{Node, NodeName};
+use quorate::{InventoryChoice, Project};
 
 use super::{Asked, asked_of};
 use crate::support::{Finish, data, program};
@@ -70,6 +71,74 @@ fn patroni_counts_only_replicas_that_can_take_over() {
         for (guard, verdict) in guards.iter().zip(verdicts) {
             let found = asked.guard(guard, &answer);
             assert!(found.starts_with(verdict), "{name}: {guard} {found}");
+        }
+    }
+}
+
+#[test]
+fn patroni_asks_its_rest_interface_and_falls_back_to_the_client() {
+    let folder = tempfile::tempdir().expect("a folder can be made");
+    let file = folder.path().join("cluster.toml");
+    let inventory = "name = \"db\"\n[groups]\npg_nodes = \"n[1-3]\"\n[systems.patroni]\nrest-url = \"http://{node}:8008\"\n";
+    std::fs::write(&file, inventory).expect("the folder is writable");
+    let mut asked = cluster("patroni", "pg_nodes", &[1, 2, 3]);
+    (asked.project, _) = {
+        let runbook = folder.path().join("a.runbook");
+        std::fs::write(&runbook, "note \"checked\"\n").expect("the folder is writable");
+        Project::open(&runbook, &InventoryChoice::File(file)).expect("both can be read")
+    };
+    let paused = sample("patroni/3.0.2/rest_paused");
+    assert!(
+        asked
+            .guard("not-paused", &replay(&paused))
+            .starts_with("does not hold")
+    );
+    let healthy = paused.replace(r#", "pause": true"#, "");
+    // What stands for the lag of n3; then whether the cluster is healthy, and whether n2 may go.
+    let cases = [
+        (r#""lag": 0}]"#, true, true),
+        (r#""lag": 16777216}]"#, true, true),
+        (r#""lag": 17825792}]"#, false, false),
+        (r#""lag": "unknown"}]"#, false, false),
+        (r#""lag": 0, "tags": {"nofailover": true}}]"#, true, false),
+        (r#""lag": 0, "tags": {"failover_priority": 0}}]"#, true, false),
+        (
+            r#""lag": 0, "tags": {"failover_priority": 2, "pause": true}}]"#,
+            true,
+            true,
+        ),
+        (r#""lag": 0, "replay_lag": 99999999}]"#, false, false),
+        (
+            r#""lag": 0}], "scheduled_switchover": {"at": "2026-12-28T03:00:00+00:00"}"#,
+            false,
+            true,
+        ),
+    ];
+    for (lag, is_healthy, may_go) in cases {
+        let recording = healthy.replace(r#""lag": 0}]"#, lag);
+        let holds = |guard| asked.guard(guard, &replay(&recording)) == "holds";
+        assert_eq!(
+            (holds("healthy"), holds("led losing=n2")),
+            (is_healthy, may_go),
+            "{lag}"
+        );
+    }
+    for answer in [
+        "",
+        "<html>",
+        r#"{"members": []}"#,
+        r#"{"members": [{"name": "n1""#,
+    ] {
+        for (name, holds) in [("streaming", true), ("disconnected", false)] {
+            let recording = format!(
+                "$ /cluster\n{answer}\n{}",
+                sample(&format!("patroni/4.1.5/{name}"))
+            );
+            assert_eq!(
+                asked.guard("healthy", &replay(&recording)) == "holds",
+                holds,
+                "{answer}"
+            );
         }
     }
 }

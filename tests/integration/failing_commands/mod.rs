@@ -189,7 +189,12 @@ fn no_command_hides_a_failing_program() {
         let own = if own.is_empty() { vec![&plain] } else { own };
         trials.extend(own.into_iter().map(|case| Trial::new(command, case, &tolerances)));
     }
-    trials.retain(|it| only.as_ref().is_none_or(|only| fits(only, &it.title)));
+    trials.retain(|it| {
+        only.as_ref()
+            .map_or(crate::support::is_sampled(&it.title), |only| {
+                fits(only, &it.title)
+            })
+    });
     let count = trials.len();
     let Findings {
         mut faults,
@@ -205,7 +210,7 @@ fn no_command_hides_a_failing_program() {
         .filter(|case| !commands.iter().any(|it| fits(&case.title, &it.title)));
     faults.extend(idle.map(|case| format!("the case `{}` fits no command", case.title)));
     let lines = tolerances.iter().flat_map(|it| it.titles.iter().chain(&it.calls));
-    let stale = lines.filter(|(line, _)| only.is_none() && !used.contains(line));
+    let stale = lines.filter(|(line, _)| only.is_none() && crate::support::is_full() && !used.contains(line));
     faults.extend(stale.map(|(line, text)| format!("tolerated.txt:{line}: `{text}` excuses nothing")));
     assert!(faults.is_empty(), "\n{}", Vec::from_iter(faults).join("\n"));
 }

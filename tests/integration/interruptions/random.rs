@@ -218,7 +218,7 @@ fn resume_after_any_change_does_no_harm() {
     let count = std::env::var("QUORATE_RESUMES")
         .ok()
         .and_then(|it| it.parse().ok())
-        .unwrap_or(48);
+        .unwrap_or(if crate::support::is_full() { 48 } else { 16 });
     let mut runner = TestRunner::deterministic();
     let cases = Vec::from_iter((0..count).map(|_| cases().new_tree(&mut runner).expect("a case").current()));
     let finished: usize = std::thread::scope(|scope| {

@@ -262,7 +262,7 @@ seconds_of() {
 wait_until() {
     gave_up='' # if wait_ran_out
     goes_on || return 1
-    wait_for=$1 wait_text=$1 wait_limit=0 wait_holding=0 wait_every=5 wait_while='' wait_while_text=''
+    wait_for=$1 wait_text=$1 wait_limit=0 wait_holding=0 wait_every='' wait_while='' wait_while_text=''
     shift
     while [ "$#" -gt 0 ]; do
         case $1 in
@@ -331,7 +331,8 @@ poll_until() {
             said_before=$reason said_at=$now
         fi
         goes_on || return 1
-        pause=$5
+        pause=${5:-$(((now - began) / 60))}
+        if [ -z "$5" ] && { [ -n "$held_for" ] || [ "$pause" -gt 5 ]; }; then pause=5; fi
         if [ "$pause" -eq 0 ]; then pause=1; fi
         if [ -n "$held_for" ] && [ "$(($4 - held_for))" -lt "$pause" ]; then pause=$(($4 - held_for)); fi
         if [ "$((wait_end - now))" -lt "$pause" ]; then pause=$((wait_end - now)); fi

@@ -1,0 +1,71 @@
+//! Waits that overlap. While the `after start` of a service holds, the run also looks at the `holding` waits that
+//! come right after it, and that time counts for them, too.
+
+use std::rc::Rc;
+
+use crate::check::conventions::TIME_PASSES;
+use crate::diagnostic::{Span, Spanned};
+use crate::evaluate::Frame;
+use crate::guard::Holding;
+use crate::plan::{Step, StepKind};
+use crate::syntax::{Test, Written};
+
+/// A wait that comes right after the current step.
+#[derive(Debug)]
+pub(super) struct NextWait {
+    pub span: Span,
+    pub test: Spanned<Test>,
+    pub every: Option<Written>,
+    pub frame: Frame,
+    pub as_root: bool,
+}
+
+impl NextWait {
+    /// `None` unless the step is a wait that could begin early.
+    pub fn of(step: &Step, frame: &Frame, as_root: bool) -> Option<Rc<NextWait>> {
+        let StepKind::Wait {
+            test,
+            holding: Some(_),
+            every,
+            as_long_as: None,
+            ..
+        } = &step.kind
+        else {
+            return None;
+        };
+        (!is_pause(&test.node)).then(|| {
+            Rc::new(NextWait {
+                span: step.span,
+                test: test.clone(),
+                every: every.clone(),
+                frame: frame.clone(),
+                as_root,
+            })
+        })
+    }
+}
+
+/// A `pause` is meant to take its time, and nothing that is seen during it counts.
+pub(super) fn is_pause(test: &Test) -> bool {
+    matches!(test, Test::Guard(call) if call.name.node.rsplit('.').next() == Some(TIME_PASSES))
+}
+
+/// How long the conditions of waits have held that have yet to begin, by the body that they belong to.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Windows(Vec<(u64, Span, Holding)>);
+
+impl Windows {
+    pub fn keep(&mut self, body: u64, wait: Span, window: Holding) {
+        self.0.push((body, wait, window));
+    }
+
+    pub fn take(&mut self, body: u64, wait: Span) -> Holding {
+        let mut found = self.0.extract_if(.., |it| (it.0, it.1) == (body, wait));
+        found.next().map(|it| it.2).unwrap_or_default()
+    }
+
+    /// These bodies have changed something, or have not looked for a while.
+    pub fn forget(&mut self, bodies: &[u64]) {
+        self.0.retain(|it| !bodies.contains(&it.0));
+    }
+}
