@@ -1,6 +1,7 @@
 use std::sync::Arc;
 
 use super::describe::{describe, describe_compared, describe_demand, describe_quantifier};
+use super::sieve::Sieve;
 use super::{Ask, Context, EvaluateError, Frame, Reply, Stop};
 use crate::diagnostic::Spanned;
 use crate::guard::Verdict;
@@ -251,8 +252,12 @@ impl Context<'_> {
             or_more: rows.or_more.clone(),
             ..Counted::default()
         };
+        let sieve = Sieve::of(self, frame, condition);
         let truths = self.for_all(&rows.rows, |row| {
             let row = Arc::new(row.clone());
+            if sieve.as_ref().is_some_and(|it| it.rules_out(self, &row)) {
+                return Ok((Truth::No, row));
+            }
             Ok((self.truth(&frame.looking_at(Arc::clone(&row)), condition)?, row))
         })?;
         for (truth, row) in truths {

@@ -19,6 +19,7 @@ mod measured;
 mod nodes;
 mod pipeline;
 mod probe;
+mod sieve;
 mod text;
 mod text_index;
 

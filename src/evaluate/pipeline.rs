@@ -1,5 +1,6 @@
 use std::sync::Arc;
 
+use super::sieve::Sieve;
 use super::{Context, EvaluateError, Frame, Stop};
 use crate::diagnostic::{Span, Spanned};
 use crate::library::{Apply, FilterArguments, find_filter};
@@ -126,10 +127,16 @@ impl Context<'_> {
             or_more: table.or_more.clone(),
             is_chosen: true,
         };
-        let truths = self.for_all(&table.rows, |row| {
-            self.truth(&frame.looking_at(Arc::new(row.clone())), condition)
+        let sieve = Sieve::of(self, frame, condition);
+        let rows = table.rows.iter();
+        let rows = rows.filter(|row| !sieve.as_ref().is_some_and(|it| it.rules_out(self, row)));
+        let truths = self.for_all(rows, |row| {
+            Ok((
+                row,
+                self.truth(&frame.looking_at(Arc::new(row.clone())), condition)?,
+            ))
         })?;
-        for (row, truth) in table.rows.iter().zip(truths) {
+        for (row, truth) in truths {
             match truth {
                 Truth::Yes => kept.rows.push(row.clone()),
                 Truth::No => {}

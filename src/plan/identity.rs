@@ -102,7 +102,12 @@ impl StepNames {
 fn match_steps(old: &[Step], new: &[Step], is_unfinished: &dyn Fn(usize) -> bool) -> Vec<Option<usize>> {
     let [old_texts, new_texts] = [old, new].map(|steps| Vec::from_iter(steps.iter().map(whole_text)));
     let mut found = vec![None; new.len()];
-    for operation in capture_diff_slices(Algorithm::Myers, &old_texts, &new_texts) {
+    // Numbers, because the program would carry the whole algorithm once more for texts.
+    let all = old_texts.iter().chain(&new_texts);
+    let numbers: HashMap<&String, usize> = all.zip(0..).collect();
+    let [old_numbers, new_numbers] =
+        [&old_texts, &new_texts].map(|texts| Vec::from_iter(texts.iter().map(|it| numbers[it])));
+    for operation in capture_diff_slices(Algorithm::Myers, &old_numbers, &new_numbers) {
         if let DiffOp::Equal { .. } = operation {
             for (former, place) in operation.old_range().zip(operation.new_range()) {
                 found[place] = Some(former);

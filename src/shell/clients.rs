@@ -27,6 +27,8 @@ pub(crate) struct ClientRule {
 /// A `program` statement of a shipped module. These apply without `use`, so each is parsed only when a command needs it.
 struct ShippedRule {
     text: &'static str,
+    /// Its words before the first option.
+    names: Vec<&'static str>,
     rule: OnceLock<Option<ClientRule>>,
 }
 
@@ -42,6 +44,12 @@ static SHIPPED: LazyLock<Vec<ShippedRule>> = LazyLock::new(|| {
         let length = text.find('\n').map_or(text.len(), |it| it + 1) + further.map(str::len).sum::<usize>();
         ShippedRule {
             text: &text[..length],
+            names: text[..length]
+                .split_whitespace()
+                .skip(1)
+                .take_while(|it| !it.contains('='))
+                .map(short_name)
+                .collect(),
             rule: OnceLock::new(),
         }
     });
@@ -49,13 +57,6 @@ static SHIPPED: LazyLock<Vec<ShippedRule>> = LazyLock::new(|| {
 });
 
 impl ShippedRule {
-    fn may_name(&self, program: &str) -> bool {
-        self.text
-            .split('=')
-            .next()
-            .is_some_and(|names| names.contains(program))
-    }
-
     fn rule(&self) -> Option<&ClientRule> {
         let read = || match &parse_script(self.text, 0, &mut Problems::default()).statements[..] {
             [
@@ -99,12 +100,16 @@ pub(crate) fn names_client(reading: &Reading, own: &[ClientRule]) -> bool {
     programs.any(|program| rule_of(program, own).is_some())
 }
 
+fn short_name(program: &str) -> &str {
+    own_name(program).trim_end_matches(".sh")
+}
+
 /// All lines about a program, as one.
 fn rule_of(program: &str, own: &[ClientRule]) -> Option<ClientRule> {
-    let short = |name| own_name(name).trim_end_matches(".sh");
-    let shipped = SHIPPED.iter().filter(|it| it.may_name(short(program)));
+    let program = short_name(program);
+    let shipped = SHIPPED.iter().filter(|it| it.names.contains(&program));
     let rules = own.iter().chain(shipped.filter_map(ShippedRule::rule));
-    let rules = rules.filter(|rule| rule.names.iter().any(|it| short(it) == short(program)));
+    let rules = rules.filter(|rule| rule.names.iter().any(|it| short_name(it) == program));
     rules.cloned().reduce(|mut all, more| {
         all.reads.extend(more.reads);
         all.except.extend(more.except);
@@ -299,7 +304,12 @@ mod tests {
         assert_eq!(written.len(), SHIPPED.len());
         for (written, shipped) in written.iter().zip(SHIPPED.iter()) {
             assert_eq!(format!("{:?}", Some(written)), format!("{:?}", shipped.rule()));
-            assert!(written.names.iter().all(|name| shipped.may_name(name)));
+            assert!(
+                written
+                    .names
+                    .iter()
+                    .all(|name| shipped.names.contains(&short_name(name)))
+            );
         }
     }
 }

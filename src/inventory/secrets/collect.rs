@@ -18,10 +18,15 @@ impl InventorySecrets {
         for (name, text) in &inventory.variables {
             secrets.add(name, "the cluster", text);
         }
+        // Many nodes have the same values.
+        let mut harmless = foldhash::HashSet::default();
         for layer in &inventory.layers.layers {
             for (name, value) in &layer.values {
-                if let Assigned::Text(text) = value {
-                    secrets.add(name, &layer.owner, text);
+                if let Assigned::Text(text) = value
+                    && !harmless.contains(&(name, text))
+                    && !secrets.add(name, &layer.owner, text)
+                {
+                    harmless.insert((name, text));
                 }
             }
             for (name, text) in &layer.unreadable {
@@ -46,11 +51,14 @@ impl InventorySecrets {
         secrets
     }
 
-    fn add(&mut self, name: &str, owner: &str, text: &str) {
+    /// Returns whether the value has a secret.
+    fn add(&mut self, name: &str, owner: &str, text: &str) -> bool {
         let parts = self.marks.find(name, text);
-        if !parts.is_empty() {
+        let is_secret = !parts.is_empty();
+        if is_secret {
             self.add_parts(&format!("{name} of {owner}"), parts);
         }
+        is_secret
     }
 
     fn add_parts(&mut self, origin: &str, parts: Vec<String>) {

@@ -117,12 +117,16 @@ impl World {
         for number in 0..self.settings.chunks {
             let mut replicas: Vec<usize> = Vec::with_capacity(self.normal);
             while replicas.len() < self.normal {
-                let free = |server: &usize| replicas.iter().all(|other| !self.share_domain(*server, *other));
-                let place = (0..self.storage.servers.len()).filter(free).min_by_key(|server| {
-                    let held = self.storage.servers[*server].replica_count;
-                    (held / EVENLY, mix(number, *server))
-                });
-                let Some(place) = place else { break };
+                let mut best = None;
+                for (server, held) in self.storage.servers.iter().enumerate() {
+                    let rank = (held.replica_count / EVENLY, mix(number, server));
+                    if best.is_none_or(|(known, _)| rank < known)
+                        && replicas.iter().all(|other| !self.share_domain(server, *other))
+                    {
+                        best = Some((rank, server));
+                    }
+                }
+                let Some((_, place)) = best else { break };
                 self.storage.servers[place].replica_count += 1;
                 replicas.push(place);
             }

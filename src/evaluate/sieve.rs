@@ -1,0 +1,61 @@
+//! Rules rows out by one cell. The guards of each host pick its few rows out of a whole pool's table.
+
+use super::{Context, Frame};
+use crate::diagnostic::{Span, Spanned};
+use crate::syntax::{CompareOperator, Expression, TemplatePart};
+use crate::value::{Row, Truth, Value};
+
+/// The comparison that a condition begins with, where its right side is the same for all rows.
+pub(super) struct Sieve<'w> {
+    column: &'w str,
+    operator: CompareOperator,
+    value: Value,
+    at: Span,
+}
+
+impl<'w> Sieve<'w> {
+    pub fn of(context: &Context<'_>, frame: &Frame, condition: &'w Spanned<Expression>) -> Option<Sieve<'w>> {
+        match &condition.node {
+            Expression::Group(first) | Expression::And(first, _) => Sieve::of(context, frame, first),
+            Expression::Compare {
+                left,
+                operator,
+                right,
+            } if ignores_rows(&right.node) => {
+                let Expression::Name(column) = &left.node else {
+                    return None;
+                };
+                Some(Sieve {
+                    column,
+                    operator: operator.node,
+                    value: context.evaluate(frame, right).ok()?,
+                    at: condition.span,
+                })
+            }
+            _ => None,
+        }
+    }
+
+    /// Whether the whole condition is surely false for this row.
+    pub fn rules_out(&self, context: &Context<'_>, row: &Row) -> bool {
+        match (row.get(self.column), self.operator, &self.value) {
+            (Some(Value::Text(cell)), CompareOperator::Is, Value::Text(text)) => cell != text,
+            (Some(cell), operator, value) => {
+                context.compare(cell.clone(), operator, value.clone(), self.at) == Ok(Truth::No)
+            }
+            (None, ..) => false,
+        }
+    }
+}
+
+fn ignores_rows(expression: &Expression) -> bool {
+    match expression {
+        Expression::Literal(_) => true,
+        Expression::Variable(variable) => variable.name.node != "it",
+        Expression::Text(template) => template.parts.iter().all(|part| match &part.node {
+            TemplatePart::Text(_) => true,
+            TemplatePart::Variable(variable) => variable.name.node != "it",
+        }),
+        _ => false,
+    }
+}
