@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use foldhash::quality::FixedState;
 
-use super::Measured;
+use super::{Mask, Measured};
 use crate::check::Program;
 use crate::inventory::{Inventory, NodeName, NodeSet};
 use crate::value::{Row, Value};
@@ -24,15 +24,6 @@ pub struct Context<'a> {
     pub masks: &'a [Mask],
     /// What has been measured for the statement at hand.
     pub measured: &'a Measured,
-}
-
-/// A member whose token somebody else holds: its view lags, so it is not believed.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct Mask {
-    /// The fact whose rows are masked, as `module.fact`.
-    pub fact: Rc<str>,
-    /// The node whose rows are masked.
-    pub node: NodeName,
 }
 
 /// Who is in which group: the inventory's groups, and what this run has changed.

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use foldhash::quality::FixedState;
 
+use super::EvaluateError;
 use super::text_index::TextIndexes;
-use super::{EvaluateError, Mask};
 use crate::inventory::NodeName;
 use crate::value::{CommandLine, Secret, Value};
 
@@ -64,6 +64,15 @@ impl From<EvaluateError> for Stop {
     fn from(error: EvaluateError) -> Self {
         Stop::Fail(Box::new(error))
     }
+}
+
+/// A member whose token somebody else holds: its view lags, so it is not believed.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Mask {
+    /// The fact whose rows are masked, as `module.fact`.
+    pub fact: Rc<str>,
+    /// The node whose rows are masked.
+    pub node: NodeName,
 }
 
 /// These maps are read at each step, and their keys are long texts.

@@ -25,11 +25,11 @@ mod text_index;
 
 #[doc(hidden)]
 pub use crate::renamed::evaluate::*;
-pub use context::{Context, ExecutionTarget, Frame, Groups, Mask, Scope};
+pub use context::{Context, ExecutionTarget, Frame, Groups, Scope};
 pub use describe::{describe, describe_nodes, describe_quantifier};
 pub(crate) use describe::{describe_compared, describe_demand};
 pub use error::EvaluateError;
-pub use measured::{Ask, Measured, Memo, Reply, Stop};
+pub use measured::{Ask, Mask, Measured, Memo, Reply, Stop};
 pub(crate) use probe::error_summary;
 pub use probe::gather;
 pub use text::command_words;
