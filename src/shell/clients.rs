@@ -2,7 +2,6 @@
 
 use std::sync::{LazyLock, OnceLock};
 
-use aho_corasick::AhoCorasick;
 use regex::{Captures, Regex};
 
 use super::{Reading, is_mark, own_name};
@@ -33,10 +32,9 @@ struct ShippedRule {
 }
 
 static SHIPPED: LazyLock<Vec<ShippedRule>> = LazyLock::new(|| {
-    let finder = AhoCorasick::new(["\nprogram "]).expect("it is one short pattern");
     let starts = MODULES.iter().flat_map(|module| {
-        let found = finder.find_iter(module.text);
-        found.map(|it| &module.text[it.start() + 1..])
+        let found = module.text.match_indices("\nprogram ");
+        found.map(|(at, _)| &module.text[at + 1..])
     });
     let rules = starts.map(|text| {
         let further = text.split_inclusive('\n').skip(1);

@@ -45,7 +45,10 @@ fn rules_hold_as_they_held() {
 
 fn compare(folder: &str) {
     let mut different = Vec::new();
-    for file in files(folder) {
+    for file in files(folder)
+        .into_iter()
+        .filter(|it| crate::support::is_sampled(it.display()))
+    {
         let line = CommandLine::read(&file);
         let found = carry_out(&line.words);
         different.extend(compare_golden(&file.with_extension("out"), &found));

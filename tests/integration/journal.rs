@@ -234,12 +234,12 @@ fn a_killed_page_shows_each_heading_once() {
         "(a.md#finish)",
     ];
     let mut tried = 0;
-    for count in 1.. {
+    for count in (1..).filter(|it| crate::support::is_sampled(it)) {
         let place = Place::with_file("a.md", &page);
         if !place.run_until(count) {
             break;
         }
-        tried += 1;
+        tried = count;
         place.run(&["resume", "--yes"]);
         let shown = place.run(&["show", "--format", "markdown"]).text();
         for text in texts {

@@ -40,7 +40,11 @@ fn changes(words: &str) -> (i32, BTreeSet<(Option<String>, String)>) {
 #[test]
 fn limit_keeps_all_steps_for_its_host_or_is_refused_at_once() {
     let mut wrong = Vec::new();
-    for words in RUNBOOKS.iter().chain(&MEASURED) {
+    for words in RUNBOOKS
+        .iter()
+        .chain(&MEASURED)
+        .filter(|it| crate::support::is_sampled(it))
+    {
         let cluster = words.split(' ').nth(1).expect("--sim");
         let inventory = quorate(&format!("inventory show {cluster} --format json")).1;
         let inventory: Value = serde_json::from_str(&inventory).expect("JSON");

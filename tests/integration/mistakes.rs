@@ -9,7 +9,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::support::{Finish, assert_golden, is_full, is_sampled, program, root};
+use crate::support::{Finish, assert_sampled_golden, is_sampled, program, root};
 
 const NOT_FOUND: &str = "not found";
 
@@ -110,7 +110,7 @@ fn mistakes_are_found_and_good_runbooks_pass() {
         table.matches(NOT_FOUND).count() <= 1,
         "too many mistakes are not found:\n{table}"
     );
-    assert_found(&folder.join("found.txt"), &table);
+    assert_sampled_golden(&folder.join("found.txt"), &table);
 }
 
 /// Full rehearsals of all these take minutes; `QUORATE_BLIND=all` adds them.
@@ -141,18 +141,7 @@ fn blind_sets_keep_their_findings() {
             }
             Case::read(folder.path(), name)
         });
-        assert_found(&file.with_extension("found"), &judge(cases, ways));
-    }
-}
-
-/// A sample has some of the golden file's pairs of lines.
-fn assert_found(golden: &std::path::Path, table: &str) {
-    if is_full() {
-        return assert_golden(golden, table);
-    }
-    let known = std::fs::read_to_string(golden).expect("it is in the repository");
-    for pair in Vec::from_iter(table.split_inclusive('\n')).chunks(2) {
-        assert!(known.contains(&pair.concat()), "{pair:?}");
+        assert_sampled_golden(&file.with_extension("found"), &judge(cases, ways));
     }
 }
 

@@ -141,7 +141,7 @@ const SHOP: &str = include_str!("../../stdlib/clusters/shop.toml");
 
 #[test]
 fn no_budget_is_ever_exceeded() {
-    for seed in 0..60 {
+    for seed in (0..60).filter(|it| crate::support::is_sampled(it)) {
         let mut random = fastrand::Rng::with_seed(seed);
         let all = hosts("h", 1..=random.usize(4..30));
         let racks: BTreeMap<&String, usize> = all.iter().map(|it| (it, random.usize(0..4))).collect();

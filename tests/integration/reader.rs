@@ -96,7 +96,10 @@ fn deep_nesting_is_read_or_refused_at_once() {
 
 #[test]
 fn every_prefix_of_lines_is_at_worst_incomplete() {
-    for (name, text) in samples() {
+    for (name, text) in samples()
+        .into_iter()
+        .filter(|it| crate::support::is_sampled(&it.0))
+    {
         // Of a long script every seventh line: each prefix is read from its beginning.
         let step = if text.len() > 8_000 { 7 } else { 1 };
         for (end, _) in text.match_indices('\n').step_by(step) {
@@ -293,7 +296,7 @@ fn an_edit_loses_nothing_unseen() {
     let edits: usize = std::env::var("QUORATE_EDITS")
         .ok()
         .and_then(|count| count.parse().ok())
-        .unwrap_or(1_000);
+        .unwrap_or(if crate::support::is_full() { 1_000 } else { 250 });
     let samples = samples();
     let mut dice = fastrand::Rng::with_seed(23);
     for number in 0..edits {
@@ -341,7 +344,10 @@ fn what_was_read_before_is_read_the_same() {
 #[test]
 fn each_word_counts() {
     let mut dice = fastrand::Rng::with_seed(23);
-    for (name, text) in samples() {
+    for (name, text) in samples()
+        .into_iter()
+        .filter(|it| crate::support::is_sampled(&it.0))
+    {
         let (script, _) = read(&text);
         for _ in 0..40 {
             let at = dice.usize(..text.len());

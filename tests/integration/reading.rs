@@ -141,7 +141,12 @@ fn a_restart_of_a_unit_asks_each_other_host_once() {
         &[],
     );
     for node in ["n2", "n3"] {
-        assert_eq!(sent.iter().filter(|it| it.node == node).count(), 1, "{node}");
+        // The first compares the inventory with the cluster, once for the whole run.
+        assert_eq!(
+            sent.iter().filter(|it| it.node == node).skip(1).count(),
+            1,
+            "{node}"
+        );
     }
 }
 

@@ -156,3 +156,15 @@ pub fn sample(trials: impl IntoIterator<Item = Trial>) -> Vec<Trial> {
     };
     trials.into_iter().map(choose).collect()
 }
+
+/// Compares a sweep with its golden file. Each case is one line with the indented ones below it, and a sample has some.
+pub fn assert_sampled_golden(file: &Path, found: &str) {
+    if is_full() {
+        return assert_golden(file, found);
+    }
+    let cases = |text: &str| Vec::from_iter(text.replace("\n ", " ").lines().map(str::to_owned));
+    let known = cases(&std::fs::read_to_string(file).expect("it is in the repository"));
+    for case in cases(found) {
+        assert!(known.contains(&case), "{} lacks {case}", file.display());
+    }
+}

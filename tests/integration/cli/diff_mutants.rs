@@ -82,9 +82,12 @@ fn diff_reports_each_mutant_of_the_bench_as_weakened() {
     let (mut all, mut refused, mut wrong) = (0, 0, Vec::new());
     for subject in subjects() {
         for mutant in find_mutants(&subject.text) {
-            let result = subject.diff(&leave_out(&subject.text, &mutant));
             let place = format!("{}:{}: ", subject.name, mutant.line);
             all += 1;
+            if !crate::support::is_sampled(&place) {
+                continue;
+            }
+            let result = subject.diff(&leave_out(&subject.text, &mutant));
             if result.code == REFUSED {
                 refused += 1;
             } else if result.code != Some(1) || !weakened(&result.out).contains(&place) {
