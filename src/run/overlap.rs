@@ -1,7 +1,10 @@
 //! Waits that overlap. While the `after start` of a service holds, the run also looks at the `holding` waits that
 //! come right after it, and that time counts for them, too.
 
+use std::hash::BuildHasher;
 use std::rc::Rc;
+
+use foldhash::quality::FixedState;
 
 use crate::check::conventions::TIME_PASSES;
 use crate::diagnostic::{Span, Spanned};
@@ -10,10 +13,20 @@ use crate::guard::Holding;
 use crate::plan::{Step, StepKind};
 use crate::syntax::{Test, Written};
 
+/// A wait with the values of its variables: in a loop, the same statement waits for something else each time.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct WaitKey(Span, u64);
+
+impl WaitKey {
+    pub fn of(step: &Step, frame: &Frame) -> WaitKey {
+        WaitKey(step.span, FixedState::default().hash_one(frame))
+    }
+}
+
 /// A wait that comes right after the current step.
 #[derive(Debug)]
 pub(super) struct NextWait {
-    pub span: Span,
+    pub key: WaitKey,
     pub test: Spanned<Test>,
     pub every: Option<Written>,
     pub frame: Frame,
@@ -35,7 +48,7 @@ impl NextWait {
         };
         (!is_pause(&test.node)).then(|| {
             Rc::new(NextWait {
-                span: step.span,
+                key: WaitKey::of(step, frame),
                 test: test.clone(),
                 every: every.clone(),
                 frame: frame.clone(),
@@ -52,14 +65,14 @@ pub(super) fn is_pause(test: &Test) -> bool {
 
 /// How long the conditions of waits have held that have yet to begin, by the body that they belong to.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Windows(Vec<(u64, Span, Holding)>);
+pub(super) struct Windows(Vec<(u64, WaitKey, Holding)>);
 
 impl Windows {
-    pub fn keep(&mut self, body: u64, wait: Span, window: Holding) {
+    pub fn keep(&mut self, body: u64, wait: WaitKey, window: Holding) {
         self.0.push((body, wait, window));
     }
 
-    pub fn take(&mut self, body: u64, wait: Span) -> Holding {
+    pub fn take(&mut self, body: u64, wait: WaitKey) -> Holding {
         let mut found = self.0.extract_if(.., |it| (it.0, it.1) == (body, wait));
         found.next().map(|it| it.2).unwrap_or_default()
     }

@@ -8,7 +8,7 @@ use futures_util::future::{Either, join_all, select};
 use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
-use super::overlap::{NextWait, is_pause};
+use super::overlap::{NextWait, WaitKey, is_pause};
 use super::progress::SAY_EVERY;
 use super::require::reason_or_values;
 use crate::guard::{Holding, Look};
@@ -56,7 +56,11 @@ impl Executor<'_> {
             return Ok(Value::text(""));
         }
         let mut began = self.now();
-        let mut window = self.state.borrow_mut().windows.take(context.body(), step.span);
+        let mut window = self
+            .state
+            .borrow_mut()
+            .windows
+            .take(context.body(), WaitKey::of(step, &context.frame));
         let mut ahead = match context.is_hook && !context.next_waits.is_empty() && !is_pause(&test.node) {
             true => Box::pin(self.waits_ahead(context, every)).await,
             false => Vec::new(),
@@ -97,7 +101,7 @@ impl Executor<'_> {
             if look == Look::Enough {
                 for (next, window) in ahead {
                     let windows = &mut self.state.borrow_mut().windows;
-                    windows.keep(context.body(), next.span, window);
+                    windows.keep(context.body(), next.key, window);
                 }
                 let (place, reason) = (context.place(), reason_or_values(context, &test.node, &verdict));
                 self.record(EventKind::Waited {
@@ -198,7 +202,7 @@ impl Executor<'_> {
                 .interval(&context_of(context, next), next.every.as_ref())
                 .await;
             if own.is_ok_and(|own| own.unwrap_or(LONG_INTERVAL) >= every.unwrap_or(LONG_INTERVAL)) {
-                let window = self.state.borrow_mut().windows.take(context.body(), next.span);
+                let window = self.state.borrow_mut().windows.take(context.body(), next.key);
                 ahead.push((next.clone(), window));
             }
         }

@@ -372,7 +372,7 @@ fn replay_aftermath() -> Result<(), String> {
     let plan = project
         .plan(&BTreeMap::from(settings))
         .map_err(|error| error.to_string())?;
-    let schedule: Schedule = "33:rack-cut,62:declines"
+    let schedule: Schedule = "24:rack-cut,48:declines"
         .parse()
         .map_err(|error: ScheduleError| error.to_string())?;
     let (findings, _) = project
