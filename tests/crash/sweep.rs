@@ -21,7 +21,12 @@ const SAMPLE: usize = 12;
 const TIMED: [&str; 2] = ["within", "no_token_without_act"];
 /// Runs that judge the cluster by what it looks like right after an act. When a person says that the act was not
 /// done, the rest of its limit is waited for, and it looks another way then.
-const AWAITED: [&str; 3] = ["replicas_urgent", "replicated", "replace_ssd_journal"];
+const AWAITED: [&str; 4] = [
+    "replicas_urgent",
+    "replicated",
+    "replace_ssd_journal",
+    "losing_reboots_a_stopped_member",
+];
 /// Runs of a service whose own status says that it runs when it was stopped, which is believed.
 const LYING: [&str; 1] = ["masked_cells"];
 /// Runs in which every act settles by itself, so that nobody is asked.
