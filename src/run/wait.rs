@@ -194,7 +194,8 @@ impl Executor<'_> {
     async fn waits_ahead(&self, context: &ExecutionContext, every: Option<Duration>) -> Vec<Ahead> {
         let mut ahead = Vec::new();
         // The journal of an earlier version lacks their probes.
-        if self.plan.inventory.installation.is_older_run {
+        if self.plan.inventory.installation.is_older_run || self.options.stop_requested.is_like_a_script.get()
+        {
             return ahead;
         }
         for next in &context.next_waits {

@@ -59,6 +59,8 @@ pub struct StopRequest {
     pub(crate) together: OnceCell<NodeSet>,
     /// Whether the run is only a try, and prints no notes.
     pub(crate) is_silent: bool,
+    /// Whether the run neither shares readings nor overlaps waits.
+    pub(crate) is_like_a_script: Cell<bool>,
     pub(crate) terminal: OnceCell<Terminal>,
 }
 
@@ -72,6 +74,12 @@ impl fmt::Debug for StopRequest {
 }
 
 impl StopRequest {
+    /// Makes the run send the same probes as its expanded script, so that the two can be compared one by one.
+    #[doc(hidden)]
+    pub fn probe_like_a_script(&self) {
+        self.is_like_a_script.set(true);
+    }
+
     /// Whether the terminal was closed or SIGTERM has come, so that nobody reads what the run leaves stopped.
     pub(crate) fn is_unattended(&self) -> bool {
         self.terminal.get().is_some_and(Terminal::has_gone)

@@ -10,7 +10,7 @@ use quorate::project::{InventoryChoice, Project};
 use quorate::run::{Override, RunOptions, run_plan};
 use quorate::syntax::Mode;
 use quorate::transport::simulated::{Shape, SimulatedCluster};
-use quorate::transport::{Answer, Io, Question};
+use quorate::transport::{Answer, Io, Purpose, Question};
 
 use crate::door::{Carried, Door, PlannedFault};
 use crate::person::{Said, Witness};
@@ -83,10 +83,42 @@ pub struct InterpreterRun {
     pub events: Vec<Event>,
 }
 
-/// Carries a plan out on a cluster.
+/// Carries a plan out on a cluster, with the probes of its script.
+///
+/// A real run shares readings and overlaps waits. It must make the same changes and end alike, unless something happens
+/// to the cluster at a set time or at a set probe.
 pub fn run_interpreter(
     prepared: &Prepared,
     overrides: &[Override],
+    faults: &[PlannedFault],
+    said: &Said,
+    cluster: &SimulatedCluster,
+) -> InterpreterRun {
+    let is_steady = faults.is_empty() && prepared.shape.event.is_empty();
+    let usual = is_steady.then(|| carry_out(prepared, (overrides, false), faults, said, &cluster.fork()));
+    let run = carry_out(prepared, (overrides, true), faults, said, cluster);
+    if let Some(usual) = usual {
+        assert_eq!(
+            outcome(&usual),
+            outcome(&run),
+            "shared readings have changed the run"
+        );
+    }
+    run
+}
+
+/// The exit code, and the changes without their numbers: some have the time in them.
+fn outcome(run: &InterpreterRun) -> (i32, Vec<String>) {
+    let acts = run.carried.iter().filter(|it| it.purpose == Purpose::Act);
+    let mut acts =
+        Vec::from_iter(acts.map(|it| format!("{} {}", it.node, it.command.replace(char::is_numeric, ""))));
+    acts.sort();
+    (run.exit_code, acts)
+}
+
+fn carry_out(
+    prepared: &Prepared,
+    (overrides, is_like_a_script): (&[Override], bool),
     faults: &[PlannedFault],
     said: &Said,
     cluster: &SimulatedCluster,
@@ -102,6 +134,9 @@ pub fn run_interpreter(
         overrides: overrides.to_vec(),
         ..RunOptions::default()
     };
+    if is_like_a_script {
+        options.stop_requested.probe_like_a_script();
+    }
     let mut listener = Listener::new(&door);
     let ending = cluster.block_on(run_plan(&prepared.plan, io, &options, &mut listener));
     InterpreterRun {
