@@ -17,16 +17,16 @@ use crate::doors::{Crash, Diligent, Done, Door, Model, Points, Witness};
 /// At most so many points of a run are tried, unless all are.
 const SAMPLE: usize = 12;
 /// Runs that hang on how much of a `within` was over when they were broken off: time stands still while
-/// a run is interrupted, and that of the act in flight is not known.
-const TIMED: [&str; 2] = ["within", "no_token_without_act"];
-/// Runs that judge the cluster by what it looks like right after an act. When a person says that the act was not
-/// done, the rest of its limit is waited for, and it looks another way then.
-const AWAITED: [&str; 4] = [
-    "replicas_urgent",
-    "replicated",
-    "replace_ssd_journal",
+/// a run is interrupted, and that of the act in flight is not known. In the last, a member fails at a set time, which may
+/// pass while a resume settles that act.
+const TIMED: [&str; 3] = [
+    "within",
+    "no_token_without_act",
     "losing_reboots_a_stopped_member",
 ];
+/// Runs that judge the cluster by what it looks like right after an act. When a person says that the act was not
+/// done, the rest of its limit is waited for, and it looks another way then.
+const AWAITED: [&str; 3] = ["replicas_urgent", "replicated", "replace_ssd_journal"];
 /// Runs of a service whose own status says that it runs when it was stopped, which is believed.
 const LYING: [&str; 1] = ["masked_cells"];
 /// Runs in which every act settles by itself, so that nobody is asked.
