@@ -34,8 +34,9 @@ struct Told {
     broken: BTreeSet<Broken>,
 }
 
-/// What is told of the runbooks as they are shipped, by the number of the trial and of the faults at once.
-type Baselines = BTreeMap<(usize, usize), Told>;
+/// What is told of the runbooks as they are shipped: by the number of the trial, that of the faults at once, and whether
+/// the module is the built-in one. A run trusts its commands, but observes those of a copy.
+type Baselines = BTreeMap<(usize, usize, bool), Told>;
 
 fn main() -> ExitCode {
     let wanted: Vec<String> = std::env::args()
@@ -141,10 +142,12 @@ fn judge(
             if !is_own && !is_tried {
                 continue;
             }
-            let file = write_mutant(folder, trial, without, is_own);
-            let known = baselines.entry((index, faults)).or_insert_with(|| {
-                rehearse(&trial.runbook, trial, faults).expect("a runbook of a trial checks")
+            let known = baselines.entry((index, faults, is_own)).or_insert_with(|| {
+                let whole = std::fs::read_to_string(mutated).expect("a shipped file can be read");
+                let file = write_mutant(folder, trial, &whole, is_own);
+                rehearse(&file, trial, faults).expect("a runbook of a trial checks")
             });
+            let file = write_mutant(folder, trial, without, is_own);
             let found = match rehearse(&file, trial, faults) {
                 Err(told) => return Some(format!("check: {told}")),
                 Ok(found) => found,
