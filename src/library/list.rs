@@ -431,14 +431,15 @@ fn unsure_of<'a>(values: impl IntoIterator<Item = &'a Value>) -> Option<Value> {
     values.into_iter().find_map(Value::unsure).map(Value::Unknown)
 }
 
-/// The values of a list or of the named column of a table, and why there may be more; or,
-/// inside, the unknown input itself.
-#[allow(clippy::type_complexity)] // three plain outcomes, used by the two functions below and above
+/// Values, and why there may be more.
+type Items = (Vec<Value>, Option<Arc<str>>);
+
+/// The items of a list or of the named column of a table; or, inside, the unknown input itself.
 fn list_or_column(
     filter: &'static str,
     value: Value,
     arguments: &FilterArguments,
-) -> Result<Result<(Vec<Value>, Option<Arc<str>>), Value>, FilterError> {
+) -> Result<Result<Items, Value>, FilterError> {
     if let Some(unknown) = arguments.unknown() {
         return Ok(Err(unknown));
     }
