@@ -13,7 +13,7 @@ use super::settings::Settings;
 use super::settings::risk::{Call, Risk, RiskScope, calls_of, calls_of_command};
 use crate::diagnostic::{Span, Spanned};
 use crate::shell::{
-    CommandText, Reading, Simple, find_disruptions, installs, is_elsewhere, opacity, read_command,
+    CommandText, Ended, Reading, Simple, find_disruptions, installs, is_elsewhere, opacity, read_command,
     reboots_now, takes_down,
 };
 use crate::syntax::{CommandCall, Expression, TemplatePart};
@@ -276,6 +276,16 @@ impl Program {
     pub(crate) fn impact_of_text(&self, call: &CommandCall, text: &str) -> Impact {
         self.rules(call)
             .impact(&read_command(&CommandText::given(text, 0)), "")
+    }
+
+    /// What a command ends, and the plain units that it restarts. The services of modules have a watch of their own.
+    pub(crate) fn ended_by(&self, call: &CommandCall, text: &str) -> Ended {
+        let mut ended = Ended::by([text]);
+        ended.restarted.retain(|unit| {
+            let restart = format!("systemctl restart {unit}");
+            !self.impact_of_text(call, &restart).has_effects()
+        });
+        ended
     }
 
     /// The services that an impact has an effect on, in order of their names.

@@ -57,6 +57,8 @@ pub(crate) struct Expander<'a> {
     pub names_instances: bool,
     /// Whether a plain command stops or restarts a service.
     pub has_plain_stops: bool,
+    /// The plain units that commands restart, as words of the shell.
+    pub restarted_units: BTreeSet<String>,
     /// Functions of the shell that were written for this runbook.
     pub shell_functions: Vec<Vec<String>>,
 }
@@ -100,6 +102,7 @@ impl<'a> Expander<'a> {
             leaves_daemons: false,
             names_instances: false,
             has_plain_stops: false,
+            restarted_units: BTreeSet::new(),
             shell_functions: Vec::new(),
         }
     }

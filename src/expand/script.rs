@@ -151,6 +151,8 @@ impl Expander<'_> {
             .any(|(service, _)| plan.watches_for_crashes(service))
         {
             body.push(vec!["check_for_crashes".to_owned()]);
+        } else if !self.restarted_units.is_empty() {
+            body.push(vec!["check_units".to_owned()]);
         }
         let mut body = all_of(body);
         if self.has_plain_stops || takes_down(&plan.steps) {

@@ -135,7 +135,7 @@ pub fn check_overrides(
             .chain(RUN_FINDINGS.iter().copied());
         let help = nearest(&known.name, names).map(|near| format!("; {}", messages::did_you_mean(&near)));
         return Err(ProjectError::Given(format!(
-            "cannot override `{}`: the name is unknown{}. Use the name of a guard, of a `quorate check` error or warning (such as `stops_too_many`), or of a service's `may lose` limit (as `may-lose:SERVICE`)",
+            "cannot override `{}`: the name is unknown{}. Use the name of a guard, of an error or warning that `quorate check` gives for this runbook, or of a service's `may lose` limit (as `may-lose:SERVICE`)",
             known.name,
             help.unwrap_or_default()
         )));

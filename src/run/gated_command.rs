@@ -12,9 +12,7 @@ use crate::inventory::NodeName;
 use crate::journal::RunFailureKind;
 use crate::library::UnitState;
 use crate::plan::{ServiceTarget, Step};
-use crate::shell::Ended;
 use crate::syntax::{CommandCall, ServiceAction};
-use crate::value::CommandLine;
 
 impl Executor<'_> {
     /// `run "…"` or `probe "…"` as a statement.
@@ -42,12 +40,11 @@ impl Executor<'_> {
                 .to_mut()
                 .include(program.impact_of_text(call, text.as_str()));
         }
-        // The services of modules have their own watch.
         let watch = CrashWatch(self);
         let is_watched = call.acts && watch.applies() && !context.is_hook && context.outage.is_none();
         let ended = is_watched.then(text).and_then(Result::ok);
-        let mut ended = Ended::by(ended.as_ref().map(CommandLine::as_str));
-        ended.restarted.retain(|_| !impact.has_effects());
+        let ended = ended.map(|text| program.ended_by(call, text.as_str()));
+        let ended = ended.unwrap_or_default();
         if !ended.restarted.is_empty() {
             Box::pin(watch.check(context)).await?;
         }

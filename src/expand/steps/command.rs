@@ -2,6 +2,7 @@
 
 use super::lines::{all_of, comment, single};
 use super::step::Lines;
+use crate::check::meet;
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
 use crate::expand::ExpandError;
@@ -10,7 +11,7 @@ use crate::expand::expander::Expander;
 use crate::library::may_leave_daemon;
 use crate::plan::{Step, describe_test};
 use crate::shell::find_power_command;
-use crate::syntax::{CommandCall, Expression};
+use crate::syntax::{CommandCall, Expression, Quoting, Template, TemplatePart};
 use crate::value::{Type, Value};
 
 impl Expander<'_> {
@@ -80,7 +81,81 @@ impl Expander<'_> {
             }
         };
         let lines = self.observe_command(context, (step, call), before, run)?;
-        self.guard_command(context, call, &impact, lines)
+        let lines = self.guard_command(context, call, &impact, lines)?;
+        Ok(self.watch_units(context, (step, call), lines))
+    }
+
+    /// Adds the watch for crashes to the lines of a command; see `run/gate/crash_watch.rs`.
+    fn watch_units(
+        &mut self,
+        context: &CodegenContext,
+        (step, call): (&Step, &CommandCall),
+        lines: Vec<String>,
+    ) -> Vec<String> {
+        let plan = self.plan;
+        // Hooks are numbered after the script's own steps.
+        if !call.acts || !context.has_node() || step.id.0 >= plan.step_count || plan.inventory.is_simulated {
+            return lines;
+        }
+        let (text, variables) = self.marked_text(context, &call.command);
+        let ended = plan.program.ended_by(call, &text);
+        let word = |unit: &String| {
+            let unit = unit.strip_suffix(".service").unwrap_or(unit).to_owned();
+            let put_in = |unit: String, name: &String| unit.replace(&mark(name), &format!("${{{name}}}"));
+            match variables.iter().fold(unit.clone(), put_in) {
+                word if word == unit => word,
+                word => format!("\"{word}\""),
+            }
+        };
+        let restarted = ended.restarted.iter();
+        let restarted = restarted.filter(|it| !plan.inventory.installation.ignores(it));
+        let restarted = Vec::from_iter(restarted.map(word));
+        let stopped = self.restarted_units.iter().filter(|it| ended.has(it, meet));
+        let stopped = stopped.map(|unit| vec![format!("forget_unit {unit}")]);
+        let mut all = Vec::from_iter([lines].into_iter().chain(stopped));
+        if !restarted.is_empty() {
+            all.insert(0, vec!["check_units".to_owned()]);
+            all.push(vec![format!("watch_units {}", restarted.join(" "))]);
+            self.restarted_units.extend(restarted);
+        }
+        match all.len() {
+            1 => all.remove(0),
+            _ => all_of(all),
+        }
+    }
+
+    /// The text of a command with a mark for each variable of the script, and the names of these variables.
+    fn marked_text(&self, context: &CodegenContext, command: &Spanned<Expression>) -> (String, Vec<String>) {
+        let known = |written: &Spanned<Expression>| {
+            let line = self.compute(&context.scope.known, |it, frame| it.command(frame, written));
+            line.map(|it| it.as_str().to_owned())
+        };
+        let (None, Expression::Text(template)) = (known(command), &command.node) else {
+            return (known(command).unwrap_or_default(), Vec::new());
+        };
+        let (mut text, mut variables) = (String::new(), Vec::new());
+        for part in &template.parts {
+            let alone = Expression::Text(Template {
+                quoting: Quoting::Single,
+                parts: vec![part.clone()],
+            });
+            match &part.node {
+                TemplatePart::Text(piece) => text.push_str(piece),
+                TemplatePart::Variable(variable) => {
+                    let own = context.shell_variable(&variable.name.node);
+                    let own = own.filter(|it| variable.fields.is_empty() && !it.is_secret);
+                    text += &match (known(&Spanned::new(alone, part.span)), own) {
+                        (Some(value), _) => value,
+                        (None, Some(own)) => {
+                            variables.push(own.name.clone());
+                            mark(&own.name)
+                        }
+                        (None, None) => "$unknown".to_owned(),
+                    };
+                }
+            }
+        }
+        (text, variables)
     }
 
     /// What is set for one command: its limit, good statuses, what it must print, what it reads.
@@ -185,4 +260,9 @@ impl Expander<'_> {
         ]);
         Ok("input=\"$text\"".to_owned())
     }
+}
+
+/// Stands for a variable, and can be a part of a unit's name.
+fn mark(variable: &str) -> String {
+    format!("@:{variable}:@")
 }
