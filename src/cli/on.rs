@@ -219,7 +219,11 @@ fn write_runbook(flags: &OnFlags, nodes: &NodeSet, has_input: bool) -> String {
         _ if flags.rolling => write!(
             text,
             "param hosts: string\n\nconfirm \"Run `$command` for $hosts, and take each out of service meanwhile?\"\n\
-             on '{nodes}' as budgets allow{as_root} <\n  let _host = $node\n  losing $node < {} >\n>\n",
+             on '{nodes}' as budgets allow{as_root} <\n{}  losing $node < {} >\n>\n",
+            match flags.locally && flags.command.iter().any(|it| it.contains(HOST_MARK)) {
+                true => "  let _host = $node\n",
+                false => "",
+            },
             match flags.locally {
                 true => format!("locally < run \"{}\"{limit} >", write_local_command(flags)),
                 false => format!("run $command{limit}"),
