@@ -14,6 +14,7 @@ use crate::journal::{CaughtBy, EventKind, RunFailureKind, StepResult};
 use crate::library::Observation;
 use crate::messages;
 use crate::plan::{Step, describe_step};
+use crate::shell::starts_units;
 use crate::syntax::{CommandCall, Expression, TemplatePart};
 use crate::transport::{Input, Outcome, Purpose, Question, QuestionKind, Request, TransportError};
 use crate::value::{CommandLine, Type, Value};
@@ -333,6 +334,9 @@ impl Executor<'_> {
             Ok(_) | Err(Interrupt::Skipped(_) | Interrupt::GivenUp(_)) => StepResult::Done,
             Err(Interrupt::RunFailure(failure)) => StepResult::RunFailure((**failure).clone()),
         };
+        // systemd restarts a unit with its old definition after an edit, and only says so on standard error.
+        let warning = (judged.is_ok() && !errors.trim().is_empty() && starts_units(act.command.as_str()))
+            .then(|| format!("{} printed{}", act.what, error_summary(&errors, "")));
         self.record(EventKind::StepEnded {
             place: place.clone(),
             what: act.what.clone(),
@@ -342,6 +346,9 @@ impl Executor<'_> {
             errors,
             took,
         });
+        if let Some(text) = warning {
+            self.record(EventKind::Note { place, text });
+        }
         if has_left {
             self.note_effect(context, act, judged.is_ok());
         }

@@ -117,6 +117,19 @@ fn changed_by<'w>(words: &[&'w str]) -> Option<(bool, Vec<&'w str>)> {
     }
 }
 
+/// Whether a command tells systemd to start, restart or reload a unit.
+pub(crate) fn starts_units(text: &str) -> bool {
+    let mut starts = false;
+    for command in &read_command(&CommandText::given(text, 0)).commands {
+        command.each_way(|words| {
+            let is_start = |word: &&str| word.ends_with("start") || *word == "reload";
+            starts |= matches!(words, [program, rest @ ..]
+                if ["systemctl", "service"].contains(&own_name(program)) && rest.iter().any(is_start));
+        });
+    }
+    starts
+}
+
 /// The command that starts what this one restarts, if that is all it does.
 pub(crate) fn start_instead_of_restart(text: &str) -> Option<String> {
     let is_plain = |it: char| it.is_ascii_alphanumeric() || " -_.@/".contains(it);

@@ -28,7 +28,7 @@ pub(crate) use acting::{find_change, find_unseen_statements, operands};
 pub(crate) use behind::{WrappedCommand, behind, own_name};
 pub(crate) use clients::{ClientRule, names_client};
 pub(crate) use disruption::{Disruption, Opacity, find_disruptions, installs, opacity, upgrades};
-pub(crate) use ended::{Ended, start_instead_of_restart};
+pub(crate) use ended::{Ended, start_instead_of_restart, starts_units};
 pub use harmless::{CarriedOut, find_carried_out, is_harmless, is_harmless_text};
 pub(crate) use letters::LookAlike;
 pub(crate) use looking::{is_complete, is_known_program, only_looks};
