@@ -299,8 +299,12 @@ fn close_journaled(
         }
         (_, Some(again)) => {
             told.push_str(&is_kept);
-            if Interrupted::find(&name).is_ok() {
-                told.push_str(&format!("continue with: quorate resume {name}{again}\n"));
+            match Interrupted::find(&name) {
+                Ok(run) if run.would_be_refused_again() => told.push_str(
+                    "a resume would judge the same values again; after a repair, start a new run with `quorate run`\n",
+                ),
+                Ok(_) => told.push_str(&format!("continue with: quorate resume {name}{again}\n")),
+                Err(_) => {}
             }
         }
     }

@@ -7,8 +7,8 @@ use super::{JournaledRun, LivenessLock};
 use crate::diagnostic::Problems;
 use crate::inventory::{NodeSet, matches_stored};
 use crate::journal::{
-    Account, BegunAnew, Entry, EventKind, HandedOver, Journal, Marked, Opening, Resumption, RunHistory,
-    StepResult, TakenBack, UsedSecrets, WHOLE_HOST, ask_for_old_value,
+    Account, BegunAnew, Entry, EventKind, HandedOver, Journal, Marked, Opening, Resumption, RunFailureKind,
+    RunHistory, StepResult, TakenBack, UsedSecrets, WHOLE_HOST, ask_for_old_value,
 };
 use crate::library::{RUNBOOKS, Shipped};
 use crate::project::standard::StandardModule;
@@ -216,6 +216,31 @@ impl Interrupted {
             }
         }
         Vec::new()
+    }
+
+    /// Whether a `require` outside any node has refused values that a resume would replay instead of reading them again.
+    pub(crate) fn would_be_refused_again(&self) -> bool {
+        let entries = self.account.entries.iter().map(|(_, entry)| entry);
+        let mut entries = entries.enumerate().rev();
+        let mut refused_at = None;
+        let has_refusal = entries.any(|(_, entry)| {
+            let Entry::Happened(record) = entry else {
+                return false;
+            };
+            match &record.what {
+                EventKind::RunEnded { failure, .. } => {
+                    let refusal = failure.as_ref().filter(|it| it.kind == RunFailureKind::Refused);
+                    refused_at.get_or_insert(refusal.filter(|it| it.node.is_none()).map(|it| &it.at));
+                    false
+                }
+                EventKind::Asked { place, .. } => refused_at
+                    .flatten()
+                    .is_some_and(|at| (&at.file, at.line) == (&place.span.file, place.span.line)),
+                _ => false,
+            }
+        });
+        let last_input = entries.find(|(_, it)| matches!(it, Entry::Replied(_) | Entry::Answered(_)));
+        has_refusal && last_input.is_some_and(|(order, _)| self.past.replays_entry(order))
     }
 
     /// Opens the runbook once more: its file, or what was kept of it where there is none.

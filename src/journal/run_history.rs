@@ -101,6 +101,10 @@ impl RunHistory {
         self.rows.iter().any(|row| row.path.is_in(path))
     }
 
+    pub(crate) fn replays_entry(&self, order: usize) -> bool {
+        self.rows.iter().any(|row| row.order == order)
+    }
+
     /// Whether a step has sent this command.
     pub(crate) fn has_sent(&self, path: &StepPath, command: &str) -> bool {
         self.rows().iter().any(|row| {
@@ -543,8 +547,7 @@ impl RunHistory {
 
     /// Time since the run began until the last of what is known: there the run stands.
     pub fn length(&self) -> Duration {
-        let last = self.rows.iter().map(|row| row.at).max();
-        Duration::from_millis(last.unwrap_or_default())
+        Duration::from_millis(self.rows.iter().map(|row| row.at).max().unwrap_or_default())
     }
 
     /// The acts of which nobody knows whether they were done.

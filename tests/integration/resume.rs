@@ -243,3 +243,20 @@ fn reworded_question_is_not_asked_again() {
     place.write("fine", "");
     place.run(&["resume", "--accept-changes"]).ends(0);
 }
+
+#[test]
+fn resume_is_offered_only_if_it_can_pass_the_refusal() {
+    let (read, change) = (r#"let ready = succeeds "test -e fine""#, r#"run "touch changed""#);
+    let read = format!("let states = on web < {read}; row ready=$ready >");
+    let (change, check) = (
+        format!("on web < {change} >"),
+        "require (all of $states have ready)",
+    );
+    for (steps, can_pass) in [([&read, &change], false), ([&change, &read], true)] {
+        let place = Place::new(&format!("{}\n{}\n{check}\n", steps[0], steps[1]));
+        let summary = place.run(&RUN).ends(4).text();
+        assert_eq!(summary.contains("quorate resume"), can_pass, "{summary}");
+        place.write("fine", "");
+        place.run(&["resume", "--yes"]).ends(if can_pass { 0 } else { 4 });
+    }
+}
