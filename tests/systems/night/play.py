@@ -204,7 +204,8 @@ class Play:
         if self.night.fault == ("bad-file",):
             jobs.write_settings(self.folder, True)
         if self.night.fault in (("bad-package",), ("bad-sshd",)):
-            self.publish(("app", "openssh-server") if self.night.fault == ("bad-sshd",) else ())
+            # A new round of the other packages would be new work for hosts that are done.
+            self.bed("publish", "fix", "openssh-server" if self.night.fault == ("bad-sshd",) else "app")
         # The repair restarts what it must, one host at a time.
         self.judge.no_spare = ""
         self.apply(self.fault.repair)
