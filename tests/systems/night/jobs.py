@@ -7,7 +7,9 @@ from .draw import Night, Words
 
 UNITS = {"redis": "redis-server"}
 SERVER_PACKAGES = {
-    "etcd": ["etcd-server"], "patroni": ["patroni"], "redis": ["redis-server", "redis-tools"], "nginx": ["nginx"]
+    "etcd": ["etcd-server"], "patroni": ["patroni"], "nginx": ["nginx"],
+    # Each needs the others in exactly its version.
+    "redis": ["redis-server", "redis-sentinel", "redis-tools"],
 }
 
 
