@@ -31,5 +31,8 @@ def make_inventory(night: Night, bed: Bed, folder: Path, is_stale: bool) -> None
     for system, line in (("redis", 'password = { env = "BED_PASSWORD" }'), ("haproxy", 'return-limit = "30s"')):
         text = text.replace(f"\n[systems.{system}]\n", f"\n[systems.{system}]\n{line}\n")
     inventory.write_text('reboot-limit = "90s"\n' + text)
+    if Command(bed, folder, ["quorate", "inventory", "show"], "operator", False).finish():
+        # Version 0.3.0 lacks the setting.
+        inventory.write_text(text)
     if is_stale and "host-gone" in night.traits:
         bed("kill", "n9")
