@@ -15,7 +15,7 @@ use crate::diagnostic::Style;
 use crate::driver::{Continuation, Interrupted, RunList, StepMark, export_run, import_run, write_export};
 use crate::inventory::NodeSet;
 use crate::journal::{Account, RunState};
-use crate::project::read_limit;
+use crate::project::{limit_of_remaining, read_limit};
 use crate::report::neutralise_text;
 use crate::run::RunOptions;
 use crate::transport::{Answers, StepPath};
@@ -299,11 +299,22 @@ fn prepare(flags: &ResumeFlags, interrupted: &Interrupted, style: Style) -> Resu
             )));
         }
     }
+    // A dead host may have been removed from the inventory. That change is shown, and must be accepted.
+    let inventory = opened.0.inventory();
+    let limit = opening
+        .limit
+        .as_deref()
+        .map(|it| limit_of_remaining(it, inventory));
+    let mut former_overrides = opening.overrides.clone();
+    former_overrides.retain(|text| {
+        let node = text.split('=').next().and_then(|it| it.split_once('@'));
+        node.is_none_or(|(_, node)| inventory.find(node).is_some())
+    });
     let request = PlanRequest {
         given,
-        limit: opening.limit.as_deref(),
+        limit: limit.as_deref(),
         overrides: &flags.overrides,
-        former_overrides: &opening.overrides,
+        former_overrides: &former_overrides,
         needs_secrets: true,
         is_outline: false,
         becomes: flags.becomes || interrupted.became_root(),

@@ -25,6 +25,15 @@ pub fn read_limit(text: &str, inventory: &Inventory) -> Result<NodeSet, ProjectE
     Ok(read.nodes)
 }
 
+/// The limit of an earlier run without the nodes that have left the inventory since, unless none would remain.
+pub(crate) fn limit_of_remaining(text: &str, inventory: &Inventory) -> String {
+    let read = inventory.read_set(text, &|group| inventory.named_set(group)).ok();
+    let read = read.filter(|it| !it.strangers.is_empty());
+    let remaining = read.map(|it| it.nodes.difference(&it.strangers));
+    let remaining = remaining.filter(|it| !it.is_empty());
+    remaining.map_or_else(|| text.to_owned(), |it| it.to_string())
+}
+
 /// Says that a node is not in the inventory, and which was meant.
 pub(super) fn unknown_node(name: &NodeName, inventory: &Inventory) -> ProjectError {
     let known = inventory

@@ -28,6 +28,7 @@ pub use editing::write_module;
 pub use error::ProjectError;
 pub use facade::Project;
 pub(crate) use given::ValueFiles;
+pub(crate) use limit::limit_of_remaining;
 pub use limit::read_limit;
 pub use options::InventoryChoice;
 pub(crate) use other_names::complete_cluster;
