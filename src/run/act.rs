@@ -6,16 +6,16 @@ use std::time::Duration;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::measure::CUT;
-use super::resume::settle::CompletionCheck;
 use crate::check::Origin;
+use crate::diagnostic::Spanned;
 use crate::evaluate::{ExecutionTarget, error_summary};
 use crate::inventory::NodeName;
 use crate::journal::{CaughtBy, EventKind, RunFailureKind, StepResult};
 use crate::library::Observation;
 use crate::messages;
-use crate::plan::{Step, describe_step};
+use crate::plan::{ServiceTarget, Step, describe_step};
 use crate::shell::starts_units;
-use crate::syntax::{CommandCall, Expression, TemplatePart};
+use crate::syntax::{CommandCall, Expression, TemplatePart, Test};
 use crate::transport::{Input, Outcome, Purpose, Question, QuestionKind, Request, TransportError};
 use crate::value::{CommandLine, Type, Value};
 
@@ -26,6 +26,21 @@ pub(super) const PROBE_LIMIT: Duration = Duration::from_secs(30);
 
 /// Longer standard error may have been cut before the lines of the observer.
 const WHOLE_ERRORS: usize = 1_000_000;
+
+/// What tells whether an act was done, when the run was broken off before that was known.
+#[derive(Debug, Clone)]
+pub(super) enum CompletionCheck {
+    /// The state of the service: whether it ought to run now.
+    Service(ServiceTarget, bool),
+    /// `done when GUARD`
+    Guard(Spanned<Test>),
+    /// The node has another boot id than this.
+    NewBoot(String),
+    /// Nothing, and doing it once more does no harm, since all its guards are asked anew: a restart.
+    Repetition(ServiceTarget),
+    /// Nothing but a person.
+    Nobody,
+}
 
 /// A command about to be carried out.
 pub(super) struct Act {

@@ -2,14 +2,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::act::Act;
+use super::act::{Act, CompletionCheck};
 use super::cleanup::Cleanups;
 use super::errand::HostErrand;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::gate::comparison::Comparison;
 use super::progress::Progress;
-use super::resume::settle::CompletionCheck;
 use crate::check::conventions::ON_LEAVE_ALERTS;
 use crate::evaluate::{Ask, Reply};
 use crate::inventory::{LEAVING, NodeName};

@@ -5,11 +5,10 @@
 
 use std::rc::Rc;
 
-use super::act::Act;
+use super::act::{Act, CompletionCheck};
 use super::cleanup::{Cleanup, Cleanups, Due};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
-use super::resume::settle::CompletionCheck;
 use super::state::RestartAfterCopy;
 use crate::check::Origin;
 use crate::evaluate::ExecutionTarget;

@@ -1,9 +1,8 @@
 use std::rc::Rc;
 
-use super::act::{Act, PROBE_LIMIT};
+use super::act::{Act, CompletionCheck, PROBE_LIMIT};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
-use super::resume::settle::CompletionCheck;
 use crate::check::Need;
 use crate::evaluate::{Ask, Context, Frame, Reply};
 use crate::inventory::NodeName;

@@ -3,10 +3,9 @@ use std::rc::Rc;
 
 use futures_util::stream::{self, StreamExt};
 
-use super::act::Act;
+use super::act::{Act, CompletionCheck};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
-use super::resume::settle::CompletionCheck;
 use crate::check::Origin;
 use crate::diagnostic::Span;
 use crate::evaluate::ExecutionTarget;

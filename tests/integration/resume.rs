@@ -260,3 +260,43 @@ fn resume_is_offered_only_if_it_can_pass_the_refusal() {
         place.run(&["resume", "--yes"]).ends(if can_pass { 0 } else { 4 });
     }
 }
+
+#[test]
+fn resume_continues_without_a_host_that_has_left_the_inventory() {
+    let place = Place::new(
+        r#"on web serially < run "test $node = a"; run "echo $node >>log" >; locally < run "echo end >>log" >"#,
+    );
+    let named = ["--limit", "a,b", "--override", "crash-loop@b=it is known"];
+    place.run(&[&RUN[..], &named].concat()).ends(1);
+    let remaining = place
+        .read("hosts.ini")
+        .replace("b ansible_connection=local\n", "");
+    place.write("hosts.ini", &remaining);
+    place.run(&["resume", "--yes"]).ends(2);
+    place.run(&["resume", "--yes", "--accept-changes"]).ends(0);
+    assert_eq!(place.read("log"), "a\nend\n");
+}
+
+#[test]
+fn host_without_an_answer_gets_no_longer_than_for_a_reboot() {
+    let place = Place::new(
+        r#"on a < run "sh crash" limit=1h done when (succeeds "exit 9" no=[1]); run "touch next" >"#,
+    );
+    place.write("crash", "kill -9 $(cat pid)");
+    place.write(
+        "cluster.toml",
+        &format!(
+            "name = \"silent-{}\"\nhosts = \"hosts.ini\"\nreboot-limit = \"10s\"\n",
+            std::process::id()
+        ),
+    );
+    let program = env!("CARGO_BIN_EXE_quorate");
+    let mut killed = std::process::Command::new("sh");
+    killed.args(["-c", r#"echo $$ >pid; exec "$0" run a.runbook --yes"#, program]);
+    let like = place.command(&[]);
+    killed.envs(like.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    let ended = killed.current_dir(place.path("")).output().expect("it starts");
+    assert_eq!(ended.status.code(), None);
+    place.run(&["resume", "--yes"]).ends(6);
+    assert!(!place.path("next").exists());
+}

@@ -5,12 +5,12 @@ use std::rc::Rc;
 use futures_util::stream::{self, StreamExt};
 
 use super::resumed::{Consent, Difference};
-use super::settle::CompletionCheck;
 use super::state_comparison::{OUT_OF_ORDER, START_AGAIN, STATE_DIFFERS, STOP_AGAIN};
 use crate::inventory::NodeName;
 use crate::journal::{EventKind, Progress};
 use crate::library::UnitState;
 use crate::plan::ServiceTarget;
+use crate::run::act::CompletionCheck;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
 use crate::run::stopped::StoppedService;

@@ -4,11 +4,11 @@ use std::rc::Rc;
 
 use tokio::task::unconstrained;
 
-use super::settle::CompletionCheck;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
 use crate::journal::{Progress, RunFailureKind};
 use crate::plan::ServiceTarget;
+use crate::run::act::CompletionCheck;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
 use crate::transport::{Question, QuestionKind, StepPath, resume_names};

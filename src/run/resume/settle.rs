@@ -1,31 +1,20 @@
 use std::time::Duration;
 
 use crate::diagnostic::Spanned;
+use crate::inventory::NodeName;
 use crate::plan::{REBOOT_EVERY, ServiceTarget, describe_test};
-use crate::run::act::Act;
+use crate::run::act::{Act, CompletionCheck};
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
+use crate::run::progress::Progress;
 use crate::syntax::Test;
 use crate::transport::{Answer, Question, QuestionKind, Settlement};
 use crate::value::{Truth, write_duration};
 
 /// The pause between two looks whether an act that may still be running is done.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
-
-/// What tells whether an act was done, when the run was broken off before that was known.
-#[derive(Debug, Clone)]
-pub(in crate::run) enum CompletionCheck {
-    /// The state of the service: whether it ought to run now.
-    Service(ServiceTarget, bool),
-    /// `done when GUARD`
-    Guard(Spanned<Test>),
-    /// The node has another boot id than this.
-    NewBoot(String),
-    /// Nothing, and doing it once more does no harm, since all its guards are asked anew: a restart.
-    Repetition(ServiceTarget),
-    /// Nothing but a person.
-    Nobody,
-}
+/// What such looks wait for, in a report.
+const OUTCOME: &str = "the outcome of the command";
 
 impl Executor<'_> {
     /// Finds out whether an act was done: by its own probe, or from a person.
@@ -46,10 +35,17 @@ impl Executor<'_> {
                 may_run
             };
         let (is_done, by) = match &act.settles {
-            CompletionCheck::Service(target, should_run) => {
-                self.settle_by_service(&there, (target, *should_run), end).await
+            CompletionCheck::Service(target, should_run) => match there.node() {
+                Some(node) => {
+                    let look = async || self.ask_service(&there, node, (target, *should_run)).await;
+                    self.settle_by_looking(&there, end, look).await
+                }
+                None => (None, String::new()),
+            },
+            CompletionCheck::Guard(test) => {
+                let look = async || self.ask_guard(&there, test).await;
+                self.settle_by_looking(&there, end, look).await
             }
-            CompletionCheck::Guard(test) => self.settle_by_guard(&there, test, end).await,
             CompletionCheck::NewBoot(before) => self.settle_by_boot(&there, before, end).await,
             CompletionCheck::Repetition(_) | CompletionCheck::Nobody => (None, String::new()),
         };
@@ -75,49 +71,45 @@ impl Executor<'_> {
         without_output(context, settlement)
     }
 
-    /// The command may still be running, so "not done" is final only after its time limit.
-    async fn settle_by_service(
+    /// The command may still be running, so "not done" is final only after its time limit. A host that gives no answer
+    /// gets as long as for a reboot.
+    async fn settle_by_looking(
         &self,
         context: &ExecutionContext,
-        (target, should_run): (&ServiceTarget, bool),
         end: Duration,
+        look: impl AsyncFn() -> (Option<bool>, String),
     ) -> (Option<bool>, String) {
-        let Some(node) = context.node().cloned() else {
-            return (None, String::new());
-        };
-        let name = target.name();
+        let patience = self.plan.inventory.installation.reboot_limit();
+        let mut silent_since = None;
+        let mut progress = Progress::new(self, context, OUTCOME, end.saturating_sub(self.now()));
         loop {
-            let found = match self.status(context, &node, target).await {
-                Ok(Some(true)) => (Some(should_run), format!("{name} is running on {node}")),
-                Ok(Some(false)) => (Some(!should_run), format!("{name} is stopped on {node}")),
-                Ok(None) => (
-                    None,
-                    format!("the status of {name} on {node} does not show whether it is running"),
-                ),
-                Err(interrupt) => (None, describe_halt(&interrupt)),
-            };
-            if found.0 == Some(true) || self.now() >= end {
-                return found;
+            let (is_done, why) = look().await;
+            let now = self.now();
+            silent_since = is_done.is_none().then(|| silent_since.unwrap_or(now));
+            if is_done == Some(true) || now >= end || silent_since.is_some_and(|it| now >= it + patience) {
+                progress.end(is_done == Some(true));
+                return (is_done, why);
             }
-            let left = end.saturating_sub(self.now());
-            self.pause(context, LOOK_EVERY.min(left)).await;
+            progress.report(why);
+            self.pause(context, LOOK_EVERY.min(end.saturating_sub(now))).await;
         }
     }
 
-    /// The same of a guard.
-    async fn settle_by_guard(
+    async fn ask_service(
         &self,
         context: &ExecutionContext,
-        test: &Spanned<Test>,
-        end: Duration,
+        node: &NodeName,
+        (target, should_run): (&ServiceTarget, bool),
     ) -> (Option<bool>, String) {
-        loop {
-            let asked = self.ask_guard(context, test).await;
-            if asked.0 == Some(true) || self.now() >= end {
-                return asked;
-            }
-            let left = end.saturating_sub(self.now());
-            self.pause(context, LOOK_EVERY.min(left)).await;
+        let name = target.name();
+        match self.status(context, node, target).await {
+            Ok(Some(true)) => (Some(should_run), format!("{name} is running on {node}")),
+            Ok(Some(false)) => (Some(!should_run), format!("{name} is stopped on {node}")),
+            Ok(None) => (
+                None,
+                format!("the status of {name} on {node} does not show whether it is running"),
+            ),
+            Err(interrupt) => (None, describe_halt(&interrupt)),
         }
     }
 
@@ -159,7 +151,10 @@ impl Executor<'_> {
         } else {
             self.now() + self.plan.inventory.installation.reboot_limit()
         };
+        let limit = end.max(last_look).saturating_sub(self.now());
+        let mut progress = Progress::new(self, context, OUTCOME, limit);
         loop {
+            progress.report(format!("{node} has not shown a new boot id"));
             match self.boot_id(context, &node).await {
                 Ok(now) if now != before => return (Some(true), format!("{node} has a new boot id")),
                 Ok(_) if self.now() >= end => {
@@ -224,7 +219,9 @@ impl Executor<'_> {
 
     /// Waits for a time of the run; whether it has come before somebody wanted the run to stop.
     async fn wait_until(&self, context: &ExecutionContext, end: Duration) -> bool {
+        let mut progress = Progress::new(self, context, OUTCOME, end.saturating_sub(self.now()));
         while self.now() < end && !self.options.stop_requested.is_made() {
+            progress.report("it may still be running".to_owned());
             let left = end.saturating_sub(self.now());
             self.pause(context, LOOK_EVERY.min(left)).await;
         }

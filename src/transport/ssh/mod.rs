@@ -100,6 +100,7 @@ impl SshTransport {
         let secrets = Rc::clone(&options.secrets);
         options.tee.add_secrets(inventory.secrets());
         SshTransport {
+            cut: CutHosts::new(inventory.installation.reboot_limit()),
             inventory,
             network: Rc::new(Network::new(options.settings, options.secrets, options.tell)),
             local: LocalTransport::new(Arc::clone(&options.tee)),
@@ -107,7 +108,6 @@ impl SshTransport {
             password: OnceCell::new(),
             proved: RefCell::default(),
             limited: RefCell::default(),
-            cut: CutHosts::default(),
             secret_settings: SecretSettings::default(),
             mark: new_mark(),
             tee: options.tee,

@@ -13,12 +13,20 @@ use crate::transport::{Outcome, Request};
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// The hosts whose connection has broken since their last answer. Nobody waits for a host that was never reached.
-#[derive(Default)]
-pub(super) struct CutHosts(RefCell<HashSet<Target>>);
+pub(super) struct CutHosts {
+    hosts: RefCell<HashSet<Target>>,
+    /// How long a host may stay out of reach, however long the probe may take.
+    patience: Duration,
+}
 
 impl CutHosts {
+    pub fn new(patience: Duration) -> CutHosts {
+        let hosts = RefCell::default();
+        CutHosts { hosts, patience }
+    }
+
     pub fn note(&self, target: &Target) {
-        self.0.borrow_mut().insert(target.clone());
+        self.hosts.borrow_mut().insert(target.clone());
     }
 
     pub async fn outlast(
@@ -33,10 +41,16 @@ impl CutHosts {
         if matches!(ended, Err(Lost::Unknown(_))) && !request.may_disconnect {
             self.note(target);
         }
-        if ended.is_err() && !(may_repeat && self.0.borrow().contains(target)) {
+        if ended.is_err() && !(may_repeat && self.hosts.borrow().contains(target)) {
             return ended;
         }
-        while matches!(ended, Err(Lost::Unknown(_) | Lost::NotRun(_) | Lost::Stale(_))) {
+        let mut lost_at = Instant::now();
+        loop {
+            match ended {
+                Err(Lost::Unknown(_)) => lost_at = Instant::now(),
+                Err(Lost::NotRun(_) | Lost::Stale(_)) if lost_at.elapsed() < self.patience => {}
+                _ => break,
+            }
             let again = async {
                 sleep(PAUSE).await;
                 send(request).await
@@ -47,7 +61,7 @@ impl CutHosts {
             }
         }
         // If the host has not come back, it is down, and the next probe need not wait as well.
-        self.0.borrow_mut().remove(target);
+        self.hosts.borrow_mut().remove(target);
         ended
     }
 }
