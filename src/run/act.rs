@@ -351,7 +351,7 @@ impl Executor<'_> {
         };
         // systemd restarts a unit with its old definition after an edit, and only says so on standard error.
         let warning = (judged.is_ok() && !errors.trim().is_empty() && starts_units(act.command.as_str()))
-            .then(|| format!("{} printed{}", act.what, error_summary(&errors, "")));
+            .then(|| error_summary(&errors, "").trim_start_matches(": ").to_owned());
         self.record(EventKind::StepEnded {
             place: place.clone(),
             what: act.what.clone(),
