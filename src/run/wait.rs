@@ -76,6 +76,11 @@ impl Executor<'_> {
             let now = self.now();
             // A wait of an interrupted run begins anew when the run is resumed.
             began = began.max(self.io.clock.resumed_at());
+            // Nobody has looked during the interruption. The limit starts again with the window, or a pause cannot end.
+            if was_replaying && !self.is_replaying() {
+                (window, was_replaying, began) = (Holding::default(), false, now);
+                ahead.iter_mut().for_each(|it| it.1 = Holding::default());
+            }
             let end = context
                 .deadline
                 .map_or(began + limit, |deadline| deadline.min(began + limit));
@@ -91,11 +96,6 @@ impl Executor<'_> {
                     shown_only: true,
                 });
                 return Ok(Value::text(""));
-            }
-            // Nobody has looked during the interruption.
-            if was_replaying && !self.is_replaying() {
-                (window, was_replaying) = (Holding::default(), false);
-                ahead.iter_mut().for_each(|it| it.1 = Holding::default());
             }
             let look = window.look(&verdict, now, needed);
             if look == Look::Enough {
