@@ -201,10 +201,10 @@ impl Judge {
         let is_too_soon = self.last_fault.is_some_and(|fault| sent < fault + NOTICE);
         is_too_soon
             || self.is_aftermath(now)
-            || self.left_alone.iter().any(|alone| {
-                let later = alone.at(now + NOTICE);
-                promise.ask(&later, Duration::ZERO).is_some()
-            })
+            || self
+                .left_alone
+                .iter()
+                .any(|alone| promise.ask(&alone.at(now), NOTICE).is_some())
     }
 
     /// Whether what went wrong by itself has broken it, or nobody could know of that yet.

@@ -54,8 +54,15 @@ fn main() {
         let judge = || judge_text(Path::new(name), "").map_err(Failed::from);
         Trial::test(format!("shipped_{name}"), judge)
     });
+    // A rack fails while a server is stopped, and watchdogs reboot their nodes. When the person then says no, the
+    // runbook starts its server again.
     let pair = Trial::test("pair_after_a_lost_majority", || {
-        replay_aftermath().map_err(Failed::from)
+        let given = [("target", "node2"), ("away", "1h"), ("reason", "ram")];
+        replay_clean("take-node-down", None, &given, "24:rack-cut,48:declines").map_err(Failed::from)
+    });
+    // A member fails during a reboot, and a balancer is told something just before the rebooted host is back.
+    let bystander = Trial::test("act_elsewhere_is_not_blamed_for_a_lost_quorum", || {
+        replay_clean("reboot-nodes", Some("shop"), &[], "592:host-fails").map_err(Failed::from)
     });
     let shared = Trial::test("what_runs_share_comes_to_the_same", || {
         compare_shared().map_err(Failed::from)
@@ -66,7 +73,7 @@ fn main() {
             .into_iter()
             .chain(shapes)
             .chain(support::sample(shipped))
-            .chain([pair, shared])
+            .chain([pair, bystander, shared])
             .collect(),
     )
     .exit();
@@ -363,16 +370,21 @@ fn replay(project: &Project, rehearsal: &Rehearsal) -> Result<(), String> {
 }
 
 /// The network of a rack fails while a server is stopped, and watchdogs reboot their nodes. When the person then says
-/// no, the runbook starts its server again: that a promise is broken at that time is not its fault.
-fn replay_aftermath() -> Result<(), String> {
-    let settings = [("target", "node2"), ("away", "1h"), ("reason", "ram")];
-    let settings = settings.map(|(name, value)| (name.to_owned(), value.to_owned()));
-    let (project, _) = Project::open(Path::new("take-node-down"), &InventoryChoice::Simulated(None))
-        .map_err(|error| error.to_string())?;
+fn replay_clean(
+    runbook: &str,
+    cluster: Option<&str>,
+    given: Given<'_>,
+    schedule: &str,
+) -> Result<(), String> {
+    let given = given
+        .iter()
+        .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+    let choice = InventoryChoice::Simulated(cluster.map(PathBuf::from));
+    let (project, _) = Project::open(Path::new(runbook), &choice).map_err(|error| error.to_string())?;
     let plan = project
-        .plan(&BTreeMap::from(settings))
+        .plan(&given.collect())
         .map_err(|error| error.to_string())?;
-    let schedule: Schedule = "24:rack-cut,48:declines"
+    let schedule: Schedule = schedule
         .parse()
         .map_err(|error: ScheduleError| error.to_string())?;
     let (findings, _) = project
