@@ -1,4 +1,4 @@
-//! Runs that the second and third releases left unfinished; `record` beside each set made them.
+//! Runs that the releases since the second left unfinished; `record` beside each set made them.
 
 use crate::journal::{Place, Told, remove_notices, stored_run};
 
@@ -64,5 +64,20 @@ fn resume_finishes_killed_and_parked_runs_of_the_third_release() {
     ] {
         remove_notices(&format!("third-{case}"));
         assert_eq!(resume("third", case, flags, exit_code).1, added, "{case}");
+    }
+}
+
+#[test]
+fn resume_finishes_killed_and_parked_runs_of_the_fourth_release() {
+    for (case, flags, exit_code, added) in [
+        ("copy", &[][..], 1, ""),
+        ("shipped", &[], 0, "restart nginx\n"),
+        ("every_step", &[], 0, "start web\nno-undo\nfinally\nend\n"),
+        ("parked", &[], 0, "restart web\ndone-b\n"),
+        ("unanswered", &["--answer", "disk=yes"], 0, "start web\n"),
+        ("overridden_restart", &[], 0, "leave-b\nrestart web\n"),
+    ] {
+        remove_notices(&format!("fourth-{case}"));
+        assert_eq!(resume("fourth", case, flags, exit_code).1, added, "{case}");
     }
 }
