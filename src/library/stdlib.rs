@@ -13,10 +13,11 @@ pub fn stdlib(name: &str) -> Option<&'static str> {
 const RELEASED: &str = include_str!("../../stdlib/released-names.txt");
 
 /// The names that each release added, in the same form.
-pub(crate) const RELEASES: [&str; 3] = [
+pub(crate) const RELEASES: [&str; 4] = [
     RELEASED,
     include_str!("../../stdlib/released-names-2.txt"),
     include_str!("../../stdlib/released-names-3.txt"),
+    include_str!("../../stdlib/released-names-4.txt"),
 ];
 
 /// The number of the release in which a standard module got a name, from 0; `None` if it is not released yet.
