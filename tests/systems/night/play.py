@@ -211,7 +211,9 @@ class Play:
         self.apply(self.fault.repair)
         if self.fault.takes_down:
             # The fault's damage includes a service that it has ended, and that no boot starts.
-            self.apply("systemctl is-system-running --wait; systemctl reset-failed; systemctl start --no-block ssh $(units)")
+            self.apply(
+                "systemctl is-system-running --wait || systemctl reset-failed; systemctl start --no-block ssh $(units)"
+            )
 
     def repair(self) -> None:
         """What the operator does between a summary and its advice."""
