@@ -61,10 +61,6 @@ impl Impact {
         self.effects.contains_key(service)
     }
 
-    pub fn has_effects(&self) -> bool {
-        !self.effects.is_empty()
-    }
-
     pub fn is_empty(&self) -> bool {
         self.effects.is_empty() && !self.reboots && self.verbs.is_empty()
     }

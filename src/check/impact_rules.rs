@@ -282,8 +282,10 @@ impl Program {
     pub(crate) fn ended_by(&self, call: &CommandCall, text: &str) -> Ended {
         let mut ended = Ended::by([text]);
         ended.restarted.retain(|unit| {
-            let restart = format!("systemctl restart {unit}");
-            !self.impact_of_text(call, &restart).has_effects()
+            // Any restart may interrupt something, such as the host's place in a pool.
+            let impact = self.impact_of_text(call, &format!("systemctl restart {unit}"));
+            let mut affected = self.affected_by(&impact).into_iter();
+            affected.all(|(_, effect)| effect != Effect::Restart)
         });
         ended
     }

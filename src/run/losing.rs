@@ -8,6 +8,7 @@ use super::errand::HostErrand;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::gate::comparison::Comparison;
+use super::gate::crash_watch::CrashWatch;
 use super::progress::Progress;
 use crate::check::conventions::ON_LEAVE_ALERTS;
 use crate::evaluate::{Ask, Reply};
@@ -256,6 +257,7 @@ impl Executor<'_> {
             .without_idle_guards(context, &node, self.roles_of(&node))
             .await?;
         let inner = self.enter_losing(context, &node, &roles).await?;
+        CrashWatch(self).forget(&node);
         let comparison = Comparison::of(self, step);
         if let Some(comparison) = &comparison {
             Box::pin(comparison.begin()).await?;

@@ -11,6 +11,7 @@ use crate::evaluate::Reply;
 use crate::inventory::NodeName;
 use crate::journal::Replay;
 use crate::messages;
+use crate::plan::ServiceTarget;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
 use crate::run::state::WatchedUnits;
@@ -52,6 +53,17 @@ impl CrashWatch<'_, '_> {
             watched.crashes.retain(|unit, _| !ended.has(unit, meet));
         }
         self.add(node, ended.restarted.iter().map(|unit| (unit.clone(), 0)));
+    }
+
+    /// What goes down with a service is no crash. A host that only leaves its pools stays watched.
+    pub fn note_stop(&self, node: &NodeName, services: &[ServiceTarget]) {
+        if self.applies() && services.iter().any(|it| it.service.has_process()) {
+            self.forget(node);
+        }
+    }
+
+    pub fn forget(&self, node: &NodeName) {
+        self.0.state.borrow_mut().watched.remove(node);
     }
 
     /// Refuses if a unit has crashed on another host, or at the end of the run on any.

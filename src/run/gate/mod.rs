@@ -64,8 +64,7 @@ impl<'w> Executor<'w> {
         self.check_deadline(context)?;
         self.absent().refuse(context, node)?;
         self.check_for_crashes(context).await?;
-        // Whatever goes down here now is no crash.
-        self.state.borrow_mut().watched.remove(node);
+        crash_watch::CrashWatch(self).note_stop(node, target);
         if context.turn.stale_order.is_some() && !target.is_empty() {
             Box::pin(self.compare_order(context, node, target)).await?;
         }
