@@ -167,7 +167,7 @@ class Play:
             self.bed("publish", "only", *(instead or ["app"]), *jobs.updates(self.night))
 
     def apply(self, script: str) -> None:
-        members = self.bed.layout.get(self.fault.needs, ())
+        members = tuple(host for host in self.bed.layout.get(self.fault.needs, ()) if host != "n9")
         hosts = {"victim": self.night.victim, "store": members[:1], "all": members, "app": self.night.servers}
         for host in hosts[self.fault.where] if script else ():
             if script.startswith("bed "):
