@@ -1,4 +1,4 @@
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::future::Future;
 use std::pin::Pin;
 use std::rc::Rc;
@@ -63,6 +63,8 @@ pub(crate) struct Replay {
     retold: RefCell<HashMap<DebtName, usize>>,
     /// How many notes and the like the walk has shown of each step.
     shown: RefCell<HashMap<TellerName, usize>>,
+    /// The row of the last change in each turn of a host, once that was needed.
+    last_changes: OnceCell<HashMap<StepPath, usize>>,
     past: Rc<RunHistory>,
 }
 
@@ -132,6 +134,7 @@ impl Replay {
             asked: Cell::new(0),
             retold: RefCell::default(),
             shown: RefCell::default(),
+            last_changes: OnceCell::new(),
             past,
         }
     }
@@ -206,7 +209,7 @@ impl Replay {
             // Past something that is new, as in an edited runbook, guards are measured anew.
             let (row, what) = known?;
             self.left.borrow_mut().mark_given(row);
-            return rows[row].is_kept().then_some((row, what));
+            return (rows[row].is_kept() || self.is_overtaken(row)).then_some((row, what));
         }
         let slot = Rc::new(Slot::default());
         match known {
@@ -229,6 +232,23 @@ impl Replay {
                 None
             }
         }
+    }
+
+    /// Whether a host's turn has gone past a reading. To measure it anew would look for a state that the run itself has
+    /// ended since, such as a drain.
+    fn is_overtaken(&self, row: usize) -> bool {
+        let rows = self.past.rows();
+        let turn = |row: &Row| row.path.bodies().next();
+        let last_changes = self.last_changes.get_or_init(|| {
+            let changes = rows.iter().enumerate().filter(|(_, it)| it.is_weighty());
+            changes
+                .filter_map(|(index, it)| Some((turn(it)?, index)))
+                .collect()
+        });
+        turn(&rows[row]).is_some_and(|turn| {
+            let last = last_changes.get(&turn);
+            last.is_some_and(|last| *last > row || self.past.has_ended_well(&turn))
+        })
     }
 
     /// Waits until the run is live, unless the journal has this change. `words` are the command, or a question's name.

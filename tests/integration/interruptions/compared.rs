@@ -397,3 +397,26 @@ verb on-leave-pools < run "sh ctl online $node drain" >
     cluster.quorate("resume --accept-changes").ends(0);
     cluster.has_done("drain-a work-a drain-b work-b");
 }
+
+#[test]
+fn reading_of_a_new_host_repeats_no_check_of_finished_hosts() {
+    let cluster = Cluster::new(
+        r#"let _names = on pool in parallel < probe "echo $node" >
+on pool serially <
+  run "touch drained-$node"
+  require succeeds "test -e drained-$node"
+  run "sh ctl online $node work"
+  run "rm drained-$node"
+>"#,
+    );
+    let inventory = cluster.read("cluster.toml");
+    let set_pool = |hosts| {
+        let groups = format!("[groups]\npool = \"{hosts}\"\n");
+        cluster.write("cluster.toml", &inventory.replace("[groups]\n", &groups));
+    };
+    set_pool("a,b");
+    cluster.quorate("run a.runbook --stop-after 1").ends(9);
+    set_pool("a,b,c");
+    cluster.quorate("resume --accept-changes").ends(0);
+    cluster.has_done("work-a work-b work-c");
+}
