@@ -170,11 +170,10 @@ class Play:
         members = tuple(host for host in self.bed.layout.get(self.fault.needs, ()) if host != "n9")
         hosts = {"victim": self.night.victim, "store": members[:1], "all": members, "app": self.night.servers}
         for host in hosts[self.fault.where] if script else ():
-            if script.startswith("bed "):
-                self.bed(*script.format(host=host).split()[1:])
+            words = script.format(host=host).split()[1:] if script.startswith("bed ") else ["root", host, script]
             # A sudden fault may find its host in the middle of a reboot.
-            elif not wait_until(lambda: self.bed.attempt("root", host, script).returncode == 0, 20):
-                self.bed("root", host, script)
+            if not wait_until(lambda: self.bed.attempt(*words).returncode == 0, 20):
+                self.bed(*words)
 
     def strike(self) -> None:
         victim = self.night.victim[0]
