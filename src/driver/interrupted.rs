@@ -239,7 +239,11 @@ impl Interrupted {
                 _ => false,
             }
         });
-        let last_input = entries.find(|(_, it)| matches!(it, Entry::Replied(_) | Entry::Answered(_)));
+        // What a resume reads for its own checks is no value of the runbook.
+        let last_input = entries.find(|(_, entry)| match entry {
+            Entry::Replied(it) => !it.path.is_empty() && !StepPath::is_repair(&it.path),
+            other => matches!(other, Entry::Answered(_)),
+        });
         has_refusal && last_input.is_some_and(|(order, _)| self.past.replays_entry(order))
     }
 

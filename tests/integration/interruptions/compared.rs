@@ -420,3 +420,15 @@ on pool serially <
     cluster.quorate("resume --accept-changes").ends(0);
     cluster.has_done("work-a work-b work-c");
 }
+
+#[test]
+fn resume_that_repeats_a_refusal_offers_no_further_resume() {
+    let cluster = Cluster::new(
+        r#"let states = on web < let ready = succeeds "test -e fine"; row ready=$ready >
+on web serially, leader last < restart kv >
+require (all of $states have ready)"#,
+    );
+    cluster.quorate("run a.runbook").ends(4);
+    let summary = cluster.quorate("resume").ends(4).text();
+    assert!(!summary.contains("quorate resume"), "{summary}");
+}
