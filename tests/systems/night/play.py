@@ -21,6 +21,7 @@ ROUNDS = 4
 # Exit codes that are no refusal: an unknown outcome, a lock, a question, a parked run, a signal.
 NO_REFUSAL = (6, 7, 8, 9, 129, 130, -signal.SIGKILL, -signal.SIGHUP, -signal.SIGINT)
 NOTHING_STARTED = (2, 7, 8)
+UNKNOWN_OUTCOME = 6
 # Nobody watches a run wait for longer than this.
 LONGEST_FAULT = 150
 BY_HAND = "systemctl start --no-block ssh $(units); ! has haproxy || reset_balancer"
@@ -32,6 +33,7 @@ class Play:
         self.fault, self.person = FAULTS[night.fault[0]], night.person[0]
         self.judge = Judge(night, bed)
         self.operator = "operator"
+        self.has_terminal = bool({"terminal", "password"} & {*night.traits})
         self.current: Command | None = None
         self.is_stale = bool({"lacks-host", "host-gone"} & {*night.traits})
         self.was_stale = self.is_stale
@@ -99,6 +101,8 @@ class Play:
                 self.judge.check_leftovers(summaries)
             self.repair()
             words = advice(command, first, code == -signal.SIGKILL)
+            # The advice for a step whose outcome is unknown is to resume at a terminal.
+            self.has_terminal |= code == UNKNOWN_OUTCOME
             if self.has_acted and self.person == "repairs":
                 self.judge.tell("the operator starts every service, and ends every drain and silence")
                 self.bed.on_each(self.judge.before, BY_HAND)
@@ -112,7 +116,7 @@ class Play:
 
     def type(self, words: list[str], person: str, is_aside: bool = False) -> tuple[Command, int]:
         self.judge.tell(f"{person}: {' '.join(words)}")
-        command = Command(self.bed, self.folder, words, person, bool({"terminal", "password"} & {*self.night.traits}))
+        command = Command(self.bed, self.folder, words, person, self.has_terminal)
         self.current = self.current if is_aside else command
         code = command.finish()
         with (self.folder / "output").open("a") as file:
