@@ -20,7 +20,8 @@ SCREEN = 40
 
 def answer_to(question: str) -> str | None:
     """A tired operator agrees, and at a failure ends the run in order to look into it."""
-    for pattern, answer in (("password", SUDO_PASSWORD), (r"\bstop\b", "stop"), (r"\by(es)?\b", "yes")):
+    answers = (("password", SUDO_PASSWORD), ("`done`", "done"), (r"\bstop\b", "stop"), (r"\by(es)?\b", "yes"))
+    for pattern, answer in answers:
         if re.search(pattern, question, re.IGNORECASE):
             return answer
     return None
