@@ -234,8 +234,8 @@ impl Replay {
         }
     }
 
-    /// Whether a host's turn has gone past a reading. To measure it anew would look for a state that the run itself has
-    /// ended since, such as a drain.
+    /// Whether the run has moved past this reading on its host. A new probe would look for a state that the run has
+    /// already ended, such as a drain.
     fn is_overtaken(&self, row: usize) -> bool {
         let rows = self.past.rows();
         let turn = |row: &Row| row.path.bodies().next();

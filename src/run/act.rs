@@ -36,7 +36,7 @@ pub(super) enum CompletionCheck {
     Guard(Spanned<Test>),
     /// The node has another boot id than this.
     NewBoot(String),
-    /// Nothing, and doing it once more does no harm, since all its guards are asked anew: a restart.
+    /// Nothing, but it is safe to repeat, because its guards are checked again: a restart.
     Repetition(ServiceTarget),
     /// Nothing but a person.
     Nobody,
