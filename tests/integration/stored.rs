@@ -50,34 +50,27 @@ fn resume_follows_an_edit_that_the_second_release_accepted() {
 }
 
 #[test]
-fn resume_finishes_killed_and_parked_runs_of_the_third_release() {
-    for (case, flags, exit_code, added) in [
-        ("copy", &[][..], 1, ""),
-        ("shipped", &[], 0, "restart nginx\n"),
-        ("every_step", &[], 0, "start web\nno-undo\nfinally\nend\n"),
-        ("parked", &[], 0, "restart web\ndone-b\n"),
-        ("unanswered", &["--answer", "disk=yes"], 0, "start web\n"),
-        ("undrained_pool", &[], 0, "restart app\n"),
-        ("overridden_restart", &[], 0, "restart web\n"),
+fn resume_finishes_killed_and_parked_runs_since_the_third_release() {
+    let (third, fourth, both) = (&["third"][..], &["fourth"][..], &["third", "fourth"][..]);
+    for (releases, case, flags, exit_code, added) in [
+        (both, "copy", &[][..], 1, ""),
+        (both, "shipped", &[], 0, "restart nginx\n"),
+        (both, "every_step", &[], 0, "start web\nno-undo\nfinally\nend\n"),
+        (both, "parked", &[], 0, "restart web\ndone-b\n"),
+        (both, "unanswered", &["--answer", "disk=yes"], 0, "start web\n"),
+        (third, "undrained_pool", &[], 0, "restart app\n"),
+        (third, "overridden_restart", &[], 0, "restart web\n"),
+        (fourth, "overridden_restart", &[], 0, "leave-b\nrestart web\n"),
         // The guard that the reboot of the first host skipped applies to the second.
-        ("unguarded_reboot", &[], 4, ""),
+        (third, "unguarded_reboot", &[], 4, ""),
     ] {
-        remove_notices(&format!("third-{case}"));
-        assert_eq!(resume("third", case, flags, exit_code).1, added, "{case}");
-    }
-}
-
-#[test]
-fn resume_finishes_killed_and_parked_runs_of_the_fourth_release() {
-    for (case, flags, exit_code, added) in [
-        ("copy", &[][..], 1, ""),
-        ("shipped", &[], 0, "restart nginx\n"),
-        ("every_step", &[], 0, "start web\nno-undo\nfinally\nend\n"),
-        ("parked", &[], 0, "restart web\ndone-b\n"),
-        ("unanswered", &["--answer", "disk=yes"], 0, "start web\n"),
-        ("overridden_restart", &[], 0, "leave-b\nrestart web\n"),
-    ] {
-        remove_notices(&format!("fourth-{case}"));
-        assert_eq!(resume("fourth", case, flags, exit_code).1, added, "{case}");
+        for release in releases {
+            remove_notices(&format!("{release}-{case}"));
+            assert_eq!(
+                resume(release, case, flags, exit_code).1,
+                added,
+                "{release} {case}"
+            );
+        }
     }
 }

@@ -378,14 +378,8 @@ fn failed_reading_of_a_let_is_made_again() {
     cluster.has_done("one-a two-b three-c");
 }
 
-#[test]
-fn host_that_joins_a_group_repeats_no_take_out_of_finished_hosts() {
-    let cluster = Cluster::new(r#"on 'a,b' serially < losing $node < run "sh ctl online $node work" > >"#);
-    let pool = r#"
-service member < on pool; command "true $action"; may lose 1 node >
-verb on-leave-pools < run "sh ctl online $node drain" >
-"#;
-    cluster.write("kv.runbook", &(cluster.read("kv.runbook") + pool));
+/// Parks the run after `a`, adds `c` to the group `pool`, and resumes.
+fn resume_with_a_new_host(cluster: &Cluster) {
     let inventory = cluster.read("cluster.toml");
     let set_pool = |hosts| {
         let groups = format!("[groups]\npool = \"{hosts}\"\n");
@@ -395,6 +389,17 @@ verb on-leave-pools < run "sh ctl online $node drain" >
     cluster.quorate("run a.runbook --stop-after 1").ends(9);
     set_pool("a,b,c");
     cluster.quorate("resume --accept-changes").ends(0);
+}
+
+#[test]
+fn host_that_joins_a_group_repeats_no_take_out_of_finished_hosts() {
+    let cluster = Cluster::new(r#"on 'a,b' serially < losing $node < run "sh ctl online $node work" > >"#);
+    let pool = r#"
+service member < on pool; command "true $action"; may lose 1 node >
+verb on-leave-pools < run "sh ctl online $node drain" >
+"#;
+    cluster.write("kv.runbook", &(cluster.read("kv.runbook") + pool));
+    resume_with_a_new_host(&cluster);
     cluster.has_done("drain-a work-a drain-b work-b");
 }
 
@@ -409,15 +414,7 @@ on pool serially <
   run "rm drained-$node"
 >"#,
     );
-    let inventory = cluster.read("cluster.toml");
-    let set_pool = |hosts| {
-        let groups = format!("[groups]\npool = \"{hosts}\"\n");
-        cluster.write("cluster.toml", &inventory.replace("[groups]\n", &groups));
-    };
-    set_pool("a,b");
-    cluster.quorate("run a.runbook --stop-after 1").ends(9);
-    set_pool("a,b,c");
-    cluster.quorate("resume --accept-changes").ends(0);
+    resume_with_a_new_host(&cluster);
     cluster.has_done("work-a work-b work-c");
 }
 
