@@ -82,6 +82,9 @@ impl RealRun<'_> {
         };
         let work = async {
             let shared = &options.stop_requested;
+            if plan.needs_jump_hosts() {
+                shared.jump_hosts.replace(self.transport.jump_hosts().await);
+            }
             if asks_guards(plan) {
                 read_absences(plan, self.transport, shared, false).await;
             }

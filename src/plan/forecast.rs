@@ -5,13 +5,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use super::resolve::{Command, Part, Resolver, Scope, When, for_each_part};
-use super::{NodeLimit, Plan, ServiceTarget, StepId, StepKind};
+use super::{NodeLimit, OnStep, Plan, ServiceTarget, Step, StepId, StepKind, steps_within};
 use crate::check::ServiceDefinition;
 use crate::diagnostic::Span;
 use crate::evaluate::Groups;
 use crate::inventory::{NodeName, NodeSet};
 use crate::shell::find_power_command;
-use crate::syntax::ServiceAction;
+use crate::syntax::{Mode, ServiceAction};
 use crate::value::CommandLine;
 
 /// What is known about a run before anything is measured.
@@ -71,6 +71,23 @@ impl Plan {
             });
         }
         services
+    }
+
+    /// Whether a jump host works alone in this `on`: its reboot would cut off the steps on other hosts.
+    pub(crate) fn isolates_jump_hosts(&self, on: &OnStep) -> bool {
+        let may_reboot = |step: &Step| match &step.kind {
+            StepKind::Reboot(_) | StepKind::Losing(..) => true,
+            StepKind::Command(call) => {
+                call.may_disconnect || self.program.impact_of(call, &self.arguments).reboots
+            }
+            _ => false,
+        };
+        on.mode.follows_budgets() || (on.mode != Mode::Serially && steps_within(&on.body).any(may_reboot))
+    }
+
+    pub(crate) fn needs_jump_hosts(&self) -> bool {
+        self.all_steps()
+            .any(|step| matches!(&step.kind, StepKind::On(on) if self.isolates_jump_hosts(on)))
     }
 
     /// The line that tells the operator which services have guards.

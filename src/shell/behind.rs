@@ -42,6 +42,9 @@ const fn carrier(names: &'static [&'static str], valued: &'static str, operands:
     }
 }
 
+/// The options of `ssh` that take a value.
+pub(crate) const SSH_VALUED: &str = "BbcDEeFIiJLlmOoPpQRSWw";
+
 /// As their manual pages have it: sudo(8), util-linux, coreutils, findutils, openssh, pdsh and clush.
 const CARRIERS: [Carrier; 23] = [
     Carrier {
@@ -93,7 +96,7 @@ const CARRIERS: [Carrier; 23] = [
     },
     Carrier {
         is_text: true,
-        ..carrier(&["ssh"], "BbcDEeFIiJLlmOoPpQRSWw", 1)
+        ..carrier(&["ssh"], SSH_VALUED, 1)
     },
     Carrier {
         is_text: true,

@@ -25,7 +25,7 @@ mod tests;
 mod text;
 
 pub(crate) use acting::{find_change, find_unseen_statements, operands};
-pub(crate) use behind::{WrappedCommand, behind, own_name};
+pub(crate) use behind::{SSH_VALUED, WrappedCommand, behind, own_name};
 pub(crate) use clients::{ClientRule, names_client};
 pub(crate) use disruption::{Disruption, Opacity, find_disruptions, installs, opacity, upgrades};
 pub(crate) use ended::{Ended, start_instead_of_restart, starts_units};

@@ -50,6 +50,8 @@ pub struct StopRequest {
     pub(crate) callers: RefCell<Callers>,
     /// The hosts that the run has silenced.
     pub(crate) silenced: Mutex<NodeSet>,
+    /// The hosts through which ssh reaches other hosts.
+    pub(crate) jump_hosts: RefCell<NodeSet>,
     /// The hosts that `take-out` has taken out.
     pub(crate) absences: RefCell<Absences>,
     pub(crate) errand: OnceCell<Errand>,

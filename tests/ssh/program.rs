@@ -255,6 +255,43 @@ fn the_own_machine_is_spared_behind_ssh_too() {
     }
 }
 
+#[test]
+fn a_jump_host_works_alone() {
+    let server = Server::start("");
+    let service = "service app <\n on all\n command \"true $action\"\n may lose 2 nodes\n>\n";
+    let (jump, cuts) = (
+        "Host 127.0.0.1\n ProxyJump 127.0.0.2",
+        "run \"true\" may disconnect",
+    );
+    // The hosts in the order of their starts; `+` joins those that overlap.
+    let cases = [
+        ("", "as budgets allow", "run \"true\"", "1 2+3"),
+        (jump, "as budgets allow", "run \"true\"", "1 2 3"),
+        ("", "in parallel", cuts, "1+2+3"),
+        (jump, "in parallel", cuts, "1+3 2"),
+        (jump, "in batches of 2", cuts, "1+3 2"),
+        (jump, "serially", cuts, "1 2 3"),
+        (jump, "in parallel", "run \"true\"", "1+2+3"),
+    ];
+    for (config, mode, step, expected) in cases {
+        let script = format!("{service}on all {mode} < {step} >");
+        let (code, said) = run_script(&server, config, &script, &["--format", "json"]);
+        assert_eq!(code, 0, "{said}");
+        let (mut order, mut at_work) = (String::new(), 0);
+        for event in said.lines().flat_map(serde_json::from_str::<serde_json::Value>) {
+            match (event["event"].as_str(), event["node"].as_str()) {
+                (Some("node_started"), Some(node)) => {
+                    order.extend([if at_work > 0 { "+" } else { " " }, &node[node.len() - 1..]]);
+                    at_work += 1;
+                }
+                (Some("node_ended"), _) => at_work -= 1,
+                _ => {}
+            }
+        }
+        assert_eq!(order.trim(), expected, "{config} {script}: {said}");
+    }
+}
+
 /// Old init scripts start daemons that keep writing to the output of their command.
 #[test]
 fn a_daemon_outlives_the_connection() {

@@ -40,6 +40,8 @@ pub(super) struct Fleet {
     host_verbs: Vec<Arc<VerbDefinition>>,
     /// The hosts that may run something with guards and no budget. Two of them would pass those guards together.
     one_at_a_time: NodeSet,
+    /// The hosts through which ssh reaches other hosts. Each works alone.
+    jump_hosts: NodeSet,
 }
 
 /// What the choice depends on besides the cluster.
@@ -98,6 +100,7 @@ impl Fleet {
         });
         match budgets.min() {
             _ if queue.proven.is_empty() => "first, and alone".to_owned(),
+            _ if self.jump_hosts.contains(node) => "alone: it is a jump host".to_owned(),
             _ if !led.is_empty() => format!("late: it leads {}", led.join(", ")),
             None => "one at a time: no budget covers it".to_owned(),
             Some((_, service)) if !queue.proven.contains(kind) => format!("first with {service}"),
@@ -173,6 +176,7 @@ impl Executor<'_> {
             general,
             handed_over,
             one_at_a_time,
+            jump_hosts: self.options.stop_requested.jump_hosts.borrow().clone(),
         }
     }
 
@@ -271,8 +275,11 @@ impl Executor<'_> {
 
     /// Whether the hosts at work leave room for this one. That needs no probe.
     pub(super) fn fits_budgets(&self, fleet: &Fleet, node: &NodeName, away: &NodeSet) -> bool {
-        let alone = &fleet.one_at_a_time;
-        if alone.contains(node) && away.iter().any(|it| alone.contains(it)) {
+        let (serial, alone) = (&fleet.one_at_a_time, &fleet.jump_hosts);
+        let excludes = |other: &NodeName| {
+            alone.contains(node) || alone.contains(other) || (serial.contains(node) && serial.contains(other))
+        };
+        if away.iter().any(excludes) {
             return false;
         }
         fleet.roles_of(node).all(|at| {

@@ -280,12 +280,23 @@ impl Executor<'_> {
         let mut sizes = self.sizes(context, on, nodes).await?.into_iter();
         let mut size = 1;
         let mut order = NodeOrder::new(on, options.skipped.clone());
+        // Jump hosts follow the others, one at a time, but stay ahead of a leader.
+        let alone = match self.plan.isolates_jump_hosts(on) {
+            true => self.options.stop_requested.jump_hosts.borrow().clone(),
+            false => NodeSet::default(),
+        };
         while !left.is_empty() && !tally.is_closed(options) {
             let last = self
                 .deferred_nodes(context, &mut order, &left, &tally.done)
                 .await?;
             size = sizes.next().unwrap_or(size);
-            let batch = self.next_batch(&on.mode, &left, &last, size);
+            let is_due = |node: &&NodeName| left.contains(node) && !last.contains(node);
+            let batch = match alone.iter().find(is_due) {
+                Some(node) if left.iter().filter(is_due).all(|it| alone.contains(it)) => {
+                    NodeSet::from_iter([node.clone()])
+                }
+                _ => self.next_batch(&on.mode, &left, &last.union(&alone), size),
+            };
             for node in &batch {
                 left.remove(node);
             }

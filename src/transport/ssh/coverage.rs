@@ -187,7 +187,7 @@ fn read_way(configuration: &Configuration, home: &str) -> Result<Route, String> 
 }
 
 /// The last of the hosts that are jumped over, which is reached over the others.
-fn read_jump(written: &str) -> Result<Target, String> {
+pub(super) fn read_jump(written: &str) -> Result<Target, String> {
     let (before, last) = match written.rsplit_once(',') {
         Some((before, last)) => (Some(before), last),
         None => (None, written),

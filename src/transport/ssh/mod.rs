@@ -19,6 +19,7 @@ mod establish;
 mod failure;
 mod host_key;
 mod identity;
+mod jump_hosts;
 mod known_hosts;
 mod network;
 mod openssh;
@@ -45,7 +46,7 @@ use super::output::OutputFile;
 use super::passthrough::{Ends, Passthrough};
 use super::secret_settings::SecretSettings;
 use super::{Input, LocalTransport, Outcome, Purpose, Request, Secrets, Tee, Transport, TransportError};
-use crate::inventory::{Inventory, Node, NodeName, SshSettings};
+use crate::inventory::{Inventory, Node, NodeName, NodeSet, SshSettings};
 use crate::library::UNIT_PROGRAM;
 use crate::messages;
 use crate::shell::text_for_shell;
@@ -142,6 +143,16 @@ impl SshTransport {
     pub(crate) async fn attach_shell(&self, name: &NodeName) -> Option<std::io::Result<()>> {
         let target = aim(name, self.inventory.node(name.as_str()));
         self.network.attach_shell(&target).await
+    }
+
+    /// The nodes through which other nodes are reached.
+    pub(crate) async fn jump_hosts(&self) -> NodeSet {
+        let remote = self
+            .inventory
+            .nodes()
+            .filter(|it| !self.is_here(&it.name, Some(it)));
+        let targets = Vec::from_iter(remote.map(|it| (it.name.clone(), aim(&it.name, Some(it)))));
+        jump_hosts::find_jump_hosts(&self.network.client, &targets).await
     }
 
     /// Closes all connections.

@@ -53,7 +53,7 @@ pub(super) struct Network {
     pub known_hosts: KnownHosts,
     pub key_files: KeyFiles,
     pub lookups: Semaphore,
-    client: Client,
+    pub client: Client,
     settings: SshSettings,
     slots: RefCell<HashMap<Target, Slot>>,
     folder: RefCell<Option<TempDir>>,
