@@ -292,6 +292,17 @@ fn a_jump_host_works_alone() {
     }
 }
 
+#[test]
+fn a_jump_host_adds_nothing_to_the_output_of_a_script() {
+    let server = Server::start("");
+    let outputs = ["", "Host 127.0.0.1\n ProxyJump 127.0.0.2"].map(|config| {
+        run_script(&server, config, "on 127.0.0.1 < run \"echo hello\" >", &[]);
+        end(Command::new("sh").arg(expand(&server, &[])))
+    });
+    assert!(outputs[0].0 == 0 && outputs[0].1.contains("hello"), "{outputs:?}");
+    assert_eq!(outputs[0], outputs[1]);
+}
+
 /// Old init scripts start daemons that keep writing to the output of their command.
 #[test]
 fn a_daemon_outlives_the_connection() {

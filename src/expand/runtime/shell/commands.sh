@@ -120,10 +120,10 @@ is_here() {
 }
 
 # Runs the ssh client with the options and address of a node, and the command. Connection sharing is off because a
-# shared connection does not log how far it got.
+# shared connection does not log how far it got. With `-v`, the ssh of a jump host would log into the command's output.
 client() {
     {
-        timeout -k 1 "$limit" ssh -v -T -E "$answer.log" -o BatchMode=yes -o ControlPath=none \
+        timeout -k 1 "$limit" ssh -T -E "$answer.log" -o LogLevel=DEBUG1 -o BatchMode=yes -o ControlPath=none \
             -o ClearAllForwardings=yes \
             -o ConnectTimeout="$connect_limit" -o ServerAliveInterval="$alive_interval" "$@" <&4 &
     } 4<&0
