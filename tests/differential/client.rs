@@ -139,6 +139,7 @@ fn read_ssh_words(words: &[String]) -> Result<SshWords, String> {
                         "" => rest.next().ok_or("an option without its value")?.clone(),
                         joined => joined.to_owned(),
                     };
+                    read.is_verbose |= letter == 'o' && value.starts_with("LogLevel=DEBUG");
                     if letter == 'E' {
                         read.log = Some(value);
                     }
