@@ -2,9 +2,11 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use super::collect::{Declared, Found, SymbolTable};
+use super::command_text::constant_text;
 use super::error::{CheckError, NameError, NodeError};
 use super::findings::{Findings, list_names};
 use super::program::ParameterDefinition;
+use super::provenance::Provenance;
 use super::reading::{NamedValue, Reference, Seen};
 use super::scope::{Binding, Role, Scope};
 use super::settings::{Setting, SettingError};
@@ -27,6 +29,8 @@ pub(super) struct Checker<'a, 'p> {
     pub(super) place: StatementContext,
     /// Whether what is written now is given to a guard or fact, which only looks.
     pub(super) is_asked: bool,
+    /// Whether the runbook goes on if the command that is written now says no.
+    pub(super) accepts_no: bool,
     /// Sets of nodes that are written out, read once.
     pub(super) sets: HashMap<String, Option<NodeSet>>,
 }
@@ -131,6 +135,8 @@ pub(super) struct Learned {
     pub(super) questions: HashMap<(String, String), Span>,
     /// Parameters of the script that are carried out where one only looks, and where that is.
     pub(super) looking: BTreeMap<String, &'static str>,
+    pub(super) placements: BTreeMap<Span, crate::value::Placement>,
+    pub(super) placed_parameters: Vec<(String, Span)>,
     /// The `run` steps that affect services, or may with the values of parameters.
     pub(super) commands: BTreeMap<Span, super::impact::KnownCommand>,
     /// The programs that each `run` calls, unless it bypasses a service.
@@ -184,7 +190,22 @@ impl Checker<'_, '_> {
         self.bind_words(name, kind, role, None);
     }
 
-    pub(super) fn bind_words(
+    /// Gives a name to what an expression yields, or to each of its items.
+    pub(super) fn bind_value(
+        &mut self,
+        name: &Spanned<String>,
+        (kind, words): (Type, Option<Arc<Vec<String>>>),
+        role: Role,
+        written: &Spanned<crate::syntax::Expression>,
+    ) {
+        let provenance = Provenance::of(written, |it| self.provenance(it));
+        self.bind_words(name, kind, role, words);
+        if let Some(binding) = self.scope.newest() {
+            binding.provenance = provenance;
+        }
+    }
+
+    fn bind_words(
         &mut self,
         name: &Spanned<String>,
         kind: Type,
@@ -231,6 +252,8 @@ impl Checker<'_, '_> {
             is_used: is_reserved,
             words,
             text: None,
+            default: None,
+            provenance: Provenance::Measured,
         });
     }
 
@@ -244,6 +267,8 @@ impl Checker<'_, '_> {
             is_used: true,
             words: None,
             text: None,
+            default: None,
+            provenance: Provenance::Measured,
         });
     }
 
@@ -256,6 +281,12 @@ impl Checker<'_, '_> {
         for parameter in parameters {
             let name = Spanned::new(parameter.name.clone(), parameter.span);
             self.bind(&name, parameter.kind.clone(), role);
+            if let Some(binding) = self.scope.newest() {
+                binding.default = parameter.default.as_ref().and_then(|it| constant_text(&it.node));
+                if role == Role::Parameter && self.place.body == Body::Script {
+                    binding.provenance = Provenance::Given;
+                }
+            }
         }
     }
 

@@ -1,22 +1,18 @@
-use std::ops::Range;
 use std::sync::Arc;
 
-use super::bypass::{Bypasses, Standpoint};
+use super::bypass::Standpoint;
 use super::checker::{Body, Checker, NodeInHand};
 use super::collect::Found;
-use super::error::probes::ProbeWarning;
-use super::error::{CheckError, CommandError, EffectError};
+use super::command_findings::{Judged, Usage, judge, judge_change};
+use super::error::CommandError;
+use super::error::lost::ShellWarning;
 use super::fit::name_type;
-use super::program::Program;
+use super::provenance::Provenance;
 use super::scope::Role;
 use crate::diagnostic::{Span, Spanned};
-use crate::inventory::Inventory;
-use crate::shell::{
-    CommandText, Dialect, LONGEST, NODE, Quotes, Reading, Simple, can_check_pipes, find_change,
-    find_unseen_statements, names_client, read_command,
-};
+use crate::shell::{CommandText, NODE, Reading, find_outer_variables, place_values, read_command};
 use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable};
-use crate::value::Type;
+use crate::value::{Hazard, Placement, Type, quote};
 
 /// What a command is for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -45,7 +41,10 @@ impl Checker<'_, '_> {
             (true, false) => Purpose::Act,
             (false, _) => Purpose::Look(word),
         };
+        let has_ok = call.named.iter().any(|(name, _)| name.node == "ok");
+        let outer = std::mem::replace(&mut self.accepts_no, has_ok);
         self.command_value(&call.command, purpose);
+        self.accepts_no = outer;
         if purpose == Purpose::Act {
             self.note_impact(call);
         }
@@ -81,6 +80,13 @@ impl Checker<'_, '_> {
             .iter()
             .cloned()
             .partition(|(name, _)| call.acts && name.node == "preview");
+        // The text of `input=` is never shown, so a secret may be a part of it.
+        let mut named = named;
+        for (name, value) in &mut named {
+            if let ("input", Expression::Text(template)) = (name.node.as_str(), &mut value.node) {
+                template.parts.retain(|part| !self.takes_secret(&part.node));
+            }
+        }
         self.named_arguments(word, &named, &known);
         for (_, preview) in &previews {
             self.command_value(preview, Purpose::Look("`preview`"));
@@ -88,6 +94,14 @@ impl Checker<'_, '_> {
         if let Some(test) = &call.done_when {
             self.test(test);
         }
+    }
+
+    fn takes_secret(&mut self, part: &TemplatePart) -> bool {
+        let TemplatePart::Variable(variable) = part else {
+            return false;
+        };
+        let binding = self.scope.get(&variable.name.node);
+        binding.is_some_and(|it| it.kind == Type::Secret) && self.variable(variable) == Type::Secret
     }
 
     /// Sees to it that an expression is a command.
@@ -156,52 +170,175 @@ impl Checker<'_, '_> {
 
     /// A command text: each `$x` outside of quotes, no loop's name without `$`, and what a shell makes of it.
     pub(super) fn command_text(&mut self, template: &Template, purpose: Purpose, at: Span) {
-        let mut quotes = Quotes::default();
+        let mut values = Vec::new();
         self.find_fields(template);
         for part in &template.parts {
             match &part.node {
                 TemplatePart::Text(text) => {
-                    text.chars().for_each(|letter| {
-                        quotes.take(letter);
-                    });
                     self.find_loop_words(template, part, text);
                     if text.contains('\0') {
                         self.findings.push(CommandError::NulInCommand { at: part.span });
                         return;
                     }
                 }
-                TemplatePart::Variable(variable) => {
-                    if quotes.are_open() {
-                        self.findings.push(CommandError::QuotedValue {
-                            name: variable.name.node.clone(),
-                            at: part.span,
-                        });
+                TemplatePart::Variable(variable) => match self.variable(variable) {
+                    Type::Secret => self.show_secret(&variable.name),
+                    kind @ (Type::Table(_) | Type::Row(_) | Type::Truth) => {
+                        let help = Some("select one cell or column: `$row.column`".to_owned());
+                        self.wrong_type("a value in a command", "words", &kind, part.span, help);
                     }
-                    match self.variable(variable) {
-                        Type::Secret => self.show_secret(&variable.name),
-                        kind @ (Type::Table(_) | Type::Row(_) | Type::Truth) => {
-                            let help = Some("select one cell or column: `$row.column`".to_owned());
-                            self.wrong_type("a value in a command", "words", &kind, part.span, help);
-                        }
-                        _ => {}
-                    }
-                }
+                    kind => values.push((variable, kind, part.span)),
+                },
             }
         }
         if self.is_shipped_transfer() {
             return;
         }
         let text = self.shell_text(template);
-        let from = self.standpoint();
-        let findings = judge(&text, purpose, at, &self.declared.bypasses, from);
+        if !self.is_built_in {
+            let placements = place_values(&text);
+            for (variable, kind, at) in values {
+                let placement = placements.iter().find(|(known, _)| *known == at);
+                if let Some((_, placement)) = placement {
+                    self.place_value((variable, &kind, at), placement.clone(), text.text());
+                }
+            }
+        }
+        if template.quoting == Quoting::Single {
+            let is_value = |name: &String| name == "node" || self.scope.get(name).is_some();
+            if let Some(name) = find_outer_variables(text.text()).into_iter().find(is_value) {
+                // One finding: the value is not called unused on top.
+                self.scope.take(&name);
+                self.findings
+                    .push_overridable(ShellWarning::SingleQuoted { name, at });
+            }
+        }
+        let usage = Usage {
+            accepts_no: self.accepts_no,
+            is_standard: self.is_built_in,
+        };
+        let findings = judge(
+            &text,
+            (purpose, usage),
+            at,
+            &self.declared.bypasses,
+            self.standpoint(),
+        );
         for finding in findings {
             match finding {
                 Judged::Finding(finding) => self.findings.push_overridable(finding),
                 Judged::Warning(warning) => self.findings.push_overridable(warning),
+                Judged::Shell(warning) => self.findings.push_overridable(warning),
                 Judged::UnlessDown(service, finding) => {
                     self.learned.needs_downtime.push((at, service, finding))
                 }
             }
+        }
+    }
+
+    /// Warns of a value that may not stay text at its place, and leaves the rule for the run.
+    fn place_value(
+        &mut self,
+        (variable, kind, at): (&Variable, &Type, Span),
+        mut placement: Placement,
+        text: &str,
+    ) {
+        let name = variable.name.node.clone();
+        if placement.hazard == Some(Hazard::Quotes) && !crate::shell::has_misleading_quotes(text) {
+            return self.findings.push(CommandError::QuotedValue { name, at });
+        }
+        let provenance = self.provenance(variable);
+        let words = self
+            .known_words(variable)
+            .filter(|_| provenance == Provenance::Written);
+        let item = if let Type::List(inner) = kind { inner } else { kind };
+        let is_plain = match (&words, item) {
+            (Some(words), _) => words.iter().all(|it| quote(it) == **it),
+            (_, Type::String | Type::Path | Type::Any | Type::Nodes | Type::Regex) => false,
+            _ => true,
+        };
+        let is_meant = provenance == Provenance::Written && placement.hazard == Some(Hazard::SecondShell);
+        if let Some(hazard) = placement.hazard.as_ref().filter(|_| !is_plain) {
+            let (place, help) = hazard.describe();
+            let consequence = match is_meant {
+                true => "As it is, that shell splits and expands it",
+                false => "As it is, the step fails if the value needs quotes",
+            };
+            let name = name.clone();
+            self.findings.push_overridable(ShellWarning::UnquotableValue {
+                name,
+                place,
+                help,
+                consequence,
+                at,
+            });
+        }
+        if placement.is_joined && matches!(kind, Type::List(_)) && words.is_none_or(|it| it.len() != 1) {
+            self.findings.push_overridable(ShellWarning::JoinedList {
+                name: name.clone(),
+                at,
+            });
+        }
+        // A rule that no value of the type can break would only lengthen an expanded script.
+        let is_text = matches!(item, Type::String | Type::Path | Type::Any);
+        placement.hazard.take_if(|it| {
+            is_meant || (*it != Hazard::Quotes && matches!(kind, Type::Int | Type::Node | Type::Command))
+        });
+        placement.is_joined &= matches!(kind, Type::List(_) | Type::Any);
+        placement.needs_text &= provenance == Provenance::Measured && (is_text || *kind == Type::Nodes);
+        placement.may_become_syntax &= *kind != Type::Command;
+        self.keep_placement(variable, at, placement);
+    }
+
+    /// The same for a text that may be a path, such as `let old = "releases/$oldest"`.
+    pub(super) fn place_in_path(&mut self, written: &Expression) {
+        let (Expression::Text(template), false) = (written, self.is_built_in) else {
+            return;
+        };
+        let text_at = |index: usize| match template.parts.get(index).map(|it| &it.node) {
+            Some(TemplatePart::Text(text)) => text.as_str(),
+            _ => "",
+        };
+        for (index, part) in template.parts.iter().enumerate() {
+            if let TemplatePart::Variable(variable) = &part.node
+                && (text_at(index.wrapping_sub(1)).ends_with('/') || text_at(index + 1).starts_with('/'))
+                && self.provenance(variable) == Provenance::Measured
+            {
+                let placement = Placement {
+                    needs_text: true,
+                    ..Placement::default()
+                };
+                self.keep_placement(variable, part.span, placement);
+            }
+        }
+    }
+
+    fn keep_placement(&mut self, variable: &Variable, at: Span, mut placement: Placement) {
+        if placement.is_free() {
+            return;
+        }
+        if let Some(binding) = self
+            .scope
+            .get(&variable.name.node)
+            .filter(|it| it.role == Role::Parameter)
+        {
+            placement.default.clone_from(&binding.default);
+            if self.place.body == Body::Script && placement.hazard.is_some() {
+                self.learned.placed_parameters.push((binding.name.clone(), at));
+            }
+        }
+        self.learned.placements.insert(at, placement);
+    }
+
+    pub(super) fn provenance(&self, variable: &Variable) -> Provenance {
+        if let Some(provenance) = Provenance::of_bound(&self.scope, variable) {
+            return provenance;
+        }
+        match self.declared.constants.find(&self.module, &variable.name.node) {
+            Found::One(index) => Provenance::of(&self.declared.constants.entries[index].item.value, |_| {
+                Provenance::Given
+            }),
+            _ => Provenance::Given,
         }
     }
 
@@ -339,174 +476,6 @@ impl Checker<'_, '_> {
             });
         }
     }
-}
-
-impl Program {
-    /// What is wrong with a command that is given for a parameter; it stands at `base` of the sources.
-    ///
-    /// The same is said of a command text in a script.
-    pub fn check_given_command(
-        &self,
-        parameter: &str,
-        text: &str,
-        base: u32,
-        inventory: &Inventory,
-    ) -> Vec<CheckError> {
-        let given = CommandText::given(text, base);
-        let at = Span::new(base, base + text.len() as u32);
-        let from = Standpoint {
-            module: &self.module,
-            definition: None,
-            is_local: false,
-            inventory,
-        };
-        let findings = judge(&given, Purpose::Act, at, &self.bypasses, from);
-        let mut findings: Vec<CheckError> = findings
-            .into_iter()
-            .filter_map(|finding| match finding {
-                Judged::Finding(finding) | Judged::UnlessDown(_, finding) => Some(finding),
-                Judged::Warning(_) => None,
-            })
-            .collect();
-        if let Some(place) = self.looking.get(parameter) {
-            // What it bypasses stands among the findings already.
-            let change = judge_change(&read_command(&given), place, at, &self.bypasses, from);
-            findings.extend(change.filter(|it| matches!(it, CheckError::Effect(_))));
-        }
-        findings
-    }
-}
-
-/// What is found in a text.
-enum Judged {
-    Finding(CheckError),
-    Warning(ProbeWarning),
-    /// Right while this service is down.
-    UnlessDown(usize, CheckError),
-}
-
-/// What is wrong with a command text, which stands at `whole`.
-fn judge(
-    text: &CommandText,
-    purpose: Purpose,
-    whole: Span,
-    bypasses: &Bypasses,
-    from: Standpoint<'_>,
-) -> Vec<Judged> {
-    let length = text.text().len();
-    if length > LONGEST {
-        return vec![Judged::Finding(
-            CommandError::TooLong { length, at: whole }.into(),
-        )];
-    }
-    let reading = read_command(text);
-    let place = |at: &Range<usize>| match text.text().contains('\n') {
-        // Of a text of many lines, the command's own.
-        true => text.place(at),
-        false => whole,
-    };
-    let mut found: Vec<CheckError> = Vec::new();
-    if let Some((why, at)) = &reading.unreadable {
-        let at = text.place(&(*at..*at + 1));
-        found.push(CommandError::Unreadable { why: why.clone(), at }.into());
-    }
-    for letter in &reading.look_alikes {
-        found.push(
-            CommandError::LookAlike {
-                name: letter.name,
-                code: u32::from(letter.letter),
-                plain: letter.plain,
-                at: text.place(&(letter.at..letter.at + letter.letter.len_utf8())),
-            }
-            .into(),
-        );
-    }
-    if let Some(at) = find_pipefail(&reading) {
-        found.push(CommandError::Pipefail { at: place(&at) }.into());
-    } else if let Some(at) = reading.hidden_status.semicolon {
-        found.push(hidden_status(";", text.place(&(at..at + 1))).into());
-    } else if let Some(pipeline) = reading.hidden_status.pipelines.first()
-        && !can_check_pipes(text.text())
-    {
-        found.push(hidden_status("|", text.place(&(pipeline.signs[0]..pipeline.signs[0] + 1))).into());
-    }
-    let mut judged: Vec<Judged> = found.into_iter().map(Judged::Finding).collect();
-    match purpose {
-        Purpose::Guarded => {}
-        Purpose::Look(word) => {
-            let change = judge_change(&reading, word, whole, bypasses, from);
-            let unseen = find_unseen_statements(&reading, &bypasses.programs);
-            let unseen =
-                unseen.map(|program| Judged::Warning(ProbeWarning::UnseenStatements { program, at: whole }));
-            judged.extend(change.map(Judged::Finding).or(unseen));
-        }
-        Purpose::Act => {
-            let refused = bypasses
-                .find(&reading, from)
-                .into_iter()
-                .filter(|it| !it.is_gated);
-            judged.extend(refused.map(|bypass| {
-                let finding = bypasses.finding(&bypass, place(&bypass.at)).into();
-                match bypasses.downtime_for(&bypass) {
-                    Some((service, _)) => Judged::UnlessDown(service, finding),
-                    None => Judged::Finding(finding),
-                }
-            }))
-        }
-    }
-    judged
-}
-
-/// What looks must change nothing, nor do what a service or verb is for.
-pub(super) fn judge_change(
-    reading: &Reading,
-    place: &'static str,
-    at: Span,
-    bypasses: &Bypasses,
-    from: Standpoint<'_>,
-) -> Option<CheckError> {
-    let Some((change, _)) = find_change(reading, &bypasses.programs) else {
-        let bypass = bypasses.find(reading, from).into_iter().next()?;
-        return Some(bypasses.finding(&bypass, at).into());
-    };
-    let unlisted = match names_client(reading, &bypasses.programs) {
-        true => {
-            "; quorate assumes that every subcommand of this program makes changes, except those that a module lists as read-only in a `program` line. If this subcommand is read-only, pass --override acts_while_looking=WHY"
-        }
-        false => "",
-    };
-    Some(
-        EffectError::ActsWhileLooking {
-            what: format!("`{change}`"),
-            place,
-            at,
-            help: format!("use `run` for a command that makes changes{unlisted}"),
-        }
-        .into(),
-    )
-}
-
-/// `set -o pipefail` for an `sh` that may not know it; a text that tries it first in a subshell knows what it does.
-fn find_pipefail(reading: &Reading) -> Option<Range<usize>> {
-    let sets = |words: &[Vec<String>]| {
-        words.first().is_some_and(|name| name[0] == "set") && words.iter().any(|word| word[0] == "pipefail")
-    };
-    let is_for_sh = |command: &&Simple| command.dialect == Dialect::Sh && sets(&command.words);
-    let setting: Vec<&Simple> = reading.commands.iter().filter(is_for_sh).collect();
-    let is_tried = setting.iter().any(|command| command.is_tried);
-    setting
-        .first()
-        .filter(|_| !is_tried)
-        .map(|first| first.at.clone())
-}
-
-fn hidden_status(sign: &'static str, at: Span) -> CommandError {
-    let help = if sign == "|" {
-        "quorate cannot check each part of this pipe; write `2>&1 |` for `|&`, or move the command into a script"
-    } else {
-        "replace `;` with `&&`, or write two statements"
-    };
-    CommandError::HiddenStatus { sign, at, help }
 }
 
 /// The place of `length` bytes of a part; of the whole part where escapes moved them.

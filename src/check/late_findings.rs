@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use miette::Diagnostic;
 
 use super::bypass::{Bypass, BypassTarget, Standpoint};
-use super::command_text::judge_change;
+use super::command_findings::judge_change;
 use super::error::CheckError;
 use super::program::Program;
 use crate::diagnostic::Span;

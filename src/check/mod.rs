@@ -8,6 +8,7 @@ mod arguments;
 mod bypass;
 mod checker;
 mod collect;
+mod command_findings;
 mod command_text;
 mod compare;
 pub(crate) mod conventions;
@@ -32,6 +33,7 @@ mod origin;
 mod pattern;
 mod pipeline;
 mod program;
+mod provenance;
 mod reading;
 mod safety;
 mod scope;
@@ -241,6 +243,8 @@ fn make_program(
         settings: declared.settings,
         bypasses: declared.bypasses,
         looking: learned.looking,
+        placements: learned.placements,
+        placed_parameters: learned.placed_parameters,
         commands: learned.commands,
         opacity: learned.opacity,
         suggested: declared.visibility.suggested.clone(),

@@ -10,7 +10,7 @@ use crate::diagnostic::{Span, Spanned};
 use crate::guard::Budget;
 use crate::inventory::Inventory;
 use crate::syntax::{Block, Expression, GuardCall, Script, Template, Test, Variable};
-use crate::value::Type;
+use crate::value::{Placement, Type};
 
 /// A file that takes part: the script itself or a module it uses.
 #[derive(Debug, Clone)]
@@ -62,6 +62,10 @@ pub struct Program {
     pub(super) bypasses: Bypasses,
     /// Parameters that are carried out where one only looks, and where that is.
     pub(super) looking: BTreeMap<String, &'static str>,
+    /// What a value must be like at its place in a command or path, by where it is written. Most places have no rule.
+    pub(crate) placements: BTreeMap<Span, Placement>,
+    /// Those of them at which a parameter of the script stands.
+    pub(super) placed_parameters: Vec<(String, Span)>,
     /// The `run` steps that affect services, or may with the values of parameters.
     pub(super) commands: BTreeMap<Span, super::impact::KnownCommand>,
     pub(super) opacity: BTreeMap<Span, Option<crate::shell::Opacity>>,

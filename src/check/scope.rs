@@ -1,6 +1,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use super::provenance::Provenance;
 use crate::diagnostic::Span;
 use crate::value::Type;
 
@@ -16,6 +17,9 @@ pub(super) struct Binding {
     pub(super) words: Option<Arc<Vec<String>>>,
     /// Its text, where that is written in the script.
     pub(super) text: Option<String>,
+    /// Of a parameter: its default, where that is a text.
+    pub(super) default: Option<String>,
+    pub(super) provenance: Provenance,
 }
 
 /// What gives a name.
@@ -79,6 +83,10 @@ impl Scope {
         let binding = self.bindings.get_mut(place)?;
         binding.is_used = true;
         Some(binding)
+    }
+
+    pub(super) fn newest(&mut self) -> Option<&mut Binding> {
+        self.bindings.last_mut()
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = &Binding> {

@@ -95,7 +95,8 @@ impl Checker<'_, '_> {
             Statement::Let { name, value } => {
                 let kind = self.infer(value);
                 let words = self.words_of(value);
-                self.bind_words(name, kind, Role::Value, words);
+                self.place_in_path(&value.node);
+                self.bind_value(name, (kind, words), Role::Value, value);
                 self.scope.know(&name.node, constant_text(&value.node));
             }
             Statement::Verb(call) => self.verb_call(call, at),
@@ -131,7 +132,13 @@ impl Checker<'_, '_> {
                 body,
                 otherwise,
             } => {
+                // An `if` that fails is a guard, which passes on a no.
+                let fails = body
+                    .iter()
+                    .any(|it| matches!(it.node, Statement::Simple(SimpleWord::Fail, _)));
+                let outer = std::mem::replace(&mut self.accepts_no, fails);
                 self.condition(condition);
+                self.accepts_no = outer;
                 self.branches(body, otherwise.as_ref());
             }
             Statement::For { name, list, body } => self.for_loop(name, list, body, at),
@@ -301,7 +308,7 @@ impl Checker<'_, '_> {
         };
         let mark = self.scope.mark();
         // If all words are services, the loop may act on them; any other word is reported there.
-        self.bind_words(name, item, Role::Loop, words);
+        self.bind_value(name, (item, words), Role::Loop, list);
         self.block_of("for", body, at);
         self.close(mark);
     }

@@ -69,7 +69,11 @@ impl Checker<'_, '_> {
 
     fn truth(&mut self, written: &Spanned<Expression>) -> Type {
         match &written.node {
-            Expression::Not(inner) => self.condition(inner),
+            Expression::Not(inner) => {
+                self.accepts_no = !self.accepts_no;
+                self.condition(inner);
+                self.accepts_no = !self.accepts_no;
+            }
             Expression::And(left, right) | Expression::Or(left, right) => {
                 self.condition(left);
                 self.condition(right);
@@ -130,6 +134,9 @@ impl Checker<'_, '_> {
             (Expression::Word(_) | Expression::Text(_), _) => {
                 if let Expression::Text(template) = &written.node {
                     self.template(template);
+                }
+                if *wanted != Type::Secret {
+                    self.place_in_path(&written.node);
                 }
                 if let Some(text) = constant_text(&written.node) {
                     self.read_constant(&text, wanted, what, at);

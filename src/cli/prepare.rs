@@ -65,11 +65,19 @@ pub(super) struct PreparedPlan {
     pub overrides: Vec<Override>,
     /// What is wrong with it, and overridden.
     pub dropped: Vec<OverriddenFinding>,
-    /// Whether the checker has warned of a command that harms the cluster on purpose.
+    /// Whether the checker has warned of something that may do harm.
     pub has_risks: bool,
 }
 
-const RISKY_COMMAND: &str = "check::risky_command";
+/// The warnings after which a run may do harm and still succeed.
+const RISKS: [&str; 6] = [
+    "check::idle_command",
+    "check::joined_list",
+    "check::lost_status",
+    "check::risky_command",
+    "check::unquotable_value",
+    "check::value_in_single_quotes",
+];
 
 /// Opens a runbook, on the simulated cluster where none is named nor found; `purpose` says what that is used for.
 pub(super) fn open_or_simulate(flags: &RunbookFlags, purpose: &str) -> Result<(Project, Problems), Stop> {
@@ -104,7 +112,8 @@ pub(super) fn prepare_plan(
         None => Vec::new(),
     };
     say(&project.render(&problems, style));
-    let has_risks = problems.iter().any(|it| it.code() == RISKY_COMMAND);
+    let is_risk = |problems: &Problems| problems.iter().any(|it| RISKS.contains(&it.code().as_str()));
+    let mut has_risks = is_risk(&problems);
     let Some(program) = project.program().cloned() else {
         return Err(Stop::Reported(Exit::NotChecked));
     };
@@ -129,6 +138,7 @@ pub(super) fn prepare_plan(
     }
     let mut problems = project.check_given(&given);
     dropped.extend(drop_overridden(&mut problems, &overrides));
+    has_risks |= is_risk(&problems);
     check_overrides(&new_overrides, &dropped, &program)?;
     say(&project.render(&problems, style));
     if problems.has_errors() {

@@ -330,8 +330,7 @@ impl Context<'_> {
             Expression::Group(inner) => self.command(frame, inner),
             _ => match self.evaluate(frame, written)? {
                 given @ Value::Command(_) => {
-                    let mut command = CommandLine::from_quoted(given.to_string());
-                    command.checks_pipes = self.checks_pipes(command.as_str());
+                    let command = self.own_command(&given.to_string());
                     Ok(command.with_privilege(self.privilege(frame, written.span, None)))
                 }
                 Value::Unknown(why) => {

@@ -1,9 +1,9 @@
-use super::{Context, ExecutionTarget, Frame, Stop};
+use super::{Context, EvaluateError, ExecutionTarget, Frame, Stop};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::NodeSet;
 use crate::shell::has_lossy_pipe;
 use crate::syntax::{Expression, Quoting, Template, TemplatePart};
-use crate::value::{CommandLine, Privilege, Type, Value};
+use crate::value::{CommandLine, Privilege, Secret, StatusChecks, Type, Value};
 
 impl Context<'_> {
     /// The text of a template, its values put in as they print.
@@ -50,13 +50,41 @@ impl Context<'_> {
     /// The same as a value: what holds an unknown value is unknown as a whole.
     pub(super) fn text_value(&self, frame: &Frame, template: &Template) -> Result<Value, Stop> {
         for part in &template.parts {
-            if let TemplatePart::Variable(variable) = &part.node
-                && let Some(why) = self.variable(frame, variable, part.span)?.unsure()
-            {
+            let TemplatePart::Variable(variable) = &part.node else {
+                continue;
+            };
+            let value = self.variable(frame, variable, part.span)?;
+            if let Some(why) = value.unsure() {
                 return Ok(Value::Unknown(why));
+            }
+            if let Value::Secret(_) = value {
+                return self.secret_value(frame, template);
+            }
+            if let Some(placement) = self.program.placements.get(&part.span)
+                && let Err(why) = placement.words(&value, &variable.name.node)
+            {
+                return Ok(Value::unknown(why));
             }
         }
         self.text(frame, template).map(Value::text)
+    }
+
+    /// A text with a secret in it is a secret as a whole.
+    fn secret_value(&self, frame: &Frame, template: &Template) -> Result<Value, Stop> {
+        let mut text = String::new();
+        for part in &template.parts {
+            match &part.node {
+                TemplatePart::Text(piece) => text.push_str(piece),
+                TemplatePart::Variable(variable) => match self.variable(frame, variable, part.span)? {
+                    Value::Secret(secret) => text.push_str(secret.reveal()),
+                    value => match value.unsure() {
+                        Some(why) => return Ok(Value::Unknown(why)),
+                        None => text.push_str(&value.to_string()),
+                    },
+                },
+            }
+        }
+        Ok(Value::Secret(Secret::new(text)))
     }
 
     /// What is said to a person: in a text, a value that is unknown is shown as such.
@@ -78,7 +106,7 @@ impl Context<'_> {
     ///
     /// As [`Context::evaluate`]; also when a value is unknown or a secret.
     pub fn command_line(&self, frame: &Frame, template: &Template) -> Result<CommandLine, Stop> {
-        let (mut text, mut has_given_pipe) = (String::new(), false);
+        let (mut text, mut has_given_pipe, mut has_given_command) = (String::new(), false, false);
         for part in &template.parts {
             match &part.node {
                 TemplatePart::Text(piece) => text.push_str(piece),
@@ -88,7 +116,14 @@ impl Context<'_> {
                         &variable.name.node,
                         part.span,
                     )?;
-                    let words = command_words(&value);
+                    let words = match self.program.placements.get(&part.span) {
+                        Some(placement) => placement
+                            .words(&value, &variable.name.node)
+                            .map_err(|why| EvaluateError::Said { why, at: part.span })?,
+                        None => command_words(&value),
+                    };
+                    has_given_command |=
+                        matches!(value, Value::Command(_)) && frame.scope.get(&variable.name.node).is_some();
                     has_given_pipe |= matches!(value, Value::Command(_)) && self.checks_pipes(&words);
                     text.push_str(&words);
                 }
@@ -101,13 +136,30 @@ impl Context<'_> {
             text.trim()
         };
         let at = template.parts.first().map(|part| part.span).unwrap_or_default();
-        let mut command = CommandLine::from_quoted(trimmed);
-        command.checks_pipes =
-            has_given_pipe || (!self.program.origin(at).is_standard() && self.checks_pipes(trimmed));
+        let mut command = match self.program.origin(at).is_standard() {
+            true => CommandLine::from_quoted(trimmed),
+            false => self.own_command(trimmed),
+        };
+        command.checks_pipes |= has_given_pipe;
+        command.may_need_bash |= has_given_command && !self.inventory.is_simulated;
         Ok(command.with_privilege(self.privilege(frame, at, Some(template))))
     }
 
-    pub(super) fn checks_pipes(&self, text: &str) -> bool {
+    /// A command of the user's, with the checks that it gets on a host.
+    pub(crate) fn own_command(&self, text: &str) -> CommandLine {
+        let mut command = CommandLine::from_quoted(text);
+        command.checks_pipes = self.checks_pipes(text);
+        // A simulated host reads a command itself, and has every program.
+        if !self.inventory.is_simulated {
+            command.may_need_bash = true;
+            if !self.inventory.installation.has_plain_pipes {
+                command.status_checks = StatusChecks::Question;
+            }
+        }
+        command
+    }
+
+    fn checks_pipes(&self, text: &str) -> bool {
         !self.inventory.installation.has_plain_pipes && has_lossy_pipe(text)
     }
 

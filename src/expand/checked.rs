@@ -1,66 +1,143 @@
-//! A script sends its commands as they are, so the checks of their pipes are written into them.
+//! A script sends its commands as they are, so their checks are written into them.
 
+use super::guards::encode::awk_string;
 use crate::diagnostic::Spanned;
-use crate::plan::Plan;
-use crate::shell::{has_lossy_pipe, pipe_checks, text_for_shell, with_checked_pipes};
-use crate::syntax::{Template, TemplatePart};
-use crate::value::CommandLine;
+use crate::shell::{BASH_TEXT, CommandText, checked_text, runs_in_bash, text_for_shell};
+use crate::syntax::{Quoting, Template, TemplatePart, Variable};
+use crate::value::{CommandLine, Hazard, Placement, StatusChecks};
 
-/// Stands for a value while a command is read.
-const VALUE: &str = "x";
-
-pub(super) fn checked_text(command: &CommandLine) -> String {
-    text_for_shell(command, command.as_str()).into_owned()
+/// A part of what a script sends.
+pub(super) enum Sent<'t> {
+    Text(String),
+    /// A value that only the script will know.
+    Value {
+        variable: &'t Variable,
+        part: &'t Spanned<TemplatePart>,
+        /// Whether it stands in the quoted text for bash, and so needs a second pair of quotes.
+        is_requoted: bool,
+    },
 }
 
-fn checks_pipes(plan: &Plan, text: &str) -> bool {
-    !plan.inventory.installation.has_plain_pipes && has_lossy_pipe(text)
-}
-
-/// The value of a parameter of type `command`.
-pub(super) fn checked_parameter(plan: &Plan, text: String) -> String {
-    match checks_pipes(plan, &text) {
-        true => with_checked_pipes(&text),
-        false => text,
-    }
-}
-
-/// A command whose values only the script will know.
-pub(super) fn checked_template(plan: &Plan, template: &Template) -> Template {
-    let written = template.parts.iter().map(|part| match &part.node {
-        TemplatePart::Text(text) => text.as_str(),
-        TemplatePart::Variable(_) => VALUE,
-    });
-    let text: String = written.collect();
-    let is_standard = |part: &Spanned<_>| plan.program.origin(part.span).is_standard();
-    if template.parts.first().is_some_and(is_standard) || !checks_pipes(plan, &text) {
-        return template.clone();
-    }
-    let mut checks = pipe_checks(&text).into_iter().peekable();
-    let (mut parts, mut from) = (Vec::new(), 0);
+/// `known` gives the words of a value that is known now, and `finish` the text for the shell.
+pub(super) fn sent_parts<'t>(
+    template: &'t Template,
+    known: impl Fn(&Spanned<TemplatePart>) -> Option<String>,
+    finish: impl FnOnce(&str) -> (String, bool),
+) -> Vec<Sent<'t>> {
+    let (mut text, mut values) = (CommandText::default(), Vec::new());
     for part in &template.parts {
-        let end = match &part.node {
-            TemplatePart::Text(piece) => from + piece.len(),
-            TemplatePart::Variable(_) => from + VALUE.len(),
-        };
-        let mut piece = String::new();
-        if let TemplatePart::Text(_) = part.node {
-            while let Some((at, check)) = checks.next_if(|(at, _)| *at <= end) {
-                piece += &(text[from..at].to_owned() + &check);
-                from = at;
+        match (&part.node, known(part)) {
+            (TemplatePart::Text(piece), _) => text.add_text(piece, part.span),
+            (_, Some(words)) => text.add_text(&words, part.span),
+            (TemplatePart::Variable(variable), None) => {
+                text.add_value(None, part.span);
+                values.extend(text.text().chars().next_back().map(|mark| (mark, variable, part)));
             }
-            piece += &text[from..end];
-        } else {
-            let before = checks.next_if(|(at, _)| *at == from);
-            parts.extend(before.map(|(_, check)| Spanned::new(TemplatePart::Text(check), part.span)));
-            parts.push(part.clone());
-            piece.extend(checks.next_if(|(at, _)| *at == end).map(|(_, check)| check));
         }
-        parts.push(Spanned::new(TemplatePart::Text(piece), part.span));
-        from = end;
     }
-    Template {
-        quoting: template.quoting,
-        parts,
+    let written = if template.quoting == Quoting::Single {
+        text.text()
+    } else {
+        text.text().trim()
+    };
+    let (sent, in_bash) = finish(written);
+    let quoted_from = sent.find(BASH_TEXT).filter(|_| in_bash).unwrap_or(sent.len());
+    let (mut parts, mut from) = (Vec::new(), 0);
+    for (at, letter) in sent.char_indices() {
+        let Some((_, variable, part)) = values.iter().find(|(mark, ..)| *mark == letter) else {
+            continue;
+        };
+        let is_requoted = at > quoted_from;
+        let quote = if is_requoted { "'" } else { "" };
+        parts.push(Sent::Text(format!("{}{quote}", &sent[from..at])));
+        parts.push(Sent::Value {
+            variable,
+            part,
+            is_requoted,
+        });
+        parts.push(Sent::Text(quote.to_owned()));
+        from = at + letter.len_utf8();
     }
+    parts.push(Sent::Text(sent[from..].to_owned()));
+    // Neighbouring texts become one.
+    parts.dedup_by(|next, last| match (last, next) {
+        (Sent::Text(last), Sent::Text(next)) => {
+            last.push_str(next);
+            true
+        }
+        _ => false,
+    });
+    parts.retain(|it| !matches!(it, Sent::Text(text) if text.is_empty()));
+    parts
+}
+
+/// What a command is to the script.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Form {
+    /// Only status 0 is accepted.
+    Step,
+    Question,
+    /// A value of type `command` inside another command. Only the checks of its pipes fit there.
+    Embedded,
+}
+
+impl Form {
+    /// The text for the shell, and whether that passes it on to bash.
+    pub(super) fn of(self, mut command: CommandLine) -> (String, bool) {
+        match self {
+            Form::Step => command = command.into_step(),
+            Form::Question => {}
+            Form::Embedded => {
+                command.status_checks = StatusChecks::None;
+                return (checked_text(&command, command.as_str()).into_owned(), false);
+            }
+        }
+        (text_for_shell(&command), runs_in_bash(&command))
+    }
+}
+
+/// Awk code for a value of type `command` that has one text inside another command, and one by itself.
+pub(super) fn both_forms(embedded: String, whole: &str) -> String {
+    if embedded == whole {
+        return embedded;
+    }
+    format!("command_forms({embedded}, {whole})")
+}
+
+/// Awk code that applies the rule of a value's place; see `placed_words`.
+pub(super) fn placed(
+    code: String,
+    variable: &Variable,
+    placement: Option<&Placement>,
+    is_requoted: bool,
+) -> String {
+    if placement.is_none() && !is_requoted {
+        return code;
+    }
+    let placement = placement.cloned().unwrap_or_default();
+    let default = placement.default.as_deref();
+    let rules = [
+        (placement.is_joined, 'j'),
+        (placement.needs_text && default != Some(""), 't'),
+        (placement.may_become_syntax, 's'),
+        (is_requoted, 'q'),
+    ];
+    let rules = String::from_iter(
+        rules
+            .iter()
+            .filter(|(applies, _)| *applies)
+            .map(|(_, letter)| letter),
+    );
+    let mut arguments = vec![variable.name.node.clone(), rules];
+    if let Some(hazard) = &placement.hazard {
+        let (place, help) = hazard.describe();
+        let special = match (hazard, default) {
+            (Hazard::HereDocument(end), _) => format!("-{end}"),
+            (Hazard::SecondShell, Some(default)) => format!("+{default}"),
+            _ => String::new(),
+        };
+        arguments.extend([place.to_owned(), help.to_owned(), special]);
+    }
+    let arguments = Vec::from_iter(arguments.iter().map(|it| awk_string(it)));
+    format!("placed_words({code}, {})", arguments.join(", "))
 }

@@ -53,6 +53,8 @@ pub(crate) struct Expander<'a> {
     pub turns: BTreeSet<String>,
     /// Whether a command may leave a daemon behind.
     pub leaves_daemons: bool,
+    /// Whether some value of type `command` has a text of its own for when it runs by itself.
+    pub has_command_forms: bool,
     /// Whether the statement at hand names instances of a service.
     pub names_instances: bool,
     /// Whether a plain command stops or restarts a service.
@@ -100,6 +102,7 @@ impl<'a> Expander<'a> {
             hooks: Vec::new(),
             turns: BTreeSet::new(),
             leaves_daemons: false,
+            has_command_forms: false,
             names_instances: false,
             has_plain_stops: false,
             restarted_units: BTreeSet::new(),

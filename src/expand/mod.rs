@@ -11,6 +11,7 @@
 //! named question to the awk program.
 
 mod awk;
+mod checked;
 mod codegen_context;
 mod error;
 mod expander;
@@ -23,7 +24,6 @@ mod installation;
 mod names;
 mod options;
 mod parameters;
-mod pipes;
 mod runtime;
 mod script;
 mod steps;

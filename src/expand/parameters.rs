@@ -73,10 +73,6 @@ impl Expander<'_> {
                 Some(text) => text.clone(),
                 None => written(value),
             };
-            let text = match definition.kind {
-                Type::Command => super::pipes::checked_parameter(self.plan, text),
-                _ => text,
-            };
             parameters.top.push(comment(&about));
             if is_secret_default {
                 let number = self.variables.input(name, &text, None);
@@ -88,10 +84,19 @@ impl Expander<'_> {
                 parameters.top.push(format!("{variable}={}", single(&text)));
             }
             parameters.named.push((name.clone(), variable.clone()));
-            let code = format!(
+            let mut code = format!(
                 "read_value(ENVIRON[\"QUORATE_VALUE\"], {})",
                 awk_string(&encode_type(&definition.kind))
             );
+            if definition.kind == Type::Command && !is_secret_default {
+                let (written, checked) = (awk_string(&format!("c{text}")), self.command_constant(&text));
+                if checked != written {
+                    code = format!("({code} == {written} ? {checked} : {code})");
+                }
+                parameters
+                    .read
+                    .push(format!("warn_unchecked {name} \"${variable}\" {}", single(&text)));
+            }
             let question = self.questions.add("put_value", &format!("parse {name}"), &code);
             let one = if is_single(&definition.kind) { "yes" } else { "''" };
             parameters.read.push(format!(

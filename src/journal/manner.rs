@@ -78,6 +78,8 @@ const TOLERATED: &str = "tolerated";
 
 const LOSING: &str = "`losing`, which continues";
 
+const SHELL: &str = "the shell, which continues";
+
 const RETRY: &str = "retry ";
 
 impl CaughtBy {
@@ -89,6 +91,11 @@ impl CaughtBy {
     /// A `losing` block, which continues although the cluster has not noticed the loss.
     pub(crate) fn losing() -> CaughtBy {
         CaughtBy::Statement(LOSING.to_owned())
+    }
+
+    /// A command of several parts, which continues after one of them has failed.
+    pub(crate) fn shell() -> CaughtBy {
+        CaughtBy::Statement(SHELL.to_owned())
     }
 
     /// An `undo` or `finally` that has failed itself.
@@ -110,6 +117,7 @@ impl CaughtBy {
                 "a step counts as done, because its `done when` condition holds, although it reported an error".to_owned()
             }
             CaughtBy::Tolerated => "failure tolerated".to_owned(),
+            by if *by == CaughtBy::shell() => "the command went on".to_owned(),
             by if *by == CaughtBy::losing() => {
                 "continuing although the cluster has not confirmed that the service is down".to_owned()
             }

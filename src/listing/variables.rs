@@ -260,7 +260,7 @@ impl Variables {
             };
         }
         let mut line = match is_complete {
-            true => Line::new(line.as_str(), as_root),
+            true => Line::new(&crate::shell::as_typed(&line), as_root),
             false => Line::new(self.write_text(words, place, &call.command, true).trim(), as_root),
         };
         for (name, value) in &call.named {

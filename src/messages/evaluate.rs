@@ -39,6 +39,9 @@ messages! {
     no_row_matches(rule, total, table) = "none of the {total} rows in {table} matches `{rule}`";
     matching_row(row) = "offending row: {row}";
     more_failures(first, second, count) = "{first}\n    {second}\n    the query also failed on {count} of the other nodes";
+    list_touches_text(name, count) = "the list `${name}` has {count} items, and touches other text in the command; use `each` to give that text to every item, or `join` to make one word";
+    empty_in_path(name) = "`${name}` is empty, so the path would name a whole folder; test for that first: `if ${name} is not \"\"`";
+    not_text_here(name, place, help) = "the value of `${name}` would not stay text {place}; {help}";
     its_output() = "its output was";
     faulty_row(row) = "row that does not match: {row}";
     no_usable_answer(nodes, why) = "the query failed on the nodes of {nodes}:\n    {why}";

@@ -6,6 +6,7 @@ use crate::check::Origin;
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::describe;
 use crate::plan::resolve::{Command, Scope};
+use crate::shell::as_typed;
 use crate::syntax::{CommandCall, Expression, Variable};
 use crate::value::{Value, as_root_text, quote};
 
@@ -17,8 +18,8 @@ impl From<&Command> for PreviewItem {
 
 fn with_sudo(command: &Command) -> String {
     match command.as_root {
-        true => as_root_text(command.line.as_str()),
-        false => command.line.as_str().to_owned(),
+        true => as_root_text(&as_typed(&command.line)),
+        false => as_typed(&command.line),
     }
 }
 
@@ -28,7 +29,7 @@ fn item(command: &Command, text: String, knows_input: bool, input: Option<String
         changes: command.acts,
         is_complete: command.is_complete && knows_input,
         input,
-        as_root: command.as_root.then(|| command.line.as_str().to_owned()),
+        as_root: command.as_root.then(|| as_typed(&command.line)),
     }
 }
 
@@ -106,7 +107,7 @@ impl PreviewBuilder<'_> {
         };
         // A pipe feeds the first of several commands only.
         let command = match command.line.as_str().contains([';', '&', '|', '\n']) && !command.as_root {
-            true => format!("sh -c {}", quote(command.line.as_str())),
+            true => format!("sh -c {}", quote(&as_typed(&command.line))),
             false => with_sudo(command),
         };
         let is_known = known.is_some();

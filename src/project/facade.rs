@@ -18,7 +18,7 @@ use crate::run::RunOptions;
 use crate::simulator::Shape;
 use crate::syntax::report_unread_blocks;
 use crate::syntax::{format_page, format_script, is_page, parse_page, parse_script, split_comment};
-use crate::value::Type;
+use crate::value::{Type, Value};
 
 /// Most problems that are drawn at once.
 const MOST_DRAWN: usize = 30;
@@ -336,14 +336,16 @@ impl Project {
             return problems;
         };
         for parameter in &program.parameters {
-            if let Some(text) = given.get(&parameter.name)
-                && parameter.kind == Type::Command
-            {
+            let Some(text) = given.get(&parameter.name) else {
+                continue;
+            };
+            if parameter.kind == Type::Command {
                 let base = self
                     .sources
                     .add(format!("--set {}", parameter.name), text.as_str());
-                let findings = program.check_given_command(&parameter.name, text, base, &self.inventory);
-                findings.into_iter().for_each(|finding| problems.push(finding));
+                program.report_given_command((&parameter.name, text), base, &self.inventory, &mut problems);
+            } else if let Ok(value) = Value::read(text, &parameter.kind, &|it| self.inventory.find(it)) {
+                program.report_given_value(&parameter.name, &value, &mut problems);
             }
         }
         problems

@@ -39,6 +39,7 @@ const FORMER_FINDINGS: &[&str] = &[
     crate::run::LEFT_STOPPED,
     "check::hidden_status",
     "check::no_canary",
+    "check::pipefail",
     "check::risky_command",
 ];
 
@@ -89,9 +90,13 @@ pub fn drop_overridden(problems: &mut Problems, overrides: &[Override]) -> Vec<O
     let mut dropped = Vec::new();
     problems.retain(|problem| {
         let code = problem.code();
+        // Whoever has accepted a shell's own statuses has accepted that some are lost.
+        let covers = |name: &str| {
+            is_code(name, &code) || (code == "check::lost_status" && is_code(name, "check::hidden_status"))
+        };
         let overriding = overrides
             .iter()
-            .find(|known| is_code(&known.name, &code) && known.node.is_none());
+            .find(|known| covers(&known.name) && known.node.is_none());
         let Some(overriding) = overriding else {
             return true;
         };

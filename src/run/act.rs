@@ -14,7 +14,7 @@ use crate::journal::{CaughtBy, EventKind, RunFailureKind, StepResult};
 use crate::library::Observation;
 use crate::messages;
 use crate::plan::{ServiceTarget, Step, describe_step};
-use crate::shell::starts_units;
+use crate::shell::{starts_units, take_warnings};
 use crate::syntax::{CommandCall, Expression, TemplatePart, Test};
 use crate::transport::{Input, Outcome, Purpose, Question, QuestionKind, Request, TransportError};
 use crate::value::{CommandLine, Type, Value};
@@ -214,6 +214,11 @@ impl Executor<'_> {
             })
             .await?;
         self.judge_values(context, call, command.as_str())?;
+        let command = if call.accepts_only_success() {
+            command.into_step()
+        } else {
+            command
+        };
         let mut act = Act::new(describe_step(&step.kind), command);
         act.may_disconnect = call.may_disconnect;
         if let Some(test) = &call.done_when {
@@ -326,7 +331,10 @@ impl Executor<'_> {
             act.observation
                 .set((outcome.errors.len() < WHOLE_ERRORS).then_some(observation));
         }
-        let replied = replied.map(|outcome| outcome.without(&request.secrets));
+        let mut replied = replied.map(|outcome| outcome.without(&request.secrets));
+        let warnings = replied
+            .as_mut()
+            .map_or(Vec::new(), |it| take_warnings(&mut it.errors));
         let took = self.now().saturating_sub(began);
         let (status, output, errors) = match &replied {
             Ok(outcome) => (
@@ -361,6 +369,12 @@ impl Executor<'_> {
             errors,
             took,
         });
+        for message in warnings {
+            if let Interrupt::RunFailure(failure) = context.fail(RunFailureKind::Failed, message) {
+                let (place, by, failure) = (place.clone(), CaughtBy::shell(), *failure);
+                self.record(EventKind::Caught { place, by, failure });
+            }
+        }
         if let Some(text) = warning {
             self.record(EventKind::Note { place, text });
         }

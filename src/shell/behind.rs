@@ -194,6 +194,20 @@ pub(crate) fn behind(words: &[Word]) -> Vec<WrappedCommand> {
     vec![WrappedCommand::Words(rest.to_vec())]
 }
 
+/// Whether a command starts a shell of another host or user, which reads its program from standard input.
+pub(super) fn logs_in(words: &[Word], behind: &[WrappedCommand]) -> bool {
+    let has = |option: &str| words.iter().any(|word| word[0] == option);
+    match (words.first().map(|name| own_name(&name[0])), behind) {
+        (Some("ssh" | "su"), []) => true,
+        (Some("sudo"), []) => has("-i") || has("-s"),
+        (_, [WrappedCommand::Elsewhere(_, text)]) => {
+            let mut words = text.split(' ').rev().skip_while(|it| it.starts_with('-'));
+            words.next().is_some_and(|it| SHELLS.contains(&own_name(it)))
+        }
+        _ => false,
+    }
+}
+
 /// The options of `exec` and `run` that take no value, as docker(1), podman(1) and crictl(1) have them.
 const CONTAINER_FLAGS: &str =
     "--detach --init --interactive --no-deps --no-TTY --privileged --read-only --rm --sync --tty";

@@ -5,16 +5,21 @@
 //! system do; a system's own client is described in its module.
 
 mod acting;
+mod bash;
 mod behind;
 mod clients;
 mod disruption;
 mod ended;
 mod harmless;
+mod instrument;
 mod letters;
 pub(crate) mod literal;
 mod looking;
+mod losses;
+mod outcome;
 mod pipefail;
 mod plain;
+mod position;
 mod power;
 mod programs;
 mod read;
@@ -23,22 +28,27 @@ mod status;
 #[cfg(test)]
 mod tests;
 mod text;
+mod tree;
 
 pub(crate) use acting::{find_change, find_unseen_statements, operands};
+pub(crate) use bash::{BASH_TEXT, needs_bash};
 pub(crate) use behind::{SSH_VALUED, WrappedCommand, behind, own_name};
 pub(crate) use clients::{ClientRule, names_client};
 pub(crate) use disruption::{Disruption, Opacity, find_disruptions, installs, opacity, upgrades};
 pub(crate) use ended::{Ended, start_instead_of_restart, starts_units};
 pub use harmless::{CarriedOut, find_carried_out, is_harmless, is_harmless_text};
+pub(crate) use instrument::{as_typed, checked_text, in_its_shell, runs_in_bash, text_for_shell};
 pub(crate) use letters::LookAlike;
 pub(crate) use looking::{is_complete, is_known_program, only_looks};
-pub(crate) use pipefail::{can_check_pipes, has_lossy_pipe, pipe_checks, text_for_shell, with_checked_pipes};
+pub(crate) use losses::{find_losses, take_warnings};
+pub(crate) use pipefail::has_lossy_pipe;
+pub(crate) use position::{find_outer_variables, has_misleading_quotes, place_values};
 pub use power::find_power_command;
 pub(crate) use power::{is_elsewhere, reboots_now, takes_down};
 pub(crate) use programs::{ProgramCall, find_program_calls};
 pub(crate) use read::read_command;
 pub(crate) use services::{killed, managed};
-pub(crate) use status::Quotes;
+pub(crate) use status::LossKind;
 pub(crate) use text::{CommandText, NODE, UNKNOWN, is_mark};
 
 use std::ops::Range;
@@ -46,6 +56,9 @@ use std::rc::Rc;
 
 /// The longest text that is read: Linux gives a program no longer argument.
 pub(crate) const LONGEST: usize = (128 << 10) - 1;
+
+/// Starts each line of standard error by which a checked command tells of something that did not stop it.
+const WARNING_MARK: &str = "quorate-warning: ";
 
 /// A word of a command: all that it may be, one thing mostly. What is not known in it is a mark.
 pub(crate) type Word = Vec<String>;
@@ -102,7 +115,10 @@ pub(crate) struct Reading {
     pub(crate) commands: Vec<Simple>,
     /// Letters outside of quotes that look like others.
     pub(crate) look_alikes: Vec<LookAlike>,
-    pub(crate) hidden_status: status::HiddenStatus,
+    /// The programs that the text gives to a second shell, each with the place of the command that does so.
+    pub(crate) inner_texts: Vec<(String, Range<usize>)>,
+    /// The marks of the values that are a part of such a program, and not all of it.
+    pub(crate) reread_values: Vec<char>,
     /// Why no shell can read it, and where.
     pub(crate) unreadable: Option<(String, usize)>,
 }

@@ -3,12 +3,11 @@
 //! `set -o pipefail` is missing from many an `sh`, and counts it as a failure when `head` closes a pipe. So each part
 //! reports its status on a spare descriptor, and a last command exits with the first bad one.
 
-use std::borrow::Cow;
 use std::ops::Range;
 
+use super::instrument::Wrapping;
 use super::read::parse_strictly;
-use super::status::{LossyPipeline, may_hide_status, scan};
-use crate::value::CommandLine;
+use super::status::{LossyPipeline, follow_statuses};
 
 /// The status of a program that SIGPIPE has ended.
 const PIPE_CLOSED: u8 = 141;
@@ -16,53 +15,23 @@ const PIPE_CLOSED: u8 = 141;
 /// Most places that are tried as the end of one pipeline.
 const MOST_ENDS: usize = 500;
 
-/// Whether a shell would drop the status of a part of a pipeline.
+/// Whether a shell would drop the status of a part of a pipeline that quorate checks.
 pub(crate) fn has_lossy_pipe(text: &str) -> bool {
-    text.contains('|') && may_hide_status(text) && !lossy_pipelines(text).is_empty()
+    text.contains('|')
+        && parse_strictly(text).is_ok_and(|body| !follow_statuses(&body, text).pipelines.is_empty())
 }
 
-/// `text` is the command itself, or what sudoers have made of it.
-pub(crate) fn text_for_shell<'t>(command: &CommandLine, text: &'t str) -> Cow<'t, str> {
-    match command.checks_pipes {
-        true => Cow::Owned(with_checked_pipes(text)),
-        false => Cow::Borrowed(text),
-    }
-}
-
-pub(crate) fn with_checked_pipes(text: &str) -> String {
-    let (mut checked, mut from) = (String::new(), 0);
-    for (at, insertion) in pipe_checks(text) {
-        checked.push_str(&text[from..at]);
-        checked.push_str(&insertion);
-        from = at;
-    }
-    checked + &text[from..]
-}
-
-/// Whether the pipelines of a text can be checked. One of bash's `|&` cannot.
-pub(crate) fn can_check_pipes(text: &str) -> bool {
-    let has_parts = |it: &LossyPipeline| find_parts(text, it).is_some();
-    spare_descriptors(text).is_some()
-        && lossy_pipelines(text).iter().all(has_parts)
-        && parse_strictly(&with_checked_pipes(text)).is_ok()
-}
-
-/// What to insert where, in order.
-pub(crate) fn pipe_checks(text: &str) -> Vec<(usize, String)> {
-    let Some((statuses, output)) = spare_descriptors(text) else {
-        return Vec::new();
-    };
-    let mut insertions = Vec::new();
-    for pipeline in lossy_pipelines(text) {
-        // `check` has refused such a text. If values have made it one, it fails rather than runs unchecked.
-        let Some(parts) = find_parts(text, &pipeline) else {
-            return vec![(
-                0,
-                "echo 'quorate cannot check the parts of this pipe' >&2; exit 2; ".to_owned(),
-            )];
-        };
+/// What to put around each part. `None` if a pipeline cannot be checked, such as one with bash's `|&`.
+pub(super) fn pipe_checks<'p>(
+    text: &str,
+    pipelines: impl Iterator<Item = &'p LossyPipeline>,
+) -> Option<Vec<Wrapping>> {
+    let mut wrappings = Vec::new();
+    for pipeline in pipelines {
+        let (statuses, output) = spare_descriptors(text)?;
+        let parts = find_parts(text, pipeline)?;
         let count = parts.len();
-        for (number, part) in (1..).zip(parts) {
+        for (number, at) in (1..).zip(parts) {
             // Under busybox, a trap comes too late for any redirection but that of `exec`.
             let opening = match number {
                 1 => format!("{{ ( exec {statuses}>&1; "),
@@ -79,26 +48,26 @@ pub(crate) fn pipe_checks(text: &str) -> Vec<(usize, String)> {
                      [ $n = {count} ] || f=1; exit $f ); }} {output}>&1 "
                 );
             }
-            insertions.extend([(part.start, before), (part.end, after)]);
+            wrappings.push(Wrapping { at, before, after });
         }
     }
-    insertions.sort_by_key(|(at, _)| *at);
-    insertions
+    Some(wrappings)
+}
+
+pub(super) fn is_one_command(part: &str) -> bool {
+    // The lines of a here-document follow the whole pipeline.
+    let part = part.replace("<<<", "<").replace("<<-", "<").replace("<<", "<");
+    parse_strictly(&part).is_ok_and(|body| body.len() == 1)
 }
 
 /// The first and the last part end where they can be read as one command.
 fn find_parts(text: &str, pipeline: &LossyPipeline) -> Option<Vec<Range<usize>>> {
-    let is_whole = |part: &str| {
-        // The lines of a here-document follow the whole pipeline.
-        let part = part.replace("<<-", "<").replace("<<", "<");
-        parse_strictly(&part).is_ok_and(|body| body.len() == 1)
-    };
     let (first, last) = (*pipeline.signs.first()?, *pipeline.signs.last()? + 1);
     let rough = first - text[pipeline.rough_start..first].trim_start_matches("! ").len();
     let before = text[..rough].char_indices().rev();
     let brackets = before.take_while(|(_, it)| it.is_whitespace() || "({".contains(*it));
     let mut starts = std::iter::once(rough).chain(brackets.map(|(at, _)| at));
-    let start = starts.find(|start| is_whole(&text[*start..first]))?;
+    let start = starts.find(|start| is_one_command(&text[*start..first]))?;
 
     let is_boundary = |at: &usize| {
         let (before, after) = (&text[..*at], &text[*at..]);
@@ -115,7 +84,9 @@ fn find_parts(text: &str, pipeline: &LossyPipeline) -> Option<Vec<Range<usize>>>
     let ends = (from..=text.len())
         .filter(|at| text.is_char_boundary(*at))
         .filter(is_boundary);
-    let end = ends.take(MOST_ENDS).find(|end| is_whole(&text[last..*end]))?;
+    let end = ends
+        .take(MOST_ENDS)
+        .find(|end| is_one_command(&text[last..*end]))?;
 
     let starts = std::iter::once(start).chain(pipeline.signs.iter().map(|sign| sign + 1));
     let parts = Vec::from_iter(
@@ -127,10 +98,6 @@ fn find_parts(text: &str, pipeline: &LossyPipeline) -> Option<Vec<Range<usize>>>
         .iter()
         .all(|part| !text[part.start..].starts_with('&'))
         .then_some(parts)
-}
-
-fn lossy_pipelines(text: &str) -> Vec<LossyPipeline> {
-    parse_strictly(text).map_or(Vec::new(), |body| scan(&body, text).pipelines)
 }
 
 /// Two descriptors that the text does not use.
@@ -145,7 +112,9 @@ fn spare_descriptors(text: &str) -> Option<(u8, u8)> {
 
 #[cfg(test)]
 mod tests {
-    use super::{can_check_pipes, has_lossy_pipe, with_checked_pipes};
+    use super::has_lossy_pipe;
+    use crate::shell::instrument::instrument;
+    use crate::value::StatusChecks;
 
     /// A command, its status and its output.
     const CASES: [(&str, i32, &str); 30] = [
@@ -185,8 +154,8 @@ mod tests {
     fn any_part_fails_a_pipeline_in_every_shell() {
         for shell in [&["dash"][..], &["bash"], &["busybox", "sh"]] {
             for (text, status, output) in CASES {
-                assert!(has_lossy_pipe(text) && can_check_pipes(text), "{text}");
-                let checked = with_checked_pipes(text);
+                assert!(has_lossy_pipe(text), "{text}");
+                let checked = instrument(text, true, StatusChecks::None).expect(text);
                 let ran = std::process::Command::new(shell[0])
                     .args(&shell[1..])
                     .args(["-c", &checked])

@@ -1,32 +1,61 @@
-//! Where a `|` or `;` hides that the command before it failed.
+//! Follows the exit status of each command of a text: whether it is used, dropped on purpose, or lost.
 
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::sync::LazyLock;
+
+use regex::Regex;
 use shuck_ast::{
-    Assignment, AssignmentValue, BinaryOp, BuiltinCommand, Command, CompoundCommand, SimpleCommand, Stmt,
-    StmtSeq, StmtTerminator, Word, WordPart,
+    BinaryCommand, BinaryOp, Command, CompoundCommand, IfCommand, Stmt, StmtSeq, StmtTerminator,
 };
 
-use super::own_name;
+use super::outcome::{ends_badly, is_grep, is_test, may_fail, may_fail_in_pipe, set_option};
+use super::tree::{
+    WordRole, all_statements, children, has_option, is_block, is_pipe, program_name, substitutions,
+    written_arguments,
+};
 
-/// Words by which a shell's own blocks begin; a `;` in them parts no commands.
-const BLOCKS: [&str; 5] = ["if", "for", "while", "case", "until"];
+/// Why a status is lost.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) enum LossKind {
+    /// A `;` outside of blocks and quotes, before any `set`. `check` has always refused this one.
+    BareSemicolon,
+    Semicolon,
+    LineBreak,
+    /// The left side of `&&`, or what follows `!`: `set -e` ignores both.
+    IgnoredBySetE,
+    /// Every turn of a loop but the last.
+    Loop,
+    Substitution,
+    Background,
+    /// A pipe that quorate does not check.
+    Pipe,
+    /// A pipe into a `grep` that has a result even without input.
+    Grep,
+    /// A pipe into a `grep` that passes on what it got so far.
+    GrepLines,
+    /// A pipe into a `grep` that takes a failure for a no.
+    GrepAnswer,
+}
 
-/// Commands that do not fail, or whose failure changes nothing for the next one.
-const HARMLESS: [&str; 14] = [
-    ":", "echo", "printf", "true", "yes", "set", "shift", "unset", "umask", "trap", "sleep", "exit",
-    "return", "wait",
-];
-
-/// The places of a text at which a shell would drop a status.
-#[derive(Debug, Default)]
-pub(crate) struct HiddenStatus {
-    /// The first such `;`.
-    pub semicolon: Option<usize>,
-    pub pipelines: Vec<LossyPipeline>,
+/// What becomes of a command's status.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Fate {
+    /// A failure ends the text with this status.
+    Final,
+    /// It chooses what happens next.
+    Tested,
+    Lost(LossKind, usize),
+    /// After `set +e`, or before an `exit 1`.
+    Dropped,
+    /// `||` or `$?` sees it.
+    Handled,
+    /// `|| true` drops it, and every other status on its left.
+    Ignored,
 }
 
 /// The parser's places leave out the brackets of a block, and may include the sign that follows.
 #[derive(Debug)]
-pub(crate) struct LossyPipeline {
+pub(super) struct LossyPipeline {
     pub rough_start: usize,
     /// Where each `|` stands.
     pub signs: Vec<usize>,
@@ -34,264 +63,538 @@ pub(crate) struct LossyPipeline {
     pub ends_with_block: bool,
 }
 
-pub(super) fn find_hidden_status(body: &StmtSeq, source: &str) -> HiddenStatus {
-    match may_hide_status(source) {
-        true => scan(body, source),
-        false => HiddenStatus::default(),
-    }
+/// A simple command, or a block with a redirection.
+pub(super) struct Site<'t> {
+    pub statement: &'t Stmt,
+    pub fate: Fate,
+    pub in_subshell: bool,
+    /// Whether the text sends its standard error elsewhere.
+    pub is_captured: bool,
+    /// Whether it calls a function of the text, or is all that an `if` asks.
+    pub is_call: bool,
+    pub is_condition: bool,
 }
 
-/// A text that begins with a block of the shell is a program, whose author decides which statuses count.
-pub(super) fn may_hide_status(source: &str) -> bool {
-    first_sign(source).is_some_and(|sign| sign == '|' || !has_blocks(source))
+#[derive(Default)]
+pub(super) struct Statuses<'t> {
+    /// The first place of each kind.
+    pub losses: BTreeMap<LossKind, usize>,
+    /// The pipelines whose parts quorate checks, by their first sign.
+    pub pipelines: BTreeMap<usize, LossyPipeline>,
+    /// By where they start and end.
+    pub sites: BTreeMap<(usize, usize), Site<'t>>,
 }
 
-pub(super) fn scan(body: &StmtSeq, source: &str) -> HiddenStatus {
-    let mut scan = StatusScan {
+/// What surrounds a statement.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct Surroundings {
+    fate: Fate,
+    /// The fate of the innermost shell, which `set -e` and `exit` end.
+    shell: Fate,
+    /// Whether `fate` holds only because of `set -e`.
+    relies_on_set_e: bool,
+    /// In a condition, the shell ignores `set -e`.
+    ignores_set_e: bool,
+    is_inverted: bool,
+    is_condition: bool,
+    in_subshell: bool,
+    is_captured: bool,
+    is_substituted: bool,
+    /// In quotes, a pipe has always had the status of its last part.
+    is_quoted: bool,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
+struct Options {
+    /// `set -e` or `set +e`.
+    errexit: Option<bool>,
+    pipefail: bool,
+}
+
+/// Prose that could pass for a block or an open quote. Up to 0.4 it hid a `;` from `check`, and such a text still runs.
+static MISLEADING_PROSE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"[ ;\n](if|for|while|case|until)([ ;\n]|$)|(^|\s)#.*['"]|<<(?s:.*)['"]"#)
+        .expect("it is tested")
+});
+
+pub(super) fn follow_statuses<'t>(body: &'t StmtSeq, source: &'t str) -> Statuses<'t> {
+    let statements = Vec::from_iter(all_statements(body).into_iter().map(|(it, _)| it));
+    let is = |it: &Stmt, name: &str| program_name(it, source).as_deref() == Some(name);
+    let before_pipes = source.split('|').next().unwrap_or_default();
+    let mut scan = Scan {
         source,
-        has_blocks: has_blocks(source),
-        stops_at_failure: false,
-        is_substituted: false,
-        found: HiddenStatus::default(),
+        options: Options::default(),
+        refuses_semicolons: !statements.iter().any(|it| is_block(it)) && !MISLEADING_PROSE.is_match(source),
+        has_plain_pipes: body.first().is_some_and(is_block) && before_pipes.contains(';'),
+        waits_for_all: statements
+            .iter()
+            .any(|it| is(it, "wait") && written_arguments(it, source).is_empty()),
+        functions: HashMap::new(),
+        calls: HashSet::new(),
+        found: Statuses::default(),
     };
-    scan.sequence(body);
+    let top = Surroundings {
+        fate: Fate::Final,
+        shell: Fate::Final,
+        relies_on_set_e: false,
+        ignores_set_e: false,
+        is_inverted: false,
+        is_condition: false,
+        in_subshell: false,
+        is_captured: statements
+            .iter()
+            .any(|it| is(it, "exec") && !it.redirects.is_empty()),
+        is_substituted: false,
+        is_quoted: false,
+    };
+    scan.sequence(body, top);
+    // A trap or another shell may call the rest.
+    let called: HashSet<String> = scan.calls.iter().map(|(name, ..)| name.clone()).collect();
+    let mut others = Vec::from_iter(
+        scan.functions
+            .clone()
+            .into_iter()
+            .filter(|(name, _)| !called.contains(name)),
+    );
+    others.sort_by_key(|(_, body)| body.span.start.offset());
+    for (_, body) in others {
+        scan.statement(body, top.with(Fate::Ignored));
+    }
     scan.found
 }
 
-fn has_blocks(source: &str) -> bool {
-    source.split([' ', ';', '\n']).any(|word| BLOCKS.contains(&word))
-}
-
-/// The first `|` or `;` outside of quotes that parts commands.
-fn first_sign(text: &str) -> Option<char> {
-    let mut quotes = Quotes::default();
-    let mut letters = text.char_indices().peekable();
-    while let Some((at, letter)) = letters.next() {
-        if quotes.take(letter) {
-            continue;
-        }
-        let is_doubled =
-            matches!(letter, '|' | ';') && letters.next_if(|(_, next)| *next == letter).is_some();
-        let is_last = letter == ';' && text[at + 1..].trim().is_empty();
-        if matches!(letter, '|' | ';') && !is_doubled && !is_last {
-            return Some(letter);
+impl Surroundings {
+    fn with(self, fate: Fate) -> Self {
+        let fate = if self.fate == Fate::Ignored {
+            Fate::Ignored
+        } else {
+            fate
+        };
+        Surroundings {
+            fate,
+            relies_on_set_e: false,
+            is_condition: false,
+            ..self
         }
     }
-    None
-}
 
-/// What quotes a shell would be in, read from the start of a command.
-#[derive(Debug, Default)]
-pub(crate) struct Quotes {
-    inside: Option<char>,
-    is_escaped: bool,
-}
-
-impl Quotes {
-    /// Reads a letter; says whether it is a quote, or text because of one.
-    pub(crate) fn take(&mut self, letter: char) -> bool {
-        if std::mem::take(&mut self.is_escaped) {
-            return true;
+    fn as_condition(self, fate: Fate) -> Self {
+        Surroundings {
+            ignores_set_e: true,
+            ..self.with(fate)
         }
-        match (self.inside, letter) {
-            (Some('"') | None, '\\') => self.is_escaped = true,
-            (Some(quote), letter) if letter == quote => self.inside = None,
-            (Some(_), _) => {}
-            (None, '\'' | '"') => self.inside = Some(letter),
-            (None, _) => return false,
-        }
-        true
-    }
-
-    /// Whether what follows stands in quotes.
-    pub(crate) fn are_open(&self) -> bool {
-        self.inside.is_some()
     }
 }
 
-struct StatusScan<'s> {
-    source: &'s str,
-    has_blocks: bool,
-    /// After `set -e`.
-    stops_at_failure: bool,
-    is_substituted: bool,
-    found: HiddenStatus,
+struct Scan<'t> {
+    source: &'t str,
+    options: Options,
+    refuses_semicolons: bool,
+    /// A text that begins like `for …; do` is a program, whose pipes have always been the shell's own.
+    has_plain_pipes: bool,
+    waits_for_all: bool,
+    functions: HashMap<String, &'t Stmt>,
+    /// The calls that have been followed.
+    calls: HashSet<(String, Surroundings, Options)>,
+    found: Statuses<'t>,
 }
 
-impl StatusScan<'_> {
-    fn sequence(&mut self, body: &StmtSeq) {
-        let ends_badly = body.last().is_some_and(|last| self.ends_badly(last));
+/// Most calls of functions that are followed in one text.
+const MOST_CALLS: usize = 500;
+
+impl<'t> Scan<'t> {
+    fn sequence(&mut self, body: &'t StmtSeq, around: Surroundings) {
+        let fails_anyway = body.last().is_some_and(|last| ends_badly(last, self.source));
         for (index, statement) in body.iter().enumerate() {
-            self.statement(statement);
-            self.stops_at_failure |= self.sets_stop(statement);
-            let Some(next) = body.as_slice().get(index + 1) else {
-                return;
+            let next = body.as_slice().get(index + 1);
+            let end = statement
+                .terminator_span
+                .map_or(statement.span.end, |sign| sign.start);
+            let end = end.offset().min(self.source.len());
+            let own = match (next, statement.terminator) {
+                (_, Some(StmtTerminator::Background(_))) => self.in_background(around, end),
+                (None, _) => around,
+                (Some(next), _) if self.reads_status(next) => around.with(Fate::Handled),
+                (Some(_), _) if fails_anyway && !self.stops(around) => around.with(Fate::Dropped),
+                (Some(_), Some(StmtTerminator::Semicolon)) => {
+                    let is_bare =
+                        self.refuses_semicolons && self.options.errexit.is_none() && !around.is_quoted;
+                    let kind = if is_bare {
+                        LossKind::BareSemicolon
+                    } else {
+                        LossKind::Semicolon
+                    };
+                    self.followed(around, kind, end)
+                }
+                (Some(_), None) => self.followed(around, LossKind::LineBreak, statement.span.start.offset()),
             };
-            let is_parted = statement.terminator == Some(StmtTerminator::Semicolon) && !self.has_blocks;
-            let is_seen = self.stops_at_failure || ends_badly || next.span.slice(self.source).contains("$?");
-            if is_parted && !is_seen && self.loses(statement) {
-                let at = statement
-                    .terminator_span
-                    .map_or(statement.span.end, |sign| sign.start);
-                self.found.semicolon.get_or_insert(at.offset());
-            }
+            self.statement(statement, own);
         }
     }
 
-    /// Looks into a statement.
-    fn statement(&mut self, statement: &Stmt) {
+    fn stops(&self, around: Surroundings) -> bool {
+        self.options.errexit == Some(true) && !around.ignores_set_e
+    }
+
+    /// The surroundings of a statement after which the shell goes on.
+    fn followed(&self, around: Surroundings, kind: LossKind, at: usize) -> Surroundings {
+        if self.stops(around) {
+            return Surroundings {
+                relies_on_set_e: true,
+                ..around.with(around.shell)
+            };
+        }
+        around.with(self.lost(kind, at))
+    }
+
+    fn lost(&self, kind: LossKind, at: usize) -> Fate {
+        match self.options.errexit {
+            Some(false) => Fate::Dropped,
+            _ => Fate::Lost(kind, at),
+        }
+    }
+
+    /// Without a `wait`, a `&` drops the status on purpose. `wait $!` uses it.
+    fn in_background(&self, around: Surroundings, at: usize) -> Surroundings {
+        let fate = if self.waits_for_all {
+            self.lost(LossKind::Background, at)
+        } else {
+            Fate::Ignored
+        };
+        Surroundings {
+            shell: fate,
+            in_subshell: true,
+            ..around.with(fate)
+        }
+    }
+
+    /// Whether the first thing that a statement does is to look at the status before it.
+    fn reads_status(&self, statement: &Stmt) -> bool {
+        let mut first = statement;
+        while let (
+            Command::Binary(_) | Command::Compound(CompoundCommand::If(_) | CompoundCommand::BraceGroup(_)),
+            Some(inner),
+        ) = (&first.command, children(first).first())
+        {
+            first = inner;
+        }
+        let text = match &first.command {
+            Command::Function(_) => return false,
+            Command::Compound(CompoundCommand::Case(case)) => case.word.span.slice(self.source),
+            _ if is_block(first) => return false,
+            _ => first.span.slice(self.source),
+        };
+        ["$?", "${?}", "PIPESTATUS"].iter().any(|it| text.contains(it))
+    }
+
+    fn statement(&mut self, statement: &'t Stmt, mut around: Surroundings) {
+        if statement.negated {
+            let fate = match around.fate {
+                _ if around.relies_on_set_e => {
+                    Fate::Lost(LossKind::IgnoredBySetE, statement.span.start.offset())
+                }
+                Fate::Final => Fate::Tested,
+                fate => fate,
+            };
+            around = Surroundings {
+                is_inverted: !around.is_inverted,
+                is_condition: around.is_condition,
+                ..around.as_condition(fate)
+            };
+        }
+        let name = program_name(statement, self.source);
+        let function = name.as_ref().and_then(|name| self.functions.get(name)).copied();
+        let is_simple = matches!(statement.command, Command::Simple(_) | Command::Decl(_));
+        let is_leaf = is_simple || children(statement).is_empty();
+        if is_simple || !statement.redirects.is_empty() {
+            self.note_site(statement, around, function.is_some());
+        }
+        if let Fate::Lost(kind, at) = around.fate
+            && function.is_none()
+            && is_leaf
+        {
+            self.note_loss(statement, kind, at);
+        }
+        self.substitutions(statement, around, name.as_deref() == Some(""));
+        around.is_captured |= !statement.redirects.is_empty();
+        if let (Some(name), Some(body)) = (name, function) {
+            if self.calls.len() < MOST_CALLS && self.calls.insert((name, around, self.options)) {
+                self.statement(body, around);
+            }
+            return;
+        }
         match &statement.command {
-            Command::Simple(simple) => {
-                self.assignments(&simple.assignments);
-                simple.args.iter().for_each(|word| self.word(word));
+            Command::Simple(_) => {
+                self.options.errexit = set_option(statement, self.source, "errexit").or(self.options.errexit);
+                self.options.pipefail =
+                    set_option(statement, self.source, "pipefail").unwrap_or(self.options.pipefail);
             }
-            Command::Decl(declared) => self.assignments(&declared.assignments),
             Command::Binary(binary) if is_pipe(binary.op) => {
-                self.pipeline(statement, statement.span.start.offset());
+                self.pipeline(statement, statement.span.start.offset(), around);
             }
-            Command::Binary(binary) => {
-                self.statement(&binary.left);
-                self.statement(&binary.right);
+            Command::Binary(binary) => self.list(binary, around),
+            Command::Compound(compound) => self.compound(compound, around),
+            Command::Function(function) => {
+                for name in function
+                    .header
+                    .entries
+                    .iter()
+                    .filter_map(|it| it.static_name.as_ref())
+                {
+                    self.functions.insert(name.as_str().to_owned(), &function.body);
+                }
             }
-            Command::Compound(compound) => self.compound(compound),
-            Command::Function(function) => self.statement(&function.body),
-            Command::Builtin(_) | Command::AnonymousFunction(_) => {}
+            Command::Decl(_) | Command::Builtin(_) | Command::AnonymousFunction(_) => {}
         }
     }
 
-    fn pipeline(&mut self, statement: &Stmt, start: usize) {
+    fn note_loss(&mut self, statement: &Stmt, kind: LossKind, at: usize) {
+        let is_harmless = !may_fail_in_pipe(statement, self.source);
+        let kind = match kind {
+            // Only a write can fail, and that has never been refused.
+            LossKind::BareSemicolon if is_harmless => LossKind::Semicolon,
+            kind => kind,
+        };
+        if kind == LossKind::BareSemicolon || may_fail(statement, self.source) {
+            let first = self.found.losses.entry(kind).or_insert(at);
+            *first = at.min(*first);
+        }
+    }
+
+    /// A function's body has one site for all of its calls. If one call handles a status, none may stop at it.
+    fn note_site(&mut self, statement: &'t Stmt, around: Surroundings, is_call: bool) {
+        let key = (statement.span.start.offset(), statement.span.end.offset());
+        let site = self.found.sites.entry(key).or_insert(Site {
+            statement,
+            fate: around.fate,
+            in_subshell: false,
+            is_captured: false,
+            is_call,
+            is_condition: around.is_condition,
+        });
+        site.in_subshell |= around.in_subshell;
+        site.is_captured |= around.is_captured;
+        site.fate = match (site.fate, around.fate) {
+            (one, other) if one == other => one,
+            (Fate::Handled | Fate::Ignored, _) | (_, Fate::Handled | Fate::Ignored) => Fate::Handled,
+            (lost @ Fate::Lost(..), Fate::Lost(..)) => lost,
+            _ => Fate::Tested,
+        };
+    }
+
+    /// An assignment has the status of its last substitution. Any other statement has its own.
+    fn substitutions(&mut self, statement: &'t Stmt, around: Surroundings, is_assignment: bool) {
+        let all = substitutions(statement);
+        let last = all.iter().rposition(|(role, _)| *role == WordRole::Assigned);
+        let is_command = matches!(statement.command, Command::Simple(_));
+        for (index, (role, inner)) in all.iter().enumerate() {
+            let own = match is_assignment && last == Some(index) {
+                true => around,
+                false => around.with(self.lost(LossKind::Substitution, inner.at.start)),
+            };
+            let is_bare =
+                inner.is_bare && is_command && matches!(role, WordRole::Assigned | WordRole::Argument);
+            let own = Surroundings {
+                shell: own.fate,
+                relies_on_set_e: false,
+                // bash turns `set -e` off in a substitution, unless that sets it again.
+                ignores_set_e: around.ignores_set_e,
+                is_condition: false,
+                in_subshell: true,
+                is_substituted: true,
+                is_quoted: around.is_quoted || !is_bare,
+                ..own
+            };
+            let (options, refuses) = (self.options, self.refuses_semicolons);
+            self.refuses_semicolons &= options.errexit.is_none();
+            self.options.errexit = options.errexit.filter(|is_set| !is_set);
+            self.sequence(inner.body, own);
+            (self.options, self.refuses_semicolons) = (options, refuses);
+        }
+    }
+
+    /// `a && b`, `a || b`
+    fn list(&mut self, list: &'t BinaryCommand, around: Surroundings) {
+        let (left, right) = (&*list.left, &*list.right);
+        let is_ignored = matches!(program_name(right, self.source).as_deref(), Some("true" | ":"));
+        let fate = match (list.op, around.fate) {
+            (BinaryOp::Or, _) if is_ignored => Fate::Ignored,
+            (BinaryOp::Or, _) => Fate::Handled,
+            (_, Fate::Lost(..)) if is_test(left, self.source) => Fate::Tested,
+            _ if around.relies_on_set_e && is_test(left, self.source) => Fate::Tested,
+            _ if around.relies_on_set_e => Fate::Lost(LossKind::IgnoredBySetE, list.op_span.start.offset()),
+            (_, fate) => fate,
+        };
+        let fails = ends_badly(right, self.source);
+        let mut first = around.as_condition(fate);
+        first.is_inverted ^= list.op == BinaryOp::And && fails;
+        // A question is not asked by its failure alone: `a | grep -q x && exit 1`.
+        if list.op == BinaryOp::And && fails && matches!(fate, Fate::Lost(..)) {
+            first.fate = Fate::Tested;
+        }
+        self.statement(left, first);
+        // What cleans up before an `exit 1` must not be cut short.
+        let is_cleanup = list.op == BinaryOp::Or && fails;
+        self.statement(
+            right,
+            if is_cleanup {
+                around.with(Fate::Ignored)
+            } else {
+                Surroundings {
+                    is_condition: false,
+                    ..around
+                }
+            },
+        );
+    }
+
+    fn pipeline(&mut self, statement: &'t Stmt, start: usize, around: Surroundings) {
         let (mut parts, mut signs) = (Vec::new(), Vec::new());
         flatten(statement, &mut parts, &mut signs);
-        parts.iter().for_each(|part| self.statement(part));
-        let hides = |pair: &[&Stmt]| self.loses(pair[0]) && !self.fails_without_input(pair[1]);
-        let Some(last) = parts.last().filter(|_| parts.windows(2).any(hides)) else {
-            return;
+        // `grep` fails when the command before it prints nothing. A substitution drops that status.
+        let hides = |pair: &[&Stmt]| {
+            may_fail_in_pipe(pair[0], self.source)
+                && (around.is_substituted || !is_grep(pair[1], self.source))
         };
-        self.found.pipelines.push(LossyPipeline {
-            rough_start: start,
-            signs,
-            rough_end: last.span.end.offset(),
-            ends_with_block: matches!(last.command, Command::Compound(_)),
-        });
-    }
-
-    fn compound(&mut self, compound: &CompoundCommand) {
-        let mut bodies: Vec<&StmtSeq> = Vec::new();
-        match compound {
-            CompoundCommand::Subshell(body) | CompoundCommand::BraceGroup(body) => bodies.push(body),
-            CompoundCommand::If(branch) => {
-                bodies.extend([&branch.condition, &branch.then_branch]);
-                bodies.extend(
-                    branch
-                        .elif_branches
-                        .iter()
-                        .flat_map(|(condition, body)| [condition, body]),
-                );
-                bodies.extend(&branch.else_branch);
-            }
-            CompoundCommand::For(turns) => bodies.push(&turns.body),
-            CompoundCommand::While(turns) => bodies.extend([&turns.condition, &turns.body]),
-            CompoundCommand::Until(turns) => bodies.extend([&turns.condition, &turns.body]),
-            CompoundCommand::Case(case) => bodies.extend(case.cases.iter().map(|item| &item.body)),
-            CompoundCommand::Time(time) => match time.command.as_deref() {
-                // In `sh`, `time` may be a program, and so belongs to the first part.
-                Some(timed) if matches!(&timed.command, Command::Binary(it) if is_pipe(it.op)) => {
-                    self.pipeline(timed, time.span.start.offset());
+        // bash itself passes on the status of each part.
+        let sees_parts =
+            self.options.pipefail || (around.fate == Fate::Handled && self.source.contains("PIPESTATUS"));
+        let is_checked =
+            parts.windows(2).any(hides) && !around.is_quoted && !self.has_plain_pipes && !sees_parts;
+        for (index, part) in parts.iter().enumerate() {
+            let fate = match parts.get(index + 1) {
+                Some(next) if !is_checked && !sees_parts => self.before(next, signs[index], around),
+                Some(next) if self.counts(next) && matches!(around.fate, Fate::Handled | Fate::Ignored) => {
+                    Fate::Tested
                 }
-                Some(timed) => self.statement(timed),
-                None => {}
-            },
-            _ => {}
+                _ => around.fate,
+            };
+            let own = Surroundings {
+                fate,
+                shell: fate,
+                relies_on_set_e: false,
+                is_condition: false,
+                in_subshell: true,
+                is_captured: around.is_captured
+                    || signs.iter().any(|at| self.source[*at..].starts_with("|&")),
+                ..around
+            };
+            let options = self.options;
+            self.statement(part, own);
+            self.options = options;
         }
-        bodies.into_iter().for_each(|body| self.sequence(body));
-    }
-
-    fn assignments(&mut self, assignments: &[Assignment]) {
-        for assignment in assignments {
-            if let AssignmentValue::Scalar(word) = &assignment.value {
-                self.word(word);
-            }
-        }
-    }
-
-    /// What is put in between quotes is text, as it has always been.
-    fn word(&mut self, word: &Word) {
-        for part in &word.parts {
-            if let WordPart::CommandSubstitution { body, .. } = &part.kind {
-                let outer = std::mem::replace(&mut self.is_substituted, true);
-                self.sequence(body);
-                self.is_substituted = outer;
-            }
-        }
-    }
-
-    /// Whether a statement may fail in a way that nobody sees when another one follows.
-    fn loses(&self, statement: &Stmt) -> bool {
-        match &statement.command {
-            Command::Simple(simple) => match self.name(simple) {
-                Some(name) if name.is_empty() => simple.assignments.iter().any(has_command),
-                Some(name) => !HARMLESS.contains(&own_name(&name)),
-                None => true,
-            },
-            Command::Decl(declared) => declared.assignments.iter().any(has_command),
-            Command::Builtin(_) | Command::Function(_) => false,
-            Command::Binary(binary) => match binary.op {
-                BinaryOp::And => self.loses(&binary.left) || self.loses(&binary.right),
-                // `a || b` sees that a failed.
-                BinaryOp::Or | BinaryOp::Pipe | BinaryOp::PipeAll => self.loses(&binary.right),
-            },
-            Command::Compound(CompoundCommand::Subshell(body) | CompoundCommand::BraceGroup(body)) => {
-                body.last().is_some_and(|last| self.loses(last))
-            }
-            Command::Compound(_) | Command::AnonymousFunction(_) => true,
+        if let (true, Some(last)) = (is_checked, parts.last()) {
+            let pipeline = LossyPipeline {
+                rough_start: start,
+                rough_end: last.span.end.offset(),
+                ends_with_block: matches!(last.command, Command::Compound(_)),
+                signs,
+            };
+            self.found.pipelines.insert(pipeline.signs[0], pipeline);
         }
     }
 
-    /// `grep` fails when the command before it prints nothing. A substitution drops that status.
-    fn fails_without_input(&self, statement: &Stmt) -> bool {
-        let Command::Simple(simple) = &statement.command else {
-            return false;
+    /// Whether this is `grep -c`, which prints 0 for no input. An `|| true` after it is for its own status.
+    fn counts(&self, statement: &Stmt) -> bool {
+        let arguments = written_arguments(statement, self.source);
+        is_grep(statement, self.source) && (has_option(&arguments, 'c') || arguments.contains(&"--count"))
+    }
+
+    /// The fate of the part before `next`, in a pipeline that has the status of its last part.
+    fn before(&self, next: &Stmt, sign: usize, around: Surroundings) -> Fate {
+        let arguments = written_arguments(next, self.source);
+        let kind = match around.fate {
+            Fate::Handled | Fate::Ignored if self.counts(next) => LossKind::Grep,
+            Fate::Ignored => return Fate::Ignored,
+            _ if !is_grep(next, self.source) => LossKind::Pipe,
+            Fate::Handled => return Fate::Handled,
+            _ if around.is_inverted => LossKind::Grep,
+            _ if has_option(&arguments, 'q') || arguments.contains(&"--quiet") => LossKind::GrepAnswer,
+            _ => LossKind::GrepLines,
         };
-        let is_grep = |name: String| ["grep", "egrep", "fgrep"].contains(&own_name(&name));
-        !self.is_substituted && self.name(simple).is_some_and(is_grep)
+        self.lost(kind, sign)
     }
 
-    fn name(&self, simple: &SimpleCommand) -> Option<String> {
-        simple
-            .name
-            .try_static_text(self.source)
-            .map(|name| name.into_owned())
-    }
-
-    /// `exit 1`, after which no success can be reported.
-    fn ends_badly(&self, statement: &Stmt) -> bool {
-        let code = match &statement.command {
-            Command::Builtin(BuiltinCommand::Exit(exit)) => exit.code.as_ref(),
-            Command::Builtin(BuiltinCommand::Return(end)) => end.code.as_ref(),
-            Command::Simple(simple) => return self.name(simple).as_deref() == Some("false"),
-            _ => None,
+    fn compound(&mut self, compound: &'t CompoundCommand, around: Surroundings) {
+        let around = Surroundings {
+            is_condition: false,
+            ..around
         };
-        code.is_some_and(|code| !matches!(code.span.slice(self.source), "0" | "$?" | "\"$?\""))
-    }
-
-    /// `set -e`.
-    fn sets_stop(&self, statement: &Stmt) -> bool {
-        let Command::Simple(simple) = &statement.command else {
-            return false;
+        let (test, body, at) = match compound {
+            CompoundCommand::BraceGroup(body) => return self.sequence(body, around),
+            CompoundCommand::Subshell(body) => return self.subshell(body, around),
+            CompoundCommand::If(branch) => return self.branches(branch, around),
+            CompoundCommand::Case(case) => {
+                return case
+                    .cases
+                    .iter()
+                    .for_each(|item| self.sequence(&item.body, around));
+            }
+            CompoundCommand::Time(time) => {
+                return self.timed(time.command.as_deref(), time.span.start.offset(), around);
+            }
+            CompoundCommand::For(turns) => (None, &turns.body, turns.span),
+            CompoundCommand::ArithmeticFor(turns) => (None, &turns.body, turns.span),
+            CompoundCommand::Select(turns) => (None, &turns.body, turns.span),
+            CompoundCommand::While(turns) => (Some(&turns.condition), &turns.body, turns.span),
+            CompoundCommand::Until(turns) => (Some(&turns.condition), &turns.body, turns.span),
+            _ => return,
         };
-        let mut options = simple.args.iter().map(|word| word.span.slice(self.source));
-        self.name(simple).as_deref() == Some("set")
-            && options.any(|option| {
-                let letters = option
-                    .strip_prefix('-')
-                    .filter(|letters| !letters.starts_with('-'));
-                option == "errexit" || letters.is_some_and(|letters| letters.contains('e'))
-            })
+        if let Some(test) = test {
+            self.sequence(test, around.as_condition(Fate::Tested));
+        }
+        self.sequence(body, self.followed(around, LossKind::Loop, at.start.offset()));
     }
-}
 
-fn is_pipe(operator: BinaryOp) -> bool {
-    matches!(operator, BinaryOp::Pipe | BinaryOp::PipeAll)
+    fn subshell(&mut self, body: &'t StmtSeq, around: Surroundings) {
+        let options = self.options;
+        // `set -e` ends the outer shell for any status of the inner one.
+        let inner = Surroundings {
+            shell: around.fate,
+            relies_on_set_e: false,
+            in_subshell: true,
+            ..around
+        };
+        self.sequence(body, inner);
+        self.refuses_semicolons &= self.options == options;
+        self.options = options;
+    }
+
+    fn branches(&mut self, branch: &'t IfCommand, around: Surroundings) {
+        let further = branch.elif_branches.iter().map(|(test, body)| (test, body));
+        for (test, body) in [(&branch.condition, &branch.then_branch)]
+            .into_iter()
+            .chain(further)
+        {
+            let asked = Surroundings {
+                is_condition: true,
+                is_inverted: body.last().is_some_and(|last| ends_badly(last, self.source)),
+                ..around.as_condition(Fate::Tested)
+            };
+            self.sequence(test, asked);
+            self.sequence(body, around);
+        }
+        if let Some(body) = &branch.else_branch {
+            self.sequence(body, around);
+        }
+    }
+
+    /// In `sh`, `time` may be a program, and so belongs to the first simple command.
+    fn timed(&mut self, timed: Option<&'t Stmt>, start: usize, around: Surroundings) {
+        let Some(timed) = timed else { return };
+        let mut first = timed;
+        match &timed.command {
+            Command::Binary(binary) if is_pipe(binary.op) => self.pipeline(timed, start, around),
+            _ => self.statement(timed, around),
+        }
+        while let Command::Binary(binary) = &first.command {
+            first = &binary.left;
+        }
+        let key = (first.span.start.offset(), first.span.end.offset());
+        if let Some(site) = self.found.sites.remove(&key) {
+            self.found.sites.insert((start, key.1), site);
+        }
+    }
 }
 
 /// Collects the parts of a pipeline, and the places of the signs between them.
@@ -303,18 +606,5 @@ fn flatten<'s>(statement: &'s Stmt, parts: &mut Vec<&'s Stmt>, signs: &mut Vec<u
             flatten(&binary.right, parts, signs);
         }
         _ => parts.push(statement),
-    }
-}
-
-fn has_command(assignment: &Assignment) -> bool {
-    match &assignment.value {
-        AssignmentValue::Scalar(word) => word.parts.iter().any(|part| match &part.kind {
-            WordPart::CommandSubstitution { .. } => true,
-            WordPart::DoubleQuoted { parts, .. } => parts
-                .iter()
-                .any(|part| matches!(part.kind, WordPart::CommandSubstitution { .. })),
-            _ => false,
-        }),
-        AssignmentValue::Compound(_) => false,
     }
 }

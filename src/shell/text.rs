@@ -71,6 +71,23 @@ impl CommandText {
         &self.text
     }
 
+    /// Each value's mark, with its offset in the text and where it is written.
+    pub(crate) fn marks(&self) -> Vec<(char, usize, Span)> {
+        let marks = self.pieces.iter().filter_map(|piece| {
+            let mark = self.text[piece.start..].chars().next()?;
+            (is_mark(mark) && piece.length == mark.len_utf8()).then_some((mark, piece.start, piece.at))
+        });
+        marks.collect()
+    }
+
+    /// The same text with nothing known of its values, so that a reading keeps their marks.
+    pub(super) fn without_values(&self) -> CommandText {
+        CommandText {
+            values: Vec::new(),
+            ..self.clone()
+        }
+    }
+
     /// What the value behind a mark may be.
     pub(super) fn value(&self, mark: char) -> Option<&[String]> {
         let index = u32::from(mark).checked_sub(FIRST_MARK)?;

@@ -70,7 +70,7 @@ impl LocalTransport {
     }
 
     fn text_of(&self, request: &Request) -> String {
-        let command = &*text_for_shell(&request.command, request.command.as_str());
+        let command = &text_for_shell(&request.command);
         let relayed = is_relayed(request).then(|| relay_output(command));
         let text = relayed.as_deref().unwrap_or(command);
         if request.as_root && !self.is_root {

@@ -3,6 +3,7 @@
 mod fingerprint;
 mod masking;
 mod order;
+mod placement;
 mod quote;
 mod secret;
 mod stored;
@@ -15,7 +16,8 @@ mod value;
 
 pub(crate) use masking::masked_facts;
 pub use order::compare_values;
-pub(crate) use quote::{CommandKind, Privilege, Transfer, name_command};
+pub(crate) use placement::{Hazard, Placement};
+pub(crate) use quote::{CommandKind, Privilege, StatusChecks, Transfer, name_command};
 pub use quote::{CommandLine, as_root_anywhere, as_root_text, quote, with_environment};
 pub use secret::Secret;
 pub(crate) use secret::{DECODE_TEXT, receive_secret};

@@ -52,8 +52,21 @@ pub struct CommandLine {
     pub(crate) transfer: Option<Arc<Transfer>>,
     /// Whether a failure of any part fails a pipeline, which a shell would not see to.
     pub(crate) checks_pipes: bool,
+    pub(crate) status_checks: StatusChecks,
+    /// Whether it goes to bash if it has bash's syntax. The standard modules write for `sh`.
+    pub(crate) may_need_bash: bool,
     /// Whether the user wrote it, and not a standard module.
     pub(crate) is_own: bool,
+}
+
+/// Which parts of a command are watched for a status that means "could not run".
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) enum StatusChecks {
+    None,
+    /// Those whose failure would not end the command. Any status but 0 fails it.
+    Step,
+    /// Also `cd` and redirections, whose status could pass for an answer.
+    Question,
 }
 
 /// What `copy` and `fetch` ask of the file that a command reads or writes.
@@ -107,12 +120,23 @@ impl CommandLine {
             observed: None,
             transfer: None,
             checks_pipes: false,
+            status_checks: StatusChecks::None,
+            may_need_bash: false,
             is_own: false,
         }
     }
 
     pub(crate) fn with_privilege(self, privilege: Privilege) -> Self {
         CommandLine { privilege, ..self }
+    }
+
+    /// For a command of which only status 0 is accepted.
+    pub(crate) fn into_step(self) -> Self {
+        let status_checks = self.status_checks.min(StatusChecks::Step);
+        CommandLine {
+            status_checks,
+            ..self
+        }
     }
 
     pub(crate) fn needs_root(&self) -> bool {

@@ -5,6 +5,7 @@
 
 mod agreement;
 mod cli;
+mod command_checks;
 mod docs;
 mod effects;
 mod expanded_for_real;

@@ -117,13 +117,11 @@ pub enum CommandError {
     #[error("not every `sh` supports `pipefail`: dash (`sh` on Debian and Ubuntu) would exit with an error")]
     #[diagnostic(
         code(check::pipefail),
-        help(
-            "filter the output in the runbook instead: `probe \"…\" | lines | where $it matches /…/`; or, if the nodes have bash, write `bash -c 'set -o pipefail; …'`"
-        )
+        help("write `bash -c 'set -o pipefail; …'`, or leave out the second shell")
     )]
     Pipefail {
         /// Where.
-        #[label("commands run in `sh`")]
+        #[label("this runs in `sh`")]
         at: Span,
     },
 

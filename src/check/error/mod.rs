@@ -1,5 +1,6 @@
 mod commands;
 mod effects;
+pub(super) mod lost;
 mod names;
 mod nodes;
 pub(super) mod probes;

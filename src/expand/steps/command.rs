@@ -6,12 +6,14 @@ use crate::check::meet;
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
 use crate::expand::ExpandError;
+use crate::expand::checked::Form;
 use crate::expand::codegen_context::{CodegenContext, Target};
 use crate::expand::expander::Expander;
+use crate::expand::guards::encode::awk_string;
 use crate::library::may_leave_daemon;
 use crate::plan::{Step, describe_test};
 use crate::shell::find_power_command;
-use crate::syntax::{CommandCall, Expression, Quoting, Template, TemplatePart};
+use crate::syntax::{CommandCall, Expression, Quoting, Template, TemplatePart, Variable, find_all};
 use crate::value::{Type, Value};
 
 impl Expander<'_> {
@@ -38,12 +40,18 @@ impl Expander<'_> {
         call: &CommandCall,
         gives: bool,
     ) -> Lines {
-        let mut command = self.command_word(context, &call.command)?;
+        let form = if call.accepts_only_success() {
+            Form::Step
+        } else {
+            Form::Question
+        };
+        let mut command = self.command_word(context, &call.command, form)?;
         if let Expression::Text(template) = &call.command.node {
             command = self.mark_word(&context.scope.module, template, command);
         }
         let (mut before, impact) = (command.before.clone(), self.impact_of(context, call));
-        let power = find_power_command(command.text.trim_matches(['"', '\'']));
+        let power = find_power_command(command.text.trim_matches(['"', '\'']))
+            .or_else(|| find_power_command(&self.marked_text(context, &call.command).0));
         if let Some(power) = power.filter(|_| call.acts && !matches!(context.target, Target::Local)) {
             before.push(vec![format!("spare_own_machine {}", single(&power))]);
         }
@@ -231,34 +239,85 @@ impl Expander<'_> {
         written: &Spanned<Expression>,
         before: &mut Vec<Vec<String>>,
     ) -> Result<String, ExpandError> {
-        if let Expression::Variable(variable) = &written.node
-            && let Some(known) = context.shell_variable(&variable.name.node)
-            && known.is_secret
-        {
-            return Ok(format!("input=${}", known.name));
+        let secret = |variable: &Variable| {
+            let known = context.shell_variable(&variable.name.node)?;
+            known.is_secret.then(|| known.name.clone())
+        };
+        let parts = match &written.node {
+            Expression::Variable(variable) => match secret(variable) {
+                Some(name) => return Ok(format!("input=${name}")),
+                None => &[][..],
+            },
+            Expression::Text(template) => &template.parts[..],
+            _ => &[],
+        };
+        for variable in find_all::<Variable>(written) {
+            let alone = Spanned::new(Expression::Variable(variable.clone()), written.span);
+            // Its text would be `***`.
+            if let Some(Value::Secret(_)) = self.constant(&context.scope, &alone) {
+                return Err(ExpandError::CannotBeSaid {
+                    what: "a secret whose value is in the runbook".to_owned(),
+                    help: "pass a parameter of type `secret` to the verb".to_owned(),
+                    at: written.span,
+                });
+            }
         }
-        // Its text would be `***`.
-        if let Some(Value::Secret(_)) = self.constant(&context.scope, written) {
-            return Err(ExpandError::CannotBeSaid {
-                what: "a secret whose value is in the runbook".to_owned(),
-                help: "pass a parameter of type `secret` to the verb".to_owned(),
-                at: written.span,
+        let secret_in = |part: &Spanned<TemplatePart>| match &part.node {
+            TemplatePart::Variable(variable) => secret(variable),
+            TemplatePart::Text(_) => None,
+        };
+        if !parts.iter().any(|it| secret_in(it).is_some()) {
+            return Ok(format!(
+                "input={}",
+                self.input_word(context, written, "text", before)?
+            ));
+        }
+        // A secret stays in the shell: awk would get it in its environment.
+        let mut word = "input=".to_owned();
+        for part in parts {
+            if let Some(name) = secret_in(part) {
+                word += &format!("\"${name}\"");
+                continue;
+            }
+            let alone = Expression::Text(Template {
+                quoting: Quoting::Double,
+                parts: vec![part.clone()],
             });
+            let name = self.names.take("input_part");
+            word += &self.input_word(context, &Spanned::new(alone, part.span), &name, before)?;
         }
-        if let Some(text) = self.known_text(context, written) {
-            return Ok(format!("input={}", single(&text)));
+        Ok(word)
+    }
+
+    /// A text without secrets as one word. If it is not known now, the variable `name` gets it first.
+    fn input_word(
+        &mut self,
+        context: &CodegenContext,
+        written: &Spanned<Expression>,
+        name: &str,
+        before: &mut Vec<Vec<String>>,
+    ) -> Result<String, ExpandError> {
+        if let Some(text) = self.constant(&context.scope, written) {
+            return Ok(single(&text.to_string()));
         }
+        let what = describe(&written.node);
         let question = self.ask(
             context,
             "put_input",
-            &format!("input {}", describe(&written.node)),
-            |it, function, context| it.message(function, &context.scope, written),
+            &format!("input {what}"),
+            |it, function, context| {
+                let code = it.expression(function, &context.scope, written)?;
+                Ok(format!(
+                    "say_add(\"t\", wholly_known({code}, {}))",
+                    awk_string(&what)
+                ))
+            },
         )?;
         before.extend([
             vec![format!("evaluate {question}")],
-            vec!["text=${value%.}".to_owned()],
+            vec![format!("{name}=${{value%.}}")],
         ]);
-        Ok("input=\"$text\"".to_owned())
+        Ok(format!("\"${name}\""))
     }
 }
 

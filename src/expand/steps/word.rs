@@ -2,14 +2,14 @@ use super::lines::{escape, single};
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
 use crate::expand::ExpandError;
+use crate::expand::checked::{Form, Sent, placed};
 use crate::expand::codegen_context::{CodegenContext, Target};
 use crate::expand::expander::Expander;
 use crate::expand::guards::encode::awk_string;
 use crate::expand::guards::function::Function;
-use crate::expand::pipes::{checked_template, checked_text};
 use crate::messages;
 use crate::plan::describe_test;
-use crate::syntax::{Expression, Quoting, Template, TemplatePart, Test, Variable};
+use crate::syntax::{Expression, Quoting, Template, Test, Variable};
 use crate::value::{CommandLine, Type, Value, quote};
 
 /// A word of the shell, and what has to be done before it can be used.
@@ -95,21 +95,24 @@ impl Expander<'_> {
     }
 
     /// A command as one word of the script.
-    pub fn command_word(
+    pub(in crate::expand) fn command_word(
         &mut self,
         context: &CodegenContext,
         written: &Spanned<Expression>,
+        form: Form,
     ) -> Result<Word, ExpandError> {
         if let Some(line) = self.compute(&context.scope.known, |evaluator, frame| {
             evaluator.command(frame, written)
         }) {
-            return Ok(Word::known(&checked_text(&line)));
+            return Ok(Word::known(&form.of(line).0));
         }
         let word = match &written.node {
-            Expression::Text(template) => self.template_word(context, template)?,
-            Expression::Group(inner) => return self.command_word(context, inner),
+            Expression::Text(template) => self.template_word(context, template, form)?,
+            Expression::Group(inner) => return self.command_word(context, inner, form),
             Expression::Variable(variable)
-                if variable.fields.is_empty() && context.shell_variable(&variable.name.node).is_some() =>
+                if variable.fields.is_empty()
+                    && !self.has_command_forms
+                    && context.shell_variable(&variable.name.node).is_some() =>
             {
                 let (before, name) = self.variable_word(context, variable)?;
                 Word::found(before, format!("\"${name}\""))
@@ -137,98 +140,81 @@ impl Expander<'_> {
             evaluator.command_line(frame, template)
         });
         let word = match line {
-            Some(line) => Word::known(&checked_text(&line)),
-            None => self.template_word(context, template)?,
+            Some(line) => Word::known(&Form::Question.of(line).0),
+            None => self.template_word(context, template, Form::Question)?,
         };
         Ok(self.mark_word(&context.scope.module, template, word))
     }
 
     /// A command text between double quotes, its values put in.
-    fn template_word(&mut self, context: &CodegenContext, template: &Template) -> Result<Word, ExpandError> {
-        let template = &checked_template(self.plan, template);
-        let mut before = Vec::new();
-        let mut text = String::new();
-        let last = template.parts.len().saturating_sub(1);
-        let trims = template.quoting != Quoting::Single;
+    fn template_word(
+        &mut self,
+        context: &CodegenContext,
+        template: &Template,
+        form: Form,
+    ) -> Result<Word, ExpandError> {
+        let parts = self.sent_parts(&context.scope, template, form);
+        let (mut before, mut text, plan) = (Vec::new(), String::new(), self.plan);
         // What stands there several times is asked for once.
         let mut found: Vec<(String, String)> = Vec::new();
-        for (index, part) in template.parts.iter().enumerate() {
-            match &part.node {
-                TemplatePart::Text(piece) => {
-                    let mut piece = piece.as_str();
-                    if trims && index == 0 {
-                        piece = piece.trim_start();
-                    }
-                    if trims && index == last {
-                        piece = piece.trim_end();
-                    }
+        for (index, part) in parts.iter().enumerate() {
+            let (variable, at, is_requoted) = match part {
+                Sent::Text(piece) => {
                     text.push_str(&escape(piece));
+                    continue;
                 }
-                TemplatePart::Variable(variable) => {
-                    let alone = Template {
-                        quoting: Quoting::Single,
-                        parts: vec![part.clone()],
+                Sent::Value {
+                    variable,
+                    part,
+                    is_requoted,
+                } => (*variable, part.span, *is_requoted),
+            };
+            let placement = plan.program.placements.get(&at);
+            let (name, is_usual) = (&variable.name.node, placement.is_none() && !is_requoted);
+            let setting = plan.program.setting(&context.scope.module, name, &plan.inventory);
+            if let Some(setting) =
+                setting.filter(|_| is_usual && context.has_node() && context.shell_variable(name).is_none())
+            {
+                text.push_str(&self.setting_words(setting));
+                continue;
+            }
+            let written = placed(
+                describe(&Expression::Variable(variable.clone())),
+                variable,
+                placement,
+                is_requoted,
+            );
+            let is_node = name == "node"
+                && variable.fields.is_empty()
+                && context.target == Target::Hand
+                && placement.is_none();
+            let name = match found.iter().find(|(known, _)| *known == written) {
+                _ if is_node => "node".to_owned(),
+                Some((_, name)) => name.clone(),
+                None => {
+                    let (steps, name) = match is_usual {
+                        true => self.variable_word(context, variable)?,
+                        false => self.asked_word(context, variable, |code| {
+                            placed(code, variable, placement, is_requoted)
+                        })?,
                     };
-                    let known = self.compute(&context.scope.known, |evaluator, frame| {
-                        evaluator.command_line(frame, &alone)
-                    });
-                    if let Some(words) = known {
-                        text.push_str(&escape(&checked_text(&words)));
-                        continue;
-                    }
-                    if variable.name.node == "node"
-                        && variable.fields.is_empty()
-                        && context.target == Target::Hand
-                    {
-                        text.push_str("$node");
-                        self.close_name(&mut text, "node", template, index);
-                        continue;
-                    }
-                    let (plan, name) = (self.plan, &variable.name.node);
-                    if context.has_node()
-                        && context.shell_variable(name).is_none()
-                        && let Some(setting) =
-                            plan.program.setting(&context.scope.module, name, &plan.inventory)
-                    {
-                        text.push_str(&self.setting_words(setting));
-                        continue;
-                    }
-                    let written = describe(&Expression::Variable(variable.clone()));
-                    let name = match found.iter().find(|(known, _)| *known == written) {
-                        Some((_, name)) => name.clone(),
-                        None => {
-                            let (steps, name) = self.variable_word(context, variable)?;
-                            before.extend(steps);
-                            found.push((written, name.clone()));
-                            name
-                        }
-                    };
-                    // An empty list leaves no blank behind.
-                    if trims && index == last && text.ends_with(' ') {
-                        text.pop();
-                        text.push_str(&format!("${{{name}:+ ${name}}}"));
-                    } else {
-                        text.push_str(&format!("${name}"));
-                        self.close_name(&mut text, &name, template, index);
-                    }
+                    before.extend(steps);
+                    found.push((written, name.clone()));
+                    name
                 }
+            };
+            let is_word = |letter: char| letter.is_ascii_alphanumeric() || letter == '_';
+            match parts.get(index + 1) {
+                Some(Sent::Text(next)) if next.starts_with(is_word) => text.push_str(&format!("${{{name}}}")),
+                // An empty list leaves no blank behind.
+                None if !is_node && template.quoting != Quoting::Single && text.ends_with(' ') => {
+                    text.pop();
+                    text.push_str(&format!("${{{name}:+ ${name}}}"));
+                }
+                _ => text.push_str(&format!("${name}")),
             }
         }
         Ok(Word::found(before, format!("\"{text}\"")))
-    }
-
-    /// Puts braces round a variable's name where a letter follows it.
-    fn close_name(&self, text: &mut String, name: &str, template: &Template, index: usize) {
-        let follows = match template.parts.get(index + 1).map(|part| &part.node) {
-            Some(TemplatePart::Text(next)) => {
-                next.starts_with(|letter: char| letter.is_ascii_alphanumeric() || letter == '_')
-            }
-            _ => false,
-        };
-        if follows {
-            text.truncate(text.len() - name.len() - 1);
-            text.push_str(&format!("${{{name}}}"));
-        }
     }
 
     /// The shell variable that holds a value as words, and what has to be done first.
@@ -247,6 +233,17 @@ impl Expander<'_> {
             };
             return Ok((before, known.name.clone()));
         }
+        self.asked_word(context, variable, |code| code)
+    }
+
+    /// The same by a question; `place` makes code for the value at its place.
+    fn asked_word(
+        &mut self,
+        context: &CodegenContext,
+        variable: &Variable,
+        place: impl FnOnce(String) -> String,
+    ) -> Result<(Vec<Vec<String>>, String), ExpandError> {
+        let name = &variable.name.node;
         let fields: String = variable
             .fields
             .iter()
@@ -254,7 +251,7 @@ impl Expander<'_> {
             .collect();
         let about = format!("{name}{fields}");
         let question = self.ask(context, "put_words", &about, |it, _, context| {
-            let code = it.variable(&context.scope, variable)?;
+            let code = place(it.variable(&context.scope, variable)?);
             Ok(format!("{code}, {}", awk_string(name)))
         })?;
         let word = self.names.take(&about);

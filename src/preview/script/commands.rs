@@ -213,7 +213,9 @@ impl<'p> Writer<'p> {
                 )),
             }
         }
-        let item = self.builder.command(scope, &for_shell(command), call);
+        let item = self
+            .builder
+            .command(scope, &for_shell(&for_step(command, call)), call);
         self.send(scope, &item, &helpers);
     }
 
@@ -367,9 +369,22 @@ fn depends_on_unicode(pattern: &str) -> bool {
     pattern.contains(['\\', '.']) || ["[^", "[:^", "(?"].iter().any(|it| pattern.contains(it))
 }
 
-/// The script sends a command as it is, so the checks of its pipes are written into it.
+fn for_step(command: &Command, call: &CommandCall) -> Command {
+    let line = command.line.clone();
+    Command {
+        line: if call.accepts_only_success() {
+            line.into_step()
+        } else {
+            line
+        },
+        service: None,
+        ..*command
+    }
+}
+
+/// The script sends a command as it is, so its checks are written into it.
 fn for_shell(command: &Command) -> Command {
-    let text = text_for_shell(&command.line, command.line.as_str());
+    let text = text_for_shell(&command.line);
     Command {
         line: CommandLine::from_quoted(text),
         service: None,

@@ -260,7 +260,8 @@ impl Background {
         line.only_probes = only_probes(&script.statements);
         self.check(&mut line, name, folder, is_wanted);
         if line.only_probes {
-            line.problems.retain(|problem| problem.code() != HIDDEN_STATUS);
+            line.problems
+                .retain(|problem| ![HIDDEN_STATUS, "check::lost_status"].contains(&problem.code().as_str()));
         }
         line
     }

@@ -12,10 +12,9 @@ use shuck_ast::{
 };
 use shuck_parser::parser::{ParseResult, Parser};
 
-use super::behind::{WrappedCommand, behind, own_name};
+use super::behind::{WrappedCommand, behind, logs_in, own_name};
 use super::letters::LookAlike;
 use super::plain::plain_words;
-use super::status::find_hidden_status;
 use super::{CommandText, Dialect, Manner, NODE, Reading, Simple, UNKNOWN, Word, is_mark};
 
 /// How deep texts may stand in texts, as in `sh -c "su -c '…'"`.
@@ -41,8 +40,11 @@ pub(crate) fn read_command(text: &CommandText) -> Reading {
         folder: None,
         commands: Vec::new(),
         look_alikes: Vec::new(),
+        inner_texts: Vec::new(),
+        reread_values: Vec::new(),
         dialect: Dialect::Sh,
         is_tried: false,
+        is_in_trap: false,
         host: None,
         manner: Manner::default(),
         within: None,
@@ -53,6 +55,8 @@ pub(crate) fn read_command(text: &CommandText) -> Reading {
         reader.plain(&words, 0..source.len(), &[]);
         return Reading {
             commands: reader.commands,
+            inner_texts: reader.inner_texts,
+            reread_values: reader.reread_values,
             ..Reading::default()
         };
     }
@@ -69,7 +73,8 @@ pub(crate) fn read_command(text: &CommandText) -> Reading {
     Reading {
         commands: reader.commands,
         look_alikes: reader.look_alikes,
-        hidden_status: find_hidden_status(body, source),
+        inner_texts: reader.inner_texts,
+        reread_values: reader.reread_values,
         unreadable: None,
     }
 }
@@ -114,9 +119,13 @@ struct Reader<'t> {
     folder: Option<Rc<str>>,
     commands: Vec<Simple>,
     look_alikes: Vec<LookAlike>,
+    inner_texts: Vec<(String, Range<usize>)>,
+    reread_values: Vec<char>,
     dialect: Dialect,
     /// Whether a subshell alone is changed.
     is_tried: bool,
+    /// What a trap runs has no status that could be lost.
+    is_in_trap: bool,
     host: Option<Rc<str>>,
     manner: Manner,
     /// Where the command stands whose text is read; none in the text itself.
@@ -364,6 +373,15 @@ impl Reader<'_> {
         };
         self.manner.is_detached |= detaches;
         let takes_words = words.first().is_some_and(|name| own_name(&name[0]) == "xargs");
+        if logs_in(&words, &behind) {
+            let printed = fed_by.last().and_then(|last| self.printed(*last));
+            input
+                .iter()
+                .chain(&printed)
+                .for_each(|text| self.note_program(text, &at));
+        }
+        let is_trap = self.is_in_trap || words.first().is_some_and(|name| name[0] == "trap");
+        let was_in_trap = std::mem::replace(&mut self.is_in_trap, is_trap);
         let simple = Simple {
             words,
             writes,
@@ -420,7 +438,7 @@ impl Reader<'_> {
                 }
             }
         }
-        self.manner = outer;
+        (self.manner, self.is_in_trap) = (outer, was_in_trap);
     }
 
     /// What `echo` or `printf` prints.
@@ -433,11 +451,21 @@ impl Reader<'_> {
         })
     }
 
+    fn note_program(&mut self, text: &str, at: &Range<usize>) {
+        if text.trim().chars().nth(1).is_some() {
+            self.reread_values.extend(text.chars().filter(|it| is_mark(*it)));
+        }
+        if !self.is_in_trap {
+            self.inner_texts.push((text.to_owned(), at.clone()));
+        }
+    }
+
     /// Reads the text of a shell that a command begins. One that cannot be read does nothing.
     fn inner(&mut self, text: &str, dialect: Dialect, fed_by: &[usize], at: Range<usize>) {
         if self.depth >= DEEPEST || self.commands.len() >= MOST_COMMANDS {
             return;
         }
+        self.note_program(text, &at);
         let outer = (self.dialect, self.within.replace(at.clone()));
         if dialect != Dialect::Same {
             self.dialect = dialect;

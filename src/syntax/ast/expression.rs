@@ -303,6 +303,13 @@ pub struct CommandCall {
     pub may_disconnect: bool,
 }
 
+impl CommandCall {
+    /// Whether any status but 0 fails it.
+    pub(crate) fn accepts_only_success(&self) -> bool {
+        self.acts && !self.named.iter().any(|(name, _)| name.node == "ok")
+    }
+}
+
 /// What stands where a guard may: a guard, or a condition in parentheses.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Test {

@@ -49,7 +49,7 @@ use super::{Input, LocalTransport, Outcome, Purpose, Request, Secrets, Tee, Tran
 use crate::inventory::{Inventory, Node, NodeName, NodeSet, SshSettings};
 use crate::library::UNIT_PROGRAM;
 use crate::messages;
-use crate::shell::text_for_shell;
+use crate::shell::{checked_text, in_its_shell};
 use crate::value::{CommandKind, CommandLine, Privilege, Secret, with_environment, write_duration};
 use client::Target;
 use failure::Lost;
@@ -444,13 +444,14 @@ impl SshTransport {
             .as_ref()
             .map_or(request.command.as_str(), |split| &split.text);
         let (command, input) = self
-            .complete(request, &text_for_shell(&request.command, text))
+            .complete(request, &checked_text(&request.command, text))
             .map_err(Lost::NotRun)?;
         let input = input.as_ref();
         let command = match who {
             As::RootByProgram => format!("{WITH_ROOT}{command}"),
             _ => command,
         };
+        let command = in_its_shell(&request.command, command);
         let (command, is_relayed) = (with_observer(request, command), is_relayed(request));
         let command = if is_relayed {
             relay_output(&command)
@@ -520,9 +521,10 @@ impl Transport for SshTransport {
             return Err(tell(Lost::NotRun(why), name, request.limit));
         }
         let outcome = if self.is_here(name, node) {
-            let text = text_for_shell(&request.command, request.command.as_str());
+            let text = checked_text(&request.command, request.command.as_str());
             let completed = self.complete(request, &text);
             let (command, input) = completed.map_err(|why| tell(Lost::NotRun(why), name, request.limit))?;
+            let command = in_its_shell(&request.command, command);
             let mut command = CommandLine::from_quoted(with_observer(request, command));
             command.transfer.clone_from(&request.command.transfer);
             let completed = Request {

@@ -12,6 +12,7 @@ function show(v,    tag, rest, count, at, text) {
     if (tag == "N") return fold_nodes(rest)
     if (tag == "x") return "/" written_pattern(v) "/"
     if (tag == "R") return show_row(v)
+    if (tag == "c" && index(rest, "\034")) return substr(rest, 1, index(rest, "\034") - 1)
     if (tag == "T") return show_table(v)
     if (tag == "!") return message(v)
     if (tag != "L") return rest

@@ -17,11 +17,44 @@ function say_add(text, v) {
 # A value as words of a command, quoted.
 function word_list(v,    tag, count, at, words) {
     tag = substr(v, 1, 1)
-    if (tag == "c") return substr(v, 2)
+    if (tag == "c") return show(v)
     if (tag != "L") return quote(show(v))
     count = item_count(v)
     for (at = 1; at <= count; at++) words = words (at > 1 ? " " : "") quote(show(item(v, at)))
     return words
+}
+
+# A value as words of a command, if it may stand at its place. `rules` has j if it touches other text, t if it may not be
+# empty, s if it could become syntax, and q if the whole command is in quotes. `place` names a place that quotes do not
+# protect; `special` is a value that is allowed there after a +, or refused after a -.
+function placed_words(v, name, rules, place, help, special,    list, count, at, text, word, words) {
+    v = wholly_known(v, name)
+    if (failed(v)) return v
+    if (substr(v, 1, 1) == "c") return "c" (index(rules, "q") ? quote(show(v)) : show(v))
+    list = substr(v, 1, 1) == "L" ? v : list_add("L", v)
+    count = item_count(list)
+    if (index(rules, "j") && count != 1) return "!f" @list_touches_text(name, count)
+    if (index(rules, "t") && show(v) == "") return "!f" @empty_in_path(name)
+    for (at = 1; at <= count; at++) {
+        text = show(item(list, at)) ""
+        word = quote(text) ""
+        if (place != "" && special != "+" show(v) && (word != text || special == "-" text))
+            return "!f" @not_text_here(name, place, help)
+        if (at == 1 && index(rules, "s") && word == text && text ~ /=|^[0-9]+$/) word = "'" text "'"
+        words = words (at > 1 ? " " : "") word
+    }
+    return "c" (index(rules, "q") ? quote(words) : words)
+}
+
+# A part of a text that may be a path. It is unknown if it is empty.
+function in_path(v, name) {
+    return !failed(v) && unsure(v) == "" && show(v) == "" ? "?" @empty_in_path(name) : v
+}
+
+# A command with one text for the inside of another command, and one for when it runs by itself.
+function command_forms(embedded, whole) {
+    if (failed(embedded)) return embedded
+    return failed(whole) ? whole : embedded "\034" substr(whole, 2)
 }
 
 # Appends a value to a command, which starts as "c". `name` names the value in errors.
@@ -44,6 +77,7 @@ function command_end(command, trims) {
 
 # Returns a value if it is a command, otherwise an error.
 function command_of(v) {
+    if (substr(v, 1, 1) == "c" && index(v, "\034")) return "c" substr(v, index(v, "\034") + 1)
     if (failed(v) || substr(v, 1, 1) == "c") return v
     if (is_unknown(v)) return "!f" @not_measured("the command", substr(v, 2))
     return "!f" @is_not(show(v), @declared_command())

@@ -281,6 +281,16 @@ settle() {
     halt unknown "$unsettled" "$unsettled_help"
 }
 
+# Warns if the parameter NAME is a COMMAND of several parts that was not there when the script was written.
+warn_unchecked() {
+    case $2 in
+    "$3") ;;
+    *[\|\;\`]* | *\$\(* | *"$newline"* | *\&\>*)
+        say "warning: this script cannot check the parts of $1=; write it again with \`quorate expand --set $1=...\`" >&2
+        ;;
+    esac
+}
+
 # Formats seconds as a duration such as 1h30m. Sets $words.
 in_words() {
     words=''

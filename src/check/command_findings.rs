@@ -1,0 +1,274 @@
+//! What is wrong with a command text, as a shell reads it.
+
+use std::ops::Range;
+
+use super::bypass::{Bypasses, Standpoint};
+use super::command_text::Purpose;
+use super::error::lost::{ShellWarning, UnquotableParameter};
+use super::error::probes::ProbeWarning;
+use super::error::{CheckError, CommandError, EffectError};
+use super::program::Program;
+use crate::diagnostic::{Problems, Span};
+use crate::inventory::Inventory;
+use crate::shell::{
+    CommandText, Dialect, LONGEST, LossKind, Reading, Simple, find_change, find_losses,
+    find_unseen_statements, names_client, needs_bash, read_command,
+};
+use crate::value::Value;
+
+impl Program {
+    /// What is wrong with a command that is given for a parameter; it stands at `base` of the sources.
+    ///
+    /// The same is said of a command text in a script.
+    pub fn check_given_command(
+        &self,
+        parameter: &str,
+        text: &str,
+        base: u32,
+        inventory: &Inventory,
+    ) -> Vec<CheckError> {
+        let judged = self.judge_given(parameter, text, base, inventory).into_iter();
+        let errors = judged.filter_map(|finding| match finding {
+            Judged::Finding(finding) | Judged::UnlessDown(_, finding) => Some(finding),
+            Judged::Warning(_) | Judged::Shell(_) => None,
+        });
+        errors.collect()
+    }
+
+    /// The same, with the warnings.
+    pub(crate) fn report_given_command(
+        &self,
+        (parameter, text): (&str, &str),
+        base: u32,
+        inventory: &Inventory,
+        problems: &mut Problems,
+    ) {
+        for finding in self.judge_given(parameter, text, base, inventory) {
+            match finding {
+                Judged::Finding(finding) | Judged::UnlessDown(_, finding) => problems.push(finding),
+                Judged::Shell(warning) => problems.push(warning),
+                Judged::Warning(_) => {}
+            }
+        }
+    }
+
+    /// Reports a parameter's value that a step would refuse for its place in a command.
+    pub(crate) fn report_given_value(&self, parameter: &str, value: &Value, problems: &mut Problems) {
+        for (_, at) in self
+            .placed_parameters
+            .iter()
+            .filter(|(name, _)| name == parameter)
+        {
+            if let Some(Err(why)) = self.placements.get(at).map(|it| it.words(value, parameter)) {
+                problems.push(UnquotableParameter { why, at: *at });
+            }
+        }
+    }
+
+    fn judge_given(&self, parameter: &str, text: &str, base: u32, inventory: &Inventory) -> Vec<Judged> {
+        let given = CommandText::given(text, base);
+        let at = Span::new(base, base + text.len() as u32);
+        let from = Standpoint {
+            module: &self.module,
+            definition: None,
+            is_local: false,
+            inventory,
+        };
+        let mut findings = judge(&given, (Purpose::Act, Usage::default()), at, &self.bypasses, from);
+        if let Some(place) = self.looking.get(parameter) {
+            // What it bypasses stands among the findings already.
+            let change = judge_change(&read_command(&given), place, at, &self.bypasses, from);
+            findings.extend(
+                change
+                    .filter(|it| matches!(it, CheckError::Effect(_)))
+                    .map(Judged::Finding),
+            );
+        }
+        findings
+    }
+}
+
+/// What else decides which lost statuses matter.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Usage {
+    /// Whether the runbook goes on if the command says no: under `not`, or with `ok=`.
+    pub accepts_no: bool,
+    /// The standard modules are tested with each of their programs failing.
+    pub is_standard: bool,
+}
+
+/// What is found in a text.
+pub(super) enum Judged {
+    Finding(CheckError),
+    Warning(ProbeWarning),
+    Shell(ShellWarning),
+    /// Right while this service is down.
+    UnlessDown(usize, CheckError),
+}
+
+/// What is wrong with a command text, which stands at `whole`.
+pub(super) fn judge(
+    text: &CommandText,
+    (purpose, usage): (Purpose, Usage),
+    whole: Span,
+    bypasses: &Bypasses,
+    from: Standpoint<'_>,
+) -> Vec<Judged> {
+    let length = text.text().len();
+    if length > LONGEST {
+        return vec![Judged::Finding(
+            CommandError::TooLong { length, at: whole }.into(),
+        )];
+    }
+    let reading = read_command(text);
+    let place = |at: &Range<usize>| match text.text().contains('\n') {
+        // Of a text of many lines, the command's own.
+        true => text.place(at),
+        false => whole,
+    };
+    let mut found: Vec<CheckError> = Vec::new();
+    if let Some((why, at)) = &reading.unreadable {
+        let at = text.place(&(*at..*at + 1));
+        found.push(CommandError::Unreadable { why: why.clone(), at }.into());
+    }
+    for letter in &reading.look_alikes {
+        found.push(
+            CommandError::LookAlike {
+                name: letter.name,
+                code: u32::from(letter.letter),
+                plain: letter.plain,
+                at: text.place(&(letter.at..letter.at + letter.letter.len_utf8())),
+            }
+            .into(),
+        );
+    }
+    let losses = find_losses(text.text());
+    let sign = |at: usize| text.place(&(at..at + 1));
+    if let Some(at) = find_pipefail(&reading, text.text()) {
+        found.push(CommandError::Pipefail { at: place(&at) }.into());
+    } else if let Some((LossKind::BareSemicolon, at)) = losses.kinds.first() {
+        found.push(hidden_status(";", sign(*at)).into());
+    } else if let Some(at) = losses.checked_pipe.filter(|_| losses.pipes_do_not_fit) {
+        found.push(hidden_status("|", sign(at)).into());
+    }
+    let is_refused = !found.is_empty();
+    let mut judged: Vec<Judged> = found.into_iter().map(Judged::Finding).collect();
+    if !is_refused && !usage.is_standard {
+        let is_lost = |kind: &LossKind| match kind {
+            LossKind::GrepLines => usage.accepts_no || purpose == Purpose::Act,
+            LossKind::GrepAnswer => usage.accepts_no,
+            _ => true,
+        };
+        let own = losses.kinds.iter().filter(|(kind, _)| is_lost(kind));
+        let mut warnings = Vec::from_iter(own.map(|(kind, at)| ShellWarning::lost(*kind, false, sign(*at))));
+        // No check is written into the program of a second shell, so its pipes lose a status too.
+        warnings.extend(reading.inner_texts.iter().find_map(|(program, at)| {
+            let inner = find_losses(program);
+            let mut kinds = inner.kinds.iter().map(|(kind, _)| *kind).filter(is_lost);
+            let kind = kinds.next().or(inner.checked_pipe.map(|_| LossKind::Pipe))?;
+            Some(ShellWarning::lost(kind, true, place(at)))
+        }));
+        if losses.checks_do_not_fit {
+            warnings.push(ShellWarning::unchecked(whole));
+        }
+        if purpose == Purpose::Act && changes_only_its_shell(&reading) {
+            warnings.push(ShellWarning::IdleCommand { at: whole });
+        }
+        judged.extend(warnings.into_iter().map(Judged::Shell));
+    }
+    match purpose {
+        Purpose::Guarded => {}
+        Purpose::Look(word) => {
+            let change = judge_change(&reading, word, whole, bypasses, from);
+            let unseen = find_unseen_statements(&reading, &bypasses.programs);
+            let unseen =
+                unseen.map(|program| Judged::Warning(ProbeWarning::UnseenStatements { program, at: whole }));
+            judged.extend(change.map(Judged::Finding).or(unseen));
+        }
+        Purpose::Act => {
+            let refused = bypasses
+                .find(&reading, from)
+                .into_iter()
+                .filter(|it| !it.is_gated);
+            judged.extend(refused.map(|bypass| {
+                let finding = bypasses.finding(&bypass, place(&bypass.at)).into();
+                match bypasses.downtime_for(&bypass) {
+                    Some((service, _)) => Judged::UnlessDown(service, finding),
+                    None => Judged::Finding(finding),
+                }
+            }))
+        }
+    }
+    judged
+}
+
+/// What looks must change nothing, nor do what a service or verb is for.
+pub(super) fn judge_change(
+    reading: &Reading,
+    place: &'static str,
+    at: Span,
+    bypasses: &Bypasses,
+    from: Standpoint<'_>,
+) -> Option<CheckError> {
+    let Some((change, _)) = find_change(reading, &bypasses.programs) else {
+        let bypass = bypasses.find(reading, from).into_iter().next()?;
+        return Some(bypasses.finding(&bypass, at).into());
+    };
+    let unlisted = match names_client(reading, &bypasses.programs) {
+        true => {
+            "; quorate assumes that every subcommand of this program makes changes, except those that a module lists as read-only in a `program` line. If this subcommand is read-only, pass --override acts_while_looking=WHY"
+        }
+        false => "",
+    };
+    Some(
+        EffectError::ActsWhileLooking {
+            what: format!("`{change}`"),
+            place,
+            at,
+            help: format!("use `run` for a command that makes changes{unlisted}"),
+        }
+        .into(),
+    )
+}
+
+/// `set -o pipefail` for an `sh` that may not know it; a text that tries it first in a subshell knows what it does.
+fn find_pipefail(reading: &Reading, text: &str) -> Option<Range<usize>> {
+    let sets = |words: &[Vec<String>]| {
+        words.first().is_some_and(|name| name[0] == "set") && words.iter().any(|word| word[0] == "pipefail")
+    };
+    // The text itself goes to bash for it. A second shell does not.
+    let is_inner = |command: &Simple| reading.inner_texts.iter().any(|(_, at)| *at == command.at);
+    let is_for_sh = |command: &&Simple| {
+        command.dialect == Dialect::Sh && sets(&command.words) && (is_inner(command) || !needs_bash(text))
+    };
+    let setting: Vec<&Simple> = reading.commands.iter().filter(is_for_sh).collect();
+    let is_tried = setting.iter().any(|command| command.is_tried);
+    setting
+        .first()
+        .filter(|_| !is_tried)
+        .map(|first| first.at.clone())
+}
+
+fn hidden_status(sign: &'static str, at: Span) -> CommandError {
+    let help = if sign == "|" {
+        "quorate cannot check each part of this pipe; write `2>&1 |` for `|&`, or move the command into a script"
+    } else {
+        "replace `;` with `&&`, or write two statements"
+    };
+    CommandError::HiddenStatus { sign, at, help }
+}
+
+/// Whether all that a text does ends with its shell.
+fn changes_only_its_shell(reading: &Reading) -> bool {
+    const OF_THE_SHELL: [&str; 8] = [
+        "alias", "cd", "export", "pushd", "set", "ulimit", "umask", "unset",
+    ];
+    let is_idle = |it: &Simple| {
+        it.writes.is_empty()
+            && it
+                .words
+                .first()
+                .is_some_and(|name| OF_THE_SHELL.contains(&name[0].as_str()))
+    };
+    !reading.commands.is_empty() && reading.commands.iter().all(is_idle)
+}

@@ -1,0 +1,138 @@
+//! Warnings about commands that may do something else than they seem to. Each of them can work, so none is an error.
+
+use miette::Diagnostic;
+use thiserror::Error;
+
+use crate::diagnostic::Span;
+use crate::shell::LossKind;
+
+#[derive(Debug, Error, Diagnostic)]
+pub(in crate::check) enum ShellWarning {
+    #[error("{what}{within}")]
+    #[diagnostic(code(check::lost_status), severity(Warning), help("{help}"))]
+    LostStatus {
+        what: &'static str,
+        within: &'static str,
+        help: &'static str,
+        #[label("a failure here does not fail the step")]
+        at: Span,
+    },
+    #[error("`${name}` stands {place}, where quotes cannot keep it text")]
+    #[diagnostic(
+        code(check::unquotable_value),
+        severity(Warning),
+        help("{help}. {consequence}")
+    )]
+    UnquotableValue {
+        name: String,
+        place: &'static str,
+        help: &'static str,
+        consequence: &'static str,
+        #[label("not a word of the command")]
+        at: Span,
+    },
+    #[error("the list `${name}` touches other text, so the step fails unless it has exactly one item")]
+    #[diagnostic(
+        code(check::joined_list),
+        severity(Warning),
+        help(
+            "give each item the text: `${name} | each \"TEXT$it\"`; or make one word: `${name} | join \",\"`"
+        )
+    )]
+    JoinedList {
+        name: String,
+        #[label("a list is several words")]
+        at: Span,
+    },
+    #[error("this command changes only its own shell, and the next step gets a new one")]
+    #[diagnostic(
+        code(check::idle_command),
+        severity(Warning),
+        help(
+            "join it to the command that needs it with `&&`; to test for a folder, write `probe \"test -d …\"`"
+        )
+    )]
+    IdleCommand {
+        #[label("no effect")]
+        at: Span,
+    },
+    #[error("in single quotes, `${name}` is a variable of the host's shell, not the runbook's value")]
+    #[diagnostic(
+        code(check::value_in_single_quotes),
+        severity(Warning),
+        help("put the command in double quotes; there, `\\${name}` is the shell's variable")
+    )]
+    SingleQuoted {
+        name: String,
+        #[label("quorate puts nothing in here")]
+        at: Span,
+    },
+}
+
+/// A parameter whose value a step would refuse. Nothing has changed yet when this is found.
+#[derive(Debug, Error, Diagnostic)]
+#[error("{why}")]
+#[diagnostic(code(check::unquotable_parameter))]
+pub(crate) struct UnquotableParameter {
+    pub why: String,
+    #[label("the value would go here")]
+    pub at: Span,
+}
+
+impl ShellWarning {
+    pub(in crate::check) fn lost(kind: LossKind, in_second_shell: bool, at: Span) -> Self {
+        let (what, help) = match kind {
+            LossKind::BareSemicolon | LossKind::Semicolon => (
+                "`;` hides a failure of the preceding command",
+                "write `&&`, or begin with `set -e;`. If the command may fail, add `|| true`",
+            ),
+            LossKind::LineBreak => (
+                "a line break hides a failure of the line before it",
+                "make the first line `set -e` to stop at a failure, or `set +e` to go on",
+            ),
+            LossKind::IgnoredBySetE => (
+                "`set -e` does not stop at a failure before `&&` or after `!`",
+                "give each command its own line, or end the line with `|| exit`",
+            ),
+            LossKind::Loop => (
+                "a loop hides a failure in every turn but the last",
+                "begin with `set -e;`, or end the loop's command with `|| exit` or `|| true`",
+            ),
+            LossKind::Substitution => (
+                "the status of this substitution is lost",
+                "assign it first, as in `name=\\$(…) && …`; if it may fail, write `\\$(… || true)`",
+            ),
+            LossKind::Background => (
+                "`wait` without an argument hides a failure of the background command",
+                "write `wait \\$!`, or keep each `\\$!` in a variable and wait for that",
+            ),
+            LossKind::Pipe => (
+                "this pipe has only the status of its last part",
+                "begin with `set -o pipefail;` (it needs bash); if a part may fail, write `{ PART || true; } |`",
+            ),
+            LossKind::Grep | LossKind::GrepLines | LossKind::GrepAnswer => (
+                "`grep` cannot tell a failure of the command before it from output without a match",
+                "test the output in the runbook: `(probe \"…\") matches /…/`; if the command may fail, write `{ COMMAND || true; } | grep …`",
+            ),
+        };
+        ShellWarning::LostStatus {
+            what,
+            within: if in_second_shell {
+                ", in the program of a second shell"
+            } else {
+                ""
+            },
+            help,
+            at,
+        }
+    }
+
+    pub(in crate::check) fn unchecked(at: Span) -> Self {
+        ShellWarning::LostStatus {
+            what: "quorate cannot follow the statuses in this command",
+            within: "",
+            help: "write `\\$( )` in place of backticks, or move the command into a script",
+            at,
+        }
+    }
+}

@@ -1,0 +1,223 @@
+//! Finds commands that are written for bash, and sends them to it.
+//!
+//! dash refuses some of bash's syntax, and reads the rest as something else: `a &> file` runs `a` in the background.
+
+use shuck_ast::{
+    AssignmentValue, BinaryOp, BourneParameterExpansion, BraceExpansionKind, BraceQuoteContext,
+    BraceSyntaxKind, CaseTerminator, Command, CompoundCommand, HeredocBodyPart, ParameterExpansion,
+    ParameterOp, Redirect, RedirectKind, Stmt, Word, WordPart, WordPartNode,
+};
+
+use super::plain::plain_words;
+use super::read::parse_strictly;
+use super::tree::{
+    all_statements, assignments, has_option, here_documents, operand, program_name, words, written_arguments,
+};
+use super::{WARNING_MARK, is_mark};
+use crate::value::quote;
+
+/// Starts a command for bash. Its text follows as one quoted word.
+pub(crate) const BASH_TEXT: &str = "_qt=";
+
+/// Commands that only bash has, from SHELL BUILTIN COMMANDS in bash(1).
+const BUILT_INS: [&str; 12] = [
+    "builtin",
+    "compgen",
+    "declare",
+    "dirs",
+    "disown",
+    "let",
+    "mapfile",
+    "popd",
+    "pushd",
+    "readarray",
+    "shopt",
+    "source",
+];
+
+/// Commands that every shell has, and the letters of the options that only bash gives them.
+const OPTIONS: [(&str, &str); 7] = [
+    ("echo", "eE"),
+    ("read", "adnNstu"),
+    ("printf", "v"),
+    ("set", "E"),
+    ("type", "afpPt"),
+    ("wait", "n"),
+    ("exec", "acl"),
+];
+
+/// Variables that only bash sets, beside those that begin with `BASH`.
+const VARIABLES: [&str; 9] = [
+    "EPOCHSECONDS",
+    "EUID",
+    "FUNCNAME",
+    "HOSTNAME",
+    "OSTYPE",
+    "PIPESTATUS",
+    "RANDOM",
+    "SECONDS",
+    "UID",
+];
+
+/// Whether a command uses anything that bash has and a POSIX shell lacks.
+pub(crate) fn needs_bash(text: &str) -> bool {
+    if let Some(words) = plain_words(text) {
+        return is_bash_call(&words[0], &Vec::from_iter(words[1..].iter().map(String::as_str)));
+    }
+    let first_line = text.lines().next().unwrap_or_default();
+    if first_line.starts_with("#!") && first_line.contains("bash") {
+        return true;
+    }
+    let Ok(body) = parse_strictly(text) else {
+        return false;
+    };
+    let statements = all_statements(&body);
+    statements.iter().any(|(it, _)| is_bash_statement(it, text))
+}
+
+/// A command that bash runs. A host without bash gives it to `sh`, and says so.
+pub(crate) fn in_bash(text: &str) -> String {
+    format!(
+        "{BASH_TEXT}{}; command -v bash >/dev/null && exec bash -c \"$_qt\"; \
+         echo '{WARNING_MARK}this host has no bash, so sh runs a command that is written for bash' >&2; eval \"$_qt\"",
+        quote(text)
+    )
+}
+
+fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
+    let is_own_syntax = match &statement.command {
+        Command::Simple(simple) => {
+            let name = program_name(statement, source).filter(|it| it == simple.name.span.slice(source));
+            name.is_some_and(|name| is_bash_call(&name, &written_arguments(statement, source)))
+        }
+        Command::Decl(declared) => {
+            let mut options = words(statement).into_iter().map(|(_, it)| it.span.slice(source));
+            matches!(declared.variant.as_str(), "declare" | "typeset")
+                || options.any(|it| ["-a", "-A", "-f", "-i", "-n", "-r"].contains(&it))
+        }
+        Command::Binary(binary) => binary.op == BinaryOp::PipeAll,
+        Command::Function(function) => function.header.function_keyword_span.is_some(),
+        Command::Compound(CompoundCommand::Case(case)) => {
+            case.cases.iter().any(|it| it.terminator != CaseTerminator::Break)
+        }
+        Command::Compound(compound) => matches!(
+            compound,
+            CompoundCommand::Conditional(_)
+                | CompoundCommand::Arithmetic(_)
+                | CompoundCommand::ArithmeticFor(_)
+                | CompoundCommand::Select(_)
+                | CompoundCommand::Coproc(_)
+        ),
+        Command::Builtin(_) | Command::AnonymousFunction(_) => false,
+    };
+    let mut documents = here_documents(statement).flat_map(|it| &it.body.parts);
+    is_own_syntax
+        || assignments(statement).iter().any(|it| {
+            it.append || it.target.subscript.is_some() || matches!(it.value, AssignmentValue::Compound(_))
+        })
+        || statement.redirects.iter().any(|it| is_bash_redirect(it, source))
+        || words(statement)
+            .iter()
+            .any(|(_, word)| is_bash_word(word, source))
+        || documents.any(|part| match &part.kind {
+            HeredocBodyPart::Variable(name) => is_bash_variable(name.as_str()),
+            HeredocBodyPart::Parameter(parameter) => is_bash_parameter(parameter, source),
+            _ => false,
+        })
+}
+
+fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
+    let has = |word: &str| arguments.contains(&word);
+    if let Some((_, letters)) = OPTIONS.iter().find(|(known, _)| *known == name) {
+        // Only `read` is given an option after the value of another.
+        let options = if name == "read" {
+            arguments
+        } else {
+            &arguments[..arguments.len().min(1)]
+        };
+        let is_option = |it: &&&str| it.starts_with('-') && it[1..].chars().all(char::is_alphanumeric);
+        let options = Vec::from_iter(options.iter().filter(is_option).copied());
+        if letters.chars().any(|letter| has_option(&options, letter)) {
+            return true;
+        }
+    }
+    match name {
+        "set" => has("pipefail") || has("errtrace"),
+        "test" | "[" => has("=="),
+        "trap" => arguments
+            .iter()
+            .any(|it| matches!(*it, "ERR" | "DEBUG" | "RETURN") || it.starts_with("SIG")),
+        "printf" => arguments
+            .first()
+            .is_some_and(|it| it.contains("%q") || it.contains("\\x")),
+        _ => BUILT_INS.contains(&name),
+    }
+}
+
+fn is_bash_redirect(redirect: &Redirect, source: &str) -> bool {
+    let target = redirect.word_target().map_or("", |it| it.span.slice(source));
+    let is_file = |it: char| !it.is_ascii_digit() && it != '-' && !is_mark(it);
+    matches!(redirect.kind, RedirectKind::OutputBoth | RedirectKind::HereString)
+        || redirect.span.slice(source).starts_with('&')
+        || (redirect.kind == RedirectKind::DupOutput && !target.contains('$') && target.contains(is_file))
+        || redirect.fd_var.is_some()
+        || redirect.fd.is_some_and(|it| it > 9)
+        || ["/dev/tcp/", "/dev/udp/"]
+            .iter()
+            .any(|it| target.trim_start_matches(['"', '\'']).starts_with(it))
+}
+
+fn is_bash_word(word: &Word, source: &str) -> bool {
+    use BraceExpansionKind::{CommaList, Sequence};
+    let mut braces = word.brace_syntax.iter();
+    braces.any(|it| {
+        it.quote_context == BraceQuoteContext::Unquoted
+            && matches!(it.kind, BraceSyntaxKind::Expansion(CommaList | Sequence))
+    }) || word.parts.iter().any(|part| is_bash_part(part, source))
+}
+
+fn is_bash_part(part: &WordPartNode, source: &str) -> bool {
+    match &part.kind {
+        WordPart::Literal(_) | WordPart::CommandSubstitution { .. } | WordPart::Length(_) => false,
+        WordPart::ZshQualifiedGlob(_) => false,
+        WordPart::SingleQuoted { dollar, .. } => *dollar,
+        WordPart::DoubleQuoted { parts, .. } => parts.iter().any(|part| is_bash_part(part, source)),
+        WordPart::Variable(name) => is_bash_variable(name.as_str()),
+        WordPart::Parameter(parameter) => is_bash_parameter(parameter, source),
+        WordPart::ParameterExpansion { operator, .. } => is_bash_operator(operator),
+        WordPart::ArithmeticExpansion { expression, .. } => {
+            let text = expression.slice(source);
+            let mut names = text.split(|it: char| !it.is_alphanumeric() && it != '_');
+            ["**", "++", "--", "10#"].iter().any(|it| text.contains(it)) || names.any(is_bash_variable)
+        }
+        _ => true,
+    }
+}
+
+fn is_bash_parameter(parameter: &ParameterExpansion, source: &str) -> bool {
+    let (reference, is_posix) = match parameter.bourne() {
+        Some(
+            BourneParameterExpansion::Access { reference } | BourneParameterExpansion::Length { reference },
+        ) => (reference, true),
+        Some(BourneParameterExpansion::Operation {
+            reference, operator, ..
+        }) => (reference, !is_bash_operator(operator)),
+        _ => return true,
+    };
+    !is_posix
+        || reference.subscript.is_some()
+        || is_bash_variable(reference.name.as_str())
+        || operand(parameter).is_some_and(|it| it.parts.iter().any(|part| is_bash_part(part, source)))
+}
+
+fn is_bash_operator(operator: &ParameterOp) -> bool {
+    use ParameterOp::{LowerAll, LowerFirst, ReplaceAll, ReplaceFirst, UpperAll, UpperFirst};
+    matches!(
+        operator,
+        ReplaceFirst { .. } | ReplaceAll { .. } | UpperFirst | UpperAll | LowerFirst | LowerAll
+    )
+}
+
+fn is_bash_variable(name: &str) -> bool {
+    name.starts_with("BASH") || VARIABLES.contains(&name)
+}

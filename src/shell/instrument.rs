@@ -1,0 +1,368 @@
+//! Writes quorate's checks into a command, so that a shell cannot go on after something that could not run.
+//!
+//! `set -e` would do too much and too little: it stops at a `grep` that finds nothing, and ignores conditions, pipes
+//! and substitutions. So each command whose status would not end the text is followed by a call of `_q`.
+
+use std::borrow::Cow;
+use std::cmp::Reverse;
+use std::ops::Range;
+
+use shuck_ast::{Command, Stmt};
+
+use super::bash::{in_bash, needs_bash};
+use super::outcome::{looks_for_program, may_fail, may_fail_in_pipe, opened_file};
+use super::pipefail::{is_one_command, pipe_checks};
+use super::plain::plain_words;
+use super::read::parse_strictly;
+use super::status::{Fate, LossKind, Site, follow_statuses};
+use super::tree::{WordRole, assignments, program_name, range, substitutions, words};
+use super::{WARNING_MARK, is_mark};
+use crate::value::{CommandLine, StatusChecks, quote};
+
+/// Text around a stretch of the command.
+pub(super) struct Wrapping {
+    pub at: Range<usize>,
+    pub before: String,
+    pub after: String,
+}
+
+/// A substitution that runs before its statement, so that the statement does not run without its output.
+struct Hoisted {
+    at: Range<usize>,
+    /// The wrapping of its statement.
+    wrapping: usize,
+}
+
+/// The text with its checks. `text` is the command itself, or what sudoers have made of it.
+pub(crate) fn checked_text<'t>(command: &CommandLine, text: &'t str) -> Cow<'t, str> {
+    if !command.checks_pipes && command.status_checks == StatusChecks::None {
+        return Cow::Borrowed(text);
+    }
+    // Where the checks do not fit, `check` has said so. The pipes are still checked, or else the command fails.
+    let checked = instrument(text, command.checks_pipes, command.status_checks);
+    checked
+        .or_else(|| instrument(text, command.checks_pipes, StatusChecks::None))
+        .unwrap_or(Cow::Borrowed(
+            "echo 'quorate cannot check the parts of this pipe' >&2; exit 2",
+        ))
+}
+
+/// A finished text, in bash if the command needs that.
+pub(crate) fn in_its_shell(command: &CommandLine, text: String) -> String {
+    if runs_in_bash(command) {
+        in_bash(&text)
+    } else {
+        text
+    }
+}
+
+pub(crate) fn runs_in_bash(command: &CommandLine) -> bool {
+    command.may_need_bash && needs_bash(command.as_str())
+}
+
+/// A command as a person would give it to `sh`.
+pub(crate) fn as_typed(command: &CommandLine) -> String {
+    match runs_in_bash(command) {
+        true => format!("bash -c {}", quote(command.as_str())),
+        false => command.as_str().to_owned(),
+    }
+}
+
+/// All that `sh` gets for a command. A title stays in the first line.
+pub(crate) fn text_for_shell(command: &CommandLine) -> String {
+    let text = command.as_str();
+    let sent = in_its_shell(command, checked_text(command, text).into_owned());
+    match text.split_once('\n') {
+        Some((title, _)) if title.starts_with(": ") && !sent.starts_with(title) => format!("{title}\n{sent}"),
+        _ => sent,
+    }
+}
+
+/// `None` if the checks cannot be placed. A text that no shell can read stays as it is.
+pub(super) fn instrument(text: &str, checks_pipes: bool, checks: StatusChecks) -> Option<Cow<'_, str>> {
+    let (None, Ok(body)) = (plain_words(text), parse_strictly(text)) else {
+        return Some(Cow::Borrowed(text));
+    };
+    let statuses = follow_statuses(&body, text);
+    let mut rewriter = Rewriter {
+        text,
+        checks,
+        is_alone: body.len() == 1 && matches!(body[0].command, Command::Simple(_)),
+        has_checked_pipes: checks_pipes && !statuses.pipelines.is_empty(),
+        wrappings: Vec::new(),
+        hoisted: Vec::new(),
+        needs_signal: false,
+        tests_files: false,
+    };
+    if checks_pipes {
+        rewriter.wrappings = pipe_checks(text, statuses.pipelines.values())?;
+    }
+    let pipes = rewriter.wrappings.len();
+    if checks != StatusChecks::None {
+        for ((start, _), site) in &statuses.sites {
+            rewriter.check(*start, site)?;
+        }
+    }
+    if rewriter.wrappings.is_empty() {
+        return Some(Cow::Borrowed(text));
+    }
+    let prelude = if rewriter.wrappings.len() > pipes {
+        rewriter.prelude()
+    } else {
+        String::new()
+    };
+    let checked = prelude + &rewriter.render(&rewriter.edges(), 0..text.len(), None);
+    parse_strictly(&checked).is_ok().then_some(Cow::Owned(checked))
+}
+
+struct Rewriter<'t> {
+    text: &'t str,
+    checks: StatusChecks,
+    /// Whether the text is one simple command.
+    is_alone: bool,
+    has_checked_pipes: bool,
+    wrappings: Vec<Wrapping>,
+    hoisted: Vec<Hoisted>,
+    /// Whether a check stands in a subshell, whose `exit` would not end the text.
+    needs_signal: bool,
+    tests_files: bool,
+}
+
+/// Where a wrapping opens or closes.
+struct Edge {
+    at: usize,
+    opens: bool,
+    wrapping: usize,
+}
+
+impl Rewriter<'_> {
+    /// `_q STATUS WHAT [lost]` ends the text at 126, 127 and every signal but SIGPIPE, and otherwise returns the status.
+    fn prelude(&self) -> String {
+        let mut prelude = String::new();
+        let mut signal = "";
+        if self.needs_signal {
+            prelude += "trap 'exit ${_qe:-127}' USR2; ";
+            signal = "_qe=$1; kill -s USR2 $$; ";
+        }
+        if self.tests_files {
+            prelude += "_qo() { [ $_qs = 0 ] || { [ -$1 \"$_qf\" ] && [ ! -d \"$_qf\" ]; } || _qs=126; }; ";
+        }
+        prelude
+            + &format!(
+                "_q() {{ case $1 in 0 | 141) ;; 12[679] | 1[3-8]? | 19[0-2]) \
+                 echo \"$2 could not run or was killed (status $1), so the command stops\" >&2; {signal}exit $1 ;; \
+                 *) [ $# = 2 ] || echo \"{WARNING_MARK}$2 ended with status $1\" >&2 ;; esac; return $1; }}; "
+            )
+    }
+
+    fn check(&mut self, start: usize, site: &Site<'_>) -> Option<()> {
+        let (statement, text) = (site.statement, self.text);
+        let name = program_name(statement, text);
+        let is_simple = matches!(statement.command, Command::Simple(_) | Command::Decl(_));
+        let is_alone = self.is_alone && !site.in_subshell;
+        let is_timed = start != statement.span.start.offset();
+        // Alone, or as all that an `if` asks, the status of `cd` is the answer.
+        let is_cd = matches!(name.as_deref(), Some("cd" | "pushd")) && !site.is_condition && !is_alone;
+        let files = statement.redirects.iter().filter_map(|it| opened_file(it, text));
+        // A name that runs something would run it again for the test.
+        let files = Vec::from_iter(files.filter(|(file, _)| !file.contains("$(") && !file.contains('`')));
+        let may_not_run = match is_simple && !site.is_call && name.as_deref() != Some("") {
+            true => {
+                (may_fail_in_pipe(statement, text)
+                    || name.as_deref() == Some("sleep") && may_fail(statement, text))
+                    && !looks_for_program(statement, text)
+            }
+            false => false,
+        };
+        let is_watched = match site.fate {
+            Fate::Handled | Fate::Ignored => false,
+            Fate::Final if self.checks == StatusChecks::Step => false,
+            // Of the parts of a checked pipe, the first failure counts, and that may be a no.
+            Fate::Final => {
+                is_cd || !files.is_empty() || (may_not_run && site.in_subshell && self.has_checked_pipes)
+            }
+            // A wrapping would put a shell between `$!` and its program.
+            Fate::Lost(LossKind::Background, _) if text.contains("$!") => false,
+            _ => may_not_run || !files.is_empty(),
+        };
+        let hoisted = if site.fate == Fate::Ignored {
+            Vec::new()
+        } else {
+            self.hoistable(statement, name.as_deref())
+        };
+        if !is_watched && hoisted.is_empty() {
+            return Some(());
+        }
+        let at = match extent(statement, text) {
+            Some(at) if is_timed => start..at.end,
+            Some(at) => at,
+            None => return None,
+        };
+        let line = text[..at.start].matches('\n').count() + 1;
+        let is_shown = |it: &String| {
+            !it.is_empty()
+                && it
+                    .chars()
+                    .all(|it| it.is_ascii_alphanumeric() || "-_.[".contains(it))
+        };
+        let program = name.clone().filter(is_shown).unwrap_or("a command".to_owned());
+        let what = if text.contains('\n') {
+            format!("'line {line}: {program}'")
+        } else {
+            format!("'{program}'")
+        };
+        let mut tests = String::new();
+        for (file, writes) in &files {
+            tests += &format!("_qf={file}; _qo {}; ", if *writes { 'w' } else { 'r' });
+        }
+        let is_lost = matches!(site.fate, Fate::Lost(kind, _) if kind < LossKind::Grep);
+        let lost = if is_lost && !site.is_captured && !site.is_call && is_simple && may_fail(statement, text)
+        {
+            " lost"
+        } else {
+            ""
+        };
+        // `||` would turn `set -e` off for what a block, a function or a file runs.
+        let runs_more =
+            !is_simple || site.is_call || matches!(name.as_deref(), Some("." | "source" | "eval"));
+        let after = match (is_watched, runs_more) {
+            (false, _) => "; }".to_owned(),
+            _ if is_cd => format!(" || _q 126 {what}; }}"),
+            (true, false) if tests.is_empty() => format!(" || _q $? {what}{lost}; }}"),
+            (true, false) => format!(" || {{ _qs=$?; {tests}_q $_qs {what}{lost}; }}; }}"),
+            (true, true) => format!("; _qs=$?; {tests}_q $_qs {what}{lost}; }}"),
+        };
+        self.needs_signal |= site.in_subshell;
+        self.tests_files |= is_watched && !tests.is_empty();
+        let wrapping = self.wrappings.len();
+        self.hoisted
+            .extend(hoisted.into_iter().map(|at| Hoisted { at, wrapping }));
+        let before = "{ ".to_owned();
+        self.wrappings.push(Wrapping { at, before, after });
+        Some(())
+    }
+
+    /// The substitutions of a simple command that may fail, if running them first changes nothing.
+    fn hoistable(&self, statement: &Stmt, name: Option<&str>) -> Vec<Range<usize>> {
+        let all = substitutions(statement);
+        let can_fail = all.iter().any(|(_, it)| {
+            it.body
+                .iter()
+                .any(|it| !matches!(it.command, Command::Simple(_)) || may_fail(it, self.text))
+        });
+        let is_command = matches!(statement.command, Command::Simple(_)) && name != Some("");
+        if !can_fail
+            || !is_command
+            || assignments(statement).len() > 1
+            || statement.span.slice(self.text).contains("$?")
+        {
+            return Vec::new();
+        }
+        let is_movable = |written: &str| {
+            (written.starts_with("$(") && written.ends_with(')') && !written.contains("<<"))
+                || (written.starts_with('`') && written.ends_with('`') && !written.contains('\\'))
+        };
+        let eager = all.into_iter().filter(|(_, it)| it.is_eager).map(|(_, it)| it.at);
+        eager
+            .filter(|at| self.text.get(at.clone()).is_some_and(is_movable))
+            .collect()
+    }
+
+    /// In the order of the text. Of two wrappings at one place, the longer one is outside, and then the earlier one.
+    fn edges(&self) -> Vec<Edge> {
+        let mut edges = Vec::new();
+        for (wrapping, Wrapping { at, .. }) in self.wrappings.iter().enumerate() {
+            edges.extend([(at.start, true), (at.end, false)].map(|(at, opens)| Edge { at, opens, wrapping }));
+        }
+        edges.sort_by_key(|edge| {
+            let outside_first = (Reverse(self.wrappings[edge.wrapping].at.len()), edge.wrapping);
+            (
+                edge.at,
+                edge.opens,
+                edge.opens.then_some(outside_first),
+                Reverse(outside_first),
+            )
+        });
+        edges
+    }
+
+    /// A stretch of the text with its wrappings; `own` is the hoisted substitution that it is.
+    fn render(&self, edges: &[Edge], stretch: Range<usize>, own: Option<usize>) -> String {
+        let is_inside = |at: &Range<usize>| stretch.start <= at.start && at.end <= stretch.end;
+        let mut gaps = Vec::from_iter(
+            self.hoisted
+                .iter()
+                .enumerate()
+                .filter(|(it, hoisted)| Some(*it) != own && is_inside(&hoisted.at)),
+        );
+        gaps.sort_by_key(|(_, it)| it.at.start);
+        let mut gaps = gaps.into_iter().peekable();
+        let (mut rendered, mut from) = (String::new(), stretch.start);
+        let own_edges = edges.iter().filter(|it| {
+            let at = &self.wrappings[it.wrapping].at;
+            is_inside(at) && (own.is_none() || *at != stretch)
+        });
+        for edge in own_edges.map(Some).chain([None]) {
+            let until = edge.map_or(stretch.end, |it| it.at);
+            while let Some((number, gap)) = gaps.next_if(|(_, it)| it.at.start < until) {
+                if gap.at.start >= from {
+                    rendered += &format!("{}${{_q{number}}}", &self.text[from..gap.at.start]);
+                    from = gap.at.end;
+                }
+            }
+            if until < from {
+                continue;
+            }
+            rendered += &self.text[from..until];
+            from = until;
+            let Some(edge) = edge else { break };
+            let wrapping = &self.wrappings[edge.wrapping];
+            if !edge.opens {
+                rendered += &wrapping.after;
+                continue;
+            }
+            rendered += &wrapping.before;
+            for (number, hoisted) in self
+                .hoisted
+                .iter()
+                .enumerate()
+                .filter(|(_, it)| it.wrapping == edge.wrapping)
+            {
+                let substitution = self.render(edges, hoisted.at.clone(), Some(number));
+                rendered += &format!("_q{number}={substitution} || _q $? 'a substitution' || :; ");
+            }
+        }
+        rendered
+    }
+}
+
+/// Where a statement stands, with its redirections and without a `!`.
+fn extent(statement: &Stmt, text: &str) -> Option<Range<usize>> {
+    let redirects = statement.redirects.iter().map(|it| range(it.span));
+    if !matches!(statement.command, Command::Simple(_)) {
+        let end = redirects.map(|it| it.end).max()?;
+        let rough = statement.span.start.offset();
+        let rough = end - text.get(rough..end)?.trim_start_matches("! ").len();
+        let brackets = text[..rough]
+            .char_indices()
+            .rev()
+            .take_while(|(_, it)| it.is_whitespace() || "({".contains(*it));
+        let mut starts = std::iter::once(rough).chain(brackets.map(|(at, _)| at));
+        return starts
+            .find(|start| is_one_command(&text[*start..end]))
+            .map(|start| start..end);
+    }
+    let words = words(statement)
+        .into_iter()
+        .filter(|(role, _)| *role != WordRole::Assigned);
+    let parts = words.map(|(_, it)| range(it.span)).chain(redirects);
+    let parts = Vec::from_iter(
+        parts
+            .chain(assignments(statement).iter().map(|it| range(it.span)))
+            .filter(|it| !it.is_empty()),
+    );
+    let at = parts.iter().map(|it| it.start).min()?..parts.iter().map(|it| it.end).max()?;
+    // In backticks with escapes, the parser's places are not those of the text.
+    let written = text.get(at.clone())?;
+    (written.contains(is_mark) || is_one_command(written)).then_some(at)
+}

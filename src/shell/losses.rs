@@ -1,0 +1,59 @@
+//! The statuses that a command loses: as `check` foresees them, and as a host reports them.
+
+use super::WARNING_MARK;
+use super::instrument::instrument;
+use super::plain::plain_words;
+use super::read::parse_strictly;
+use super::status::{LossKind, follow_statuses};
+use crate::value::StatusChecks;
+
+/// A loop may fail in thousands of turns.
+const MOST_WARNINGS: usize = 10;
+
+#[derive(Debug, Default)]
+pub(crate) struct Losses {
+    /// The first offset of each kind.
+    pub kinds: Vec<(LossKind, usize)>,
+    /// The first `|` of the pipelines that a run checks.
+    pub checked_pipe: Option<usize>,
+    /// Whether the checks of those pipelines, or of the other statuses, cannot be written into the text.
+    pub pipes_do_not_fit: bool,
+    pub checks_do_not_fit: bool,
+}
+
+pub(crate) fn find_losses(text: &str) -> Losses {
+    if plain_words(text).is_some() {
+        return Losses::default();
+    }
+    let Ok(body) = parse_strictly(text) else {
+        return Losses::default();
+    };
+    let statuses = follow_statuses(&body, text);
+    let checks_do_not_fit = instrument(text, true, StatusChecks::Question).is_none();
+    Losses {
+        kinds: statuses.losses.into_iter().collect(),
+        checked_pipe: statuses.pipelines.keys().next().copied(),
+        pipes_do_not_fit: checks_do_not_fit && instrument(text, true, StatusChecks::None).is_none(),
+        checks_do_not_fit,
+    }
+}
+
+/// Removes the warnings of the checks from a command's standard error, and returns the different ones.
+pub(crate) fn take_warnings(errors: &mut String) -> Vec<String> {
+    let mut warnings = Vec::new();
+    if !errors.contains(WARNING_MARK) {
+        return warnings;
+    }
+    for line in std::mem::take(errors).split_inclusive('\n') {
+        let Some((before, warning)) = line.split_once(WARNING_MARK) else {
+            errors.push_str(line);
+            continue;
+        };
+        errors.push_str(before);
+        let warning = warning.trim_end().to_owned();
+        if warnings.len() < MOST_WARNINGS && !warnings.contains(&warning) {
+            warnings.push(warning);
+        }
+    }
+    warnings
+}

@@ -1,0 +1,193 @@
+//! What the status of a single statement can be, and what it means.
+
+use shuck_ast::{BinaryOp, BuiltinCommand, Command, CompoundCommand, Redirect, RedirectKind, Stmt};
+
+use super::tree::{WordRole, has_option, program_name, substitutions, written_arguments};
+
+/// Commands that do not fail, or whose failure changes nothing for the next one.
+const HARMLESS: [&str; 14] = [
+    ":", "echo", "printf", "true", "yes", "set", "shift", "unset", "umask", "trap", "sleep", "exit",
+    "return", "wait",
+];
+
+/// Programs of every host that only print what the host knows of itself.
+const CERTAIN: [&str; 9] = [
+    "basename", "date", "dirname", "hostname", "nproc", "pwd", "seq", "uname", "whoami",
+];
+
+/// Commands that answer a question with their status.
+const TESTS: [&str; 15] = [
+    "[",
+    "cmp",
+    "command",
+    "diff",
+    "egrep",
+    "fgrep",
+    "getent",
+    "grep",
+    "id",
+    "mountpoint",
+    "pgrep",
+    "pidof",
+    "test",
+    "type",
+    "which",
+];
+
+/// Whether a statement without blocks may fail by itself. Its substitutions are followed separately.
+pub(super) fn may_fail(statement: &Stmt, source: &str) -> bool {
+    if statement
+        .redirects
+        .iter()
+        .any(|it| opened_file(it, source).is_some())
+    {
+        return true;
+    }
+    match &statement.command {
+        Command::Simple(_) => match program_name(statement, source) {
+            // `wait $!` has the status of its job, and `sleep` refuses a time such as `1m30s`.
+            Some(name) if name == "wait" => !written_arguments(statement, source).is_empty(),
+            Some(name) if name == "sleep" => {
+                let is_time = |it: &&str| it.trim_end_matches(['s', 'm', 'h']).parse::<f64>().is_ok();
+                !written_arguments(statement, source).iter().all(is_time)
+            }
+            Some(name) if name.is_empty() || HARMLESS.contains(&name.as_str()) => false,
+            Some(name) => !is_certain(&name, &written_arguments(statement, source)),
+            None => true,
+        },
+        Command::Compound(compound) => matches!(compound, CompoundCommand::Conditional(_)),
+        _ => false,
+    }
+}
+
+fn is_certain(name: &str, arguments: &[&str]) -> bool {
+    let only_prints = |it: &&str| {
+        it.trim_start_matches(['"', '\'']).starts_with('+') || ["-u", "-s", "-r", "-m", "-I"].contains(it)
+    };
+    match name {
+        "date" | "hostname" => {
+            arguments.iter().all(only_prints) && (name == "hostname" || !arguments.contains(&"-s"))
+        }
+        "id" => arguments.iter().all(|it| it.starts_with('-')),
+        _ => CERTAIN.contains(&name),
+    }
+}
+
+/// Whether a part of a pipeline may fail in a way that nobody sees.
+pub(super) fn may_fail_in_pipe(statement: &Stmt, source: &str) -> bool {
+    let assigns_output = || {
+        substitutions(statement)
+            .iter()
+            .any(|(role, _)| *role == WordRole::Assigned)
+    };
+    match &statement.command {
+        Command::Simple(_) => match program_name(statement, source) {
+            Some(name) if name.is_empty() => assigns_output(),
+            Some(name) => !HARMLESS.contains(&name.as_str()),
+            None => true,
+        },
+        Command::Decl(_) | Command::Builtin(_) | Command::Function(_) => false,
+        Command::Binary(binary) => {
+            // `a || b` sees that a failed.
+            (binary.op == BinaryOp::And && may_fail_in_pipe(&binary.left, source))
+                || may_fail_in_pipe(&binary.right, source)
+        }
+        Command::Compound(CompoundCommand::Subshell(body) | CompoundCommand::BraceGroup(body)) => {
+            body.last().is_some_and(|last| may_fail_in_pipe(last, source))
+        }
+        Command::Compound(_) | Command::AnonymousFunction(_) => true,
+    }
+}
+
+pub(super) fn is_grep(statement: &Stmt, source: &str) -> bool {
+    matches!(
+        program_name(statement, source).as_deref(),
+        Some("grep" | "egrep" | "fgrep")
+    )
+}
+
+/// Whether a statement asks a question, so that a failure is its answer.
+pub(super) fn is_test(statement: &Stmt, source: &str) -> bool {
+    match &statement.command {
+        _ if statement.negated => true,
+        Command::Binary(binary) if binary.op == BinaryOp::And => {
+            is_test(&binary.left, source) && is_test(&binary.right, source)
+        }
+        Command::Binary(binary) => is_test(&binary.right, source),
+        Command::Compound(compound) => {
+            matches!(
+                compound,
+                CompoundCommand::Conditional(_) | CompoundCommand::Arithmetic(_)
+            )
+        }
+        _ => program_name(statement, source).is_some_and(|name| {
+            TESTS.contains(&name.as_str())
+                || written_arguments(statement, source)
+                    .iter()
+                    .any(|it| it.starts_with("is-"))
+        }),
+    }
+}
+
+/// Whether a statement asks if a program exists. dash answers no with 127.
+pub(super) fn looks_for_program(statement: &Stmt, source: &str) -> bool {
+    let arguments = written_arguments(statement, source);
+    match program_name(statement, source).as_deref() {
+        Some("command") => arguments
+            .first()
+            .is_some_and(|it| has_option(&[it], 'v') || *it == "-V"),
+        name => matches!(name, Some("type" | "hash")),
+    }
+}
+
+/// `exit 1`, after which no success can be reported.
+pub(super) fn ends_badly(statement: &Stmt, source: &str) -> bool {
+    let code = match &statement.command {
+        Command::Builtin(BuiltinCommand::Exit(exit)) => exit.code.as_ref(),
+        Command::Builtin(BuiltinCommand::Return(end)) => end.code.as_ref(),
+        Command::Simple(_) => return program_name(statement, source).as_deref() == Some("false"),
+        Command::Compound(CompoundCommand::BraceGroup(body)) => {
+            return body.last().is_some_and(|last| ends_badly(last, source));
+        }
+        _ => None,
+    };
+    code.is_some_and(|code| !matches!(code.span.slice(source), "0" | "$?" | "\"$?\""))
+}
+
+/// Whether a `set` turns this option on or off.
+pub(super) fn set_option(statement: &Stmt, source: &str, option: &str) -> Option<bool> {
+    if program_name(statement, source)? != "set" {
+        return None;
+    }
+    let (mut sign, mut found) = (None, None);
+    for word in written_arguments(statement, source) {
+        if word == "--" {
+            break;
+        }
+        let is_group = word.starts_with(['-', '+']);
+        if is_group {
+            sign = Some(word.starts_with('-'));
+        }
+        if word == option || (is_group && option == "errexit" && word.contains('e')) {
+            found = sign;
+        }
+    }
+    found
+}
+
+/// The file that a redirection opens, as it is written, and whether it is written to. A device does not count: bash
+/// tests a port by `</dev/tcp/…`.
+pub(super) fn opened_file<'s>(redirect: &Redirect, source: &'s str) -> Option<(&'s str, bool)> {
+    let writes = match redirect.kind {
+        RedirectKind::Input => false,
+        RedirectKind::Output
+        | RedirectKind::Clobber
+        | RedirectKind::Append
+        | RedirectKind::ReadWrite
+        | RedirectKind::OutputBoth => true,
+        _ => return None,
+    };
+    let file = redirect.word_target()?.span.slice(source);
+    let is_device = file.trim_start_matches(['"', '\'']).starts_with("/dev/");
+    (!is_device && !file.starts_with(['<', '>'])).then_some((file, writes))
+}

@@ -1,0 +1,191 @@
+//! Where each value stands in a command. Quotes keep a value text only in a word that one shell reads once.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use regex::Regex;
+use shuck_ast::{Command, CompoundCommand, PatternPart, Stmt, Word, WordPart, WordPartNode};
+
+use super::read::{parse_strictly, read_command};
+use super::tree::{
+    WordRole, all_statements, assignments, here_documents, patterns, program_name, words, written_arguments,
+};
+use super::{CommandText, UNKNOWN, is_mark};
+use crate::diagnostic::Span;
+use crate::value::{Hazard, Placement};
+
+/// The placement of each value of a text, by where the value is written. Empty if no shell can read the text.
+pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
+    let source = text.text();
+    let marks = text.marks();
+    if marks.is_empty() {
+        return Vec::new();
+    }
+    let Ok(body) = parse_strictly(source) else {
+        return Vec::new();
+    };
+    let mut found: BTreeMap<char, Placement> = BTreeMap::new();
+    for (statement, in_backticks) in all_statements(&body) {
+        for (mark, mut placement) in place_in_statement(statement, source) {
+            if in_backticks {
+                placement.hazard.get_or_insert(Hazard::Backticks);
+            }
+            found.entry(mark).or_insert(placement);
+        }
+    }
+    let reread = read_command(&text.without_values()).reread_values;
+    let placed = marks.into_iter().map(|(mark, offset, at)| {
+        // What the tree does not show as a word is none.
+        let mut placement = found
+            .remove(&mark)
+            .unwrap_or_else(|| Placement::at(Hazard::NoWord));
+        let before = &source[..offset];
+        let is_escaped = (before.len() - before.trim_end_matches('\\').len()) % 2 == 1;
+        if is_escaped || (before.ends_with('$') && !before.ends_with("$$")) {
+            placement.hazard.get_or_insert(Hazard::NoWord);
+        }
+        if reread.contains(&mark) {
+            placement.hazard.get_or_insert(Hazard::SecondShell);
+        }
+        (at, placement)
+    });
+    placed.collect()
+}
+
+/// Whether a quote mark in a comment, here-document or substitution could mislead one about what is in quotes. Up to
+/// 0.4, `check` let a quoted value pass in such a text, and it still runs.
+pub(crate) fn has_misleading_quotes(text: &str) -> bool {
+    static MISLEADING: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#"(^|\s)#.*['"]|<<(?s:.*)\n.*['"]|"\$\([^)]*""#).expect("it is tested"));
+    MISLEADING.is_match(text)
+}
+
+/// The variables that a text expands and does not set.
+pub(crate) fn find_outer_variables(text: &str) -> Vec<String> {
+    static USE: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"\$\{?([A-Za-z_][\w-]*\w|[A-Za-z_])").expect("it is tested"));
+    let Ok(body) = parse_strictly(text) else {
+        return Vec::new();
+    };
+    let (mut used, mut set) = (Vec::new(), Vec::new());
+    for (statement, _) in all_statements(&body) {
+        set.extend(assignments(statement).iter().map(|it| it.target.name.as_str()));
+        if let Command::Compound(CompoundCommand::For(turns)) = &statement.command {
+            set.extend(turns.targets.iter().map(|it| it.span.slice(text)));
+        }
+        if program_name(statement, text).as_deref() == Some("read") {
+            set.extend(written_arguments(statement, text));
+        }
+        let documents = here_documents(statement).map(|it| it.body.span);
+        for span in words(statement)
+            .iter()
+            .map(|(_, word)| word.span)
+            .chain(documents)
+        {
+            used.extend(USE.captures_iter(span.slice(text)).map(|it| it[1].to_owned()));
+        }
+    }
+    used.retain(|name| !set.contains(&name.as_str()));
+    used
+}
+
+fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> {
+    let mut found = Vec::new();
+    let is_cd = matches!(program_name(statement, source).as_deref(), Some("cd" | "pushd"));
+    for (role, word) in words(statement) {
+        for (mark, mut placement) in place_in_word(word, source) {
+            placement.is_joined |= matches!(role, WordRole::Assigned | WordRole::Target);
+            placement.may_become_syntax |= role == WordRole::Name;
+            // `cd ''` succeeds, and stays where it is.
+            placement.needs_text |= is_cd && role == WordRole::Argument && !placement.is_joined;
+            found.push((mark, placement));
+        }
+    }
+    for part in patterns(statement).iter().flat_map(|it| &it.parts) {
+        if let PatternPart::Literal(literal) = &part.kind {
+            let marks = literal
+                .as_str(source, part.span)
+                .chars()
+                .filter(|it| is_mark(*it));
+            found.extend(marks.map(|mark| {
+                (
+                    mark,
+                    Placement {
+                        is_joined: true,
+                        ..Placement::default()
+                    },
+                )
+            }));
+        }
+    }
+    for here in here_documents(statement) {
+        let text = here.body.span.slice(source);
+        let hazard = Hazard::HereDocument(here.delimiter.cooked.to_string());
+        found.extend(
+            text.chars()
+                .filter(|it| is_mark(*it))
+                .map(|mark| (mark, Placement::at(hazard.clone()))),
+        );
+    }
+    found
+}
+
+fn place_in_word(word: &Word, source: &str) -> Vec<(char, Placement)> {
+    let mut letters = Vec::new();
+    spell(&word.parts, source, false, &mut letters);
+    let follows = source.get(word.span.end.offset()..).unwrap_or_default();
+    let is_descriptor =
+        follows.starts_with(['<', '>']) && letters.iter().all(|(it, _)| it.is_ascii_digit() || is_mark(*it));
+    let mut found = Vec::new();
+    for (index, (mark, is_quoted)) in letters.iter().enumerate() {
+        if !is_mark(*mark) || *mark == UNKNOWN {
+            continue;
+        }
+        let neighbours = [index.wrapping_sub(1), index + 1].map(|at| letters.get(at).copied());
+        let placement = Placement {
+            hazard: is_quoted.then_some(Hazard::Quotes),
+            is_joined: letters.len() > 1,
+            needs_text: neighbours
+                .iter()
+                .flatten()
+                .any(|it| matches!(it, ('/', _) | ('*', false))),
+            may_become_syntax: is_descriptor,
+            ..Placement::default()
+        };
+        found.push((*mark, placement));
+    }
+    found
+}
+
+/// The letters of a word, each with whether it is in quotes. An expansion is one unknown letter.
+fn spell(parts: &[WordPartNode], source: &str, is_quoted: bool, letters: &mut Vec<(char, bool)>) {
+    for part in parts {
+        let (text, is_quoted) = match &part.kind {
+            WordPart::Literal(literal) => (literal.as_str(source, part.span), is_quoted),
+            WordPart::SingleQuoted { value, .. } => (value.slice(source), true),
+            WordPart::DoubleQuoted { parts, .. } => {
+                spell(parts, source, true, letters);
+                continue;
+            }
+            other => {
+                letters.push((UNKNOWN, is_quoted));
+                // `${name:-VALUE}` is a word too, unless something in it quotes or nests.
+                let written = source.get(super::tree::range(part.span)).unwrap_or_default();
+                let is_parameter = matches!(
+                    other,
+                    WordPart::Parameter(_) | WordPart::ParameterExpansion { .. }
+                );
+                if is_parameter && !written.contains(['"', '\'', '`', '(', '[']) {
+                    letters.extend(
+                        written
+                            .chars()
+                            .filter(|it| is_mark(*it))
+                            .map(|it| (it, is_quoted)),
+                    );
+                }
+                continue;
+            }
+        };
+        letters.extend(text.chars().map(|it| (it, is_quoted)));
+    }
+}

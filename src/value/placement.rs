@@ -1,0 +1,100 @@
+//! What a value must be like to stay text at its place in a command. `placed_words` in awk does the same.
+
+use super::{Value, quote};
+use crate::messages;
+
+/// A place in a command where quotes do not protect a value.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Hazard {
+    /// Inside the shell's own quotes.
+    Quotes,
+    /// In a here-document that this line ends.
+    HereDocument(String),
+    Backticks,
+    /// In a comment, in arithmetic, or after a `\` or `$`.
+    NoWord,
+    /// In the program of `ssh`, `eval` or `sh -c`.
+    SecondShell,
+}
+
+/// The place of a value in a command or a path.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Placement {
+    pub hazard: Option<Hazard>,
+    /// Whether it touches other text, which only the first or last item of a list would get.
+    pub is_joined: bool,
+    /// Whether an empty value would name a whole folder.
+    pub needs_text: bool,
+    /// Whether the shell would take `A=1` for an assignment here, or digits for a descriptor.
+    pub may_become_syntax: bool,
+    /// A default that the author has written, and so has meant for this place.
+    pub default: Option<String>,
+}
+
+impl Hazard {
+    /// Where the value stands, and what to write instead.
+    pub(crate) fn describe(&self) -> (&'static str, &'static str) {
+        match self {
+            Hazard::Quotes => (
+                "inside shell quotes",
+                "remove the quotes: quorate quotes every value itself",
+            ),
+            Hazard::HereDocument(_) => ("in a here-document", "pass the text as `input=`"),
+            Hazard::Backticks => ("between backticks", "write `\\$( )` in place of the backticks"),
+            Hazard::NoWord => (
+                "in a comment, in arithmetic or after an escape",
+                "give the value a type such as `int`, or move it into an argument",
+            ),
+            Hazard::SecondShell => (
+                "in the program of a second shell",
+                "pass it as an argument, as in `sh -c 'rm \\\"\\$1\\\"' sh $name`, or as `input=`; if it is shell code, give it the type `command`",
+            ),
+        }
+    }
+}
+
+impl Placement {
+    pub(crate) fn at(hazard: Hazard) -> Placement {
+        Placement {
+            hazard: Some(hazard),
+            ..Placement::default()
+        }
+    }
+
+    /// Whether any value may stand here, quoted as usual.
+    pub(crate) fn is_free(&self) -> bool {
+        self.hazard.is_none() && !self.is_joined && !self.needs_text && !self.may_become_syntax
+    }
+
+    /// The value as words of a command, or why it cannot stand here.
+    pub(crate) fn words(&self, value: &Value, name: &str) -> Result<String, String> {
+        let items = match value {
+            Value::Command(_) => return Ok(value.command_words()),
+            Value::List(items) if self.is_joined && items.len() != 1 => {
+                return Err(messages::list_touches_text(&name, &items.len()));
+            }
+            Value::List(items) => Vec::from_iter(items.iter().map(Value::to_string)),
+            other => vec![other.to_string()],
+        };
+        if self.needs_text && items.concat().is_empty() && self.default.as_deref() != Some("") {
+            return Err(messages::empty_in_path(&name));
+        }
+        if let Some(hazard) = &self.hazard {
+            let is_meant = *hazard == Hazard::SecondShell && self.default == Some(value.to_string());
+            let ends_document = |it: &String| matches!(hazard, Hazard::HereDocument(end) if end == it);
+            if !is_meant && items.iter().any(|it| quote(it) != *it || ends_document(it)) {
+                let (place, help) = hazard.describe();
+                return Err(messages::not_text_here(&name, &place, &help));
+            }
+        }
+        let mut words = Vec::from_iter(items.iter().map(|it| quote(it).into_owned()));
+        if let Some(first) = words
+            .first_mut()
+            .filter(|it| self.may_become_syntax && !it.starts_with('\''))
+            && (first.contains('=') || first.bytes().all(|it| it.is_ascii_digit()))
+        {
+            *first = format!("'{first}'");
+        }
+        Ok(words.join(" "))
+    }
+}

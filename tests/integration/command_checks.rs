@@ -1,0 +1,574 @@
+//! What is written is what runs: values stay text, and no failure is silent.
+//!
+//! The judges are real shells and the files that they leave. Each case is tried in a run and in an expanded script,
+//! with dash, bash and busybox as the host's `sh`.
+
+use std::fs;
+use std::os::unix::fs::{PermissionsExt, symlink};
+use std::path::PathBuf;
+use std::process::{Command, Output};
+
+use crate::support::{Finish, is_sampled, program};
+
+const SHELLS: [&str; 3] = ["dash", "bash", "busybox"];
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+enum Way {
+    Run,
+    Script,
+}
+
+/// A folder in which `locally` runs its commands.
+struct Host {
+    folder: tempfile::TempDir,
+    path: String,
+    way: Way,
+}
+
+fn find_program(name: &str) -> PathBuf {
+    let folders = std::env::var("PATH").expect("there is a PATH");
+    let mut candidates = std::env::split_paths(&folders).map(|it| it.join(name));
+    candidates
+        .find(|it| it.is_file())
+        .expect("tests/prepare installs it")
+}
+
+impl Host {
+    fn new(shell: &str, way: Way) -> Host {
+        let folder = tempfile::tempdir().expect("there is a temporary folder");
+        let bin = folder.path().join("bin");
+        fs::create_dir(&bin).expect("the folder is writable");
+        symlink(find_program(shell), bin.join("sh")).expect("the folder is writable");
+        let path = format!(
+            "{}:{}",
+            bin.display(),
+            std::env::var("PATH").expect("there is a PATH")
+        );
+        let host = Host { folder, path, way };
+        let name = host
+            .folder
+            .path()
+            .file_name()
+            .expect("it has a name")
+            .to_string_lossy()
+            .replace('.', "");
+        host.write(
+            "cluster.toml",
+            &format!("name = \"c{name}\"\n[nodes.a]\nconnection = \"local\"\n"),
+        );
+        for (name, text) in [
+            ("save", "printf '[%s]' \"$@\" >>saved"),
+            ("far", "shift; exec sh -c \"${*:-sh}\""),
+            ("fine", "echo word"),
+            ("fails", "echo word; : >reached; exit 3"),
+            ("dies", "kill -9 $$"),
+        ] {
+            let file = format!("bin/{}", if name == "far" { "ssh" } else { name });
+            host.write(&file, &format!("#!/bin/sh\n{text}\n"));
+            fs::set_permissions(host.file(&file), fs::Permissions::from_mode(0o755)).expect("it is ours");
+        }
+        host
+    }
+
+    fn all() -> impl Iterator<Item = (String, Host)> {
+        let pairs = SHELLS
+            .into_iter()
+            .flat_map(|shell| [Way::Run, Way::Script].map(|way| (shell, way)));
+        pairs.map(|(shell, way)| (format!("{shell} {way:?}"), Host::new(shell, way)))
+    }
+
+    fn file(&self, name: &str) -> PathBuf {
+        self.folder.path().join(name)
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        fs::write(self.file(name), text).expect("the folder is writable");
+    }
+
+    /// Reads a file and removes it.
+    fn take(&self, name: &str) -> Option<String> {
+        let text = fs::read_to_string(self.file(name)).ok()?;
+        fs::remove_file(self.file(name)).expect("it is ours");
+        Some(text)
+    }
+
+    fn finish(&self, mut command: Command, arguments: &[&str]) -> Output {
+        command
+            .args(arguments)
+            .current_dir(self.folder.path())
+            .env("PATH", &self.path);
+        command.env("XDG_STATE_HOME", self.file("state")).finish()
+    }
+
+    /// Runs the statements of a `locally` block; `given` are parameters as `NAME=VALUE`.
+    fn run_with(&self, head: &str, block: &str, given: &[&str]) -> Output {
+        self.write("it.runbook", &format!("{head}\nlocally <\n{block}\n>\n"));
+        let first = if self.way == Way::Run { "run" } else { "expand" };
+        let mut arguments = vec![first, "it.runbook"];
+        if self.way == Way::Run {
+            arguments.extend(given.iter().flat_map(|it| ["--set", it]));
+            return self.finish(program(), &arguments);
+        }
+        arguments.push("--without-lock=only this test uses the folder");
+        let expanded = self.finish(program(), &arguments);
+        if !expanded.status.success() {
+            return expanded;
+        }
+        self.write("script", &String::from_utf8_lossy(&expanded.stdout));
+        let given = Vec::from_iter(given.iter().map(|it| it.replace("=@", "_file=")));
+        let mut script = Command::new("dash");
+        script
+            .arg("script")
+            .args(given)
+            .stdin(std::process::Stdio::null());
+        self.finish(script, &[])
+    }
+
+    fn run(&self, block: &str) -> Output {
+        self.run_with("", block, &[])
+    }
+
+    /// The codes that `check` reports.
+    fn findings(&self, block: &str) -> Vec<String> {
+        self.write("it.runbook", &format!("locally <\n{block}\n>\n"));
+        let checked = self.finish(program(), &["check", "it.runbook", "--format", "json"]);
+        let code = regex::Regex::new(r#""code": ?"\w+::(\w+)""#).expect("it is a pattern");
+        let text = String::from_utf8_lossy(&checked.stdout).into_owned();
+        code.captures_iter(&text).map(|it| it[1].to_owned()).collect()
+    }
+}
+
+/// Shell code as a text of the language, with `%v` for the value `$v`.
+fn quoted(code: &str) -> String {
+    let escaped = code
+        .replace('\\', "\\\\")
+        .replace('"', "\\\"")
+        .replace('$', "\\$");
+    format!("\"{}\"", escaped.replace('\n', "\\n").replace("%v", "${v}"))
+}
+
+fn told(output: &Output) -> String {
+    String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned()
+}
+
+/// Each saves `[VALUE]`; with whether every value must arrive.
+const POSITIONS: [(&str, bool); 25] = [
+    ("save %v", true),
+    ("x=%v && save \"$x\"", true),
+    ("x=$(printf %s %v) && save \"$x\"", true),
+    ("x=\"$(printf %s %v)\" && save \"$x\"", true),
+    ("for x in %v; do save \"$x\" || exit; done", true),
+    ("case %v in %v) save %v ;; esac", true),
+    ("# don't\nsave %v", true),
+    ("printf '[%s]' %v>saved", true),
+    ("printf '[%s]' %v | cat >saved", true),
+    ("x=${unset:-%v} && save \"$x\"", true),
+    ("sh -c 'save \"$1\"' sh %v", true),
+    ("[[ %v == %v ]] && save %v &>/dev/null", true),
+    ("cd . && save \"$(printf %s %v)\"\ntrue", true),
+    ("cat <<END | tr -d '\\n' >saved\n[%v]\nEND", false),
+    ("x=$(cat <<'END'\n%v\nEND\n) && save \"$x\"", false),
+    ("x=`printf %s %v` && save \"$x\"", false),
+    ("save %v # for %v", false),
+    ("ssh host save %v", false),
+    ("eval save %v", false),
+    ("sh -c 'save '%v", false),
+    ("echo save %v | sh", false),
+    ("echo save %v | ssh host", false),
+    ("x=%v && eval \"save $x\"", false),
+    ("ssh host <<END\nsave %v\nEND", false),
+    ("# don't\nsave \"%v\"", false),
+];
+
+const VALUES: [&str; 14] = [
+    "plain",
+    "7",
+    "A=1",
+    "END",
+    "two  words",
+    "it's",
+    "a\"b",
+    "$(touch executed)",
+    "`touch executed`",
+    "a; touch executed",
+    "a\ntouch executed\nb",
+    "a\nEND\ntouch executed",
+    "*",
+    "back\\slash",
+];
+
+#[test]
+fn value_arrives_unchanged_or_is_stopped() {
+    for (name, host) in Host::all() {
+        for (code, takes_all) in POSITIONS {
+            for value in VALUES {
+                // A sixth of the pairs on each kind of host, so that all hosts together try about each pair.
+                let case = format!("{name} {code} {value}");
+                let mut random = fastrand::Rng::with_seed(
+                    case.bytes()
+                        .fold(0, |sum: u64, it| sum.wrapping_mul(31).wrapping_add(it.into())),
+                );
+                if random.u8(..6) != 0 || !is_sampled(&case) {
+                    continue;
+                }
+                host.write("value", value);
+                let ran = host.run(&format!("let v = probe \"cat value\"\nrun {}", quoted(code)));
+                let saved = host.take("saved");
+                assert_eq!(host.take("executed"), None, "{case}");
+                if ran.status.success() || takes_all || value == "plain" {
+                    assert_eq!(saved, Some(format!("[{value}]")), "{case}: {}", told(&ran));
+                } else {
+                    assert_eq!(
+                        (ran.status.code(), saved),
+                        (Some(1), None),
+                        "{case}: {}",
+                        told(&ran)
+                    );
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn empty_value_and_list_never_change_a_path() {
+    let empty = "let v = probe \"true\"\n";
+    let cases = [
+        (format!("{empty}run \"save old/$v\""), None),
+        (format!("{empty}run \"save $v/cache\""), None),
+        (format!("{empty}run \"save $v*\""), None),
+        (format!("{empty}run \"cd $v && save x\""), None),
+        (format!("{empty}let old = \"old/$v\"\nrun \"save $old\""), None),
+        (
+            format!("{empty}let w = $v | trim\nfor x in [$w] < run \"save old/$x\" >"),
+            None,
+        ),
+        (format!("{empty}run \"save $v x$v\""), Some("[][x]")),
+        ("let v = \"\"\nrun \"save $v/etc\"".to_owned(), Some("[/etc]")),
+        (
+            "let v = probe \"seq 2\" | lines\nrun \"save old/$v\"".to_owned(),
+            None,
+        ),
+        (
+            "let v = probe \"seq 0\" | lines\nrun \"save old-$v\"".to_owned(),
+            None,
+        ),
+        (
+            "let v = probe \"seq 1\" | lines\nrun \"save old/$v\"".to_owned(),
+            Some("[old/1]"),
+        ),
+        (
+            "let v = probe \"seq 2\" | lines\nrun \"save $v\"".to_owned(),
+            Some("[1][2]"),
+        ),
+        ("let v = probe \"echo A=1\"\nrun \"$v save x\"".to_owned(), None),
+        (
+            "let v = \"a b\"\nrun \"ssh host save $v\"".to_owned(),
+            Some("[a][b]"),
+        ),
+        (
+            "let v = probe \"echo 'save a b'\"\nrun \"ssh host $v\"".to_owned(),
+            Some("[a][b]"),
+        ),
+    ];
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        for (block, saved) in &cases {
+            let ran = host.run(block);
+            let found = (ran.status.code(), host.take("saved"));
+            let wanted = (Some(i32::from(saved.is_none())), saved.map(str::to_owned));
+            assert_eq!(found, wanted, "{:?} {block}: {}", host.way, told(&ran));
+        }
+    }
+}
+
+/// Ways to put a command `@` into a larger one that succeeds if it does. None of them handles a failure.
+const FRAMES: [&str; 25] = [
+    "{ @; }\nfine",
+    "fine\n@",
+    "@ && fine",
+    "{ @; } | cat",
+    "{ @; } | grep word",
+    "fine | { cat; @; }",
+    "x=$( @ ) && fine",
+    "echo $( @ )",
+    "echo \"$( @ )\"",
+    "export x=\"$( @ )\" && fine",
+    "x=\"$( { @; } | cat )\" && fine",
+    "echo ${unset:-$( @ )}",
+    "for i in $( @ ); do echo $i; done",
+    "for i in 1 2; do if [ $i = 1 ]; then @; fi; done",
+    "if fine; then @; echo next; fi",
+    "case x in x) @\necho next ;; esac",
+    "( @ )\nfine",
+    "( set -e; @; echo next )",
+    "( set -e\n{ @; } && echo next\necho last )",
+    "f() { @; echo next; }\nf",
+    "( set -e\ng() { @; echo next; }\ng && echo last )",
+    "{ @; } &\nwait",
+    "# it's for the night\n{ @; } | cat",
+    "{ @; } >out\necho next",
+    "echo $(( $( { @; } | wc -l) + 1 ))",
+];
+
+/// One command in a frame, and then in up to two more.
+fn generated(seed: u64) -> String {
+    let mut random = fastrand::Rng::with_seed(seed);
+    let mut text = FRAMES[seed as usize % FRAMES.len()].to_owned();
+    for depth in 0..(seed as usize / FRAMES.len()).min(2) {
+        // The parser takes the first `}` for the end of a `${`.
+        let outer = Vec::from_iter(FRAMES.into_iter().filter(|it| !it.contains("${")));
+        let frame = outer[random.usize(..outer.len())];
+        let own = frame.replace("f()", &format!("f{depth}()"));
+        let own = if own.ends_with("\nf") {
+            format!("{own}{depth}")
+        } else {
+            own
+        };
+        text = own
+            .replace("g()", &format!("g{depth}()"))
+            .replace("\ng ", &format!("\ng{depth} "))
+            .replace('@', &format!("{{ {text}\n}}"));
+    }
+    text
+}
+
+#[test]
+fn injected_failure_is_never_silent() {
+    let hosts = Vec::from_iter(Host::all());
+    for seed in (0..150).filter(|it| is_sampled(it)) {
+        let (name, host) = &hosts[seed as usize % hosts.len()];
+        let step = |command: &str| format!("run {}", quoted(&generated(seed).replace('@', command)));
+        let findings = host.findings(&step("fails"));
+        if findings.iter().any(|it| it == "hidden_status") {
+            continue;
+        }
+        let ran = host.run(&step("fine"));
+        assert!(ran.status.success(), "{name} {}: {}", step("fine"), told(&ran));
+        let ran = host.run(&step("fails"));
+        assert!(host.take("reached").is_some(), "{name} {}", step("fails"));
+        let is_reported = findings.iter().any(|it| it == "lost_status");
+        assert!(is_reported || !ran.status.success(), "{name} {}", step("fails"));
+        let faults = [
+            "missing",
+            "./cluster.toml",
+            "dies",
+            "cd missing",
+            "fine <missing",
+            "fine >missing/file",
+        ];
+        let fault = faults[fastrand::Rng::with_seed(seed).usize(..faults.len())];
+        let ran = host.run(&step(fault));
+        assert_eq!(
+            ran.status.code(),
+            Some(1),
+            "{name} {}: {}",
+            step(fault),
+            told(&ran)
+        );
+    }
+}
+
+#[test]
+fn nothing_runs_after_what_could_not_run() {
+    let codes = [
+        "cd missing\nsave x",
+        "missing\nsave x",
+        "set +e\nmissing\nsave x",
+        "save old/$(missing)",
+        "save \"`missing`\" | cat",
+        "save x <<END\n$(missing)\nEND",
+        "for i in 1 2; do missing; save $i; done",
+        "missing | grep -q x\nsave x",
+        "if ! missing; then save x; fi",
+        "while read -r line; do echo; done <missing\nsave x",
+        "echo a >missing/file\nsave x",
+        "[[ a ]] && missing\nsave x",
+    ];
+    for (name, host) in Host::all() {
+        for code in codes {
+            let ran = host.run(&format!("run {}", quoted(code)));
+            assert_eq!(
+                (ran.status.code(), host.take("saved")),
+                (Some(1), None),
+                "{name} {code}: {}",
+                told(&ran)
+            );
+        }
+    }
+}
+
+#[test]
+fn could_not_run_is_no_answer() {
+    let conditions = [
+        "not (succeeds \"missing | grep -q ERROR\")",
+        "not (succeeds \"dies | grep -q ERROR\")",
+        "succeeds \"! missing\"",
+        "succeeds \"test -z \\\"\\$(missing)\\\"\"",
+        "not (succeeds \"cd missing && test -e x\" no=[1 2])",
+        "not (succeeds \"grep -q ERROR <missing\" no=[1 2])",
+        "not (succeeds \"false | missing | cat\")",
+        "(probe \"missing | grep -c ERROR\" ok=[0 1]) is 0",
+        "(probe \"missing | grep -c ERROR || true\") is 0",
+        "(probe \"echo \\$(missing)\") is \"\"",
+    ];
+    for (name, host) in Host::all() {
+        for condition in conditions.iter().filter(|it| is_sampled(format!("{name}{it}"))) {
+            let ran = host.run(&format!("require ({condition})"));
+            assert_eq!(ran.status.code(), Some(4), "{name} {condition}: {}", told(&ran));
+        }
+    }
+}
+
+/// Scripts that work. The judge is the shell itself, or bash for bash's syntax.
+#[test]
+fn working_script_does_what_its_shell_does() {
+    let posix = [
+        "n=$(grep -c zzz cluster.toml)\nsave $n",
+        "diff cluster.toml /dev/null >/dev/null\nsave $?",
+        "missing 2>/dev/null\nrc=$?\nsave $rc",
+        "rm missing 2>/dev/null\nmkdir bin 2>/dev/null\nsave done",
+        "read -r x </dev/null\nexpr 0 + 0\nsave done",
+        "f() { [ -e missing ] && echo; }\nf\nsave done",
+        "missing || save handled",
+        "if command -v missing >/dev/null; then save yes; else save no; fi",
+        "if cd missing 2>/dev/null; then save yes; else save no; fi",
+        "fails | grep word >/dev/null && save found",
+        "seq 99999 | head -n 1 >/dev/null\nsave done",
+        "x=$( { fails\nfine; } 2>&1 )\nsave \"$x\"",
+        "fails\nsave \"$? $(fine)\"",
+        "set -- a b\nsave $(fine) \"$@\" `fine`x",
+        "cat >saved <<END\n$(fine) 'a'\nEND\ntrue",
+        "trap 'save end' EXIT\nfails\nsave x",
+        "fine >/dev/null & pid=$!\nwait $pid\nsave $?",
+        "A=$(fine) sh -c 'save $A'\n>>saved echo x\ntrue",
+    ];
+    let bash = [
+        "fails &>/dev/null || save failed",
+        "save {a,b}{1..2}",
+        "set -euo pipefail\nfails | cat || save failed",
+        "x=abc\n[[ $x == a* ]] && save ${x/b/-} ${x:1} ${x^^}",
+        "a=(1 2)\nsave \"${a[@]}\"",
+        "read -r x <<<word && save $x",
+        "echo -e 'a\\tb' >saved",
+        "echo x=1 >vars && source ./vars && save $x",
+        "[ a == a ] && save $'a\\tb'",
+        "cat <(fine) >saved",
+        "fails | cat\nsave ${PIPESTATUS[0]}",
+    ];
+    for shell in SHELLS {
+        let codes = posix
+            .iter()
+            .map(|it| (it, "sh"))
+            .chain(bash.iter().map(|it| (it, "bash")));
+        for (code, judge) in codes.filter(|it| is_sampled(format!("{shell}{it:?}"))) {
+            for host in [Way::Run, Way::Script].map(|way| Host::new(shell, way)) {
+                host.finish(Command::new("env"), &[judge, "-c", code]);
+                let wanted = (Some(0), host.take("saved"));
+                let ran = host.run(&format!("run {}", quoted(code)));
+                assert_eq!(
+                    (ran.status.code(), host.take("saved")),
+                    wanted,
+                    "{shell} {:?} {code}: {}",
+                    host.way,
+                    told(&ran)
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn check_reports_what_is_lost_or_idle() {
+    let host = Host::new("dash", Way::Run);
+    let cases = [
+        ("a\nb", "lost_status"),
+        ("set -e\na\nb", ""),
+        ("set +e\na\nb; c", ""),
+        ("a &&\nb || true\nc", ""),
+        ("set -e\n[ -e x ] && a\nb", ""),
+        ("set -e\na && b\nc", "lost_status"),
+        ("set -e\n! a\nb", "lost_status"),
+        ("a; b", "hidden_status"),
+        ("a; echo waiting for b", "lost_status"),
+        ("set -e; set +e; set -e; (set +e); a; b", ""),
+        ("(set -e); a; b", "lost_status"),
+        ("echo x >file; b", "lost_status"),
+        ("a $(b)", "lost_status"),
+        ("a backup-$(date +%F) $(b || true)", ""),
+        ("x=$(a) && b $x", ""),
+        ("export x=$(a) && b", "lost_status"),
+        ("for x in 1 2; do a; done", "lost_status"),
+        ("for x in 1 2; do a || exit; done", ""),
+        ("a & wait", "lost_status"),
+        ("a & wait $!", ""),
+        ("a & wait $!\nb", "lost_status"),
+        ("sudo sh -c 'a; b'", "lost_status"),
+        ("ssh host 'a | b'", "lost_status"),
+        ("sh -c 'a && b'", ""),
+        ("a | grep -v x >file", "lost_status"),
+        ("a | grep -q x", ""),
+        ("! a | grep -q x", "lost_status"),
+        ("if a | grep -q x; then exit 1; fi", "lost_status"),
+        ("sh -c 'set -o pipefail; a'", "pipefail"),
+        ("cd /srv && export A=1", "idle_command"),
+    ];
+    for (code, finding) in cases {
+        assert_eq!(
+            host.findings(&format!("run {}", quoted(code))).concat(),
+            finding,
+            "{code}"
+        );
+    }
+    let blocks = [
+        ("require (not (succeeds \"a | grep -q x\"))", "lost_status"),
+        ("require (succeeds \"a | grep -q x\")", ""),
+        ("let dir = \"x\"\nrun 'ls $dir'", "value_in_single_quotes"),
+        ("let n = 1\nrun \"a $n\"\nrun 'n=2 && a $n'", ""),
+        ("let v = probe \"a\"\nrun \"ssh h a $v\"", "unquotable_value"),
+        ("let v = 5\nrun \"ssh h a $v \\$(( $v + 1 ))\"", ""),
+        ("let v = probe \"a\"\nrun \"a '$v'\"", "quoted_value"),
+        ("let v = [a b]\nrun \"a x/$v\"", "joined_list"),
+    ];
+    for (block, finding) in blocks {
+        assert_eq!(host.findings(block).concat(), finding, "{block}");
+    }
+}
+
+#[test]
+fn run_records_a_line_that_failed() {
+    let host = Host::new("dash", Way::Run);
+    host.write("it.runbook", "locally < run \"fails\\nfine\" >");
+    let ran = host.finish(program(), &["run", "it.runbook", "--format", "json"]);
+    let caught = String::from_utf8_lossy(&ran.stdout).matches("\"caught\"").count();
+    assert_eq!((ran.status.code(), caught), (Some(0), 1), "{}", told(&ran));
+}
+
+#[test]
+fn given_command_is_checked_whole_and_inside_another() {
+    let head = "param c: command = \"cd missing\\nsave x\"\nparam d: command = \"cd bin && ./save\"\n\
+                guard passes(test: command) < check not (succeeds $test) >";
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        let ran = host.run_with(head, "run \"$d y\"\nrun $c", &[]);
+        let found = (ran.status.code(), host.take("bin/saved"), host.take("saved"));
+        assert_eq!(found, (Some(1), Some("[y]".to_owned()), None), "{}", told(&ran));
+        let ran = host.run_with(head, "require passes \"missing | grep -q x\"", &[]);
+        assert_eq!(ran.status.code(), Some(4), "{}", told(&ran));
+    }
+}
+
+#[test]
+fn secret_in_input_arrives_and_is_not_shown() {
+    let secret = "Zq7 'long' $secret";
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        host.write("secret", secret);
+        let block = "let user = probe \"fine\"\nrun \"tee saved\" input=\"$user:$password\\n\"";
+        let ran = host.run_with("param password: secret", block, &["password=@secret"]);
+        assert_eq!(
+            host.take("saved"),
+            Some(format!("word:{secret}\n")),
+            "{}",
+            told(&ran)
+        );
+        assert!(!told(&ran).contains(secret) && !host.take("script").unwrap_or_default().contains(secret));
+    }
+}
