@@ -1,10 +1,11 @@
 //! The statuses that a command loses: as `check` foresees them, and as a host reports them.
 
 use super::WARNING_MARK;
+use super::fate::LossKind;
 use super::instrument::instrument;
 use super::plain::plain_words;
 use super::read::parse_strictly;
-use super::status::{LossKind, follow_statuses};
+use super::status::follow_statuses;
 use crate::value::StatusChecks;
 
 /// A loop may fail in thousands of turns.

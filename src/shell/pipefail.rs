@@ -5,9 +5,10 @@
 
 use std::ops::Range;
 
+use super::fate::LossyPipeline;
 use super::instrument::Wrapping;
 use super::read::parse_strictly;
-use super::status::{LossyPipeline, follow_statuses};
+use super::status::follow_statuses;
 
 /// The status of a program that SIGPIPE has ended.
 const PIPE_CLOSED: u8 = 141;

@@ -298,7 +298,7 @@ const FRAMES: [&str; 25] = [
     "for i in $( @ ); do echo $i; done",
     "for i in 1 2; do if [ $i = 1 ]; then @; fi; done",
     "if fine; then @; echo next; fi",
-    "case x in x) @\necho next ;; esac",
+    "case x in (x) @\necho next ;; esac",
     "( @ )\nfine",
     "( set -e; @; echo next )",
     "( set -e\n{ @; } && echo next\necho last )",

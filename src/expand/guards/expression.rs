@@ -5,13 +5,13 @@ use super::function::Function;
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::{ExecutionTarget, Frame, describe};
 use crate::expand::ExpandError;
-use crate::expand::checked::{Form, Sent, both_forms, placed, sent_parts};
+use crate::expand::checked::{Form, both_forms};
 use crate::expand::expander::Expander;
 use crate::syntax::{
-    ArithmeticOperator, CompareOperator, Expression, FilterForm, NodeExpression, Quoting, Template,
-    TemplatePart, Variable,
+    ArithmeticOperator, CompareOperator, Expression, FilterForm, NodeExpression, Template, TemplatePart,
+    Variable,
 };
-use crate::value::{CommandLine, Type, Value};
+use crate::value::{Type, Value};
 
 pub(crate) type Code = Result<String, ExpandError>;
 
@@ -318,102 +318,6 @@ impl Expander<'_> {
         let call = format!("{}(\"\")", function.name);
         self.functions.add(function);
         Ok(call)
-    }
-
-    /// The command of a command text: each value is exactly one quoted word, a list several.
-    pub fn command(&mut self, function: &mut Function, scope: &Scope, written: &Spanned<Expression>) -> Code {
-        match &written.node {
-            Expression::Text(template) => self.command_text(scope, template),
-            Expression::Group(inner) => self.command(function, scope, inner),
-            Expression::Word(word) => Ok(awk_string(&format!("c{word}"))),
-            _ => {
-                let code = match self.constant(scope, written) {
-                    Some(Value::Command(_)) => self.argument(function, scope, written, &Type::Command)?,
-                    _ => self.expression(function, scope, written)?,
-                };
-                Ok(format!("command_of({code})"))
-            }
-        }
-    }
-
-    /// A command text, its values put in.
-    pub fn command_text(&mut self, scope: &Scope, template: &Template) -> Code {
-        self.command_in_form(scope, template, Form::Question)
-    }
-
-    fn command_in_form(&mut self, scope: &Scope, template: &Template, form: Form) -> Code {
-        let line = self.compute(&scope.known, |evaluator, frame| {
-            evaluator.command_line(frame, template)
-        });
-        if let (Some(line), false) = (line, scope.looks_at_rows) {
-            return Ok(awk_string(&format!("c{}", form.of(line).0)));
-        }
-        let mut code = "\"c\"".to_owned();
-        for part in self.sent_parts(scope, template, form) {
-            code = match part {
-                Sent::Text(text) if code == "\"c\"" => awk_string(&format!("c{text}")),
-                Sent::Text(text) => format!("command_text({code}, {})", awk_string(&text)),
-                Sent::Value {
-                    variable,
-                    part,
-                    is_requoted,
-                } => {
-                    let placement = self.plan.program.placements.get(&part.span);
-                    let value = placed(self.variable(scope, variable)?, variable, placement, is_requoted);
-                    format!(
-                        "command_add({code}, {value}, {})",
-                        awk_string(&variable.name.node)
-                    )
-                }
-            };
-        }
-        let trims = u8::from(template.quoting != Quoting::Single);
-        Ok(format!("command_end({code}, {trims})"))
-    }
-
-    /// A command with its checks, and with the values that are known now.
-    pub(in crate::expand) fn sent_parts<'t>(
-        &self,
-        scope: &Scope,
-        template: &'t Template,
-        form: Form,
-    ) -> Vec<Sent<'t>> {
-        let is_standard = template
-            .parts
-            .first()
-            .is_some_and(|it| self.plan.program.origin(it.span).is_standard());
-        let known = |part: &Spanned<TemplatePart>| {
-            let alone = Template {
-                quoting: Quoting::Single,
-                parts: vec![part.clone()],
-            };
-            let words = self.compute(&scope.known, |evaluator, frame| {
-                evaluator.command_line(frame, &alone)
-            })?;
-            Some(if is_standard {
-                Form::Embedded.of(words).0
-            } else {
-                words.as_str().to_owned()
-            })
-        };
-        sent_parts(template, known, |text| match is_standard {
-            true => (text.to_owned(), false),
-            false => form.of(self.own_command(text)),
-        })
-    }
-
-    fn own_command(&self, text: &str) -> CommandLine {
-        let frame = Frame::fresh("", ExecutionTarget::Nowhere);
-        let command = self.compute(&frame, |evaluator, _| Ok(evaluator.own_command(text)));
-        command.unwrap_or_else(|| CommandLine::from_quoted(text))
-    }
-
-    /// Code that yields a value of type `command`.
-    pub fn command_constant(&mut self, text: &str) -> String {
-        let [embedded, whole] = [Form::Embedded, Form::Question]
-            .map(|form| awk_string(&format!("c{}", form.of(self.own_command(text)).0)));
-        self.has_command_forms |= embedded != whole;
-        both_forms(embedded, &whole)
     }
 
     /// The nodes that a written set means: `N` and their names.

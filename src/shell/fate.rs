@@ -1,0 +1,76 @@
+//! What becomes of the exit statuses in a text.
+
+use std::collections::BTreeMap;
+
+use shuck_ast::Stmt;
+
+/// Why a status is lost.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) enum LossKind {
+    /// A `;` outside of blocks and quotes, before any `set`. `check` has always refused this one.
+    BareSemicolon,
+    Semicolon,
+    LineBreak,
+    /// The left side of `&&`, or what follows `!`: `set -e` ignores both.
+    IgnoredBySetE,
+    /// Every turn of a loop but the last.
+    Loop,
+    Substitution,
+    Background,
+    /// A pipe that quorate does not check.
+    Pipe,
+    /// A pipe into a `grep` that has a result even without input.
+    Grep,
+    /// A pipe into a `grep` that passes on what it got so far.
+    GrepLines,
+    /// A pipe into a `grep` that takes a failure for a no.
+    GrepAnswer,
+}
+
+/// What becomes of a command's status.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Fate {
+    /// A failure ends the text with this status.
+    Final,
+    /// It chooses what happens next.
+    Tested,
+    Lost(LossKind, usize),
+    /// After `set +e`, or before an `exit 1`.
+    Dropped,
+    /// `||` or `$?` sees it.
+    Handled,
+    /// `|| true` drops it, and every other status on its left.
+    Ignored,
+}
+
+/// The parser's places leave out the brackets of a block, and may include the sign that follows.
+#[derive(Debug)]
+pub(super) struct LossyPipeline {
+    pub rough_start: usize,
+    /// Where each `|` stands.
+    pub signs: Vec<usize>,
+    pub rough_end: usize,
+    pub ends_with_block: bool,
+}
+
+/// A simple command, or a block with a redirection.
+pub(super) struct Site<'t> {
+    pub statement: &'t Stmt,
+    pub fate: Fate,
+    pub in_subshell: bool,
+    /// Whether the text sends its standard error elsewhere.
+    pub is_captured: bool,
+    /// Whether it calls a function of the text, or is all that an `if` asks.
+    pub is_call: bool,
+    pub is_condition: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Statuses<'t> {
+    /// The first place of each kind.
+    pub losses: BTreeMap<LossKind, usize>,
+    /// The pipelines whose parts quorate checks, by their first sign.
+    pub pipelines: BTreeMap<usize, LossyPipeline>,
+    /// By where they start and end.
+    pub sites: BTreeMap<(usize, usize), Site<'t>>,
+}
