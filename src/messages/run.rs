@@ -16,6 +16,9 @@ messages! {
     output_differs(command, pattern) = "the output of `{command}` does not match /{pattern}/";
     fetched_twice(path, other) = "{path} would overwrite the local copy of {other}: fetch them to different folders";
     caught_by(statement) = "`{statement}` caught a failure";
+    not_caught(statement) = "`{statement}` does not continue, because an `undo` or `finally` inside it has failed";
+    cleanup_failed(cleanup, place, why) = "the `{cleanup}` block{place} failed: {why}";
+    finish_cleanup() = "finish by hand what that block should have done; if it may fail, put `try < ... >` inside it";
     time_is_over() = "the `within` block ran out of time, so its remaining steps are skipped";
 
     brought_back(service) = "the run is ending early, so quorate is starting {service} again before it exits";

@@ -11,7 +11,7 @@ use crate::journal::{
 };
 use crate::messages;
 use crate::plan::{Step, describe_step, describe_undo};
-use crate::transport::{Answer, Decision, Question, QuestionKind};
+use crate::transport::{Answer, Decision, Question, QuestionKind, StepPath};
 use crate::value::Value;
 
 /// The undos and finallys of a body, oldest first.
@@ -194,6 +194,7 @@ impl Executor<'_> {
                 continue;
             };
             self.leave_undone(&cleanup);
+            self.note_failed_cleanup(&cleanup, &failure);
             self.record(EventKind::Caught {
                 place,
                 by: CaughtBy::failed_cleanup(cleanup.debt.kind),
@@ -210,6 +211,57 @@ impl Executor<'_> {
             Box::pin(self.start_again(restored)).await;
         }
         outcome
+    }
+
+    fn note_failed_cleanup(&self, cleanup: &Cleanup, failure: &RunFailure) {
+        // An `else` that only checks the finished work leaves nothing half done.
+        if cleanup.due == Due::AfterSuccess && !cleanup.steps.iter().any(Step::acts) {
+            return;
+        }
+        let node = cleanup.place.node.clone();
+        let place = node.as_ref().map_or(String::new(), |node| format!(" on {node}"));
+        let failure = RunFailure {
+            kind: RunFailureKind::Failed,
+            message: messages::cleanup_failed(&cleanup.debt.kind.word(), &place, &failure.message),
+            help: Some(messages::finish_cleanup().to_owned()),
+            at: failure.at,
+            node,
+        };
+        let failed = &mut self.state.borrow_mut().failed_cleanups;
+        failed.push((cleanup.place.path.clone(), failure));
+    }
+
+    /// Whether the `statement` at this place may continue after a failure. It relies on the hosts being as they were,
+    /// which they are not if a cleanup inside it has failed. `next` is the path that the journal has if it continued.
+    pub(super) fn may_catch(&self, context: &ExecutionContext, statement: &str, next: &StepPath) -> bool {
+        let is_inside = |(path, _): &(StepPath, RunFailure)| path.is_in(&context.path);
+        if !self.state.borrow().failed_cleanups.iter().any(is_inside) {
+            return true;
+        }
+        // Versions up to 0.4 continued, and a replay must follow its journal.
+        if let Some(past) = self.resume.past().filter(|_| self.is_replaying())
+            && (past.aftermath.caught.contains(next) || past.aftermath.begun.contains(next))
+        {
+            return true;
+        }
+        self.record(EventKind::Note {
+            place: context.place(),
+            text: messages::not_caught(&statement),
+        });
+        false
+    }
+
+    /// The failure of a run that has reached its end although cleanups have failed.
+    pub(super) fn tolerated_cleanups(&self) -> Option<RunFailure> {
+        let state = self.state.borrow();
+        let (_, first) = state.failed_cleanups.first()?;
+        let failures = state.failed_cleanups.iter().map(|(_, failure)| failure);
+        let is_one_node = failures.clone().all(|it| it.node == first.node);
+        Some(RunFailure {
+            message: Vec::from_iter(failures.map(|it| it.message.as_str())).join("\n"),
+            node: first.node.clone().filter(|_| is_one_node),
+            ..first.clone()
+        })
     }
 
     /// Forgets an `undo` or `finally` that is done, or that nobody wants any more.

@@ -210,7 +210,7 @@ impl Executor<'_> {
         cleanups: &Cleanups,
     ) -> StepOutcome {
         match self.scoped(context.catching(), body).await {
-            Err(Interrupt::RunFailure(failure)) if is_caught(failure.kind) => {
+            Err(Interrupt::RunFailure(failure)) if is_caught(failure.kind) && self.may_catch(context, "try", &context.path) => {
                 let (place, by) = (context.place(), CaughtBy::Statement("try".to_owned()));
                 self.record(EventKind::Caught {
                     place,
@@ -239,7 +239,7 @@ impl Executor<'_> {
             Some(every) => self.duration(context, every).await?,
             None => Duration::ZERO,
         };
-        let mut attempt = 1;
+        let (mut attempt, whole) = (1, context);
         loop {
             let context = &context.further(&format!("attempt {attempt}"));
             // The last attempt is one that nothing catches any more.
@@ -254,7 +254,8 @@ impl Executor<'_> {
                         && attempt < times
                         && context
                             .deadline
-                            .is_none_or(|deadline| self.now() + pause < deadline) =>
+                            .is_none_or(|deadline| self.now() + pause < deadline)
+                        && self.may_catch(whole, "retry", &context.path) =>
                 {
                     let (place, by) = (context.place(), CaughtBy::retry(attempt, times));
                     self.record(EventKind::Caught {

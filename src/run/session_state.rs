@@ -27,6 +27,7 @@ impl SessionState {
         let mut state = self.state.borrow_mut();
         state.epoch += 1;
         state.held_back = false;
+        state.failed_cleanups.clear();
         // What a line that was broken off has owed is not done any more.
         let owed = std::mem::take(&mut state.owed);
         state.undos_left.extend(owed);

@@ -66,7 +66,7 @@ pub(super) async fn run_executor(executor: Executor<'_>, session: &SessionState)
         replay.go_live(&StepPath::default()).await;
     }
     let mut failure = match ended {
-        Ok(_) | Err(Interrupt::Skipped(_) | Interrupt::GivenUp(_)) => None,
+        Ok(_) | Err(Interrupt::Skipped(_) | Interrupt::GivenUp(_)) => executor.tolerated_cleanups(),
         Err(Interrupt::RunFailure(failure)) => Some(*failure),
     };
     let exit_code = failure.as_ref().map_or(0, |failure| failure.kind.exit_code());

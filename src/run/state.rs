@@ -11,9 +11,10 @@ use super::resume::state_comparison::OpeningGuard;
 use super::stopped::Stopped;
 use crate::evaluate::Groups;
 use crate::inventory::NodeName;
-use crate::journal::StepPlace;
+use crate::journal::{RunFailure, StepPlace};
 use crate::library::HostState;
 use crate::plan::ServiceTarget;
+use crate::transport::StepPath;
 use crate::value::{CommandLine, Secret, Value};
 
 /// What a run remembers besides its events. The step cache copies it often, so its large parts are shared.
@@ -60,6 +61,8 @@ pub(super) struct State {
     pub owed: Vec<Rc<Owed>>,
     /// What was owed and somebody did not want, or failed.
     pub undos_left: Vec<Rc<Owed>>,
+    /// The `undo` and `finally` blocks that have failed, each with its path.
+    pub failed_cleanups: Vec<(StepPath, RunFailure)>,
     /// The hosts that have yet to pass their comparison.
     pub baselines: BTreeMap<NodeName, Baseline>,
     /// The commands that have disabled or enabled units. What a runbook has disabled must stay down after a later reboot.

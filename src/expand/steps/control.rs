@@ -60,6 +60,28 @@ impl Expander<'_> {
         self.names.take(&format!("{prefix}_{}", words.join("_")))
     }
 
+    pub(super) fn try_else(
+        &mut self,
+        context: &CodegenContext,
+        body: &[Step],
+        otherwise: &[Step],
+        gives: bool,
+    ) -> Lines {
+        let mut lines = scope_without_status(body, self.steps(context, body, gives)?);
+        let mut catch = "catches_failure try".to_owned();
+        let is_cleanup = |step: &Step| matches!(step.kind, StepKind::Undo(..) | StepKind::Finally(_));
+        if self.plan.all_steps().any(is_cleanup) {
+            let count = self.names.take("failed_before_try");
+            lines.insert(0, format!("begin_try {count}"));
+            catch.push_str(&format!(" \"${count}\""));
+        }
+        let otherwise = self.steps(context, otherwise, gives)?;
+        let mut all = block("if ! {", lines, "}; then");
+        all.extend(indent(all_of(vec![vec![catch], otherwise])));
+        all.push("fi".to_owned());
+        Ok(all)
+    }
+
     pub(super) fn retry(
         &mut self,
         context: &CodegenContext,

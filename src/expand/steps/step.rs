@@ -1,5 +1,5 @@
 use super::lines::{
-    ShellStatement, all_of, block, chain, grouped, indent, scope_without_status, single, stop_at_signal,
+    ShellStatement, all_of, block, chain, grouped, single, stop_at_signal,
 };
 use super::word::Word;
 use crate::evaluate::describe;
@@ -92,7 +92,9 @@ impl Expander<'_> {
             StepKind::Undo(body, otherwise) => {
                 let mut all = Vec::new();
                 if !otherwise.is_empty() {
-                    all.push(self.cleanup(context, step, otherwise, "success")?);
+                    let acts = otherwise.iter().any(Step::acts);
+                    let kind = if acts { "success_run" } else { "success_check" };
+                    all.push(self.cleanup(context, step, otherwise, kind)?);
                 }
                 all.push(self.cleanup(context, step, body, "undo")?);
                 Ok(all_of(all))
@@ -109,17 +111,7 @@ impl Expander<'_> {
                 before.push(block("{", all, "}"));
                 Ok(all_of(before))
             }
-            StepKind::Try(body, otherwise) => {
-                let body = scope_without_status(body, self.steps(context, body, gives)?);
-                let otherwise = self.steps(context, otherwise, gives)?;
-                let mut all = block("if ! {", body, "}; then");
-                all.extend(indent(all_of(vec![
-                    vec!["catches_failure try".to_owned()],
-                    otherwise,
-                ])));
-                all.push("fi".to_owned());
-                Ok(all)
-            }
+            StepKind::Try(body, otherwise) => self.try_else(context, body, otherwise, gives),
             StepKind::If(condition, body, otherwise) => {
                 self.branch(context, condition, body, otherwise, gives)
             }

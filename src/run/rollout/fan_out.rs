@@ -187,6 +187,9 @@ impl Executor<'_> {
         let acts = on.body.iter().any(Step::acts);
         let mut worst: Option<RunFailure> = None;
         for node in self.limit.by_preference(nodes) {
+            if worst.is_some() && !self.may_catch(context, "on any", &context.path.on(node.as_str())) {
+                break;
+            }
             if acts && !self.answers(&context.keeping_replies(), node).await {
                 continue;
             }

@@ -74,8 +74,8 @@ begin_scope() {
     cleanups="| $cleanups"
 }
 
-# Registers a handler for the end of the block. `undo_...` runs after an error, `success_...` otherwise, and
-# `finally_...` always.
+# Registers a handler for the end of the block. `undo_...` runs after an error, `finally_...` always, and
+# `success_run_...` or the read-only `success_check_...` if there was no error.
 defer() {
     goes_on || return 1
     eval "outage_of_$1=\$outage local_of_$1=\$local"
@@ -149,6 +149,7 @@ clean_up() {
         undo_*) say "  undo failed too: $trouble" ;;
         *) say "  finally failed: $trouble" ;;
         esac
+        note_failed_cleanup "$1"
         rank "$kind"
         own=$rank
         rank "$first_kind"
@@ -158,6 +159,43 @@ clean_up() {
         fi
         ;;
     esac
+}
+
+# Records a failed handler, for `catches_failure` and `finish`. The record is a file, since workers are subshells.
+note_failed_cleanup() {
+    case $1 in
+    success_check_*) return 0 ;;
+    undo_*) set -- undo ;;
+    *) set -- finally ;;
+    esac
+    printf '%s\n' "$body," >>"$work/failed_cleanups"
+    set -- "$1" "${node:+ on $node}"
+    printf '%s\n' "@cleanup_failed($1, $2, $trouble)" >>"$work/cleanup_messages"
+}
+
+# Sets $count to the number of handlers that have failed for the current node, also in nested `on` blocks.
+count_failed_cleanups() {
+    count=0
+    [ -e "$work/failed_cleanups" ] || return 0
+    while IFS= read -r line; do
+        case $line in
+        "$body",*) count=$((count + 1)) ;;
+        esac
+    done <"$work/failed_cleanups"
+}
+
+# Begins a `try`: stores that number in a variable.
+begin_try() {
+    count_failed_cleanups
+    eval "$1=\$count"
+}
+
+# Whether a statement may continue after a failure. Arguments: its name, and the number of failed handlers at its start.
+may_catch() {
+    count_failed_cleanups
+    [ "$count" -gt "$2" ] || return 0
+    say "  @not_caught($1)"
+    return 1
 }
 
 # Asks the operator whether to run an `undo`. If nobody can be asked, it runs.
@@ -175,10 +213,11 @@ may_undo() {
     return 1
 }
 
-# `try` and `retry` catch a failure, a refusal or an unreachable node.
+# `try` and `retry` catch a failure, a refusal or an unreachable node, unless a handler inside them has failed.
 catches_failure() {
     case $kind in
     failed | refused | unreachable)
+        may_catch "${1%% *}" "${2:-0}" || return 1 # if defer
         say "  @caught_by($1): $trouble"
         rm -f "$work/timed_out.$trouble_node" # if begin_within
         kind=''
@@ -206,7 +245,9 @@ next_item() {
 
 # Begins a `retry`. Arguments: the number of attempts and the pause between them.
 begin_retry() {
-    retries="1;$1;$2 $retries"
+    count=0
+    count_failed_cleanups # if defer
+    retries="1;$1;$count;$2 $retries"
 }
 
 # Whether to make another attempt. If so, pauses first.
@@ -217,13 +258,14 @@ tries_again() {
     pause=${retry##*;}
     times=${retry#*;}
     times=${times%;*}
+    failed_before=${times#*;} times=${times%;*}
     [ "$attempt" -lt "$times" ] || return 1
     if [ -n "$deadline" ]; then
         now
         [ "$((now + pause))" -lt "$deadline" ] || return 1
     fi
-    catches_failure "retry $attempt of $times" || return 1
-    retries="$((attempt + 1));$times;$pause ${retries#* }"
+    catches_failure "retry $attempt of $times" "$failed_before" || return 1
+    retries="$((attempt + 1));$times;$failed_before;$pause ${retries#* }"
     if [ "$pause" -gt 0 ]; then sleep "$pause"; fi
     begins_nothing_more && return 1
     return 0

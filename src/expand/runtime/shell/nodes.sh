@@ -368,6 +368,7 @@ any_ended() {
         ;;
     failed | refused | unreachable)
         trouble_node=${trouble_node:-$node}
+        [ -n "$1" ] || may_catch 'on any' 0 || set -- stop # if defer
         if [ -z "$1" ]; then
             rank "$kind"
             if [ "$rank" -gt "$any_rank" ]; then

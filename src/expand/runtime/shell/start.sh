@@ -101,6 +101,7 @@ leave_alone() {
 
 # Prints the result and exits with the matching code.
 finish() {
+    fail_for_cleanups # if defer
     case $kind in
     '' | skipped) say 'done' && exit 0 ;;
     failed) code=1 ended='failed' ;;
@@ -116,8 +117,20 @@ finish() {
         say "$cluster: $ended (exit code $code)${trouble_node:+ on $trouble_node}"
         say "$trouble"
         [ -z "$help" ] || say "help: $help"
+        [ ! -e "$work/cleanup_messages" ] || say "$(cat "$work/cleanup_messages")" # if defer
     } >&2
     exit "$code"
+}
+
+# A script whose `undo` or `finally` has failed does not succeed, even if `tolerating` has let it continue.
+fail_for_cleanups() {
+    [ -e "$work/cleanup_messages" ] || return 0
+    case $kind in
+    '' | skipped)
+        halt failed "$(cat "$work/cleanup_messages")" "@finish_cleanup()"
+        rm -f "$work/cleanup_messages"
+        ;;
+    esac
 }
 
 # Parses a parameter. Arguments: its variable, its text, the expression that parses it, whether it is
