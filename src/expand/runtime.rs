@@ -19,7 +19,7 @@ const WITH_LOCK: &str = " # with the lock";
 pub(super) const READS_LAST: &str = "$last";
 
 /// The variables that the shell library keeps, and what they are at the beginning.
-const VARIABLES: [(&str, &str); 42] = [
+const VARIABLES: [(&str, &str); 43] = [
     ("answer_path", "''"),
     ("node", "''"),
     ("body", "0"),
@@ -42,6 +42,7 @@ const VARIABLES: [(&str, &str); 42] = [
     ("help", "''"),
     ("trouble_node", "''"),
     ("cleanups", "''"),
+    ("restores", "0"),
     ("cleaning", "''"),
     ("deadline", "''"),
     ("deadlines", "''"),

@@ -2,6 +2,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
+use super::cleanup::has_restore;
 use super::english::{English, as_clause};
 use super::items::{Cleanups, needs};
 use super::{Obstacles, PreviewItem, When};
@@ -400,6 +401,14 @@ impl<'p> PreviewBuilder<'p> {
                     verb.doc.as_deref().map_or(verb.name.clone(), as_clause),
                     true,
                 )]
+            }
+            (StepKind::Verb { verb, body: steps, .. }, _) if !verb.undoes_with_caller && has_restore(program, steps) => {
+                let mut items = self.steps(body);
+                items.push(remark(format!(
+                    "from here on, a failure does not restore the files that `{}` has copied",
+                    verb.name
+                )));
+                items
             }
             (StepKind::Let { .. }, _) | (_, Role::AfterStop) if !body.iter().any(|it| it.step.acts()) => {
                 Vec::new()

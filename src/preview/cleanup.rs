@@ -3,8 +3,8 @@
 use super::builder::{PreviewBuilder, block, remark};
 use super::english::as_clause;
 use super::{PreviewItem, When};
-use crate::check::Origin;
-use crate::plan::StepKind;
+use crate::check::{Origin, Program};
+use crate::plan::{Step, StepKind};
 use crate::plan::resolve::{Part, Resolved, Role};
 
 impl<'p> PreviewBuilder<'p> {
@@ -85,4 +85,14 @@ impl<'p> PreviewBuilder<'p> {
             _ => return None,
         })
     }
+}
+
+/// Whether these steps leave the restore of a `copy` to their block.
+pub(super) fn has_restore(program: &Program, steps: &[Step]) -> bool {
+    steps.iter().any(|step| match &step.kind {
+        StepKind::Undo(..) | StepKind::Finally(_) => program.origin(step.span) == Origin::FILES,
+        StepKind::On(_) => false,
+        StepKind::Verb { verb, .. } if !verb.undoes_with_caller => false,
+        kind => kind.bodies().into_iter().any(|body| has_restore(program, body)),
+    })
 }

@@ -2,6 +2,9 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
 
+use futures_util::FutureExt;
+use futures_util::future::LocalBoxFuture;
+
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use crate::check::conventions::ON_LEAVE_POOLS;
@@ -135,6 +138,38 @@ impl Executor<'_> {
             debt: debt.clone(),
             is_settled,
         });
+    }
+
+    /// Walks a body that owns its undos, except the restores of `copy`. The author has not written those and cannot see
+    /// their scope, so after a success they go to `outer`, the cleanups of the block around `context`.
+    pub(super) fn scoped_in<'a>(
+        &'a self,
+        (context, outer): (&'a ExecutionContext, &'a Cleanups),
+        inner: ExecutionContext,
+        steps: &'a [Step],
+    ) -> LocalBoxFuture<'a, StepOutcome> {
+        async move {
+            let cleanups = Cleanups::default();
+            let outcome = self.sequence(inner, steps, &cleanups).await;
+            let restores = self.take_restores(&outcome, &cleanups, outer);
+            let outcome = self.clean_up(outcome, cleanups).await;
+            if outcome.is_err() {
+                return self.clean_up(outcome, RefCell::new(restores)).await;
+            }
+            hand_over(restores, context, outer);
+            outcome
+        }
+        .boxed_local()
+    }
+
+    /// Takes the restores of `copy` out of the cleanups of a body that has succeeded.
+    pub(super) fn take_restores(&self, outcome: &StepOutcome, own: &Cleanups, outer: &Cleanups) -> Vec<Cleanup> {
+        // `put-back` finds the cleanups of `take-out` by their order, so none may be added.
+        if outcome.is_err() || std::ptr::eq(outer, &raw const self.errand.cleanups) {
+            return Vec::new();
+        }
+        let is_restore = |it: &mut Cleanup| self.plan.program.is_lasting_restore(it.place.span);
+        own.borrow_mut().extract_if(.., is_restore).collect()
     }
 
     /// Runs what a body owes now that it has ended, newest first.
@@ -314,6 +349,14 @@ impl Executor<'_> {
         let answer = self.io.person.ask(&question).await;
         self.end_reading(&cleanup.context);
         matches!(answer, Answer::Yes | Answer::Nobody)
+    }
+}
+
+/// Adds the cleanups of a finished body to those of the block around `context`.
+pub(super) fn hand_over(cleanups: Vec<Cleanup>, context: &ExecutionContext, outer: &Cleanups) {
+    for mut cleanup in cleanups {
+        cleanup.context.is_caught = context.is_caught;
+        outer.borrow_mut().push(cleanup);
     }
 }
 

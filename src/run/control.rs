@@ -184,6 +184,7 @@ impl Executor<'_> {
         name: &str,
         list: &Written,
         body: &[Step],
+        cleanups: &Cleanups,
     ) -> StepOutcome {
         let inner = self.watching(context, list);
         let turns = self.measure_turns(&inner, list).await;
@@ -196,7 +197,7 @@ impl Executor<'_> {
                 what: turn.clone(),
             });
             let inner = context.further(&parts.name(self.turn_name(context, turn)));
-            last = self.scoped(inner.with(name, item), body).await?;
+            last = self.scoped_in((context, cleanups), inner.with(name, item), body).await?;
         }
         Ok(last)
     }
@@ -209,7 +210,7 @@ impl Executor<'_> {
         otherwise: &[Step],
         cleanups: &Cleanups,
     ) -> StepOutcome {
-        match self.scoped(context.catching(), body).await {
+        match self.scoped_in((context, cleanups), context.catching(), body).await {
             Err(Interrupt::RunFailure(failure)) if is_caught(failure.kind) && self.may_catch(context, "try", &context.path) => {
                 let (place, by) = (context.place(), CaughtBy::Statement("try".to_owned()));
                 self.record(EventKind::Caught {
@@ -230,6 +231,7 @@ impl Executor<'_> {
         times: &Written,
         every: Option<&Written>,
         body: &[Step],
+        cleanups: &Cleanups,
     ) -> StepOutcome {
         let times = match self.count(context, times).await {
             Err(_) if self.has_held_back() => 1,
@@ -248,7 +250,7 @@ impl Executor<'_> {
             } else {
                 context.clone()
             };
-            match self.scoped(inner, body).await {
+            match self.scoped_in((context, cleanups), inner, body).await {
                 Err(Interrupt::RunFailure(failure))
                     if is_caught(failure.kind)
                         && attempt < times

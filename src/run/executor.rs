@@ -202,7 +202,7 @@ impl Executor<'_> {
         context.node().ok_or_else(nowhere)
     }
 
-    /// Walks a body that owns its undos: of an `on`, `for` turn, `try`, attempt, `losing`, verb or script.
+    /// Walks a body that owns its undos: of an `on`, a verb, a hook or a cleanup.
     pub(super) fn scoped<'a>(
         &'a self,
         context: ExecutionContext,
@@ -320,7 +320,7 @@ impl Executor<'_> {
             StepKind::Command(call) => self.gated_command(context, step, call).await,
             StepKind::Service(call) => self.service(context, call).await,
             StepKind::Reboot(arguments) => self.reboot(context, arguments).await,
-            StepKind::Losing(services, body) => self.losing(context, services, body).await,
+            StepKind::Losing(services, body) => self.losing(context, services, body, cleanups).await,
             StepKind::Leave(services, why) => self.leave(context, services, why).await,
             StepKind::Manual {
                 name,
@@ -353,7 +353,7 @@ impl Executor<'_> {
                 self.owe(context, body, Due::Always, cleanups);
                 self.store_owed(context, cleanups).await
             }
-            StepKind::Retry { times, every, body } => self.retry(context, times, every.as_ref(), body).await,
+            StepKind::Retry { times, every, body } => self.retry(context, times, every.as_ref(), body, cleanups).await,
             StepKind::Within(limit, body) => {
                 let deadline = self.now() + self.duration(context, limit).await?;
                 let mut inner = context.clone();
@@ -364,7 +364,7 @@ impl Executor<'_> {
             StepKind::If(condition, body, otherwise) => {
                 self.branch(context, condition, body, otherwise, cleanups).await
             }
-            StepKind::For(name, list, body) => self.each_turn(context, &name.node, list, body).await,
+            StepKind::For(name, list, body) => self.each_turn(context, &name.node, list, body, cleanups).await,
             StepKind::Require(test, otherwise) => self.require(context, step, test, otherwise.as_ref()).await,
             StepKind::Wait { .. } => self.wait(context, step, cleanups).await,
             StepKind::Outage { name, why, body } => self.outage(context, name, why, body, cleanups).await,

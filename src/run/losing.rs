@@ -3,7 +3,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::act::{Act, CompletionCheck};
-use super::cleanup::Cleanups;
+use super::cleanup::{Cleanups, hand_over};
 use super::errand::HostErrand;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
@@ -29,6 +29,7 @@ impl Executor<'_> {
         context: &ExecutionContext,
         services: &Arguments,
         body: &[Step],
+        cleanups: &Cleanups,
     ) -> StepOutcome {
         let node = self.current_node(context)?.clone();
         if let Some(errand) = HostErrand::of(self, context).filter(|_| !self.errand.has_begun.replace(true)) {
@@ -67,7 +68,7 @@ impl Executor<'_> {
         let returns = Cleanups::default();
         let mut outcome = match is_take_out(services) {
             true => self.sequence(inner, body, &returns).await,
-            false => self.scoped(inner, body).await,
+            false => self.scoped_in((context, cleanups), inner, body).await,
         };
         // A host is back in its pools only after the return.
         let is_pool = |one: &ServiceTarget| {
@@ -95,6 +96,7 @@ impl Executor<'_> {
             self.silenced_hosts().await.remove(&node);
         }
         let is_unwell = outcome.is_err() && comparison.is_some_and(|it| it.has_failed());
+        hand_over(self.take_restores(&outcome, &returns, cleanups), context, cleanups);
         Box::pin(self.return_host(context, outcome, returns, (pools, is_unwell))).await
     }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{ON_LEAVE_ALERTS, ON_LEAVE_HOST, ON_LEAVE_POOLS, READY_TO_LEAVE};
+use super::{ON_LEAVE_ALERTS, ON_LEAVE_HOST, ON_LEAVE_POOLS, READY_TO_LEAVE, RESTORES_WITH_NODE};
 use crate::check::origin::Origin;
 use crate::check::program::{FactDefinition, GuardDefinition, Program, ServiceDefinition, VerbDefinition};
 use crate::diagnostic::Span;
@@ -17,6 +17,11 @@ impl Program {
         [ON_LEAVE_ALERTS, ON_LEAVE_POOLS]
             .iter()
             .any(|it| self.leaving_verb(module, it).is_some())
+    }
+
+    /// Whether the `undo` at this place belongs to a `copy`, and moves outwards when its block succeeds.
+    pub(crate) fn is_lasting_restore(&self, at: Span) -> bool {
+        self.origin(at) == Origin::FILES && self.constant("files", RESTORES_WITH_NODE).is_some()
     }
 
     /// A verb of this very module. One whose system only a group's name suggests may not work on these hosts.

@@ -1,14 +1,16 @@
 //! Statements that decide whether and when their block runs.
 
-use super::lines::{ShellStatement, all_of, block, chain, grouped, indent, scope_without_status, single};
+use std::collections::BTreeSet;
+
+use super::lines::{ShellStatement, all_of, block, chain, grouped, handing_over, indent, scope_without_status, single};
 use super::step::{Lines, plain_variable};
 use super::word::Word;
 use crate::evaluate::describe;
 use crate::expand::codegen_context::CodegenContext;
 use crate::expand::expander::Expander;
 use crate::expand::names::slug;
-use crate::plan::{Step, StepKind, describe_step, describe_undo, is_take_out};
-use crate::syntax::Written;
+use crate::plan::{Step, StepKind, describe_step, describe_undo, is_take_out, steps_within};
+use crate::syntax::{Variable, Written, find_all};
 use crate::value::Type;
 
 impl Expander<'_> {
@@ -31,7 +33,25 @@ impl Expander<'_> {
             self.undo_rows
                 .push(format!("{name}) undo_question=undo-{number} words={words} ;;"));
         }
-        Ok(vec![format!("defer {name}")])
+        if !self.plan.program.is_lasting_restore(step.span) {
+            return Ok(vec![format!("defer {name}")]);
+        }
+        let mut line = format!("defer_restore {name}");
+        let used = steps_within(body).filter_map(|step| match &step.kind {
+            StepKind::Command(call) => Some(find_all::<Variable>(call)),
+            _ => None,
+        });
+        let used: BTreeSet<&str> = used.flatten().map(|it| it.name.node.as_str()).collect();
+        for variable in used.into_iter().filter_map(|name| context.shell_variable(name)) {
+            line.push_str(&format!(" value_{}", variable.name));
+        }
+        Ok(vec![line])
+    }
+
+    /// The body of a `for`, `try` or `retry`.
+    fn inner_scope(&mut self, context: &CodegenContext, body: &[Step], gives: bool) -> Lines {
+        let lines = scope_without_status(body, self.steps(context, body, gives)?);
+        Ok(handing_over(&self.plan.program, body, lines))
     }
 
     /// A name for the function of some steps, after the first that changes something.
@@ -67,7 +87,7 @@ impl Expander<'_> {
         otherwise: &[Step],
         gives: bool,
     ) -> Lines {
-        let mut lines = scope_without_status(body, self.steps(context, body, gives)?);
+        let mut lines = self.inner_scope(context, body, gives)?;
         let mut catch = "catches_failure try".to_owned();
         let is_cleanup = |step: &Step| matches!(step.kind, StepKind::Undo(..) | StepKind::Finally(_));
         if self.plan.all_steps().any(is_cleanup) {
@@ -95,7 +115,7 @@ impl Expander<'_> {
             Some(every) => self.number_word(context, every, &Type::Duration)?,
             None => Word::plain("0".to_owned()),
         };
-        let body = scope_without_status(body, self.steps(context, body, gives)?);
+        let body = self.inner_scope(context, body, gives)?;
         let mut before = times.before;
         before.extend(pause.before);
         let mut turn = body;
@@ -171,7 +191,7 @@ impl Expander<'_> {
                 let lines = self.steps(&inner, body, gives)?;
                 turns.push(ShellStatement {
                     comment: vec![words],
-                    code: grouped(body, lines),
+                    code: handing_over(&self.plan.program, body, grouped(body, lines)),
                 });
             }
             return match turns.is_empty() {
@@ -188,7 +208,7 @@ impl Expander<'_> {
         let variable = self.names.take(name);
         let mut inner = context.clone();
         inner.bind(name, plain_variable(&variable));
-        let body = scope_without_status(body, self.steps(&inner, body, gives)?);
+        let body = self.inner_scope(&inner, body, gives)?;
         let mut lines = block(&format!("while next_item {variable}; do"), body, "done");
         lines.push("is_well".to_owned());
         Ok(block(

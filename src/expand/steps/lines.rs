@@ -1,7 +1,8 @@
 //! Lines of a shell script as they are put together.
 
+use crate::check::Program;
 use crate::diagnostic::text::{is_harmful, spell_for_shell};
-use crate::plan::{Step, StepKind};
+use crate::plan::{Step, StepKind, steps_within};
 
 /// So many letters fit between the two words of a block.
 const SHORT: usize = 70;
@@ -177,6 +178,19 @@ pub(crate) fn scope_without_status(steps: &[Step], lines: Vec<String>) -> Vec<St
     all.extend(lines);
     all.push("end_scope".to_owned());
     all
+}
+
+/// Makes a scope hand the restores of its `copy` steps to the enclosing one. `lines` come from one of the three functions
+/// above.
+pub(crate) fn handing_over(program: &Program, steps: &[Step], mut lines: Vec<String>) -> Vec<String> {
+    let is_restore = |step: &Step| matches!(step.kind, StepKind::Undo(..)) && program.is_lasting_restore(step.span);
+    if has_cleanup(steps)
+        && steps_within(steps).any(is_restore)
+        && let Some(end) = lines.iter_mut().rfind(|line| line.trim_start() == "end_scope")
+    {
+        *end = end.replace("end_scope", "end_inner_scope");
+    }
+    lines
 }
 
 /// Whether the steps may leave a cleanup to their block. A false alarm costs two lines.

@@ -1,4 +1,4 @@
-use super::lines::{all_of, block, grouped, scope, scope_without_status};
+use super::lines::{all_of, block, grouped, handing_over, scope, scope_without_status};
 use super::service::{Instances, Use, names_of};
 use super::word::Word;
 use crate::check::{Effect, Impact, ServiceDefinition};
@@ -68,8 +68,9 @@ impl Expander<'_> {
             }
         };
         let lines = self.steps(context, body, gives)?;
+        let program = &self.plan.program;
         if uses.is_empty() {
-            return Ok(grouped(body, lines));
+            return Ok(handing_over(program, body, grouped(body, lines)));
         }
         let (inner, outer) = match is_take_out(services) {
             true => (&[][..], body),
@@ -78,8 +79,10 @@ impl Expander<'_> {
         if !services.names_whole_host() {
             all.push(vec![format!("only_new {}", names_of(&uses))]);
         }
-        all.extend(self.out_of(context, &uses, scope(inner, lines), |_| "runs_again")?);
-        Ok(block("{", scope_without_status(outer, all_of(all)), "}"))
+        let lines = handing_over(program, inner, scope(inner, lines));
+        all.extend(self.out_of(context, &uses, lines, |_| "runs_again")?);
+        let lines = handing_over(program, outer, scope_without_status(outer, all_of(all)));
+        Ok(block("{", lines, "}"))
     }
 
     /// What a command does, with the values that are known now.

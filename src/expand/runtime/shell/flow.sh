@@ -82,6 +82,28 @@ defer() {
     cleanups="$1 $cleanups"
 }
 
+# Registers a handler of `copy`, as NAME@NUMBER. The other arguments name the variables that it needs: the next turn of a
+# loop overwrites them, so they are saved here.
+defer_restore() {
+    defer "$1" || return 1
+    restores=$((restores + 1))
+    cleanups="$1@$restores ${cleanups#* }"
+    shift
+    eval "saved_of_$restores=\$*"
+    for saved in "$@"; do eval "saved_of_${restores}_$saved=\${$saved-}"; done
+}
+
+# Gives a handler of `copy` its variables back, and removes the number from $cleanup.
+recall_variables() {
+    case $cleanup in
+    *@*) set -- "${cleanup#*@}" ;;
+    *) return 0 ;;
+    esac
+    cleanup=${cleanup%@*}
+    eval "value=\$saved_of_$1"
+    for saved in $value; do eval "$saved=\$saved_of_$1_$saved"; done
+}
+
 # Runs a handler on the machine and in the outage in which it was registered.
 run_deferred() {
     set -- "$1" "$local"
@@ -98,9 +120,25 @@ end_scope() {
         cleanup=${cleanups%% *}
         cleanups=${cleanups#* }
         [ "$cleanup" != '|' ] || break
+        recall_variables # if defer_restore
         clean_up "$cleanup" # if defer
     done
     is_well
+}
+
+# Closes a block inside an `on` or a verb. If it succeeds, the handlers of `copy` move to the enclosing block.
+end_inner_scope() {
+    is_well || { end_scope; return; }
+    own='' lasting=''
+    for cleanup in ${cleanups%%|*}; do
+        case $cleanup in
+        *@*) lasting="$lasting$cleanup " ;;
+        *) own="$own$cleanup " ;;
+        esac
+    done
+    cleanups="$own| $lasting|${cleanups#*|}"
+    end_scope || { end_scope; return; }
+    cleanups=${cleanups%%|*}${cleanups#*| }
 }
 
 # Runs one handler from the stack. If it fails, the failure is reported and the older handlers still run.
