@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use foldhash::quality::FixedState;
 
-use crate::check::conventions::TIME_PASSES;
+use crate::check::conventions::is_pause;
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::Frame;
 use crate::guard::Holding;
@@ -28,6 +28,7 @@ impl WaitKey {
 pub(super) struct NextWait {
     pub key: WaitKey,
     pub test: Spanned<Test>,
+    pub holding: Written,
     pub every: Option<Written>,
     pub frame: Frame,
     pub as_root: bool,
@@ -38,7 +39,7 @@ impl NextWait {
     pub fn of(step: &Step, frame: &Frame, as_root: bool) -> Option<Rc<NextWait>> {
         let StepKind::Wait {
             test,
-            holding: Some(_),
+            holding: Some(holding),
             every,
             as_long_as: None,
             ..
@@ -50,17 +51,13 @@ impl NextWait {
             Rc::new(NextWait {
                 key: WaitKey::of(step, frame),
                 test: test.clone(),
+                holding: holding.clone(),
                 every: every.clone(),
                 frame: frame.clone(),
                 as_root,
             })
         })
     }
-}
-
-/// A `pause` is meant to take its time, and nothing that is seen during it counts.
-pub(super) fn is_pause(test: &Test) -> bool {
-    matches!(test, Test::Guard(call) if call.name.node.rsplit('.').next() == Some(TIME_PASSES))
 }
 
 /// How long the conditions of waits have held that have yet to begin, by the body that they belong to.

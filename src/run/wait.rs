@@ -8,9 +8,10 @@ use futures_util::future::{Either, join_all, select};
 use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
-use super::overlap::{NextWait, WaitKey, is_pause};
+use super::overlap::{NextWait, WaitKey};
 use super::progress::SAY_EVERY;
 use super::require::reason_or_values;
+use crate::check::conventions::is_pause;
 use crate::guard::{Holding, Look};
 use crate::journal::{EventKind, RunFailureKind};
 use crate::messages;
@@ -22,6 +23,8 @@ use crate::value::{Truth, Value};
 /// How often a wait looks, unless told: during its first minute, and from its fifth on or while its condition holds.
 const SHORT_INTERVAL: Duration = Duration::from_secs(1);
 const LONG_INTERVAL: Duration = Duration::from_secs(5);
+/// A `holding` time is cut into at least this many parts, so that a short outage within it is seen.
+const HOLDING_PARTS: u64 = 4;
 /// How long a wait puts up with a guard that cannot be measured at all.
 const UNMEASURED_LIMIT: Duration = Duration::from_secs(15 * 60);
 
@@ -65,6 +68,15 @@ impl Executor<'_> {
             true => Box::pin(self.waits_ahead(context, every)).await,
             false => Vec::new(),
         };
+        let mut while_holding = every.unwrap_or(LONG_INTERVAL);
+        if !is_pause(&test.node) {
+            while_holding = while_holding.min(longest_gap(needed));
+        }
+        for (next, _) in &ahead {
+            if let Ok(needed) = Box::pin(self.duration(&context_of(context, next), &next.holding)).await {
+                while_holding = while_holding.min(longest_gap(needed));
+            }
+        }
         let mut was_replaying = self.is_replaying() && self.resume.must_compare();
         let (mut last_said, mut said_at) = (None, began);
         let mut blind_since = None;
@@ -164,7 +176,7 @@ impl Executor<'_> {
                 });
             }
             let pause = match (look, every) {
-                (Look::HoldsFor(held), _) => every.unwrap_or(LONG_INTERVAL).min(needed.saturating_sub(held)),
+                (Look::HoldsFor(held), _) => while_holding.min(needed.saturating_sub(held)),
                 (_, Some(every)) => every,
                 (_, None) => Duration::from_secs(waited.as_secs() / 60).clamp(SHORT_INTERVAL, LONG_INTERVAL),
             };
@@ -302,6 +314,11 @@ impl Executor<'_> {
 }
 
 type Ahead = (Rc<NextWait>, Holding);
+
+/// The longest pause between two looks within a `holding` time. It has whole seconds, like the clock of a script.
+fn longest_gap(holding: Duration) -> Duration {
+    Duration::from_secs(holding.as_secs() / HOLDING_PARTS).max(SHORT_INTERVAL)
+}
 
 fn context_of(context: &ExecutionContext, next: &NextWait) -> ExecutionContext {
     ExecutionContext {

@@ -2,6 +2,8 @@
 
 mod lookup;
 
+use crate::syntax::Test;
+
 /// A guard: nothing is wrong with the system.
 pub(crate) const HEALTHY: &str = "healthy";
 /// A guard: nothing is set for the time of some work alone.
@@ -49,6 +51,11 @@ pub(crate) const SILENCE_LENGTH: &str = "silence-length";
 pub(crate) const LOSING: &str = "losing";
 /// The column of a table of members that is `no` for one without a vote.
 pub(crate) const VOTES: &str = "votes";
+
+/// A `pause` is meant to take its time, and nothing that is seen during it counts.
+pub(crate) fn is_pause(test: &Test) -> bool {
+    matches!(test, Test::Guard(call) if call.name.node.rsplit('.').next() == Some(TIME_PASSES))
+}
 
 pub(crate) fn is_called_by_name(verb: &str) -> bool {
     [ON_LEAVE, ON_HAND_OVER, ON_KEEP]

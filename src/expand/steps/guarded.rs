@@ -1,5 +1,6 @@
 use super::lines::{all_of, block, single};
 use super::step::Lines;
+use crate::check::conventions::is_pause;
 use crate::diagnostic::Spanned;
 use crate::expand::codegen_context::CodegenContext;
 use crate::expand::expander::Expander;
@@ -70,6 +71,9 @@ impl Expander<'_> {
                 line.push_str(&format!(" {keyword} {}", with_unit(word.text)));
                 all.extend(word.before);
             }
+        }
+        if is_pause(&test.node) {
+            line.push_str(" parts 1");
         }
         if let Some(test) = as_long_as {
             let question = self.ask_verdict(context, test)?;

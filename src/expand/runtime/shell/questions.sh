@@ -258,11 +258,11 @@ seconds_of() {
 }
 
 # Waits until a guard holds: `wait_until EXPRESSION [meaning TEXT] up-to TIME [holding TIME] [every TIME]
-# [as-long-as EXPRESSION TEXT]`.
+# [as-long-as EXPRESSION TEXT] [parts COUNT]`. The `holding` time is cut into at least that many parts.
 wait_until() {
     gave_up='' # if wait_ran_out
     goes_on || return 1
-    wait_for=$1 wait_text=$1 wait_limit=0 wait_holding=0 wait_every='' wait_while='' wait_while_text=''
+    wait_for=$1 wait_text=$1 wait_limit=0 wait_holding=0 wait_every='' wait_parts=4 wait_while='' wait_while_text=''
     shift
     while [ "$#" -gt 0 ]; do
         case $1 in
@@ -270,11 +270,13 @@ wait_until() {
         up-to) seconds_of "$2" && wait_limit=$seconds ;;
         holding) seconds_of "$2" && wait_holding=$seconds ;;
         every) seconds_of "$2" && wait_every=$seconds ;;
+        parts) wait_parts=$2 ;;
         as-long-as) wait_while=$2 wait_while_text=$3 && shift ;;
         esac
         shift 2
     done
-    poll_until "$wait_for" "$wait_text" "$wait_limit" "$wait_holding" "$wait_every" "$wait_while" "$wait_while_text"
+    poll_until "$wait_for" "$wait_text" "$wait_limit" "$wait_holding" "$wait_every" "$wait_while" "$wait_while_text" \
+        "$wait_parts"
 }
 
 # Implements `wait_until`, with its settings in that order and times in seconds. Sets $gave_up if it gives up.
@@ -333,6 +335,7 @@ poll_until() {
         goes_on || return 1
         pause=${5:-$(((now - began) / 60))}
         if [ -z "$5" ] && { [ -n "$held_for" ] || [ "$pause" -gt 5 ]; }; then pause=5; fi
+        if [ -n "$held_for" ] && [ "$(($4 / ${8:-4}))" -lt "$pause" ]; then pause=$(($4 / ${8:-4})); fi
         if [ "$pause" -eq 0 ]; then pause=1; fi
         if [ -n "$held_for" ] && [ "$(($4 - held_for))" -lt "$pause" ]; then pause=$(($4 - held_for)); fi
         if [ "$((wait_end - now))" -lt "$pause" ]; then pause=$((wait_end - now)); fi
