@@ -162,6 +162,10 @@ fn check_declared(
     if extent == Extent::Whole {
         idle::report_idle_texts(&body, findings);
     }
+    for module in modules.iter().filter(|it| !it.is_built_in).chain([main]) {
+        idle::report_idle_undos(&module.script.statements, findings);
+        idle::report_idle_waits(module, &declared, findings);
+    }
     let input = safety::SafetyInput {
         inventory,
         declared: &declared,

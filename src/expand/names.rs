@@ -68,7 +68,14 @@ impl Names {
         // `x_1` is where an outer `on` keeps its `x`, and `value_x` the value behind the words of `x`.
         // `of_x` has the instances of the service `x`.
         // Loops and handlers keep their state under the other prefixes.
-        let prefixes = ["value_", "of_", "items_of_", "outage_of_", "local_of_", "saved_of_"];
+        let prefixes = [
+            "value_",
+            "of_",
+            "items_of_",
+            "outage_of_",
+            "local_of_",
+            "saved_of_",
+        ];
         // An assignment would change a variable of the environment, and with it `ssh` and local commands.
         let may_be_exported = plain.contains(char::is_uppercase) || plain.ends_with("_proxy");
         let has_reserved_prefix = may_be_exported || prefixes.iter().any(|prefix| plain.starts_with(prefix));

@@ -402,7 +402,12 @@ impl<'p> PreviewBuilder<'p> {
                     true,
                 )]
             }
-            (StepKind::Verb { verb, body: steps, .. }, _) if !verb.undoes_with_caller && has_restore(program, steps) => {
+            (
+                StepKind::Verb {
+                    verb, body: steps, ..
+                },
+                _,
+            ) if !verb.undoes_with_caller && has_restore(program, steps) => {
                 let mut items = self.steps(body);
                 items.push(remark(format!(
                     "from here on, a failure does not restore the files that `{}` has copied",

@@ -4,8 +4,8 @@ use super::builder::{PreviewBuilder, block, remark};
 use super::english::as_clause;
 use super::{PreviewItem, When};
 use crate::check::{Origin, Program};
-use crate::plan::{Step, StepKind};
 use crate::plan::resolve::{Part, Resolved, Role};
+use crate::plan::{Step, StepKind};
 
 impl<'p> PreviewBuilder<'p> {
     /// The lines of an `undo` or `finally`, which is resolved twice: where it is written, and where its block ends.

@@ -163,7 +163,12 @@ impl Executor<'_> {
     }
 
     /// Takes the restores of `copy` out of the cleanups of a body that has succeeded.
-    pub(super) fn take_restores(&self, outcome: &StepOutcome, own: &Cleanups, outer: &Cleanups) -> Vec<Cleanup> {
+    pub(super) fn take_restores(
+        &self,
+        outcome: &StepOutcome,
+        own: &Cleanups,
+        outer: &Cleanups,
+    ) -> Vec<Cleanup> {
         // `put-back` finds the cleanups of `take-out` by their order, so none may be added.
         if outcome.is_err() || std::ptr::eq(outer, &raw const self.errand.cleanups) {
             return Vec::new();

@@ -197,7 +197,9 @@ impl Executor<'_> {
                 what: turn.clone(),
             });
             let inner = context.further(&parts.name(self.turn_name(context, turn)));
-            last = self.scoped_in((context, cleanups), inner.with(name, item), body).await?;
+            last = self
+                .scoped_in((context, cleanups), inner.with(name, item), body)
+                .await?;
         }
         Ok(last)
     }
@@ -210,8 +212,13 @@ impl Executor<'_> {
         otherwise: &[Step],
         cleanups: &Cleanups,
     ) -> StepOutcome {
-        match self.scoped_in((context, cleanups), context.catching(), body).await {
-            Err(Interrupt::RunFailure(failure)) if is_caught(failure.kind) && self.may_catch(context, "try", &context.path) => {
+        match self
+            .scoped_in((context, cleanups), context.catching(), body)
+            .await
+        {
+            Err(Interrupt::RunFailure(failure))
+                if is_caught(failure.kind) && self.may_catch(context, "try", &context.path) =>
+            {
                 let (place, by) = (context.place(), CaughtBy::Statement("try".to_owned()));
                 self.record(EventKind::Caught {
                     place,

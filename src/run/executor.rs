@@ -353,7 +353,9 @@ impl Executor<'_> {
                 self.owe(context, body, Due::Always, cleanups);
                 self.store_owed(context, cleanups).await
             }
-            StepKind::Retry { times, every, body } => self.retry(context, times, every.as_ref(), body, cleanups).await,
+            StepKind::Retry { times, every, body } => {
+                self.retry(context, times, every.as_ref(), body, cleanups).await
+            }
             StepKind::Within(limit, body) => {
                 let deadline = self.now() + self.duration(context, limit).await?;
                 let mut inner = context.clone();
@@ -364,7 +366,9 @@ impl Executor<'_> {
             StepKind::If(condition, body, otherwise) => {
                 self.branch(context, condition, body, otherwise, cleanups).await
             }
-            StepKind::For(name, list, body) => self.each_turn(context, &name.node, list, body, cleanups).await,
+            StepKind::For(name, list, body) => {
+                self.each_turn(context, &name.node, list, body, cleanups).await
+            }
             StepKind::Require(test, otherwise) => self.require(context, step, test, otherwise.as_ref()).await,
             StepKind::Wait { .. } => self.wait(context, step, cleanups).await,
             StepKind::Outage { name, why, body } => self.outage(context, name, why, body, cleanups).await,

@@ -96,7 +96,11 @@ impl Executor<'_> {
             self.silenced_hosts().await.remove(&node);
         }
         let is_unwell = outcome.is_err() && comparison.is_some_and(|it| it.has_failed());
-        hand_over(self.take_restores(&outcome, &returns, cleanups), context, cleanups);
+        hand_over(
+            self.take_restores(&outcome, &returns, cleanups),
+            context,
+            cleanups,
+        );
         Box::pin(self.return_host(context, outcome, returns, (pools, is_unwell))).await
     }
 

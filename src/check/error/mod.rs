@@ -1,6 +1,7 @@
 mod commands;
 mod effects;
 pub(super) mod lost;
+pub(super) mod idle;
 mod names;
 mod nodes;
 pub(super) mod probes;

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use super::lines::{ShellStatement, all_of, block, chain, grouped, handing_over, indent, scope_without_status, single};
+use super::lines::{
+    ShellStatement, all_of, block, chain, grouped, handing_over, indent, scope_without_status, single,
+};
 use super::step::{Lines, plain_variable};
 use super::word::Word;
 use crate::evaluate::describe;

@@ -183,7 +183,8 @@ pub(crate) fn scope_without_status(steps: &[Step], lines: Vec<String>) -> Vec<St
 /// Makes a scope hand the restores of its `copy` steps to the enclosing one. `lines` come from one of the three functions
 /// above.
 pub(crate) fn handing_over(program: &Program, steps: &[Step], mut lines: Vec<String>) -> Vec<String> {
-    let is_restore = |step: &Step| matches!(step.kind, StepKind::Undo(..)) && program.is_lasting_restore(step.span);
+    let is_restore =
+        |step: &Step| matches!(step.kind, StepKind::Undo(..)) && program.is_lasting_restore(step.span);
     if has_cleanup(steps)
         && steps_within(steps).any(is_restore)
         && let Some(end) = lines.iter_mut().rfind(|line| line.trim_start() == "end_scope")

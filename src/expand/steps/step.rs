@@ -1,6 +1,4 @@
-use super::lines::{
-    ShellStatement, all_of, block, chain, grouped, single, stop_at_signal,
-};
+use super::lines::{ShellStatement, all_of, block, chain, grouped, single, stop_at_signal};
 use super::word::Word;
 use crate::evaluate::describe;
 use crate::expand::ExpandError;
