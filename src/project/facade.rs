@@ -217,6 +217,8 @@ impl Project {
                     "check::empty_block" | "check::empty_script"
                 )
             });
+            let files = Vec::from_iter(loaded.modules.iter().chain([&loaded.script]));
+            super::skipped::drop_consequences(&files, &mut problems);
         }
         problems.sort();
         self.program = is_sound.then(|| Arc::clone(self.reading.names()));

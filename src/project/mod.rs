@@ -14,6 +14,7 @@ mod other_names;
 mod overrides;
 mod parameters;
 pub(crate) mod read;
+mod skipped;
 pub(crate) mod standard;
 mod surroundings;
 mod systems;
