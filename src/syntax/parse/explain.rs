@@ -2,6 +2,7 @@ use pest::Parser;
 use pest::error::{Error, ErrorVariant, InputLocation};
 
 use super::repair::repair;
+use super::rewrite::rewrite;
 use super::{Grammar, Pair, Reader, Rule, is_keyword};
 use crate::diagnostic::{Span, corrected_line, nearest};
 use crate::messages;
@@ -74,6 +75,9 @@ impl<'a> Reader<'a> {
         let end = from + flat[..block.unwrap_or(flat.len())].trim_end().len();
         // Too long a statement is not worth the search.
         corrected_line(self.text, from..end, self.text.get(from..end)?)?;
+        if let Some(hint) = rewrite(self.text, from..end, to) {
+            return Some(hint);
+        }
         let head = repair(&self.text[from..end], block.is_some())?;
         corrected_line(self.text, from..end, &head).map(|line| format!("write `{line}`"))
     }

@@ -5,6 +5,7 @@ mod explain;
 mod expression;
 mod known;
 mod repair;
+mod rewrite;
 mod statement;
 mod text;
 

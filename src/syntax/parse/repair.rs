@@ -9,8 +9,8 @@ use super::{Grammar, Rule};
 use crate::diagnostic::Problems;
 use crate::syntax::scan::scan_text;
 
-/// A pattern for the head of a statement, and its replacement.
-const REPAIRS: [(&str, &str); 18] = [
+/// A pattern for the head of a statement, and its replacement. See [`pattern`] for `NODES`, `MODE` and `OPTIONS`.
+const REPAIRS: [(&str, &str); 28] = [
     (r"^(?:wait|sleep) +(\d+)$", "pause ${1}s"),
     (r"^(?:wait|sleep) +(?:for +)?(\d+[smhd])$", "pause $1"),
     (r"^wait +(?:until|for) ", "wait up to 5m until "),
@@ -28,9 +28,34 @@ const REPAIRS: [(&str, &str); 18] = [
         "$1 in parallel",
     ),
     (
-        r"^(on .*?),? +(?:one at a time|one by one|serial|sequentially)\b",
+        r"^(on .*?),? +(?:(?:one|1) (?:\w+ )?at a time|one by one|serial|sequentially)\b",
         "$1 serially",
     ),
+    (r"^(on .*) two( (?:\w+ )?at (?:a time|once))", "$1 2$2"),
+    (r"^(on .*) three( (?:\w+ )?at (?:a time|once))", "$1 3$2"),
+    (
+        r"^(on NODES)MODE(OPTIONS),? +(\d+%) +at (?:a time|once)",
+        "$1 in batches of $3$2",
+    ),
+    (
+        r"^(on NODES)MODE(OPTIONS),? +(?:(?:at most|max|up to|only) +)?(\d+|\$[\w-]+) +(?:\w+ +)?(?:at a time|at once|in parallel)",
+        "$1 in parallel$2, at most $3 at once",
+    ),
+    (
+        r"^(on NODES) +in parallel(OPTIONS),? +(?:(?:at most|max) +)?(\d+)(,.*)?$",
+        "$1 in parallel$2, at most $3 at once$4",
+    ),
+    (
+        r"^(on NODES)MODE(OPTIONS),? +(?:(?:in )?batches(?: of)?|serially) +(\d+%?)",
+        "$1 in batches of $3$2",
+    ),
+    (r"^(on .*[^,]) +(\$?[\w.-]+ last)\b", "$1, $2"),
+    (r"^(on .*, +)\$([\w-]+ last)\b", "$1$2"),
+    (
+        r#"^((?:run|probe) +".*"),? +as +(?:user +)?root\b"#,
+        "$1 as-root=yes",
+    ),
+    (r"^(on .*?),? +as +user +root\b", "$1, as root"),
     (r"^(on .*?[^,]) +(as root|tolerating |at most |or none)", "$1, $2"),
     (r"^on +([\w.-]+(?:,[\w.-]+)+)( .*)?$", "on '$1'$2"),
     (r"^retry +(\d+)( +every .*)?$", "retry $1 times$2"),
@@ -52,7 +77,7 @@ const REPAIRS: [(&str, &str); 18] = [
 /// `head` is a statement up to its first block.
 pub(super) fn repair(head: &str, has_block: bool) -> Option<String> {
     static PATTERNS: LazyLock<[Regex; REPAIRS.len()]> =
-        LazyLock::new(|| REPAIRS.map(|(pattern, _)| Regex::new(pattern).expect("it is a pattern")));
+        LazyLock::new(|| REPAIRS.map(|(written, _)| pattern(written)));
     let mut text = head.to_owned();
     let is_repaired = PATTERNS.iter().zip(REPAIRS).any(|(pattern, (_, instead))| {
         let next = pattern.replace(&text, instead).into_owned();
@@ -61,7 +86,19 @@ pub(super) fn repair(head: &str, has_block: bool) -> Option<String> {
     is_repaired.then_some(text)
 }
 
-fn is_readable(head: &str, has_block: bool) -> bool {
+/// A regular expression in which three words stand for parts of the head of an `on`.
+pub(super) fn pattern(written: &str) -> Regex {
+    let whole = written
+        .replace("NODES", r"(?:each \S+ of )?[^\s,]+(?: [-+&] [^\s,]+)*")
+        .replace("MODE", "(?: +serially| +in parallel)?")
+        .replace(
+            "OPTIONS",
+            r"(?:, (?:as root|or none|tolerating [^\s,]+|[^\s,]+ last))*",
+        );
+    Regex::new(&whole).expect("it is a pattern")
+}
+
+pub(super) fn is_readable(head: &str, has_block: bool) -> bool {
     let text = format!("{head}{}", if has_block { " < >" } else { "" });
     let flat = scan_text(&text, 0, &mut Problems::new());
     flat.is_some_and(|flat| Grammar::parse(Rule::alone_statement, &flat.text).is_ok())
