@@ -114,6 +114,9 @@ impl Checker<'_, '_> {
             .suggest(&name.node, known.iter().copied())
             .unwrap_or_else(|| match known.as_slice() {
                 [] => "it takes no parameters; delete this argument".to_owned(),
+                known if known.contains(&"as-root") && name.node.ends_with("user") => {
+                    "to run a command as another user, begin it with `sudo -u NAME`".to_owned()
+                }
                 known => format!("it takes {}", list_names(known.iter().copied(), "and")),
             });
         self.findings.push(NameError::UnknownParameter {

@@ -47,6 +47,17 @@ impl Hints {
         self.write_instead(dollar, |written| format!("\\{written}"))
     }
 
+    /// A variable without its `$`. Before `last`, adding one would not help.
+    pub(super) fn hint_for_node_variable(&self, name: &str, at: Span) -> String {
+        let after = self.find(at).map_or("", |(text, range)| &text[range.end..]);
+        if after.split([' ', ',', '<']).find(|word| !word.is_empty()) != Some("last") {
+            return format!("did you mean `${name}`?");
+        }
+        format!(
+            "`last` takes a fact, a group or a node; for a variable, use two blocks: `on NODES - ${name} < ... >`, then `on ${name} < ... >`"
+        )
+    }
+
     /// `until run "curl …"` and `require curl …` ask whether a command succeeds.
     pub(super) fn hint_for_guard(&self, call: &GuardCall, at: Span) -> Option<String> {
         let name = call.name.node.as_str();

@@ -138,7 +138,7 @@ impl Checker<'_, '_> {
             .find(|(_, groups)| groups.contains(name));
         let help = if self.scope.get(name).is_some() {
             self.scope.take(name);
-            Some(format!("did you mean `${name}`?"))
+            Some(self.declared.hints.hint_for_node_variable(name, at))
         } else if let Some((module, _)) = needed_by {
             Some(format!(
                 "the module `{module}` needs the group `{name}`; add it to the inventory (in an Ansible inventory, add `[{name}:children]` with the name of your existing group on the next line){}",
