@@ -263,7 +263,10 @@ impl Executor<'_> {
         let failure = RunFailure {
             kind: RunFailureKind::Failed,
             message: messages::cleanup_failed(&cleanup.debt.kind.word(), &place, &failure.message),
-            help: Some(messages::finish_cleanup().to_owned()),
+            help: Some(format!(
+                "{}\na resume does not return to a host whose failure was tolerated: repeat it with `quorate run --limit HOST`",
+                messages::finish_cleanup()
+            )),
             at: failure.at,
             node,
         };
