@@ -4,6 +4,7 @@
 //! `cargo test --test integration cli::` runs those of one file.
 
 mod agreement;
+mod cleanups;
 mod cli;
 mod command_checks;
 mod docs;

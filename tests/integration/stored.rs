@@ -74,3 +74,13 @@ fn resume_finishes_killed_and_parked_runs_since_the_third_release() {
         }
     }
 }
+
+#[test]
+fn resume_follows_the_fourth_release_past_a_failed_undo_and_a_loop_of_copies() {
+    remove_notices("fourth-caught_undo");
+    let (place, added) = resume("fourth", "caught_undo", &[], 1);
+    assert_eq!(
+        (added.as_str(), place.read("app.conf").as_str()),
+        ("end\n", "new\n")
+    );
+}
