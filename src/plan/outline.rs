@@ -55,6 +55,13 @@ fn find_title(command: &Expression) -> Option<String> {
 
 /// What an `undo` does, in a few words: its first step, and how many follow.
 pub fn describe_undo(steps: &[Step]) -> String {
+    // An undo that may fail is wrapped in `try`, which says nothing about what it does.
+    if let [only] = steps
+        && let StepKind::Try(body, otherwise) = &only.kind
+        && otherwise.is_empty()
+    {
+        return describe_undo(body);
+    }
     let first = steps
         .first()
         .map_or(String::new(), |step| describe_step(&step.kind));
