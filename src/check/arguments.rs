@@ -2,11 +2,11 @@ use std::sync::Arc;
 
 use super::checker::{Checker, Definition};
 use super::collect::Found;
-use super::command_text::constant_text;
 use super::error::{NameError, TypeError};
 use super::findings::list_names;
 use super::fit::{example_of, fits, name_type};
 use super::hints::hint_use;
+use super::listed_words::constant_text;
 use super::listed_words::listed_words;
 use super::program::ParameterDefinition;
 use crate::diagnostic::{Span, Spanned, nearest};

@@ -2,13 +2,12 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use super::collect::{Declared, Found, SymbolTable};
-use super::command_text::constant_text;
 use super::error::{CheckError, NameError, NodeError};
 use super::findings::{Findings, list_names};
+use super::listed_words::constant_text;
 use super::program::ParameterDefinition;
-use super::provenance::Provenance;
 use super::reading::{NamedValue, Reference, Seen};
-use super::scope::{Binding, Role, Scope};
+use super::scope::{Binding, Provenance, Role, Scope};
 use super::settings::{Setting, SettingError};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeSet};

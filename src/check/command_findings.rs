@@ -3,7 +3,6 @@
 use std::ops::Range;
 
 use super::bypass::{Bypasses, Standpoint};
-use super::command_text::Purpose;
 use super::error::lost::{ShellWarning, UnquotableParameter};
 use super::error::probes::ProbeWarning;
 use super::error::{CheckError, CommandError, EffectError};
@@ -15,6 +14,17 @@ use crate::shell::{
     find_unseen_statements, names_client, needs_bash, read_command,
 };
 use crate::value::Value;
+
+/// What a command is for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// It may change something, but not go round a guard.
+    Act,
+    /// It changes nothing: in a `probe`, in `succeeds`.
+    Look(&'static str),
+    /// A service runs it behind its guards.
+    Guarded,
+}
 
 impl Program {
     /// What is wrong with a command that is given for a parameter; it stands at `base` of the sources.

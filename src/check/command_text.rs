@@ -3,27 +3,16 @@ use std::sync::Arc;
 use super::bypass::Standpoint;
 use super::checker::{Body, Checker, NodeInHand};
 use super::collect::Found;
-use super::command_findings::{Judged, Usage, judge, judge_change};
+use super::command_findings::{Judged, Purpose, Usage, judge, judge_change};
 use super::error::CommandError;
 use super::error::lost::ShellWarning;
 use super::fit::name_type;
-use super::provenance::Provenance;
-use super::scope::Role;
+use super::listed_words::constant_text;
+use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::shell::{CommandText, NODE, Reading, find_outer_variables, place_values, read_command};
 use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable};
 use crate::value::{Hazard, Placement, Type, quote};
-
-/// What a command is for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Purpose {
-    /// It may change something, but not go round a guard.
-    Act,
-    /// It changes nothing: in a `probe`, in `succeeds`.
-    Look(&'static str),
-    /// A service runs it behind its guards.
-    Guarded,
-}
 
 impl Checker<'_, '_> {
     /// `run` or `probe`: its command, its named arguments, its place. One that is no statement gives a value.
@@ -485,20 +474,4 @@ fn within(part: &Spanned<TemplatePart>, text: &str, offset: usize, length: usize
     }
     let start = part.span.start + offset as u32;
     Span::new(start, start + length as u32)
-}
-
-/// The text of an expression that is a text without values in it.
-pub(super) fn constant_text(expression: &Expression) -> Option<String> {
-    match expression {
-        Expression::Word(word) => Some(word.clone()),
-        Expression::Text(template) => template
-            .parts
-            .iter()
-            .map(|part| match &part.node {
-                TemplatePart::Text(text) => Some(text.as_str()),
-                TemplatePart::Variable(_) => None,
-            })
-            .collect(),
-        _ => None,
-    }
 }

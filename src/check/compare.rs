@@ -1,8 +1,8 @@
 use super::checker::Checker;
-use super::command_text::constant_text;
 use super::error::TypeError;
 use super::fit::{are_alike, fits, has_order, is_text, name_type};
 use super::hints::READ_NUMBER;
+use super::listed_words::constant_text;
 use crate::diagnostic::Spanned;
 use crate::syntax::{ArithmeticOperator, CompareOperator, Expression, Quantifier, Written};
 use crate::value::Type;

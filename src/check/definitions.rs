@@ -2,7 +2,7 @@ use std::collections::{HashMap, HashSet};
 
 use super::checker::{Body, Checker, Definition, Extent, Learned, NodeInHand, RowNames, StatementContext};
 use super::collect::{Declared, Found};
-use super::command_text::Purpose;
+use super::command_findings::Purpose;
 use super::error::{EffectError, NameError, NodeError};
 use super::findings::{Findings, list_names};
 use super::fit::fits;

@@ -7,8 +7,8 @@ use std::borrow::Cow;
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use super::command_text::constant_text;
 use super::conventions::VOTES;
+use super::listed_words::constant_text;
 use super::program::Module;
 use super::services::read_members;
 use crate::diagnostic::{Problems, Span, Spanned, nearest};

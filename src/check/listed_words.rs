@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use crate::diagnostic::Spanned;
-use crate::syntax::Expression;
+use crate::syntax::{Expression, TemplatePart};
 
 /// The words of a list that is written out in the script.
 ///
@@ -39,6 +39,22 @@ pub(super) fn listed_words(
             }
             Some(words.into())
         }
+        _ => None,
+    }
+}
+
+/// The text of an expression that is a text without values in it.
+pub(super) fn constant_text(expression: &Expression) -> Option<String> {
+    match expression {
+        Expression::Word(word) => Some(word.clone()),
+        Expression::Text(template) => template
+            .parts
+            .iter()
+            .map(|part| match &part.node {
+                TemplatePart::Text(text) => Some(text.as_str()),
+                TemplatePart::Variable(_) => None,
+            })
+            .collect(),
         _ => None,
     }
 }

@@ -1,8 +1,8 @@
 use super::checker::Checker;
-use super::command_text::constant_text;
 use super::error::{NameError, TypeError};
 use super::fit::name_type;
 use super::hints::READ_NUMBER;
+use super::listed_words::constant_text;
 use crate::diagnostic::Spanned;
 use crate::library::{FilterArguments, ParameterKind, filter_names, find_filter};
 use crate::syntax::{Arguments, Expression, FilterCall, FilterForm, TemplatePart};

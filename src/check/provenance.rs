@@ -1,18 +1,8 @@
-//! Where a value comes from. The author has seen what is written, and nobody has seen what is measured.
+//! Finds out where the value of an expression comes from.
 
-use super::scope::Scope;
+use super::scope::{Provenance, Scope};
 use crate::diagnostic::Spanned;
 use crate::syntax::{Expression, Variable, find_all};
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Provenance {
-    /// In the runbook or a module.
-    Written,
-    /// By a parameter or the inventory.
-    Given,
-    /// By a host, or by whoever calls a verb.
-    Measured,
-}
 
 impl Provenance {
     pub(super) fn of(

@@ -1,7 +1,6 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use super::provenance::Provenance;
 use crate::diagnostic::Span;
 use crate::value::Type;
 
@@ -20,6 +19,17 @@ pub(super) struct Binding {
     /// Of a parameter: its default, where that is a text.
     pub(super) default: Option<String>,
     pub(super) provenance: Provenance,
+}
+
+/// Where a value comes from. The author has seen what is written, and nobody has seen what is measured.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Provenance {
+    /// In the runbook or a module.
+    Written,
+    /// By a parameter or the inventory.
+    Given,
+    /// By a host, or by whoever calls a verb.
+    Measured,
 }
 
 /// What gives a name.

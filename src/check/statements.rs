@@ -1,8 +1,9 @@
 use std::time::Duration;
 
 use super::checker::{Body, Checker, NodeInHand};
-use super::command_text::{Purpose, constant_text};
+use super::command_findings::Purpose;
 use super::error::{EffectError, NameError, NodeError, TypeError};
+use super::listed_words::constant_text;
 use super::scope::Role;
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{

@@ -1,8 +1,9 @@
 use super::checker::{Checker, NodeInHand, RowNames};
-use super::command_text::{Purpose, constant_text};
+use super::command_findings::Purpose;
 use super::error::{CommandError, TypeError};
 use super::findings::list_names;
 use super::fit::{fits, name_type, show_type};
+use super::listed_words::constant_text;
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{Arguments, Block, Expression, Literal, On, Quoting, Statement, Template, TemplatePart};
 use crate::value::{Column, Type, Value};

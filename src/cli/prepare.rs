@@ -70,8 +70,10 @@ pub(super) struct PreparedPlan {
 }
 
 /// The warnings after which a run may do harm and still succeed.
-const RISKS: [&str; 6] = [
+const RISKS: [&str; 8] = [
     "check::idle_command",
+    "check::idle_undo",
+    "check::idle_wait",
     "check::joined_list",
     "check::lost_status",
     "check::risky_command",

@@ -12,20 +12,13 @@ use shuck_ast::{Command, Stmt};
 use super::bash::{in_bash, needs_bash};
 use super::fate::{Fate, LossKind, Site};
 use super::outcome::{looks_for_program, may_fail, may_fail_in_pipe, opened_file};
-use super::pipefail::{is_one_command, pipe_checks};
+use super::pipefail::{Wrapping, is_one_command, pipe_checks};
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::status::follow_statuses;
 use super::tree::{WordRole, assignments, program_name, range, substitutions, words};
 use super::{WARNING_MARK, is_mark};
 use crate::value::{CommandLine, StatusChecks, quote};
-
-/// Text around a stretch of the command.
-pub(super) struct Wrapping {
-    pub at: Range<usize>,
-    pub before: String,
-    pub after: String,
-}
 
 /// A substitution that runs before its statement, so that the statement does not run without its output.
 struct Hoisted {

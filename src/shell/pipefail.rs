@@ -6,7 +6,6 @@
 use std::ops::Range;
 
 use super::fate::LossyPipeline;
-use super::instrument::Wrapping;
 use super::read::parse_strictly;
 use super::status::follow_statuses;
 
@@ -15,6 +14,13 @@ const PIPE_CLOSED: u8 = 141;
 
 /// Most places that are tried as the end of one pipeline.
 const MOST_ENDS: usize = 500;
+
+/// Text around a stretch of the command.
+pub(super) struct Wrapping {
+    pub at: Range<usize>,
+    pub before: String,
+    pub after: String,
+}
 
 /// Whether a shell would drop the status of a part of a pipeline that quorate checks.
 pub(crate) fn has_lossy_pipe(text: &str) -> bool {

@@ -1,7 +1,7 @@
 mod commands;
 mod effects;
-pub(super) mod lost;
 pub(super) mod idle;
+pub(super) mod lost;
 mod names;
 mod nodes;
 pub(super) mod probes;

@@ -3,7 +3,7 @@ use std::sync::Arc;
 use super::away::Bits;
 use super::{FlowContext, SafetyAnalysis};
 use crate::check::collect::Found;
-use crate::check::command_text::constant_text;
+use crate::check::listed_words::constant_text;
 use crate::check::listed_words::listed_words;
 use crate::diagnostic::Spanned;
 use crate::inventory::{Inventory, NodeName};

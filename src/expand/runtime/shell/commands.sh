@@ -286,7 +286,7 @@ warn_unchecked() {
     case $2 in
     "$3") ;;
     *[\|\;\`]* | *\$\(* | *"$newline"* | *\&\>*)
-        say "warning: this script cannot check the parts of $1=; write it again with \`quorate expand --set $1=...\`" >&2
+        say "warning: this script has no checks for the command in $1=; write it again with \`quorate expand --set $1=...\`" >&2
         ;;
     esac
 }
