@@ -42,6 +42,11 @@ impl Checker<'_, '_> {
             }
             given.push(&parameter.name);
             self.refer(name.span, parameter.span);
+            if let Some(field) = super::mode::mode_field(&name.node, value) {
+                self.scope
+                    .origins
+                    .insert(field.span, super::number_origin::Origin::Mode);
+            }
             self.expect(value, &parameter.kind, &format!("`{}`", parameter.name));
         }
         let mut words = arguments.positional.iter();

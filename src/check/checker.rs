@@ -5,6 +5,7 @@ use super::collect::{Declared, Found, SymbolTable};
 use super::error::{CheckError, NameError, NodeError};
 use super::findings::{Findings, list_names};
 use super::listed_words::constant_text;
+use super::numbers::warn_of_spelling;
 use super::program::ParameterDefinition;
 use super::reading::{NamedValue, Reference, Seen};
 use super::scope::{Binding, Provenance, Role, Scope};
@@ -472,7 +473,11 @@ impl Checker<'_, '_> {
                 error.into_iter().for_each(|error| self.findings.push(error));
                 Type::String
             }
-            Type::Node if self.inventory.variable_names().any(|name| name == field.node) => Type::String,
+            Type::Node if self.inventory.variable_names().any(|name| name == field.node) => {
+                let finding = warn_of_spelling(&field.node, field.span, self.inventory, &self.scope);
+                self.findings.push_value(finding);
+                Type::String
+            }
             Type::Node if self.declared.is_foreign(&self.module, self.inventory) => Type::String,
             Type::Node => {
                 let help = self

@@ -469,8 +469,8 @@ pub(super) fn define_parameter(parameter: &Parameter, findings: &mut Findings) -
 /// The type that a written type means.
 pub(super) fn read_type(written: &Spanned<TypeExpression>, findings: &mut Findings) -> Type {
     match &written.node {
-        TypeExpression::Name(name) => match Type::NAMES.iter().find(|(known, _)| known == name) {
-            Some((_, kind)) => kind.clone(),
+        TypeExpression::Name(name) => match Type::named(name) {
+            Some(kind) => kind,
             None => {
                 findings.push(NameError::UnknownName {
                     kinds: "type".to_owned(),
@@ -478,9 +478,9 @@ pub(super) fn read_type(written: &Spanned<TypeExpression>, findings: &mut Findin
                     at: written.span,
                     help: Some(
                         findings
-                            .suggest(name, Type::NAMES.iter().map(|(known, _)| *known))
+                            .suggest(name, Type::names().map(|(known, _)| known))
                             .unwrap_or_else(|| {
-                                let known: Vec<&str> = Type::NAMES.iter().map(|(known, _)| *known).collect();
+                                let known: Vec<&str> = Type::names().map(|(known, _)| known).collect();
                                 format!(
                                     "the types are {}, `[a b c]` and `table(column: type)`",
                                     known.join(", ")

@@ -1,11 +1,13 @@
 use super::checker::Checker;
 use super::error::TypeError;
-use super::fit::{are_alike, fits, has_order, is_text, name_type};
+use super::fit::{are_alike, fits, has_order, is_numeric, is_text, name_type};
 use super::hints::READ_NUMBER;
 use super::listed_words::constant_text;
-use crate::diagnostic::Spanned;
+use super::number_origin::Origin;
+use super::numbers::{find_date, warn_of_order, warn_of_product};
+use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{ArithmeticOperator, CompareOperator, Expression, Quantifier, Written};
-use crate::value::Type;
+use crate::value::{Type, read_version};
 
 impl Checker<'_, '_> {
     pub(super) fn arithmetic(
@@ -15,7 +17,21 @@ impl Checker<'_, '_> {
         right: &Written,
     ) -> Type {
         use ArithmeticOperator as O;
+        self.findings
+            .push_value(find_date(left, operator, right, &mut self.scope.origins));
         let (one, two) = (self.infer(left), self.infer(right));
+        let is_number = |kind: &Type| matches!(kind, Type::Int | Type::Number);
+        let is_whole = |kind: &Type| matches!(kind, Type::Int | Type::Any);
+        // Of two sizes or durations, the quotient is a whole number, too.
+        if operator.node == O::Divide
+            && ((is_whole(&one) && is_whole(&two)) || (one == two && one != Type::Number))
+        {
+            self.scope.origins.insert(operator.span, Origin::Quotient);
+        }
+        if operator.node == O::Multiply {
+            self.findings
+                .push_value(warn_of_product(left, right, &self.scope));
+        }
         let is_set = |kind: &Type| match kind {
             Type::Node | Type::Nodes => true,
             Type::List(inner) => matches!(**inner, Type::Node | Type::Nodes | Type::Any),
@@ -39,6 +55,11 @@ impl Checker<'_, '_> {
             }
             (Type::Any, _, other) | (other, _, Type::Any) if is_measure(other) => Some(Type::Any),
             (Type::Int, O::Add | O::Subtract | O::Multiply | O::Divide, Type::Int) => Some(Type::Int),
+            (one, O::Add | O::Subtract | O::Multiply | O::Divide, two)
+                if is_number(one) && is_number(two) =>
+            {
+                Some(Type::Number)
+            }
             (Type::Duration | Type::Size | Type::Percent, O::Add | O::Subtract, same) if *same == one => {
                 Some(one.clone())
             }
@@ -107,19 +128,31 @@ impl Checker<'_, '_> {
                 self.template(template);
             }
             if has_order(&one) || matches!(operator.node, O::Is | O::IsNot) {
-                return self.read_constant(&text, &one, "this value", right.span);
+                return self.read_compared(&text, &one, right.span);
             }
         }
         let two = self.infer(right);
+        self.findings.push_value(warn_of_order(
+            [(left, &one), (right, &two)],
+            operator.node,
+            &self.scope,
+        ));
         let (fine, help) = match operator.node {
             O::Is | O::IsNot => (are_alike(&one, &two), None),
             O::Matches => (
-                (is_text(&one) || matches!(one, Type::Any | Type::Node | Type::Version | Type::Int))
+                (is_text(&one)
+                    || matches!(
+                        one,
+                        Type::Any | Type::Node | Type::Version | Type::Int | Type::Number
+                    ))
                     && matches!(two, Type::Regex | Type::Any | Type::String),
                 Some("write a regular expression between slashes: `matches /…/`".to_owned()),
             ),
             _ => {
-                let same = one == two || one == Type::Any || two == Type::Any;
+                let same = one == two
+                    || (is_numeric(&one) && is_numeric(&two))
+                    || one == Type::Any
+                    || two == Type::Any;
                 let read = (is_text(&one) && has_order(&two)) || (is_text(&two) && has_order(&one));
                 let help = match (&one, &two) {
                     (Type::Table(_) | Type::List(_), _) | (_, Type::Table(_) | Type::List(_)) => {
@@ -138,6 +171,13 @@ impl Checker<'_, '_> {
         }
     }
 
+    /// Reads a constant text as the type that it is compared with. `2.10` may be a version.
+    fn read_compared(&mut self, text: &str, kind: &Type, at: Span) {
+        if *kind != Type::Number || read_version(text).is_err() {
+            self.read_constant(text, kind, "this value", at);
+        }
+    }
+
     pub(super) fn compare_in(&mut self, one: &Type, left: &Written, words: &'static str, right: &Written) {
         if let Expression::List(items) = &right.node {
             for item in items {
@@ -145,7 +185,7 @@ impl Checker<'_, '_> {
                 match text {
                     Some(text) if is_text(one) || has_order(one) || matches!(one, Type::Node) => {
                         if *one != Type::Any {
-                            self.read_constant(&text, one, "this value", item.span);
+                            self.read_compared(&text, one, item.span);
                         }
                     }
                     _ => {
@@ -224,5 +264,8 @@ impl Checker<'_, '_> {
 
 /// Whether it is a number with or without a unit.
 fn is_measure(kind: &Type) -> bool {
-    matches!(kind, Type::Int | Type::Duration | Type::Size | Type::Percent)
+    matches!(
+        kind,
+        Type::Int | Type::Number | Type::Duration | Type::Size | Type::Percent
+    )
 }

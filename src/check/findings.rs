@@ -34,6 +34,13 @@ impl<'a> Findings<'a> {
         self.problems.push(finding);
     }
 
+    /// Reports what is doubtful about a number, if anything is.
+    pub(super) fn push_value(&mut self, finding: Option<super::error::values::ValueFinding>) {
+        let Some(finding) = finding else { return };
+        self.is_broken |= miette::Diagnostic::severity(&finding) != Some(miette::Severity::Warning);
+        self.problems.push(finding);
+    }
+
     /// Reports a wrong setting. No override can make up for it.
     pub(super) fn push_setting(&mut self, finding: super::settings::SettingError) {
         self.is_broken = true;

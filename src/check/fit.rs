@@ -19,7 +19,9 @@ pub(super) fn fits(given: &Type, wanted: &Type) -> bool {
         (T::Bool, T::Truth) | (T::Truth, T::Bool) => true,
         (T::Table(_), T::Table(_)) | (T::Row(_), T::Row(_)) => true,
         (_, T::Table(_) | T::Row(_) | T::Truth | T::Command | T::Regex) => false,
-        (T::Int | T::Node | T::Version | T::Bool, T::String) => true,
+        (T::Int | T::Number | T::Node | T::Version | T::Bool, T::String) => true,
+        // A literal with one dot is a number until something declares it a version.
+        (T::Int, T::Number) | (T::Number, T::Version) => true,
         (given, _) => is_text(given),
     }
 }
@@ -37,9 +39,14 @@ pub(super) fn are_alike(left: &Type, right: &Type) -> bool {
         (T::List(left), T::List(right)) => are_alike(left, right),
         (T::Node | T::Nodes, T::Node | T::Nodes) | (T::Bool | T::Truth, T::Bool | T::Truth) => true,
         (T::Row(_), T::Row(_)) | (T::Table(_), T::Table(_)) => true,
-        (left, right) if left == right => true,
+        (left, right) if left == right || (is_numeric(left) && is_numeric(right)) => true,
         (left, right) => (is_text(left) && is_scalar(right)) || (is_text(right) && is_scalar(left)),
     }
+}
+
+/// Whether it is digits and dots: such values compare with each other.
+pub(super) fn is_numeric(kind: &Type) -> bool {
+    matches!(kind, Type::Int | Type::Number | Type::Version)
 }
 
 fn is_scalar(kind: &Type) -> bool {
@@ -59,7 +66,14 @@ fn is_scalar(kind: &Type) -> bool {
 pub(super) fn has_order(kind: &Type) -> bool {
     matches!(
         kind,
-        Type::Any | Type::Int | Type::Duration | Type::Size | Type::Percent | Type::Version | Type::Ratio
+        Type::Any
+            | Type::Int
+            | Type::Number
+            | Type::Duration
+            | Type::Size
+            | Type::Percent
+            | Type::Version
+            | Type::Ratio
     )
 }
 
@@ -68,6 +82,7 @@ pub(super) fn name_type(kind: &Type) -> String {
     match kind {
         Type::String => "text".to_owned(),
         Type::Int => "a number".to_owned(),
+        Type::Number => "a decimal number".to_owned(),
         Type::Bool => "yes or no".to_owned(),
         Type::Duration => "a duration".to_owned(),
         Type::Size => "a size".to_owned(),
@@ -105,6 +120,7 @@ pub(super) fn name_type(kind: &Type) -> String {
 pub(super) fn show_type(kind: &Type) -> String {
     let example = match kind {
         Type::Duration => " such as 30s or 5m",
+        Type::Number => " such as 0.25",
         Type::Size => " such as 10GB",
         Type::Percent => " such as 80%",
         Type::Ratio => " such as 3:2",
@@ -119,6 +135,7 @@ pub(super) fn show_type(kind: &Type) -> String {
 pub(super) fn example_of(kind: &Type) -> String {
     match kind {
         Type::Int => "5".to_owned(),
+        Type::Number => "0.25".to_owned(),
         Type::Bool => "yes".to_owned(),
         Type::Duration => "5m".to_owned(),
         Type::Size => "10GB".to_owned(),

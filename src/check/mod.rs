@@ -25,9 +25,12 @@ mod fit;
 mod hints;
 mod idle;
 mod listed_words;
+mod mode;
 mod model;
 mod names;
 mod nodes;
+mod number_origin;
+mod numbers;
 mod observed;
 mod origin;
 mod pattern;
@@ -52,6 +55,7 @@ pub use error::{
     CheckError, CommandError, EffectError, NameError, NodeError, SafetyError, ServiceError, TypeError,
     UseError,
 };
+pub(crate) use mode::named_argument;
 pub use model::{CommandPattern, ModelDefinition};
 pub(crate) use origin::Origin;
 pub(crate) use pattern::meet;

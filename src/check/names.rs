@@ -25,6 +25,10 @@ impl Checker<'_, '_> {
     pub(super) fn name(&mut self, name: &str, at: Span) -> Type {
         let declared = self.declared;
         if let Some(kind) = self.row_name(name) {
+            if matches!(self.rows.last(), Some(RowNames::Node)) {
+                let finding = super::numbers::warn_of_spelling(name, at, self.inventory, &self.scope);
+                self.findings.push_value(finding);
+            }
             return kind;
         }
         let spanned = Spanned::new(name.to_owned(), at);

@@ -55,6 +55,8 @@ pub(super) struct Scope {
     bindings: Vec<Binding>,
     by_name: HashMap<String, Vec<usize>>,
     loops: usize,
+    /// What is known of numbers beyond their types, by the place of an operator or of a name.
+    pub(super) origins: HashMap<Span, super::number_origin::Origin>,
 }
 
 impl Scope {

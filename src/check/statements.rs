@@ -99,6 +99,7 @@ impl Checker<'_, '_> {
                 self.place_in_path(&value.node);
                 self.bind_value(name, (kind, words), Role::Value, value);
                 self.scope.know(&name.node, constant_text(&value.node));
+                super::numbers::remember(name, value, &mut self.scope);
             }
             Statement::Verb(call) => self.verb_call(call, at),
             _ => self.compound(written),
@@ -270,7 +271,7 @@ impl Checker<'_, '_> {
     }
 
     fn at_least_one(&mut self, word: &'static str, written: &Spanned<Expression>) {
-        if matches!(written.node, Expression::Literal(Literal::Int(number)) if number < 1) {
+        if matches!(written.node.plain_literal(), Some(Literal::Int(..1))) {
             self.findings.push(EffectError::NoBound {
                 word,
                 wanted: "at least 1",
@@ -488,8 +489,8 @@ impl Checker<'_, '_> {
 }
 
 fn duration_of(written: &Spanned<Expression>) -> Option<Duration> {
-    match &written.node {
-        Expression::Literal(Literal::Duration(duration)) => Some(*duration),
+    match written.node.plain_literal()? {
+        Literal::Duration(duration) => Some(*duration),
         _ => None,
     }
 }

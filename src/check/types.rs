@@ -5,7 +5,7 @@ use super::findings::list_names;
 use super::fit::{fits, name_type, show_type};
 use super::listed_words::constant_text;
 use crate::diagnostic::{Span, Spanned};
-use crate::syntax::{Arguments, Block, Expression, Literal, On, Quoting, Statement, Template, TemplatePart};
+use crate::syntax::{Arguments, Block, Expression, On, Quoting, Statement, Template, TemplatePart};
 use crate::value::{Column, Type, Value};
 
 impl Checker<'_, '_> {
@@ -13,7 +13,7 @@ impl Checker<'_, '_> {
     pub(super) fn infer(&mut self, written: &Spanned<Expression>) -> Type {
         let at = written.span;
         match &written.node {
-            Expression::Literal(literal) => literal_type(literal),
+            Expression::Literal(literal) => literal.value().kind(),
             Expression::Text(template) => {
                 self.template(template);
                 Type::String
@@ -42,7 +42,7 @@ impl Checker<'_, '_> {
                 Type::Nodes
             }
             Expression::Negative(inner) => match self.infer(inner) {
-                kind @ (Type::Int | Type::Percent | Type::Any) => kind,
+                kind @ (Type::Int | Type::Number | Type::Percent | Type::Any) => kind,
                 other => {
                     self.wrong_type("the value after `-`", "a number", &other, inner.span, None);
                     Type::Any
@@ -428,17 +428,5 @@ fn help_for(given: &Type, wanted: &Type) -> Option<String> {
             Some("select one item with `… | only`, or loop over the list: `for x in …`".to_owned())
         }
         _ => None,
-    }
-}
-
-fn literal_type(literal: &Literal) -> Type {
-    match literal {
-        Literal::Int(_) => Type::Int,
-        Literal::Bool(_) => Type::Bool,
-        Literal::Duration(_) => Type::Duration,
-        Literal::Size(_) => Type::Size,
-        Literal::Percent(_) => Type::Percent,
-        Literal::Ratio(..) => Type::Ratio,
-        Literal::Version(_) => Type::Version,
     }
 }

@@ -39,7 +39,7 @@ impl Reasons {
 fn direction(old: &Expression, new: &Expression) -> Option<Ordering> {
     match (old, new) {
         _ if old == new => Some(Ordering::Equal),
-        (Expression::Literal(old), Expression::Literal(new)) => match (old, new) {
+        (Expression::Literal(old), Expression::Literal(new)) => match (old.plain(), new.plain()) {
             (Literal::Int(old), Literal::Int(new)) | (Literal::Percent(old), Literal::Percent(new)) => {
                 Some(new.cmp(old))
             }
@@ -67,8 +67,10 @@ pub(super) fn option<'c>(call: &'c CommandCall, name: &str) -> Option<&'c Expres
 pub(super) fn accepted_statuses(call: &CommandCall) -> Option<BTreeSet<i64>> {
     let status = |it: &Expression| match it {
         Expression::Word(word) => word.parse().ok(),
-        Expression::Literal(Literal::Int(status)) => Some(*status),
-        _ => None,
+        other => match other.plain_literal()? {
+            Literal::Int(status) => Some(*status),
+            _ => None,
+        },
     };
     match option(call, "ok") {
         None => Some(BTreeSet::from([0])),

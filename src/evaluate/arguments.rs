@@ -1,5 +1,5 @@
 use super::{Context, EvaluateError, ExecutionTarget, Frame, Stop};
-use crate::check::ParameterDefinition;
+use crate::check::{ParameterDefinition, named_argument};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::NodeSet;
 use crate::messages;
@@ -30,7 +30,8 @@ impl Context<'_> {
                 .iter()
                 .find(|(name, _)| name.node == parameter.name);
             let value = if let Some((_, written)) = given {
-                Some(self.evaluate_for(frame, written, &parameter.kind)?)
+                let written = named_argument(&parameter.name, written, self.inventory);
+                Some(self.evaluate_for(frame, &written, &parameter.kind)?)
             } else if parameter.is_rest {
                 let rest: Vec<&Spanned<Expression>> = words.by_ref().collect();
                 (!rest.is_empty())
@@ -197,14 +198,26 @@ impl Context<'_> {
                 Value::list(values?)
             }
             (value, Type::List(inner)) => Value::list(vec![self.coerce(value, inner, at)?]),
-            (Value::Text(text) | Value::Path(text) | Value::Service(text), wanted) => {
+            (value @ Value::Spelled(_), wanted) if value.is_untyped() || value.kind() == *wanted => {
+                self.coerce(Value::text(value.to_string()), wanted, at)?
+            }
+            (value, Type::Number) if matches!(value.plain(), Value::Int(_)) => {
+                Value::Number(value.to_string().into())
+            }
+            // What JSON has as a fraction may be meant as a version, or as text.
+            (Value::Text(text) | Value::Path(text) | Value::Service(text) | Value::Number(text), wanted) => {
                 let find = |name: &str| self.inventory.find(name);
-                Value::read(&text, wanted, &find).map_err(|error| {
+                Value::read_spelled(&text, wanted, &find).map_err(|error| {
                     let (found, wanted) = (format!("`{}`", error.text), error.wanted);
                     EvaluateError::WrongKind { found, wanted, at }
                 })?
             }
-            (value @ (Value::Int(_) | Value::Node(_) | Value::Version(_) | Value::Bool(_)), Type::String) => {
+            (value, Type::String)
+                if matches!(
+                    value.plain(),
+                    Value::Int(_) | Value::Node(_) | Value::Version(_) | Value::Bool(_)
+                ) =>
+            {
                 Value::text(value.to_string())
             }
             (value @ Value::Table(_), Type::Table(_)) | (value @ Value::Row(_), Type::Row(_)) => value,

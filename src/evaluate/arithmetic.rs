@@ -3,7 +3,7 @@ use super::{Context, EvaluateError, Stop};
 use crate::diagnostic::Span;
 use crate::messages;
 use crate::syntax::ArithmeticOperator;
-use crate::value::Value;
+use crate::value::{Decimal, Value};
 
 use ArithmeticOperator::{Add, Divide, Multiply, Subtract};
 
@@ -30,7 +30,7 @@ impl Context<'_> {
             return Ok(Value::Nodes(combine(&left, operator, &right)));
         }
         let shown = format!("{left} {} {right}", operator.sign());
-        match calculate(left, operator, right) {
+        match calculate(&left, operator, &right) {
             Calculated::Value(value) => Ok(value),
             Calculated::OutOfRange => Err(EvaluateError::Arithmetic {
                 what: messages::out_of_range(&shown),
@@ -59,8 +59,8 @@ enum Calculated {
     Mixed,
 }
 
-fn calculate(left: Value, operator: ArithmeticOperator, right: Value) -> Calculated {
-    let found = match (left, right) {
+fn calculate(left: &Value, operator: ArithmeticOperator, right: &Value) -> Calculated {
+    let found = match (left.plain().clone(), right.plain().clone()) {
         (Value::Unknown(why), _) | (_, Value::Unknown(why)) => Some(Value::Unknown(why)),
         (Value::Int(left), Value::Int(right)) => {
             if operator == Divide && right == 0 {
@@ -123,16 +123,48 @@ fn calculate(left: Value, operator: ArithmeticOperator, right: Value) -> Calcula
                 _ => return Calculated::Mixed,
             }
         }
-        (Value::Percent(left), Value::Percent(right)) => match operator {
-            Add | Subtract => whole(left, operator, right).map(Value::Percent),
-            _ => return Calculated::Mixed,
-        },
+        (Value::Int(_) | Value::Number(_), Value::Int(_) | Value::Number(_)) => {
+            return exact(left, operator, right, |number| Some(Value::number(number)));
+        }
+        (Value::Percent(_), Value::Percent(_)) if matches!(operator, Add | Subtract) => {
+            return exact(left, operator, right, Value::percent);
+        }
+        (Value::Percent(_), Value::Int(_)) if matches!(operator, Multiply | Divide) => {
+            return exact(left, operator, right, Value::percent);
+        }
+        (Value::Int(_), Value::Percent(_)) if operator == Multiply => {
+            return exact(left, operator, right, Value::percent);
+        }
         (Value::List(left), Value::List(right)) if operator == Add => {
             Some(Value::list(left.iter().chain(right.iter()).cloned().collect()))
         }
         _ => return Calculated::Mixed,
     };
     found.map_or(Calculated::OutOfRange, Calculated::Value)
+}
+
+/// Calculates in decimal digits; `make` gives the result its type.
+fn exact(
+    left: &Value,
+    operator: ArithmeticOperator,
+    right: &Value,
+    make: fn(&Decimal) -> Option<Value>,
+) -> Calculated {
+    let (Some(left), Some(right)) = (left.decimal(), right.decimal()) else {
+        return Calculated::OutOfRange;
+    };
+    let found = match operator {
+        Add => left.checked_add(&right),
+        Subtract => left.checked_sub(&right),
+        Multiply => left.checked_mul(&right),
+        Divide if right.is_zero() => return Calculated::ByZero,
+        Divide => left.checked_div(&right),
+        ArithmeticOperator::Intersect => None,
+    };
+    found
+        .as_ref()
+        .and_then(make)
+        .map_or(Calculated::OutOfRange, Calculated::Value)
 }
 
 /// `/` on two ints rounds towards zero; the caller has seen to a zero.

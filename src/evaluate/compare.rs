@@ -1,11 +1,12 @@
 use std::cmp::Ordering;
+use std::sync::Arc;
 
-use super::{Context, EvaluateError, Stop};
+use super::{Context, EvaluateError, Polarity, Stop};
 use crate::diagnostic::Span;
-use crate::library::read_regex;
+use crate::library::{read_regex, show_line};
 use crate::messages;
 use crate::syntax::CompareOperator;
-use crate::value::{Truth, Value};
+use crate::value::{Reading, Truth, Type, Value, readings, text_of, two_readings};
 
 use CompareOperator::{AtLeast, AtMost, In, Is, IsNot, LessThan, Matches, MoreThan, NotIn};
 
@@ -22,99 +23,59 @@ impl Context<'_> {
         right: Value,
         at: Span,
     ) -> Result<Truth, Stop> {
-        // Whatever it is, it is not in a set that has nothing in it.
-        let is_nowhere = match &right {
-            Value::List(values) => values.is_empty(),
-            Value::Nodes(nodes) => nodes.is_empty(),
-            _ => false,
-        };
-        if matches!(operator, In | NotIn) && is_nowhere && unknown_of(&left).is_some() {
-            return Ok(Truth::from(operator == NotIn));
-        }
-        if let Some(why) = unknown_of(&left).or_else(|| unknown_of(&right)) {
-            return Ok(Truth::Unknown(why));
-        }
-        match operator {
-            Is => Ok(self.equal(&left, &right)),
-            IsNot => Ok(self.equal(&left, &right).not()),
-            In => self.contained(&left, &right, at),
-            NotIn => Ok(self.contained(&left, &right, at)?.not()),
-            Matches if left.unsure().is_some() => Ok(Truth::Unknown(
-                left.unsure().unwrap_or_else(|| "it is not known".into()),
-            )),
-            Matches => matches_expression(&left, &right, at),
-            AtLeast | AtMost | MoreThan | LessThan => self.ordered(&left, operator, &right, at),
-        }
+        self.compare_at(&left, operator, &right, Polarity::default(), at)
     }
 
-    fn ordered(
+    /// The same for a comparison that may be a part of a verdict.
+    pub(super) fn compare_at(
         &self,
         left: &Value,
         operator: CompareOperator,
         right: &Value,
+        polarity: Polarity,
         at: Span,
     ) -> Result<Truth, Stop> {
-        // A probe's output is read as what it is compared with. Programs pad their numbers.
-        let (left, right) = (&self.read_as(left, right), &self.read_as(right, left));
-        // "N or more" is sure only upwards.
-        match (left, right) {
-            (Value::AtLeast(number, why), right) => {
-                let sure = self.ordered(&Value::Int(*number), operator, right, at)?;
-                let upwards = matches!(operator, AtLeast | MoreThan);
-                return Ok(match sure {
-                    Truth::Yes if upwards => Truth::Yes,
-                    Truth::No if !upwards => Truth::No,
-                    _ => Truth::Unknown(why.clone()),
-                });
-            }
-            (left, Value::AtLeast(number, why)) => {
-                let sure = self.ordered(left, operator, &Value::Int(*number), at)?;
-                let upwards = matches!(operator, AtLeast | MoreThan);
-                return Ok(match sure {
-                    Truth::No if upwards => Truth::No,
-                    Truth::Yes if !upwards => Truth::Yes,
-                    _ => Truth::Unknown(why.clone()),
-                });
-            }
-            _ => {}
-        }
-        if let (Value::Ratio(norm, limit), Value::Ratio(wanted_norm, wanted_limit)) = (left, right) {
-            // A ratio is at least another when both its numbers are.
-            let (above, below) = (
-                norm >= wanted_norm && limit >= wanted_limit,
-                norm <= wanted_norm && limit <= wanted_limit,
-            );
-            return Ok(Truth::from(match operator {
-                AtLeast => above,
-                AtMost => below,
-                MoreThan => above && !below,
-                _ => below && !above,
-            }));
-        }
-        let Some(order) = order(left, &self.alike(right, left)) else {
-            let found = format!("comparing {left} with {right}");
-            return Err(EvaluateError::WrongKind {
-                found,
-                wanted: messages::ordered_pair().into(),
-                at,
-            }
-            .into());
+        // Whatever it is, it is not in a set that has nothing in it.
+        let is_nowhere = match right {
+            Value::List(values) => values.is_empty(),
+            Value::Nodes(nodes) => nodes.is_empty(),
+            _ => false,
         };
-        Ok(Truth::from(match operator {
-            AtLeast => order != Ordering::Less,
-            AtMost => order != Ordering::Greater,
-            MoreThan => order == Ordering::Greater,
-            _ => order == Ordering::Less,
-        }))
-    }
-
-    fn read_as(&self, value: &Value, model: &Value) -> Value {
-        match value {
-            Value::Text(text) if !matches!(model, Value::Text(_)) => {
-                self.alike(&Value::text(text.trim()), model)
-            }
-            _ => value.clone(),
+        if matches!(operator, In | NotIn) && is_nowhere && unknown_of(left).is_some() {
+            return Ok(Truth::from(operator == NotIn));
         }
+        if let Some(why) = unknown_of(left).or_else(|| unknown_of(right)) {
+            return Ok(Truth::Unknown(why));
+        }
+        let (mut same, others) = match (operator, right) {
+            (Is | IsNot, _) => (self.equal(left, right), std::slice::from_ref(right)),
+            (In | NotIn, Value::List(items)) => (self.contained(left, right, at)?, &items[..]),
+            (In | NotIn, _) => (self.contained(left, right, at)?, &[][..]),
+            (Matches, _) => {
+                return match left.unsure() {
+                    Some(why) => Ok(Truth::Unknown(why)),
+                    None => matches_expression(left, right, at),
+                };
+            }
+            (AtLeast | AtMost | MoreThan | LessThan, _) => return ordered(left, operator, right, at),
+        };
+        if same == Truth::No
+            && polarity.passes_by_difference(operator)
+            && others.iter().all(|other| is_unreadable(left, other))
+            && let Some(other) = others.first()
+        {
+            let (text, typed) = if text_of(left).is_some() {
+                (left, other)
+            } else {
+                (other, left)
+            };
+            same = Truth::Unknown(messages::unreadable(&show_line(&text.to_string()), typed).into());
+        }
+        Ok(if matches!(operator, IsNot | NotIn) {
+            same.not()
+        } else {
+            same
+        })
     }
 
     /// Whether two values are the same; unknown if that depends on something unknown.
@@ -124,15 +85,15 @@ impl Context<'_> {
         }
         match (left, right) {
             (Value::Text(left), Value::Text(right)) => Truth::from(left == right),
-            (Value::AtLeast(number, why), Value::Int(wanted))
-            | (Value::Int(wanted), Value::AtLeast(number, why)) => {
-                if wanted < number {
-                    Truth::No
-                } else {
-                    Truth::Unknown(why.clone())
+            (Value::Int(left), Value::Int(right)) => Truth::from(left == right),
+            (Value::Node(left), Value::Node(right)) => Truth::from(left == right),
+            (Value::AtLeast(number, why), other) | (other, Value::AtLeast(number, why)) => {
+                let found = readings(&[other, &Value::Int(*number)]);
+                match found.first() {
+                    Some(reading) if reading.order(0, 1).is_lt() => Truth::No,
+                    _ => Truth::Unknown(why.clone()),
                 }
             }
-            (Value::AtLeast(_, why), _) | (_, Value::AtLeast(_, why)) => Truth::Unknown(why.clone()),
             (Value::Nodes(nodes), Value::Node(node)) | (Value::Node(node), Value::Nodes(nodes)) => {
                 Truth::from(nodes.len() == 1 && nodes.contains(node))
             }
@@ -144,35 +105,39 @@ impl Context<'_> {
                     .zip(right.iter())
                     .fold(Truth::Yes, |so_far, (a, b)| so_far.and(self.equal(a, b)))
             }
-            (Value::Truth(truth), Value::Bool(yes)) | (Value::Bool(yes), Value::Truth(truth)) => {
-                if *yes {
-                    truth.clone()
-                } else {
-                    truth.clone().not()
-                }
+            (Value::Truth(truth), other) | (other, Value::Truth(truth)) => {
+                self.equal(&Value::Bool(truth.holds()), other)
             }
             _ => match left.unsure().or_else(|| right.unsure()) {
                 Some(why) => Truth::Unknown(why),
-                None => Truth::from(*left == self.alike(right, left)),
+                None => self.equal_known(left, right),
             },
         }
     }
 
-    /// `value` as the kind that `model` is, where it is a text that can be read so.
-    fn alike(&self, value: &Value, model: &Value) -> Value {
-        if std::mem::discriminant(value) == std::mem::discriminant(model) {
-            return value.clone();
+    fn equal_known(&self, left: &Value, right: &Value) -> Truth {
+        if let (Some(left), Some(right)) = (text_of(left), text_of(right)) {
+            return Truth::from(left == right);
         }
-        match (value, model) {
-            (Value::Text(text) | Value::Path(text) | Value::Service(text), _) => {
-                let find = |name: &str| self.inventory.find(name);
-                Value::read(text, &model.kind(), &find).unwrap_or_else(|_| value.clone())
-            }
-            (_, Value::Text(_)) => Value::text(value.to_string()),
-            (_, Value::Path(_)) => Value::Path(value.to_string().into()),
-            (_, Value::Service(_)) => Value::Service(value.to_string().into()),
-            _ => value.clone(),
+        let found = readings(&[left, right]);
+        if let Some(answer) = answer(&found, left, right, |order| order == Some(Ordering::Equal)) {
+            return answer;
         }
+        let is_same =
+            self.names(left, right) || self.names(right, left) || left.normalized() == right.normalized();
+        Truth::from(is_same)
+    }
+
+    /// Whether a text means a value that has no order, such as a node by its address. A node may be called `7`.
+    fn names(&self, name: &Value, value: &Value) -> bool {
+        let is_node = matches!(value, Value::Node(_) | Value::Nodes(_));
+        let is_name = text_of(name).is_some() || (is_node && is_amount(name));
+        if !is_name || is_amount(value) {
+            return false;
+        }
+        let text = name.to_string();
+        let read = Value::read(text.trim(), &value.kind(), &|name| self.inventory.find(name));
+        text == value.to_string() || read.is_ok_and(|read| read.normalized() == value.normalized())
     }
 
     fn contained(&self, left: &Value, right: &Value, at: Span) -> Result<Truth, Stop> {
@@ -200,23 +165,79 @@ impl Context<'_> {
     }
 }
 
-fn unknown_of(value: &Value) -> Option<std::sync::Arc<str>> {
+fn unknown_of(value: &Value) -> Option<Arc<str>> {
     match value {
         Value::Unknown(why) | Value::Truth(Truth::Unknown(why)) => Some(why.clone()),
         _ => None,
     }
 }
 
-fn order(left: &Value, right: &Value) -> Option<Ordering> {
-    match (left, right) {
-        (Value::Int(left), Value::Int(right)) | (Value::Percent(left), Value::Percent(right)) => {
-            Some(left.cmp(right))
-        }
-        (Value::Duration(left), Value::Duration(right)) => Some(left.cmp(right)),
-        (Value::Size(left), Value::Size(right)) => Some(left.cmp(right)),
-        (Value::Version(left), Value::Version(right)) => Some(left.cmp(right)),
-        _ => None,
+/// Whether it is a number, with or without a unit, or `yes` or `no`.
+fn is_amount(value: &Value) -> bool {
+    use Type as T;
+    matches!(
+        value.kind(),
+        T::Int | T::Number | T::Version | T::Percent | T::Size | T::Duration | T::Ratio | T::Bool
+    )
+}
+
+/// Whether one of the two is a text that cannot be read as the amount beside it.
+fn is_unreadable(left: &Value, right: &Value) -> bool {
+    let is_beside = |text: &Value, amount: &Value| text_of(text).is_some() && is_amount(amount);
+    (is_beside(left, right) || is_beside(right, left)) && readings(&[left, right]).is_empty()
+}
+
+/// What all readings of two values say, or unknown if they disagree. `None` without any reading.
+fn answer(
+    found: &[Reading],
+    left: &Value,
+    right: &Value,
+    holds: impl Fn(Option<Ordering>) -> bool,
+) -> Option<Truth> {
+    let (first, last) = (found.first()?, found.last()?);
+    let answer = holds(first.partial_order(0, 1));
+    if answer != holds(last.partial_order(0, 1)) {
+        return Some(Truth::Unknown(two_readings(first.scale, left, right).into()));
     }
+    Some(Truth::from(answer))
+}
+
+fn ordered(left: &Value, operator: CompareOperator, right: &Value, at: Span) -> Result<Truth, Stop> {
+    // "N or more" is sure only upwards.
+    let upwards = matches!(operator, AtLeast | MoreThan);
+    let only = |sure: bool, found: Truth, why: &Arc<str>| match found.known() {
+        Some(answer) if answer == sure => found,
+        _ => Truth::Unknown(why.clone()),
+    };
+    if let Value::AtLeast(number, why) = left {
+        return Ok(only(
+            upwards,
+            ordered(&Value::Int(*number), operator, right, at)?,
+            why,
+        ));
+    }
+    if let Value::AtLeast(number, why) = right {
+        return Ok(only(
+            !upwards,
+            ordered(left, operator, &Value::Int(*number), at)?,
+            why,
+        ));
+    }
+    let holds = |order: Option<Ordering>| {
+        order.is_some_and(|order| match operator {
+            AtLeast => order.is_ge(),
+            AtMost => order.is_le(),
+            MoreThan => order.is_gt(),
+            _ => order.is_lt(),
+        })
+    };
+    let mut found = readings(&[left, right]);
+    found.retain(Reading::is_of_amounts);
+    answer(&found, left, right, holds).ok_or_else(|| {
+        let found = format!("comparing {left} with {right}");
+        let wanted = messages::ordered_pair().into();
+        EvaluateError::WrongKind { found, wanted, at }.into()
+    })
 }
 
 fn matches_expression(left: &Value, right: &Value, at: Span) -> Result<Truth, Stop> {

@@ -2,11 +2,11 @@ use std::sync::Arc;
 
 use super::describe::{describe, describe_compared, describe_demand, describe_quantifier};
 use super::sieve::Sieve;
-use super::{Ask, Context, EvaluateError, Frame, Reply, Stop};
+use super::{Ask, Context, EvaluateError, Frame, Polarity, Reply, Stop};
 use crate::diagnostic::Spanned;
 use crate::guard::Verdict;
 use crate::messages;
-use crate::syntax::{Arguments, Expression, Quantifier, Test};
+use crate::syntax::{Arguments, Expression, Quantifier, Test, compared_with};
 use crate::value::{Table, Truth, Type, Value};
 
 /// How many rows that break a rule are shown.
@@ -19,24 +19,34 @@ impl Context<'_> {
     ///
     /// As [`Context::evaluate`].
     pub fn truth(&self, frame: &Frame, written: &Spanned<Expression>) -> Result<Truth, Stop> {
+        self.truth_at(frame, written, Polarity::default())
+    }
+
+    fn truth_at(
+        &self,
+        frame: &Frame,
+        written: &Spanned<Expression>,
+        polarity: Polarity,
+    ) -> Result<Truth, Stop> {
         match &written.node {
-            Expression::Group(inner) => self.truth(frame, inner),
-            Expression::Not(inner) => Ok(self.truth(frame, inner)?.not()),
-            Expression::And(left, right) => match self.truth(frame, left)? {
+            Expression::Group(inner) => self.truth_at(frame, inner, polarity),
+            Expression::Not(inner) => Ok(self.truth_at(frame, inner, polarity.negated())?.not()),
+            Expression::And(left, right) => match self.truth_at(frame, left, polarity)? {
                 Truth::No => Ok(Truth::No),
-                left => Ok(left.and(self.truth(frame, right)?)),
+                left => Ok(left.and(self.truth_at(frame, right, polarity)?)),
             },
-            Expression::Or(left, right) => match self.truth(frame, left)? {
+            Expression::Or(left, right) => match self.truth_at(frame, left, polarity)? {
                 Truth::Yes => Ok(Truth::Yes),
-                left => Ok(left.or(self.truth(frame, right)?)),
+                left => Ok(left.or(self.truth_at(frame, right, polarity)?)),
             },
             Expression::Compare {
                 left,
                 operator,
                 right,
             } => {
-                let (left, right) = (self.evaluate(frame, left)?, self.evaluate(frame, right)?);
-                self.compare(left, operator.node, right, written.span)
+                let right = compared_with(operator.node, right);
+                let (left, right) = (self.evaluate(frame, left)?, self.evaluate(frame, &right)?);
+                self.compare_at(&left, operator.node, &right, polarity, written.span)
             }
             Expression::Quantified {
                 quantifier,
@@ -44,7 +54,7 @@ impl Context<'_> {
                 condition,
                 or_none,
             } => {
-                let counted = self.count_rows(frame, table, condition)?;
+                let counted = self.count_rows(frame, table, condition, polarity.of_rows(&quantifier.node))?;
                 self.quantify(frame, &quantifier.node, &counted, *or_none)
             }
             Expression::Holds(call) => Ok(self.guard(frame, call)?.truth),
@@ -103,7 +113,7 @@ impl Context<'_> {
 
     /// A condition's truth with the measured reason when it does not surely hold.
     pub(super) fn verdict_of(&self, frame: &Frame, condition: &Spanned<Expression>) -> Result<Verdict, Stop> {
-        Ok(match self.truth(frame, condition)? {
+        Ok(match self.truth_at(frame, condition, Polarity::VERDICT)? {
             Truth::Yes => Verdict::yes(),
             Truth::No => Verdict::no(self.explain(frame, condition)?),
             Truth::Unknown(why) => Verdict::unknown(why.to_string()),
@@ -189,7 +199,7 @@ impl Context<'_> {
         table: &Spanned<Expression>,
         condition: &Spanned<Expression>,
     ) -> Result<String, Stop> {
-        let counted = self.count_rows(frame, table, condition)?;
+        let counted = self.count_rows(frame, table, condition, Polarity::default())?;
         let (what, rule) = (describe(&table.node), describe(&condition.node));
         if counted.total == 0 {
             return Ok(messages::no_rows(&what));
@@ -223,6 +233,7 @@ impl Context<'_> {
         frame: &Frame,
         table: &Spanned<Expression>,
         condition: &Spanned<Expression>,
+        polarity: Polarity,
     ) -> Result<Counted, Stop> {
         let rows = match self.evaluate(frame, table)? {
             Value::Table(table) => table,
@@ -252,13 +263,16 @@ impl Context<'_> {
             or_more: rows.or_more.clone(),
             ..Counted::default()
         };
-        let sieve = Sieve::of(self, frame, condition);
+        let sieve = Sieve::of(self, frame, condition, polarity);
         let truths = self.for_all(&rows.rows, |row| {
             let row = Arc::new(row.clone());
             if sieve.as_ref().is_some_and(|it| it.rules_out(self, &row)) {
                 return Ok((Truth::No, row));
             }
-            Ok((self.truth(&frame.looking_at(Arc::clone(&row)), condition)?, row))
+            Ok((
+                self.truth_at(&frame.looking_at(Arc::clone(&row)), condition, polarity)?,
+                row,
+            ))
         })?;
         for (truth, row) in truths {
             match truth {

@@ -1,4 +1,3 @@
-use super::literal::literal_value;
 use crate::diagnostic::Spanned;
 use crate::syntax::{
     ABSENT, Arguments, Block, CommandCall, CompareOperator, Expression, FilterCall, FilterForm, Mode,
@@ -8,7 +7,7 @@ use crate::syntax::{
 /// An expression as it is written, on one line, to be named in a message.
 pub fn describe(expression: &Expression) -> String {
     match expression {
-        Expression::Literal(literal) => literal_value(literal).to_string(),
+        Expression::Literal(literal) => literal.value().to_string(),
         Expression::Text(template) => describe_template(template),
         Expression::Word(word) | Expression::Name(word) | Expression::Folded(word) => word.clone(),
         Expression::Regex(text) => format!("/{text}/"),

@@ -1,8 +1,8 @@
 use std::sync::Arc;
 
-use super::literal::literal_value;
 use super::{Context, EvaluateError, ExecutionTarget, Frame, Stop, describe};
 use crate::diagnostic::{Span, Spanned};
+use crate::inventory::plain_name;
 use crate::messages;
 use crate::syntax::{ArithmeticOperator, Block, Expression, SimpleWord, Statement, Template, Variable};
 use crate::value::{Column, CommandLine, CommandText, Piece, Row, Type, Value};
@@ -16,7 +16,7 @@ impl Context<'_> {
     pub fn evaluate(&self, frame: &Frame, written: &Spanned<Expression>) -> Result<Value, Stop> {
         let at = written.span;
         Ok(match &written.node {
-            Expression::Literal(literal) => literal_value(literal),
+            Expression::Literal(literal) => literal.value(),
             Expression::Text(template) => self.text_value(frame, template)?,
             Expression::Word(word) => Value::text(word.as_str()),
             Expression::Regex(text) => Value::Regex(text.as_str().into()),
@@ -37,8 +37,14 @@ impl Context<'_> {
             Expression::Row(cells) => self.row(frame, cells)?,
             Expression::Folded(text) => Value::Nodes(self.folded(text, at)?),
             Expression::Negative(inner) => {
-                let inner = self.evaluate(frame, inner)?;
-                self.arithmetic(Value::Int(0), ArithmeticOperator::Subtract, inner, at)?
+                let value = self.evaluate(frame, inner)?;
+                // The sign is a part of how `-0.50` and `-5%` are written.
+                if let (Expression::Literal(_), kind @ (Type::Number | Type::Percent)) =
+                    (&inner.node, value.kind())
+                {
+                    return self.coerce(Value::text(format!("-{value}")), &kind, at);
+                }
+                self.arithmetic(Value::Int(0), ArithmeticOperator::Subtract, value, at)?
             }
             Expression::Arithmetic {
                 left,
@@ -147,7 +153,7 @@ impl Context<'_> {
         }
     }
 
-    /// A value of a certain type, read from text where it is a text; it must be known.
+    /// A value of a certain type, read from text where it is a text; it must be known. It has no spelling.
     ///
     /// # Errors
     ///
@@ -160,7 +166,7 @@ impl Context<'_> {
     ) -> Result<Value, Stop> {
         match self.evaluate_for(frame, written, wanted)? {
             Value::Unknown(why) => Err(unknown(&describe(&written.node), &why, written.span)),
-            value => Ok(value),
+            value => Ok(value.plain().clone()),
         }
     }
 
@@ -276,7 +282,7 @@ impl Context<'_> {
 
     fn field(&self, value: Value, field: &str, at: Span) -> Result<Value, Stop> {
         match value {
-            Value::Row(row) => row.find(field).cloned().ok_or_else(|| {
+            Value::Row(row) => row.find(plain_name(field)).cloned().ok_or_else(|| {
                 EvaluateError::NoSuchName {
                     kind: "column".into(),
                     name: field.to_owned(),
@@ -285,9 +291,12 @@ impl Context<'_> {
                 .into()
             }),
             Value::Node(node) => match self.inventory.variable(&node, field) {
-                Some(text) => self.inventory_value(field, text, at),
+                Some(text) => self.inventory_value(plain_name(field), text, at),
                 None if field == "name" => Ok(Value::text(node.as_str())),
-                None => Ok(Value::unknown(messages::no_node_variable(&node, &field))),
+                None => Ok(Value::unknown(messages::no_node_variable(
+                    &node,
+                    &plain_name(field),
+                ))),
             },
             Value::Unknown(why) => Ok(Value::Unknown(why)),
             other => Err(EvaluateError::WrongKind {

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use super::sieve::Sieve;
-use super::{Context, EvaluateError, Frame, Stop};
+use super::{Context, EvaluateError, Frame, Polarity, Stop};
 use crate::diagnostic::{Span, Spanned};
 use crate::library::{Apply, FilterArguments, find_filter};
 use crate::messages;
@@ -127,7 +127,7 @@ impl Context<'_> {
             or_more: table.or_more.clone(),
             is_chosen: true,
         };
-        let sieve = Sieve::of(self, frame, condition);
+        let sieve = Sieve::of(self, frame, condition, Polarity::default());
         let rows = table.rows.iter();
         let rows = rows.filter(|row| !sieve.as_ref().is_some_and(|it| it.rules_out(self, row)));
         let truths = self.for_all(rows, |row| {

@@ -1,6 +1,6 @@
 //! Rules rows out by one cell. The guards of each host pick its few rows out of a whole pool's table.
 
-use super::{Context, Frame};
+use super::{Context, Frame, Polarity};
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{CompareOperator, Expression, TemplatePart};
 use crate::value::{Row, Truth, Value};
@@ -10,13 +10,21 @@ pub(super) struct Sieve<'w> {
     column: &'w str,
     operator: CompareOperator,
     value: Value,
+    polarity: Polarity,
     at: Span,
 }
 
 impl<'w> Sieve<'w> {
-    pub fn of(context: &Context<'_>, frame: &Frame, condition: &'w Spanned<Expression>) -> Option<Sieve<'w>> {
+    pub fn of(
+        context: &Context<'_>,
+        frame: &Frame,
+        condition: &'w Spanned<Expression>,
+        polarity: Polarity,
+    ) -> Option<Sieve<'w>> {
         match &condition.node {
-            Expression::Group(first) | Expression::And(first, _) => Sieve::of(context, frame, first),
+            Expression::Group(first) | Expression::And(first, _) => {
+                Sieve::of(context, frame, first, polarity)
+            }
             Expression::Compare {
                 left,
                 operator,
@@ -29,6 +37,7 @@ impl<'w> Sieve<'w> {
                     column,
                     operator: operator.node,
                     value: context.evaluate(frame, right).ok()?,
+                    polarity,
                     at: condition.span,
                 })
             }
@@ -41,7 +50,7 @@ impl<'w> Sieve<'w> {
         match (row.get(self.column), self.operator, &self.value) {
             (Some(Value::Text(cell)), CompareOperator::Is, Value::Text(text)) => cell != text,
             (Some(cell), operator, value) => {
-                context.compare(cell.clone(), operator, value.clone(), self.at) == Ok(Truth::No)
+                context.compare_at(cell, operator, value, self.polarity, self.at) == Ok(Truth::No)
             }
             (None, ..) => false,
         }

@@ -12,6 +12,8 @@ const PARTS: &[&str] = &[
     include_str!("runtime/awk/kind.awk"),
     include_str!("runtime/awk/letters.awk"),
     include_str!("runtime/awk/number.awk"),
+    include_str!("runtime/awk/decimal.awk"),
+    include_str!("runtime/awk/order.awk"),
     include_str!("runtime/awk/read.awk"),
     include_str!("runtime/awk/show.awk"),
     include_str!("runtime/awk/nodes.awk"),

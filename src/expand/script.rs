@@ -106,12 +106,13 @@ impl Expander<'_> {
         tables.extend(self.dispatchers());
         tables.append(&mut self.shell_functions);
         let read = std::mem::take(&mut self.variables.names);
-        let variables = plan
+        let names = plan
             .inventory
             .variable_names()
-            .filter(|name| read.contains(*name));
+            .chain(plan.inventory.written_names());
+        let variables = names.filter(|name| read.contains(*name));
         let inventory = tables_with(&plan.inventory, &Vec::from_iter(variables), |name, text, node| {
-            Some(self.variable_code(name, text, Some(node)))
+            Some(self.variable_code(crate::inventory::plain_name(name), text, Some(node)))
         });
         self.add_secret_inputs(&mut parameters);
         let main = self.main_function(&parameters).join("\n");

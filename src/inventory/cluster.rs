@@ -257,10 +257,17 @@ impl Inventory {
 
     /// What the inventory knows of a node under `name`, such as its `rack`.
     pub fn variable(&self, node: &NodeName, name: &str) -> Option<&str> {
-        match self.layers.get(node, name)? {
-            Assigned::Text(text) => Some(text),
-            _ => None,
-        }
+        self.layers.text(node, name)
+    }
+
+    /// The spelling and the value of a number that some node has in other digits than its file writes.
+    pub(crate) fn respelled(&self, name: &str) -> Option<&(String, String)> {
+        self.layers.respelled.get(&super::written_name(name))
+    }
+
+    /// The names that give such numbers as they are written.
+    pub(crate) fn written_names(&self) -> impl Iterator<Item = &str> {
+        self.layers.respelled.keys().map(String::as_str)
     }
 
     /// All variables of a node, by name, with their secrets masked.

@@ -30,4 +30,5 @@ pub use nodeset::NodeSet;
 pub use read::{Found, Surroundings, read_inventory, read_inventory_at};
 pub(crate) use secrets::{InventorySecrets, MASK, form_of, old_name};
 pub(crate) use variables::keep_variables_shared;
+pub(crate) use variables::{plain_name, written_name};
 pub use written::{Names, ReadSet};

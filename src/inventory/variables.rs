@@ -15,6 +15,19 @@ pub(crate) fn keep_variables_shared() {
     FILLS_NODES.store(false, Ordering::Relaxed);
 }
 
+/// Ends the name that gives a variable as its file writes it. No runbook can write such a name; `table.awk` knows it.
+const AS_WRITTEN: &str = " as written";
+
+/// The name that gives `0640` for a variable that is 416 to Ansible.
+pub(crate) fn written_name(name: &str) -> String {
+    format!("{name}{AS_WRITTEN}")
+}
+
+/// Reverses [`written_name`].
+pub(crate) fn plain_name(name: &str) -> &str {
+    name.strip_suffix(AS_WRITTEN).unwrap_or(name)
+}
+
 /// The value of one name in a layer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Assigned {
@@ -32,6 +45,8 @@ pub(super) struct Layer {
     pub values: BTreeMap<String, Assigned>,
     /// Values that no runbook can read, such as `ansible_password`. A host may still print them.
     pub unreadable: Vec<(String, String)>,
+    /// Numbers that the file writes in other digits, by their [`written_name`].
+    pub spellings: BTreeMap<String, String>,
 }
 
 impl Layer {
@@ -40,7 +55,7 @@ impl Layer {
         Layer {
             owner: owner.to_owned(),
             values: values.collect(),
-            unreadable: Vec::new(),
+            ..Layer::default()
         }
     }
 }
@@ -54,6 +69,8 @@ pub(super) struct Layers {
     /// The names that have a text on some node, and those that are withheld on some node.
     readable: BTreeSet<String>,
     withheld: BTreeSet<String>,
+    /// For the [`written_name`] of each number that some node has in other digits: a spelling and its value.
+    pub respelled: BTreeMap<String, (String, String)>,
     /// Whether the nodes have their own copies.
     is_copied: bool,
 }
@@ -107,6 +124,7 @@ impl Layers {
         for stack in self.stacks.values() {
             stack.iter().for_each(|layer| stacks_with[*layer].push(stack));
         }
+        let mut respelled = BTreeMap::new();
         let (mut readable, mut withheld) = (BTreeSet::new(), BTreeSet::new());
         for (number, layer) in self.layers.iter().enumerate() {
             for (name, value) in &layer.values {
@@ -119,9 +137,16 @@ impl Layers {
                 if !names.contains(name) && stacks_with[number].iter().any(wins) {
                     names.insert(name.clone());
                 }
+                if !layer.spellings.is_empty()
+                    && let (Some(spelling), Assigned::Text(text)) =
+                        (layer.spellings.get(&written_name(name)), value)
+                    && stacks_with[number].iter().any(wins)
+                {
+                    respelled.insert(written_name(name), (spelling.clone(), text.clone()));
+                }
             }
         }
-        (self.readable, self.withheld) = (readable, withheld);
+        (self.readable, self.withheld, self.respelled) = (readable, withheld, respelled);
     }
 
     /// Fills the public fields of the nodes, unless [`keep_variables_shared`] was called.
@@ -156,6 +181,15 @@ impl Layers {
 
     pub fn get(&self, node: &NodeName, name: &str) -> Option<&Assigned> {
         self.layers[self.winner(self.stack(node), name)?].values.get(name)
+    }
+
+    /// The text of a variable, or its spelling for a [`written_name`].
+    pub fn text(&self, node: &NodeName, name: &str) -> Option<&str> {
+        let layer = &self.layers[self.winner(self.stack(node), plain_name(name))?];
+        match layer.values.get(plain_name(name))? {
+            Assigned::Text(text) => Some(layer.spellings.get(name).unwrap_or(text)),
+            _ => None,
+        }
     }
 
     pub fn names(&self) -> impl Iterator<Item = &str> {

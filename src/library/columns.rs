@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use super::error::{show_line, show_lines};
 use super::{
-    Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, refuse, refuse_type,
+    Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
 };
 use crate::messages;
 use crate::value::{Column, Row, Table, Type, Value};
@@ -79,6 +79,7 @@ fn find_last_of_mixed(headers: &str) -> Option<usize> {
 }
 
 fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError> {
+    let value = as_text(value);
     let Value::Text(text) = value else {
         return refuse(NAME, "text", value);
     };

@@ -5,7 +5,7 @@ use ::csv::{ReaderBuilder, StringRecord};
 use super::columns::name_columns;
 use super::error::show_lines;
 use super::{
-    Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, refuse, refuse_type,
+    Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
 };
 use crate::messages;
 use crate::value::{Column, Row, Table, Type, Value};
@@ -48,6 +48,7 @@ fn read_separator(arguments: &FilterArguments) -> Option<u8> {
 }
 
 fn read_csv(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError> {
+    let value = as_text(value);
     let Value::Text(text) = value else {
         return refuse(NAME, "text", value);
     };

@@ -169,7 +169,7 @@ pub(super) fn show_lines(text: &str) -> String {
 }
 
 /// One line of an output, cut short and without control characters.
-pub(super) fn show_line(line: &str) -> String {
+pub(crate) fn show_line(line: &str) -> String {
     let clean = |letter: char| {
         if letter == '\t' {
             ' '

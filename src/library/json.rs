@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use super::columns::{find_clashes, name_column};
 use super::error::show_lines;
-use super::{Apply, Filter, FilterArguments, FilterError, refuse, refuse_type};
+use super::{Apply, Filter, FilterArguments, FilterError, as_text, refuse, refuse_type};
 use crate::value::{Column, Row, Table, Type, Value};
 
 /// The jq program with which an expanded script reads JSON.
@@ -31,30 +31,69 @@ pub(super) static JSON: Filter = Filter {
 };
 
 fn read_json(value: Value, _: &FilterArguments) -> Result<Value, FilterError> {
+    let value = as_text(value);
     let Value::Text(text) = value else {
         return refuse("json", "text", value);
     };
-    // The reader itself refuses what is nested too deep.
-    let read: serde_json::Value = serde_json::from_str(&text).map_err(|error| FilterError::NotJson {
+    let not_json = |error: serde_json::Error| FilterError::NotJson {
         // The words of an expanded script, which has another parser.
         why: match text.trim().is_empty() {
             true => "empty input".to_owned(),
             false => error.to_string(),
         },
         shown: show_lines(&text),
-    })?;
+    };
+    let marked = mark_numbers(&text);
+    if marked.is_some() {
+        // The marks would hide a malformed number, and move the place of any other error.
+        serde_json::from_str::<serde::de::IgnoredAny>(&text).map_err(not_json)?;
+    }
+    // The reader itself refuses what is nested too deep.
+    let read = serde_json::from_str(marked.as_deref().unwrap_or(&text)).map_err(not_json)?;
     Ok(convert_json(read))
+}
+
+/// Begins a string that stands for a number. `json.awk` and `json.jq` have the same.
+const NUMBER_MARK: &str = "quorate:number:";
+
+/// The text with its fractions and huge numbers as marked strings, which the reader cannot round; `None` if it has none.
+fn mark_numbers(text: &str) -> Option<String> {
+    let (bytes, mut marked) = (text.as_bytes(), String::new());
+    let (mut at, mut copied, mut is_in_string) = (0, 0, false);
+    while let Some(byte) = bytes.get(at) {
+        let start = at;
+        at += 1;
+        match byte {
+            b'"' => is_in_string = !is_in_string,
+            b'\\' => at += 1,
+            b'-' | b'0'..=b'9' if !is_in_string => {
+                at += bytes[at..]
+                    .iter()
+                    .take_while(|it| b"0123456789-+.eE".contains(it))
+                    .count();
+                let number = &text[start..at];
+                if number == "-0" || number.parse::<i64>().is_err() {
+                    marked.extend([&text[copied..start], "\"", NUMBER_MARK, number, "\""]);
+                    copied = at;
+                }
+            }
+            _ => {}
+        }
+    }
+    (copied > 0).then(|| marked + &text[copied..])
 }
 
 fn convert_json(value: serde_json::Value) -> Value {
     match value {
         serde_json::Value::Null => Value::unknown("it is null"),
         serde_json::Value::Bool(yes) => Value::Bool(yes),
-        // There are no fractions in the language; a declared column may still take the text.
         serde_json::Value::Number(number) => number
             .as_i64()
-            .map_or_else(|| Value::text(number.to_string()), Value::Int),
-        serde_json::Value::String(text) => Value::text(text),
+            .map_or_else(|| Value::Number(number.to_string().into()), Value::Int),
+        serde_json::Value::String(text) => match text.strip_prefix(NUMBER_MARK) {
+            Some(number) => Value::Number(number.into()),
+            None => Value::text(text),
+        },
         serde_json::Value::Array(values) => convert_array(values),
         serde_json::Value::Object(fields) => {
             let clashes = find_clashes(fields.keys().map(String::as_str));

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::inventory::NodeSet;
 use crate::messages;
-use crate::value::{Row, Table, Type, Value, compare_values};
+use crate::value::{Reading, Row, Table, Type, Unordered, Value, sort_readings, two_readings};
 
 /// The same type for a table or a list.
 fn keep_type(given: &Type, _: &FilterArguments) -> Result<Type, String> {
@@ -110,31 +110,70 @@ fn sort(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError>
 
 /// Sorts items by their keys; with a key that could not be measured no order is sure, and
 /// then it gives that unknown one.
-fn sort_by_keys<T>(
-    mut keyed: Vec<(Vec<Value>, T)>,
+fn sort_by_keys<T: Clone>(
+    keyed: Vec<(Vec<Value>, T)>,
     downs: &[bool],
 ) -> Result<Result<Vec<T>, Value>, FilterError> {
     if let Some(unknown) = unsure_of(keyed.iter().flat_map(|(keys, _)| keys)) {
         return Ok(Err(unknown));
     }
-    let mut without_order = None;
-    keyed.sort_by(|(one, _), (two, _)| {
-        for ((one, two), down) in one.iter().zip(two).zip(downs) {
-            match compare_values(one, two) {
-                Some(Ordering::Equal) => {}
-                Some(order) => return if *down { order.reverse() } else { order },
-                None => without_order = Some(format!("{} beside {}", one.kind(), two.kind())),
+    if keyed.len() < 2 {
+        return Ok(Ok(keyed.into_iter().map(|(_, item)| item).collect()));
+    }
+    let column = |place: usize| Vec::from_iter(keyed.iter().map(|(keys, _)| &keys[place]));
+    let columns = Vec::from_iter((0..downs.len()).map(|place| sort_readings(&column(place), false)));
+    // A later column matters only where the earlier ones are equal.
+    let mut needed = 0;
+    let mut sorted_by = |pick: fn(&[Reading]) -> Option<&Reading>| {
+        let mut places = Vec::from_iter(0..keyed.len());
+        places.sort_by(|one, two| {
+            for (place, (readings, down)) in columns.iter().zip(downs).enumerate() {
+                needed = needed.max(place);
+                let Some(reading) = readings.as_deref().ok().and_then(pick) else {
+                    break;
+                };
+                let order = reading.order(*one, *two);
+                if order.is_ne() {
+                    return if *down { order.reverse() } else { order };
+                }
+            }
+            Ordering::Equal
+        });
+        places
+    };
+    let places = sorted_by(<[Reading]>::first);
+    let others = match columns.iter().flatten().any(|readings| readings.len() > 1) {
+        true => sorted_by(<[Reading]>::last),
+        false => Vec::new(),
+    };
+    if let Some(Err(why)) = columns[..=needed].iter().find(|it| it.is_err()) {
+        return refuse_order("sort", why.clone()).map(Err);
+    }
+    for (one, two) in places.iter().zip(&others).filter(|(one, two)| one != two) {
+        for (place, readings) in columns.iter().enumerate() {
+            if let Ok([first, last]) = readings.as_deref()
+                && first.order(*one, *two) != last.order(*one, *two)
+            {
+                let why = two_readings(first.scale, &keyed[*one].0[place], &keyed[*two].0[place]);
+                return Ok(Err(Value::unknown(why)));
             }
         }
-        Ordering::Equal
-    });
-    match without_order {
-        Some(found) => Err(FilterError::TakesOther {
-            filter: "sort",
+    }
+    Ok(Ok(places
+        .into_iter()
+        .map(|place| keyed[place].1.clone())
+        .collect()))
+}
+
+/// What a filter gives for values that it cannot put in order.
+pub(super) fn refuse_order(filter: &'static str, why: Unordered) -> Result<Value, FilterError> {
+    match why {
+        Unordered::Unknown(why) => Ok(Value::unknown(why)),
+        Unordered::Types(found) => Err(FilterError::TakesOther {
+            filter,
             takes: messages::ordered_values(),
             found,
         }),
-        None => Ok(Ok(keyed.into_iter().map(|(_, item)| item).collect())),
     }
 }
 
@@ -265,7 +304,10 @@ fn find_common(value: Value, arguments: &FilterArguments) -> Result<Value, Filte
         .enumerate()
         .filter(|(_, value)| value.unsure().is_none());
     for (index, value) in known {
-        match kinds.iter_mut().find(|(known, _)| *known == value) {
+        match kinds
+            .iter_mut()
+            .find(|(known, _)| known.normalized() == value.normalized())
+        {
             Some((_, places)) => places.push(index),
             None => kinds.push((value, vec![index])),
         }
@@ -322,7 +364,7 @@ pub(super) static UNIQUE: Filter = Filter {
         Value::List(values) => match unsure_of(values.iter()) {
             Some(unknown) => Ok(unknown),
             None => Ok(Value::list(drop_repeated(values.iter(), |value| {
-                hash_values(std::iter::once(value))
+                vec![value.normalized()]
             }))),
         },
         Value::Table(table) => {
@@ -330,7 +372,7 @@ pub(super) static UNIQUE: Filter = Filter {
             let unsure = |row: &Row| row.cells.iter().find_map(Value::unsure);
             let unknown = table.rows.iter().find_map(unsure);
             let known = table.rows.iter().filter(|row| unsure(row).is_none());
-            let rows = drop_repeated(known, |row| hash_values(row.cells.iter()));
+            let rows = drop_repeated(known, |row| row.normalized().cells);
             Ok(with_rows(&table, rows, table.or_more.clone().or(unknown)))
         }
         other => refuse("unique", messages::table_or_list(), other),
@@ -338,17 +380,18 @@ pub(super) static UNIQUE: Filter = Filter {
     shell: AWK,
 };
 
-/// `hash` gives equal items the same number, and most others another one.
-fn drop_repeated<'a, T: PartialEq + Clone + 'a>(
+/// Keeps the first of the items that have the same `key`.
+fn drop_repeated<'a, T: Clone + 'a>(
     items: impl Iterator<Item = &'a T>,
-    hash: impl Fn(&T) -> u64,
+    key: impl Fn(&T) -> Vec<Value>,
 ) -> Vec<T> {
     let mut kept: Vec<T> = Vec::new();
-    let mut places: HashMap<u64, Vec<usize>> = HashMap::new();
+    let mut seen: HashMap<u64, Vec<Vec<Value>>> = HashMap::new();
     for item in items {
-        let alike = places.entry(hash(item)).or_default();
-        if !alike.iter().any(|place| kept[*place] == *item) {
-            alike.push(kept.len());
+        let key = key(item);
+        let alike = seen.entry(hash_values(key.iter())).or_default();
+        if !alike.contains(&key) {
+            alike.push(key);
             kept.push(item.clone());
         }
     }
@@ -360,7 +403,11 @@ fn hash_values<'a>(values: impl Iterator<Item = &'a Value>) -> u64 {
     for value in values {
         std::mem::discriminant(value).hash(&mut hasher);
         match value {
-            Value::Text(text) | Value::Path(text) | Value::Service(text) | Value::Regex(text) => {
+            Value::Text(text)
+            | Value::Path(text)
+            | Value::Service(text)
+            | Value::Regex(text)
+            | Value::Number(text) => {
                 text.hash(&mut hasher);
             }
             Value::Node(node) => node.hash(&mut hasher),

@@ -32,6 +32,7 @@ pub use crate::renamed::library::*;
 pub use contents::{ModuleEntry, list_module};
 pub use daemon::{RELAY_PROGRAM, may_leave_daemon};
 pub use error::FilterError;
+pub(crate) use error::show_line;
 pub(crate) use host::{Difference, Excuse, HostState, Watch};
 pub use json::JSON_PROGRAM;
 pub(crate) use lock::QUICK_CLAIM;
@@ -188,9 +189,21 @@ pub fn filter_names() -> impl Iterator<Item = &'static str> {
 
 /// The text of a value that is text of some kind.
 fn text_of(value: &Value) -> Option<&str> {
-    match value {
-        Value::Text(text) | Value::Path(text) | Value::Service(text) | Value::Regex(text) => Some(text),
+    match value.plain() {
+        Value::Text(text)
+        | Value::Path(text)
+        | Value::Service(text)
+        | Value::Regex(text)
+        | Value::Number(text) => Some(text),
         _ => None,
+    }
+}
+
+/// The input of a filter that takes text. What JSON has as a fraction may be meant as text, such as a version.
+fn as_text(value: Value) -> Value {
+    match value.plain() {
+        Value::Number(text) => Value::Text(text.clone()),
+        _ => value,
     }
 }
 

@@ -1,11 +1,11 @@
 use std::cmp::Ordering;
 
-use super::list::{item_type, items_of};
+use super::list::{item_type, items_of, refuse_order};
 use super::{
     Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, refuse, refuse_type,
 };
 use crate::messages;
-use crate::value::{Type, Value, compare_values};
+use crate::value::{Reading, Type, Value, sort_readings, two_readings};
 
 /// What the filters of this file do in an expanded script.
 const AWK: &str = include_str!("awk/number.awk");
@@ -47,7 +47,9 @@ pub(super) static SUM: Filter = Filter {
     says: "Adds up numbers, durations, sizes or percentages; an empty list gives 0.",
     parameters: COLUMN,
     gives: |given, arguments| match item_type(given, arguments)? {
-        kind @ (Type::Int | Type::Duration | Type::Size | Type::Percent | Type::Any) => Ok(kind),
+        kind @ (Type::Int | Type::Number | Type::Duration | Type::Size | Type::Percent | Type::Any) => {
+            Ok(kind)
+        }
         other => Err(format!(
             "takes numbers, durations, sizes or percentages, not {other}"
         )),
@@ -79,8 +81,8 @@ fn add_up(value: Value, arguments: &FilterArguments) -> Result<Value, FilterErro
 }
 
 fn zero_like(value: &Value) -> Option<Value> {
-    Some(match value {
-        Value::Int(_) => Value::Int(0),
+    Some(match value.plain() {
+        Value::Int(_) | Value::Number(_) => Value::Int(0),
         Value::Duration(_) => Value::Duration(std::time::Duration::ZERO),
         Value::Size(_) => Value::Size(0),
         Value::Percent(_) => Value::Percent(0),
@@ -89,11 +91,15 @@ fn zero_like(value: &Value) -> Option<Value> {
 }
 
 fn add(one: &Value, two: &Value) -> Result<Value, FilterError> {
-    let sum = match (one, two) {
+    let exact = || one.decimal()?.checked_add(&two.decimal()?);
+    let sum = match (one.plain(), two.plain()) {
         (Value::Int(one), Value::Int(two)) => one.checked_add(*two).map(Value::Int),
         (Value::Duration(one), Value::Duration(two)) => one.checked_add(*two).map(Value::Duration),
         (Value::Size(one), Value::Size(two)) => one.checked_add(*two).map(Value::Size),
-        (Value::Percent(one), Value::Percent(two)) => one.checked_add(*two).map(Value::Percent),
+        (Value::Int(_) | Value::Number(_), Value::Int(_) | Value::Number(_)) => {
+            exact().as_ref().map(Value::number)
+        }
+        (Value::Percent(_), Value::Percent(_)) => exact().as_ref().and_then(Value::percent),
         _ => {
             return Err(FilterError::TakesOther {
                 filter: "sum",
@@ -135,17 +141,27 @@ fn choose(
         Ok(items) => items,
         Err(unknown) => return Ok(unknown),
     };
-    let mut values = items.iter();
-    let mut best = values.next().ok_or(FilterError::Empty { filter })?;
-    for value in values {
-        let order = compare_values(value, best).ok_or_else(|| FilterError::TakesOther {
-            filter,
-            takes: messages::ordered_values(),
-            found: format!("{} beside {}", value.kind(), best.kind()),
-        })?;
-        if order == wanted {
-            best = value;
-        }
+    if items.len() < 2 {
+        return items.into_iter().next().ok_or(FilterError::Empty { filter });
     }
-    Ok(best.clone())
+    let readings = match sort_readings(&Vec::from_iter(&items), true) {
+        Ok(readings) => readings,
+        Err(why) => return refuse_order(filter, why),
+    };
+    let best_by = |reading: &Reading| {
+        (1..items.len()).fold(0, |best, at| {
+            if reading.order(at, best) == wanted {
+                at
+            } else {
+                best
+            }
+        })
+    };
+    let best = best_by(&readings[0]);
+    Ok(
+        match readings[1..].iter().map(best_by).find(|other| *other != best) {
+            Some(other) => Value::unknown(two_readings(readings[0].scale, &items[best], &items[other])),
+            None => items[best].clone(),
+        },
+    )
 }

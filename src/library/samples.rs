@@ -67,9 +67,9 @@ fn metadata_servers_are_read_in_both_forms_of_the_mark() {
         Column::new("host", Type::Node),
     ];
     let wanted = [
-        "1|no|avail|0.1%|9d21h|node1",
-        "2|yes|avail|0.2%|9d20h|node2",
-        "3|no|avail|0.1%|9d21h|node3",
+        "1|no|avail|0.1%|9d 21h|node1",
+        "2|yes|avail|0.2%|9d 20h|node2",
+        "3|no|avail|0.1%|9d 21h|node3",
     ];
     let named = [("mark", "M"), ("as", "master"), ("wide", "UPTIME")];
     for text in [MDS_ALONE, MDS_GLUED, STAT] {
@@ -137,7 +137,7 @@ fn the_header_is_read_line_by_line() {
         ),
         (
             "MDS nodes: {up: int} of {all: int}, epoch uptime: {t: duration}, cluster version: {v: int}",
-            vec!["3|3|19d23h|128"],
+            vec!["3|3|19d 23h|128"],
         ),
         (
             "CS nodes: {up: int} of {all: int} ({avail: int} avail, {inactive: int} inactive, {off: int} offline)",

@@ -7,7 +7,7 @@ use regex::{Captures, Regex};
 
 use super::error::{accept_none, keep_lines_first, show_line};
 use super::{
-    Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, refuse, refuse_type,
+    Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
 };
 use crate::diagnostic::nearest;
 use crate::messages;
@@ -86,6 +86,9 @@ struct Template {
     /// beginning of a longer one: the 13 of `13.5`.
     has_open_start: bool,
     has_open_end: bool,
+    /// The `,` or `:` that alone stands between the first field, and the last one, and its neighbour. More of the
+    /// same may follow: `{a: int},{b: int}` reads a list, not a number.
+    separators: [Option<char>; 2],
 }
 
 /// A pattern so short stays within what the compiler takes, whatever fields are in it.
@@ -109,6 +112,7 @@ thread_local! {
 }
 
 fn find_matches(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError> {
+    let value = as_text(value);
     let Value::Text(text) = value else {
         return refuse(NAME, "text", value);
     };
@@ -169,19 +173,44 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
         let Some(part) = found.get(index) else {
             return Value::unknown(format!("there is no `{}` in the match", column.name));
         };
-        let is_cut = (index == 1 && template.has_open_start && goes_on_before(&text[..part.start()]))
-            || (index == last && template.has_open_end && goes_on_after(&text[part.end()..]));
+        let (before, after) = (&text[..part.start()], &text[part.end()..]);
+        let is_number = !matches!(column.kind, Type::Bool | Type::Choice(_));
+        let [at_start, at_end] = template.separators;
+        let is_cut_before = goes_on_before(before)
+            || (is_number
+                && (is_grouped(before.chars().rev(), at_start) || has_prefix(before, part.as_str())));
+        let is_cut_after = goes_on_after(after) || (is_number && is_grouped(after.chars(), at_end));
+        let is_cut = (index == 1 && template.has_open_start && is_cut_before)
+            || (index == last && template.has_open_end && is_cut_after);
         if is_cut {
             let shown = show_line(part.as_str());
             return Value::unknown(messages::part_of_longer(&shown));
         }
-        let value = Value::read(part.as_str().trim(), &column.kind, &|_| None);
+        let value = Value::read_spelled(part.as_str().trim(), &column.kind, &|_| None);
         value.unwrap_or_else(|error| Value::unknown(format!("in column `{}`, {error}", column.name)))
     });
     Row {
         columns: template.columns.clone(),
         cells: cells.collect(),
     }
+}
+
+/// Whether the letters beside a number carry it on, as in `1,234` and `00:45`.
+fn is_grouped(mut outwards: impl Iterator<Item = char>, separator: Option<char>) -> bool {
+    let next = outwards.next();
+    matches!(next, Some(',' | ':'))
+        && next != separator
+        && outwards.next().is_some_and(|it| it.is_ascii_digit())
+}
+
+/// Whether a point or a sign before a number belongs to it, as in `.5` and `-5GB`, but not in `disk-5GB` or `...5`.
+fn has_prefix(before: &str, number: &str) -> bool {
+    let mut letters = before.chars().rev();
+    let Some(mark @ ('.' | '-')) = letters.next() else {
+        return false;
+    };
+    let is_joint = |it: char| it == mark || it.is_ascii_alphanumeric() || !it.is_ascii();
+    !number.starts_with('-') && !letters.next().is_some_and(is_joint)
 }
 
 fn goes_on_before(text: &str) -> bool {
@@ -215,9 +244,10 @@ struct Field {
 }
 
 /// Types that a field can have, as they are written.
-const KINDS: [(&str, Type); 10] = [
+const KINDS: [(&str, Type); 11] = [
     ("string", Type::String),
     ("int", Type::Int),
+    ("number", Type::Number),
     ("bool", Type::Bool),
     ("duration", Type::Duration),
     ("size", Type::Size),
@@ -273,7 +303,12 @@ fn compile_template(written: &str) -> Result<Template, String> {
         ),
         _ => false,
     };
+    let separator = |place: Option<usize>| match parts.get(place?)? {
+        Part::Text(text @ ("," | ":")) => text.chars().next(),
+        _ => None,
+    };
     let template = Template {
+        separators: [separator(Some(1)), separator(parts.len().checked_sub(2))],
         has_open_start: is_number(parts.first()),
         has_open_end: is_number(parts.last()),
         pattern,
@@ -377,6 +412,7 @@ fn field_pattern(kind: Option<&Type>, is_last: bool) -> String {
     let pattern = match kind {
         None => r"[^\s,;()]+",
         Some(Type::Int) => r"-?[0-9]+",
+        Some(Type::Number) => r"-?(?:[0-9]+(?:\.[0-9]+)?|\.[0-9]+)(?:[eE][-+]?[0-9]+)?",
         Some(Type::Bool) => "yes|no|true|false",
         Some(Type::Duration) => r"[0-9]+(?:ms|[smhd])(?: ?[0-9]+(?:ms|[smhd]))*",
         Some(Type::Size) => r"[0-9]+(?:\.[0-9]+)?[KMGTP]?B",
@@ -446,7 +482,7 @@ mod tests {
             (
                 "uptime: 19d 23h, version",
                 "uptime: {t: duration}, version",
-                vec!["19d23h"],
+                vec!["19d 23h"],
             ),
             ("one,\n   two", "one, {x}", vec!["two"]),
             ("one,\ntwo", "one,\n{x}", vec!["two"]),

@@ -3,7 +3,7 @@ use std::sync::Arc;
 use super::error::{accept_none, keep_lines_first, show_line};
 use super::pattern::read_regex;
 use super::{
-    Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, refuse, refuse_type,
+    Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
 };
 use crate::messages;
 use crate::value::{Column, Row, Table, Type, Value};
@@ -23,7 +23,7 @@ pub(super) static LINES: Filter = Filter {
         (r#""a\nb\n" | lines | join ",""#, "a,b"),
         (r#""" | lines | count"#, "0"),
     ],
-    apply: Apply::Pure(|value, _| match value {
+    apply: Apply::Pure(|value, _| match as_text(value) {
         Value::Text(text) => Ok(Value::list(text.lines().map(Value::text).collect())),
         other => refuse("lines", "text", other),
     }),
@@ -54,6 +54,7 @@ pub(super) static SPLIT: Filter = Filter {
 };
 
 fn split(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError> {
+    let value = as_text(value);
     let Value::Text(text) = value else {
         return refuse("split", "text", value);
     };
@@ -85,7 +86,7 @@ pub(super) static TRIM: Filter = Filter {
 };
 
 fn trim(value: Value) -> Result<Value, FilterError> {
-    match value {
+    match as_text(value) {
         Value::Text(text) => {
             let lines: Vec<&str> = text.trim().lines().map(str::trim).collect();
             Ok(Value::text(lines.join("\n")))
@@ -135,6 +136,7 @@ pub(super) static SECTION: Filter = Filter {
 };
 
 fn take_section(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError> {
+    let value = as_text(value);
     let Value::Text(text) = value else {
         return refuse("section", "text", value);
     };
@@ -205,6 +207,7 @@ fn pair_columns() -> Vec<Column> {
 }
 
 fn cut_pairs(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError> {
+    let value = as_text(value);
     let Value::Text(text) = value else {
         return refuse("pairs", "text", value);
     };

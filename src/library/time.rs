@@ -13,7 +13,7 @@ pub(super) static TIMESTAMP: Filter = Filter {
     says: "Converts a timestamp with a time zone to seconds since 1970; any other text gives an unknown value.",
     parameters: &[],
     gives: |given, _| match given {
-        Type::String | Type::Int => Ok(Type::Int),
+        Type::String | Type::Int | Type::Number => Ok(Type::Int),
         other => refuse_type(messages::text_or_number(), other),
     },
     examples: &[
@@ -21,14 +21,14 @@ pub(super) static TIMESTAMP: Filter = Filter {
         (r#""2024-02-29 13:30:00.25+01:30" | timestamp"#, "1709208000"),
         (r#""1709208000" | timestamp"#, "1709208000"),
     ],
-    apply: Apply::Pure(|value, _| match value {
-        Value::Text(_) | Value::Int(_) => {
+    apply: Apply::Pure(|value, _| match value.plain() {
+        Value::Text(_) | Value::Int(_) | Value::Number(_) => {
             let text = value.to_string();
             let text = text.trim_ascii();
             let unknown = || Value::unknown(messages::not_timestamp(&show_line(text)));
             Ok(read_timestamp(text).map_or_else(unknown, Value::Int))
         }
-        other => refuse("timestamp", messages::text_or_number(), other),
+        _ => refuse("timestamp", messages::text_or_number(), value),
     }),
     shell: include_str!("awk/time.awk"),
 };

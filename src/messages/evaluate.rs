@@ -13,6 +13,7 @@ messages! {
     row_or_node() = "a row or a node";
     regular_expression() = "a regular expression";
     ordered_pair() = "possible";
+    unreadable(text, other) = "`{text}` cannot be compared with {other}, so it does not count as different";
     one_unit() = "a valid calculation: the numbers must have the same unit";
     declared_command() = "a command; declare it `command`, not `string`";
     out_of_range(calculation) = "{calculation} is out of range";

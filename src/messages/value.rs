@@ -6,6 +6,13 @@ messages! {
     did_you_mean(name) = "did you mean `{name}`?";
     expected_values(words) = "one of the expected values ({words})";
     whole_number() = "a whole number";
+    number_example() = "a number such as 0.25";
+    fraction_or_version(one, two) =
+        "{one} and {two} compare differently as fractions and as versions; declare one of them `number` or `version`, as in `param limit: number = 0.25` or in a field of `match`, or write a version with three parts, as in 2.9.0";
+    ratio_or_time(one, two) =
+        "{one} and {two} compare differently as ratios and as times of day; declare one of them `ratio`, or read the hours and minutes as two `int` fields of `match`";
+    no_sure_order(one, two) =
+        "`{one}` and `{two}` cannot be read as amounts of one kind, and the order of their letters may be wrong; read them with `match`, or leave out the other texts with `where`";
     yes_or_no() = "`yes` or `no`";
     duration_example() = "a duration such as 30s or 5m";
     size_example() = "a size such as 10GB";

@@ -153,7 +153,8 @@ fn bind_parameter(
     };
     let find = |name: &str| inventory.find(name);
     if let Some(text) = given.get(&parameter.name) {
-        let value = Value::read(text, &parameter.kind, &find).map_err(|error| wrong(error.to_string()))?;
+        let value =
+            Value::read_spelled(text, &parameter.kind, &find).map_err(|error| wrong(error.to_string()))?;
         return match unknown_service(program, &value) {
             Some(why) => Err(wrong(why)),
             None => Ok(value),

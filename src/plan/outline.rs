@@ -1,9 +1,10 @@
+use std::borrow::Cow;
 use std::collections::HashMap;
 
 use super::step::{Step, StepKind};
 use crate::diagnostic::Spanned;
 use crate::evaluate::{describe, describe_nodes};
-use crate::syntax::{Arguments, Expression, Mode, TemplatePart, Test};
+use crate::syntax::{Arguments, Expression, Mode, TemplatePart, Test, Tree, without_spellings};
 
 /// A step in the script's own words, on one line, without its body.
 pub fn describe_step(kind: &StepKind) -> String {
@@ -21,9 +22,9 @@ pub fn describe_step(kind: &StepKind) -> String {
         StepKind::Losing(services, _) if super::is_take_out(services) => "take the host out".to_owned(),
         StepKind::Command(call) => match find_title(&call.command.node) {
             Some(title) => format!("{} {title}", if call.acts { "run" } else { "probe" }),
-            None => identify_step(kind),
+            None => write_step(kind, Numbers::AsWritten),
         },
-        other => identify_step(other),
+        other => write_step(other, Numbers::AsWritten),
     }
 }
 
@@ -77,10 +78,34 @@ pub fn describe_undo(steps: &[Step]) -> String {
 ///
 /// Journals keep it, and a resume finds the step by it, so it never changes. People read [`describe_step`], which may.
 pub fn identify_step(kind: &StepKind) -> String {
+    write_step(kind, Numbers::Canonical)
+}
+
+/// How the numbers in a step are printed.
+#[derive(Clone, Copy)]
+enum Numbers {
+    AsWritten,
+    /// `1m30s` for `90s`, as the journals of all releases have it.
+    Canonical,
+}
+
+impl Numbers {
+    fn apply<T: Tree + Clone>(self, tree: &T) -> Cow<'_, T> {
+        match self {
+            Numbers::AsWritten => Cow::Borrowed(tree),
+            Numbers::Canonical => Cow::Owned(without_spellings(tree)),
+        }
+    }
+}
+
+fn write_step(kind: &StepKind, numbers: Numbers) -> String {
+    let describe = |it: &Expression| describe(&numbers.apply(it));
+    let describe_test = |it: &Test| describe_test(&numbers.apply(it));
+    let words = |it: &Arguments| words(&numbers.apply(it));
     match kind {
         StepKind::On(on) => {
             let any = if on.any { "any " } else { "" };
-            format!("on {any}{}", describe_nodes(&on.nodes.node))
+            format!("on {any}{}", describe_nodes(&numbers.apply(&on.nodes.node)))
         }
         StepKind::Locally(_) => "locally".to_owned(),
         StepKind::Command(call) => {

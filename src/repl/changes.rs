@@ -157,7 +157,7 @@ fn states(row: &Row) -> impl Iterator<Item = (&str, &Value)> {
     let is_state = |column: &crate::value::Column| {
         let is_count = matches!(
             column.kind,
-            Type::Int | Type::Size | Type::Percent | Type::Duration
+            Type::Int | Type::Number | Type::Size | Type::Percent | Type::Duration
         );
         !column.is_identity() && !is_count
     };

@@ -147,7 +147,9 @@ impl Shape {
 
     fn see_settings(&mut self, sight: &Sight) {
         let cluster = &mut self.cluster;
-        if let Some(level @ Value::Ratio(..)) = sight.facts.get("pstorage.replication-level") {
+        if let Some(level @ Value::Ratio(..)) =
+            sight.facts.get("pstorage.replication-level").map(Value::plain)
+        {
             cluster.replication = level.to_string();
         }
         if let Some(Value::Text(domain)) = sight.facts.get("pstorage.failure-domain")
@@ -157,8 +159,10 @@ impl Shape {
         }
         if let Some(table) = table(sight, "pstorage.space")
             && let Some(row) = table.rows.first()
-            && let (Some(Value::Size(free)), Some(Value::Size(capacity @ 1..))) =
-                (row.get("free"), row.get("capacity"))
+            && let (Some(Value::Size(free)), Some(Value::Size(capacity @ 1..))) = (
+                row.get("free").map(Value::plain),
+                row.get("capacity").map(Value::plain),
+            )
         {
             let used = u128::from(capacity.saturating_sub(*free)) * 100 / u128::from(*capacity);
             cluster.full = Some(format!("{used}%"));
@@ -166,7 +170,7 @@ impl Shape {
         let Some(versions) = table(sight, "pstorage.mds-versions") else {
             return;
         };
-        let version_in = |row: &Row| match row.get("value") {
+        let version_in = |row: &Row| match row.get("value").map(Value::plain) {
             Some(Value::Version(version)) => Some(version.clone()),
             _ => None,
         };

@@ -14,7 +14,12 @@ impl Value {
             | Value::Text(text)
             | Value::Path(text)
             | Value::Service(text)
+            | Value::Number(text)
             | Value::Regex(text) => text.hash(hasher),
+            Value::Spelled(spelled) => {
+                spelled.value.fingerprint(hasher);
+                (&spelled.text, spelled.is_untyped).hash(hasher);
+            }
             Value::Int(number) | Value::Percent(number) => number.hash(hasher),
             Value::AtLeast(number, why) => (number, why).hash(hasher),
             Value::Bool(yes) => yes.hash(hasher),

@@ -1,11 +1,13 @@
 //! What expressions yield: values, their types and units, tables, and quoting.
 
+mod decimal;
 mod fingerprint;
 mod masking;
 mod order;
 mod placement;
 mod quote;
 mod secret;
+mod spelling;
 mod stored;
 mod table;
 mod truth;
@@ -14,8 +16,10 @@ mod unit;
 #[allow(clippy::module_inception)] // the module is named after its main type
 mod value;
 
+pub(crate) use decimal::Decimal;
 pub(crate) use masking::masked_facts;
 pub use order::compare_values;
+pub(crate) use order::{Reading, Unordered, is_time_of_day, readings, sort_readings, text_of, two_readings};
 pub(crate) use placement::{Hazard, Placement};
 pub(crate) use quote::{CommandKind, Privilege, StatusChecks, Transfer, name_command};
 pub use quote::{CommandLine, as_root_anywhere, as_root_text, quote, with_environment};
@@ -29,4 +33,4 @@ pub use unit::{
     UnitError, Version, read_duration, read_percent, read_ratio, read_size, read_version, write_duration,
     write_size,
 };
-pub use value::{CommandText, Piece, Value, ValueError};
+pub use value::{CommandText, Piece, Spelled, Value, ValueError};

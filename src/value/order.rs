@@ -1,30 +1,268 @@
+//! The one comparison behind `is`, `in`, the four orders, `sort`, `min` and `max`.
+//!
+//! `runtime/awk/order.awk` does the same in an expanded script.
+
 use std::cmp::Ordering;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
-use super::Value;
+use regex::Regex;
 
-/// The order of two values of one kind, `None` when there is none: of two kinds, of
-/// unmeasured values, or of values that have no order.
-pub fn compare_values(one: &Value, two: &Value) -> Option<Ordering> {
-    Some(match (one, two) {
-        (Value::Text(one) | Value::Path(one) | Value::Service(one), two) => match two {
-            Value::Text(two) | Value::Path(two) | Value::Service(two) => compare_texts(one, two),
-            _ => return None,
-        },
-        (Value::Int(one), Value::Int(two)) => one.cmp(two),
-        (Value::Bool(one), Value::Bool(two)) => one.cmp(two),
-        (Value::Duration(one), Value::Duration(two)) => one.cmp(two),
-        (Value::Size(one), Value::Size(two)) => one.cmp(two),
-        (Value::Percent(one), Value::Percent(two)) => one.cmp(two),
-        (Value::Ratio(one, two), Value::Ratio(other_one, other_two)) => {
-            (one, two).cmp(&(other_one, other_two))
+use super::{Decimal, Type, Value, Version, read_duration, read_ratio, read_version};
+use crate::inventory::NodeName;
+use crate::messages;
+
+/// A way to read values, so that they can be compared.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Scale {
+    Number,
+    Version,
+    Percent,
+    Size,
+    Duration,
+    Ratio,
+    TimeOfDay,
+    Bool,
+    Node,
+    Letters,
+}
+
+/// The place of a value on a scale.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Key {
+    Amount(Decimal),
+    Whole(u128),
+    Version(Version),
+    Pair(u32, u32),
+    Node(NodeName),
+    Letters(Arc<str>),
+}
+
+/// Several values on one scale.
+#[derive(Debug)]
+pub(crate) struct Reading {
+    pub scale: Scale,
+    keys: Vec<Key>,
+}
+
+/// Why values cannot be sorted.
+#[derive(Debug, Clone)]
+pub(crate) enum Unordered {
+    /// The types that do not go together.
+    Types(String),
+    /// The reason why no order is sure.
+    Unknown(String),
+}
+
+impl Reading {
+    /// Whether "more" and "less" mean something. Names can only be sorted.
+    pub fn is_of_amounts(&self) -> bool {
+        !matches!(self.scale, Scale::Bool | Scale::Node | Scale::Letters)
+    }
+
+    /// The order of the values at two places.
+    pub fn order(&self, one: usize, two: usize) -> Ordering {
+        self.keys[one].cmp(&self.keys[two])
+    }
+
+    /// The same for an operator, to which a ratio is at least another only if both its numbers are.
+    pub fn partial_order(&self, one: usize, two: usize) -> Option<Ordering> {
+        let order = self.order(one, two);
+        match (self.scale, &self.keys[one], &self.keys[two]) {
+            (Scale::Ratio, Key::Pair(_, one), Key::Pair(_, two)) if one != two && one.cmp(two) != order => {
+                None
+            }
+            _ => Some(order),
         }
-        (Value::Version(one), Value::Version(two)) => one.cmp(two),
-        (Value::Node(one), Value::Node(two)) => one.cmp(two),
+    }
+}
+
+/// Each plausible reading of the values: none if they do not go together, and at most two.
+///
+/// A declared type decides, and texts are read as that type. The order of the values does not matter.
+pub(crate) fn readings(values: &[&Value]) -> Vec<Reading> {
+    let has = |kind: Type| values.iter().any(|it| !it.is_untyped() && it.kind() == kind);
+    let read = |scale: Scale| {
+        let keys = values.iter().map(|value| key(value, scale));
+        let keys = keys.collect::<Option<Vec<Key>>>()?;
+        Some(Reading { scale, keys })
+    };
+    let all = |scales: &[Scale]| Vec::from_iter(scales.iter().copied().filter_map(read));
+    let Some(typed) = values.iter().find(|value| text_of(value).is_none()) else {
+        let numbers = all(&[Scale::Number, Scale::Version]);
+        if !numbers.is_empty() {
+            return numbers;
+        }
+        let others = [
+            Scale::Percent,
+            Scale::Size,
+            Scale::Duration,
+            Scale::TimeOfDay,
+            Scale::Letters,
+        ];
+        return Vec::from_iter(others.into_iter().find_map(read));
+    };
+    match typed.plain() {
+        Value::Int(_) | Value::Number(_) | Value::Version(_) => {
+            if has(Type::Version) {
+                return all(&[Scale::Version]);
+            }
+            if has(Type::Number) {
+                return all(&[Scale::Number]);
+            }
+            let found = all(&[Scale::Number, Scale::Version]);
+            // Beside whole numbers alone, `1.2.3` is more likely `1.234.567` or an address than a version.
+            let is_number = found.iter().any(|reading| reading.scale == Scale::Number);
+            if !is_number && !values.iter().any(|value| value.is_untyped()) {
+                return Vec::new();
+            }
+            found
+        }
+        Value::Ratio(..) if has(Type::Ratio) => all(&[Scale::Ratio]),
+        Value::Ratio(..) => all(&[Scale::Ratio, Scale::TimeOfDay]),
+        Value::Percent(_) => all(&[Scale::Percent]),
+        Value::Size(_) => all(&[Scale::Size]),
+        Value::Duration(_) => all(&[Scale::Duration]),
+        Value::Bool(_) => all(&[Scale::Bool]),
+        Value::Node(_) => all(&[Scale::Node]),
+        _ => Vec::new(),
+    }
+}
+
+/// The text of a value that is text of some kind.
+pub(crate) fn text_of(value: &Value) -> Option<&Arc<str>> {
+    match value {
+        Value::Text(text) | Value::Path(text) | Value::Service(text) => Some(text),
+        _ => None,
+    }
+}
+
+fn key(value: &Value, scale: Scale) -> Option<Key> {
+    if let Some(text) = text_of(value) {
+        let kind = match scale {
+            Scale::Letters => return Some(Key::Letters(text.clone())),
+            Scale::Node => return None,
+            Scale::Number => Type::Number,
+            Scale::Version => Type::Version,
+            Scale::Percent => Type::Percent,
+            Scale::Size => Type::Size,
+            Scale::Duration => Type::Duration,
+            Scale::Ratio | Scale::TimeOfDay => Type::Ratio,
+            Scale::Bool => Type::Bool,
+        };
+        // Programs pad their numbers.
+        return key(&Value::read_spelled(text.trim(), &kind, &|_| None).ok()?, scale);
+    }
+    Some(match (scale, value.plain()) {
+        (Scale::Number, Value::Int(_) | Value::Number(_)) | (Scale::Percent, Value::Percent(_)) => {
+            Key::Amount(value.decimal()?)
+        }
+        (Scale::Version, Value::Version(version)) => Key::Version(version.clone()),
+        (Scale::Version, number @ (Value::Int(_) | Value::Number(_))) => {
+            Key::Version(read_version(&number.to_string()).ok()?)
+        }
+        (Scale::Size, Value::Size(bytes)) => Key::Whole((*bytes).into()),
+        (Scale::Duration, Value::Duration(length)) => Key::Whole(length.as_nanos()),
+        (Scale::Bool, Value::Bool(yes)) => Key::Whole((*yes).into()),
+        (Scale::Ratio, Value::Ratio(one, two)) => Key::Pair(*one, *two),
+        (Scale::TimeOfDay, Value::Ratio(one, two)) if is_time_of_day(&value.to_string()) => {
+            Key::Pair(*one, *two)
+        }
+        (Scale::Node, Value::Node(node)) => Key::Node(node.clone()),
         _ => return None,
     })
 }
 
-fn compare_texts(one: &Arc<str>, two: &Arc<str>) -> Ordering {
-    one.as_ref().cmp(two.as_ref())
+/// Whether a text has one colon, and two digits after it.
+pub(crate) fn is_time_of_day(text: &str) -> bool {
+    read_ratio(text).is_ok() && text.split_once(':').is_some_and(|(_, rest)| rest.len() == 2)
+}
+
+/// Why the answer about two values depends on how they are read.
+pub(crate) fn two_readings(scale: Scale, one: &Value, two: &Value) -> String {
+    let (one, two) = (one.to_string(), two.to_string());
+    match scale {
+        Scale::Ratio | Scale::TimeOfDay => messages::ratio_or_time(&one.trim(), &two.trim()),
+        _ => messages::fraction_or_version(&one.trim(), &two.trim()),
+    }
+}
+
+/// The readings by which two or more values are sorted. With `picks_one`, only an end of the order is wanted.
+pub(crate) fn sort_readings(values: &[&Value], picks_one: bool) -> Result<Vec<Reading>, Unordered> {
+    let found = readings(values);
+    match found.first() {
+        None => {
+            let first = values[0].kind();
+            let other = values.iter().map(|it| it.kind()).find(|kind| *kind != first);
+            let other = other.as_ref().unwrap_or(&first);
+            Err(Unordered::Types(format!("{other} beside {first}")))
+        }
+        Some(reading) if reading.scale == Scale::Letters => {
+            let texts = values.iter().filter_map(|value| text_of(value));
+            match misleading_pair(texts.map(|text| &**text).collect(), picks_one) {
+                Some((one, two)) => Err(Unordered::Unknown(messages::no_sure_order(&one, &two))),
+                None => Ok(found),
+            }
+        }
+        Some(_) => Ok(found),
+    }
+}
+
+/// Two texts whose letters may be in another order than the amounts that they stand for, such as `9G` and `10G`.
+fn misleading_pair(mut texts: Vec<&str>, picks_one: bool) -> Option<(&str, &str)> {
+    // Some hashes look like numbers. At one length, their letters and their numbers are in the same order.
+    let is_hash = |text: &&str| text.len() == texts[0].len() && text.bytes().all(|it| it.is_ascii_hexdigit());
+    if texts.iter().all(is_hash) {
+        return None;
+    }
+    texts.sort_unstable();
+    let (mut name, mut last) = (None, None::<(&str, String)>);
+    for text in texts.into_iter().map(str::trim) {
+        let Some(unit) = unit_of(text) else {
+            name = name.or(Some(text));
+            continue;
+        };
+        if let Some((before, its_unit)) = last
+            && before != text
+            && (its_unit != unit || unit.starts_with('-') || digit_groups(before) > digit_groups(text))
+        {
+            return Some((before, text));
+        }
+        last = Some((text, unit));
+    }
+    last.map(|(amount, _)| amount).zip(name).filter(|_| picks_one)
+}
+
+/// All but the digits of a text that looks like an amount or a version; `None` for a name or an address.
+fn unit_of(text: &str) -> Option<String> {
+    static FORMS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
+        [
+            r"^[0-9]+\.[0-9]+\.[0-9]+\.[0-9]+($|[:/])",
+            r"^[-+]?[0-9.,:]*[0-9] ?([kKmMgGtTpP]i?[bB]?|[bBhdw%]|[mun]?s|sec|min|days?)?(/s)?$",
+            r"^v?[0-9]+\.[0-9]",
+        ]
+        .map(|form| Regex::new(form).expect("it is a regular expression"))
+    });
+    let [address, amount, version] = &*FORMS;
+    if !text.contains(|letter: char| letter.is_ascii_digit()) || address.is_match(text) {
+        return None;
+    }
+    if amount.is_match(text) || read_duration(text).is_ok() {
+        return Some(text.replace(|letter: char| letter.is_ascii_digit() || letter == '.', ""));
+    }
+    version.is_match(text).then(String::new)
+}
+
+/// The runs of digits in a text, as what compares like their numbers.
+fn digit_groups(text: &str) -> Vec<(usize, &str)> {
+    let groups = text.split(|letter: char| !letter.is_ascii_digit());
+    let groups = groups.filter(|group| !group.is_empty());
+    let numbers = groups.map(|group| group.trim_start_matches('0'));
+    numbers.map(|digits| (digits.len(), digits)).collect()
+}
+
+/// The order of two values as `sort` sees it. `None` when there is none, or when it depends on how they are read.
+pub fn compare_values(one: &Value, two: &Value) -> Option<Ordering> {
+    let found = sort_readings(&[one, two], false).ok()?;
+    let order = found.first()?.order(0, 1);
+    found.iter().all(|it| it.order(0, 1) == order).then_some(order)
 }

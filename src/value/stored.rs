@@ -28,6 +28,9 @@ pub(crate) enum StoredValue {
     List(Vec<StoredValue>),
     Row(Vec<Column>, Vec<StoredValue>),
     Table(Vec<Column>, Vec<Vec<StoredValue>>, Option<String>),
+    Number(String),
+    /// A value, its spelling, and whether it is an untyped literal.
+    Spelled(Box<StoredValue>, String, bool),
 }
 
 impl StoredValue {
@@ -40,6 +43,12 @@ impl StoredValue {
             }
             Value::Text(text) => StoredValue::Text(text.to_string()),
             Value::Int(number) => StoredValue::Int(*number),
+            Value::Number(text) => StoredValue::Number(text.to_string()),
+            Value::Spelled(it) => StoredValue::Spelled(
+                Box::new(StoredValue::of(&it.value)?),
+                it.text.to_string(),
+                it.is_untyped,
+            ),
             Value::Bool(holds) => StoredValue::Bool(*holds),
             Value::Truth(truth) => StoredValue::Bool(*truth == Truth::Yes),
             Value::Duration(length) => StoredValue::Duration(*length),
@@ -77,6 +86,8 @@ impl StoredValue {
             StoredValue::Unknown(why) => Value::unknown(why.as_str()),
             StoredValue::Text(text) => Value::text(text.as_str()),
             StoredValue::Int(number) => Value::Int(*number),
+            StoredValue::Number(text) => Value::Number(text.as_str().into()),
+            StoredValue::Spelled(value, text, is_untyped) => value.value().spelled(text, *is_untyped),
             StoredValue::Bool(holds) => Value::Bool(*holds),
             StoredValue::Duration(length) => Value::Duration(*length),
             StoredValue::Size(bytes) => Value::Size(*bytes),
@@ -101,5 +112,24 @@ impl StoredValue {
                 }))
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn records_keep_spellings_and_older_ones_open() {
+        let open = |json: &str| serde_json::from_str::<StoredValue>(json).expect(json).value();
+        assert_eq!(open(r#"{"version":[22,4]}"#).to_string(), "22.4");
+        assert_eq!(open(r#"{"percent":1250}"#).to_string(), "12.5%");
+        let values = Value::list(vec![
+            Value::Number("1.10".into()),
+            Value::Number("2.10".into()).spelled("2.10", true),
+            Value::Duration(Duration::from_secs(90)).spelled("90s", false),
+        ]);
+        let json = serde_json::to_string(&StoredValue::of(&values)).expect("it is plain data");
+        assert_eq!(open(&json), values);
     }
 }

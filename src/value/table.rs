@@ -168,6 +168,8 @@ fn convert_cell(cell: Value, column: &Column, find_node: &dyn Fn(&str) -> Option
         (cell @ Value::List(_), Type::List(_)) => return cell,
         (cell @ Value::Table(_), Type::Table(_)) => return cell,
         (cell @ Value::Row(_), Type::Row(_)) => return cell,
+        // A declared type settles how a literal is read.
+        (cell @ Value::Spelled(_), _) => cell.to_string().into(),
         (cell, kind) if cell.kind() == *kind => return cell,
         (cell, _) => cell.to_string().into(),
     };
@@ -177,7 +179,7 @@ fn convert_cell(cell: Value, column: &Column, find_node: &dyn Fn(&str) -> Option
     }
     let read = match (&column.kind, trimmed) {
         (Type::String, _) if trimmed.len() == text.len() => return Value::Text(text),
-        (kind, trimmed) => Value::read(trimmed, kind, find_node),
+        (kind, trimmed) => Value::read_spelled(trimmed, kind, find_node),
     };
     read.unwrap_or_else(|error| Value::unknown(format!("in column `{}`, {error}", column.name)))
 }

@@ -47,6 +47,8 @@ pub enum Type {
     Truth,
     /// Not known, because something else about it was already reported; fits everything.
     Any,
+    /// A number that may have a fraction.
+    Number,
 }
 
 /// A column of a table.
@@ -81,7 +83,7 @@ impl Column {
 }
 
 impl Type {
-    /// The names of the plain types, as scripts write them.
+    /// The names of the first release's plain types, as scripts write them.
     pub const NAMES: [(&'static str, Type); 14] = [
         ("string", Type::String),
         ("int", Type::Int),
@@ -99,12 +101,16 @@ impl Type {
         ("secret", Type::Secret),
     ];
 
+    /// All plain types by their names. The length of [`Type::NAMES`] is a part of its released type.
+    pub(crate) fn names() -> impl Iterator<Item = (&'static str, Type)> {
+        Type::NAMES.into_iter().chain([("number", Type::Number)])
+    }
+
     /// The plain type of that name.
     pub fn named(name: &str) -> Option<Type> {
-        Type::NAMES
-            .iter()
+        Type::names()
             .find(|(known, _)| *known == name)
-            .map(|(_, kind)| kind.clone())
+            .map(|(_, kind)| kind)
     }
 }
 
@@ -120,6 +126,7 @@ impl fmt::Display for Type {
         match self {
             Type::String => write!(out, "string"),
             Type::Int => write!(out, "int"),
+            Type::Number => write!(out, "number"),
             Type::Bool => write!(out, "bool"),
             Type::Duration => write!(out, "duration"),
             Type::Size => write!(out, "size"),

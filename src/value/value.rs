@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use thiserror::Error;
 
-use super::{Row, Secret, Table, Truth, Type, Version, unit};
+use super::{Decimal, Row, Secret, Table, Truth, Type, Version, unit};
 use crate::inventory::{Names, NodeName, NodeSet, ReadSet};
 use crate::messages;
 
@@ -53,6 +53,19 @@ pub enum Value {
     Regex(Arc<str>),
     /// What a condition yielded.
     Truth(Truth),
+    /// A number that may have a fraction, as it was written: `0.05`, `1e3`.
+    Number(Arc<str>),
+    /// Another value that prints as it was written: `90s`, `007`, `22.04.1`.
+    Spelled(Arc<Spelled>),
+}
+
+/// A value with the text that it was written as, where its own print would lose something.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Spelled {
+    pub(crate) value: Value,
+    pub(crate) text: Arc<str>,
+    /// Whether it is a literal that has a second reading: `2.10` may be a version, and `22:30` a time of day.
+    pub(crate) is_untyped: bool,
 }
 
 /// A command with its places for values: `service pstorage-mdsd $action`.
@@ -160,6 +173,8 @@ impl Value {
             Value::Row(row) => Type::Row(row.columns.to_vec()),
             Value::Regex(_) => Type::Regex,
             Value::Truth(_) => Type::Truth,
+            Value::Number(_) => Type::Number,
+            Value::Spelled(spelled) => spelled.value.kind(),
         }
     }
 
@@ -189,6 +204,9 @@ impl Value {
                 .parse()
                 .map(Value::Int)
                 .map_err(|_| no(messages::whole_number()))?,
+            Type::Number => Decimal::read(text.trim())
+                .map(|_| Value::Number(text.trim().into()))
+                .ok_or_else(|| no(messages::number_example()))?,
             Type::Bool => match text {
                 // Programs print `true` and `false` for it.
                 "yes" | "true" => Value::Bool(true),
@@ -239,17 +257,8 @@ impl Value {
                 Value::text(text)
             }
             Type::List(inner) => {
-                let inside = text
-                    .trim()
-                    .strip_prefix('[')
-                    .and_then(|rest| rest.strip_suffix(']'));
-                let words: Result<Vec<Value>, ValueError> = inside
-                    .unwrap_or(text)
-                    .split(|letter: char| letter == ',' || letter.is_whitespace())
-                    .filter(|word| !word.is_empty())
-                    .map(|word| Value::read(word, inner, find_node))
-                    .collect();
-                Value::list(words?)
+                let items = list_words(text).map(|word| Value::read(word, inner, find_node));
+                Value::list(items.collect::<Result<_, _>>()?)
             }
             Type::Table(_) | Type::Row(_) | Type::Truth => return Err(no(&format!("a {wanted}"))),
         })
@@ -261,14 +270,16 @@ impl fmt::Display for Value {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Value::Unknown(why) => write!(out, "unknown ({why})"),
-            Value::Text(text) | Value::Path(text) | Value::Service(text) => out.write_str(text),
+            Value::Text(text) | Value::Path(text) | Value::Service(text) | Value::Number(text) => {
+                out.write_str(text)
+            }
+            Value::Spelled(spelled) => out.write_str(&spelled.text),
             Value::Int(number) => write!(out, "{number}"),
             Value::AtLeast(number, _) => write!(out, "at least {number}"),
             Value::Bool(yes) => write!(out, "{}", if *yes { "yes" } else { "no" }),
             Value::Duration(length) => write!(out, "{}", unit::write_duration(*length)),
             Value::Size(bytes) => write!(out, "{}", unit::write_size(*bytes)),
-            Value::Percent(hundredths) if hundredths % 100 == 0 => write!(out, "{}%", hundredths / 100),
-            Value::Percent(hundredths) => write!(out, "{}%", *hundredths as f64 / 100.0),
+            Value::Percent(hundredths) => write!(out, "{}%", Decimal::new((*hundredths).into(), 2)),
             Value::Ratio(one, two) => write!(out, "{one}:{two}"),
             Value::Version(version) => write!(out, "{version}"),
             Value::Node(node) => write!(out, "{node}"),
@@ -297,6 +308,18 @@ impl fmt::Display for Value {
             Value::Truth(Truth::Unknown(why)) => write!(out, "unknown ({why})"),
         }
     }
+}
+
+/// The items of a list that is given as text: `a b`, `a,b` or `[a b]`.
+pub(super) fn list_words(text: &str) -> impl Iterator<Item = &str> {
+    let inside = text
+        .trim()
+        .strip_prefix('[')
+        .and_then(|rest| rest.strip_suffix(']'));
+    inside
+        .unwrap_or(text)
+        .split(|letter: char| letter == ',' || letter.is_whitespace())
+        .filter(|word| !word.is_empty())
 }
 
 fn write_row(out: &mut fmt::Formatter<'_>, row: &Row) -> fmt::Result {

@@ -9,6 +9,7 @@ mod safety;
 mod services;
 mod types;
 mod uses;
+pub(super) mod values;
 
 use miette::Diagnostic;
 use thiserror::Error;

@@ -39,11 +39,11 @@ impl SafetyAnalysis<'_, '_> {
             Some(mode) if mode.follows_budgets() => 1,
             Some(Mode::InParallel) => at_once.unwrap_or(all),
             Some(Mode::InBatches(sizes)) => {
-                let sizes = sizes.iter().filter_map(|size| match &size.node {
-                    Expression::Literal(Literal::Percent(hundredths)) => {
+                let sizes = sizes.iter().filter_map(|size| match size.node.plain_literal() {
+                    Some(Literal::Percent(hundredths)) => {
                         Some((all * usize::try_from(*hundredths).ok()? / 10_000).max(1))
                     }
-                    other => whole_number(other),
+                    _ => whole_number(&size.node),
                 });
                 sizes.max().unwrap_or(1)
             }
@@ -158,7 +158,9 @@ fn whole_number(expression: &Expression) -> Option<usize> {
         Expression::Literal(Literal::Int(number)) => {
             usize::try_from(*number).ok().filter(|number| *number > 0)
         }
-        Expression::Word(word) => word.parse().ok().filter(|number| *number > 0),
+        Expression::Word(word) | Expression::Literal(Literal::Spelled(_, word)) => {
+            word.parse().ok().filter(|number| *number > 0)
+        }
         Expression::Group(inner) => whole_number(&inner.node),
         _ => None,
     }

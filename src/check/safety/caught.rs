@@ -3,9 +3,7 @@
 use super::{FlowContext, SafetyAnalysis};
 use crate::check::error::SafetyError;
 use crate::diagnostic::{Span, Spanned};
-use crate::syntax::{
-    Arguments, Block, Expression, Literal, On, OnOption, ServiceAction, SimpleWord, Statement,
-};
+use crate::syntax::{Arguments, Block, Literal, On, OnOption, ServiceAction, SimpleWord, Statement};
 
 /// What a walk has seen of starts, and of stops whose start a caught failure passes over.
 #[derive(Default)]
@@ -81,7 +79,7 @@ impl SafetyAnalysis<'_, '_> {
     /// Looks at an `on` that continues without the nodes that failed.
     pub(super) fn look_into_on(&mut self, on: &On, flow: &FlowContext) {
         let tolerates = on.options.iter().any(|option| match &option.node {
-            OnOption::Tolerating(count) => !matches!(count.node, Expression::Literal(Literal::Int(0))),
+            OnOption::Tolerating(count) => !matches!(count.node.plain_literal(), Some(Literal::Int(0))),
             _ => false,
         });
         if tolerates {

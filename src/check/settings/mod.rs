@@ -243,9 +243,8 @@ impl Reader<'_> {
         let read = |text: &str, kind: &Type| match kind {
             _ if text.contains(char::is_control) => Err("it contains a control character".to_owned()),
             Type::Command => Ok(command_value(text.to_owned())),
-            _ => {
-                Value::read(text, kind, &|node| self.inventory.find(node)).map_err(|error| error.to_string())
-            }
+            _ => Value::read_spelled(text, kind, &|node| self.inventory.find(node))
+                .map_err(|error| error.to_string()),
         };
         match (value, kind) {
             (SettingValue::Secret(_), Type::Secret) => Ok(command_value(format!("\"${}\"", secret_variable(&self.module.name, name)))),

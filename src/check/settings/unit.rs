@@ -115,6 +115,7 @@ impl Settings {
         match self
             .own(&unit.module, &unit.setting("start-limit"))?
             .at(Site::Real(node))
+            .plain()
         {
             Value::Duration(limit) if unit.has_own_limit => Some(*limit),
             _ => None,

@@ -3,23 +3,34 @@ use super::expression::{Code, Scope, compare_function, measures};
 use super::function::Function;
 use crate::check::conventions::LOSING;
 use crate::diagnostic::Spanned;
-use crate::evaluate::describe;
+use crate::evaluate::{Polarity, describe};
 use crate::expand::expander::Expander;
 use crate::messages;
-use crate::syntax::{Arguments, Expression, GuardCall, Quantifier, Test, Written};
+use crate::syntax::{Arguments, Expression, GuardCall, Quantifier, Test, Written, compared_with};
 
 impl Expander<'_> {
     /// Code that yields what a condition says: yes, no or unknown.
     pub fn truth(&mut self, function: &mut Function, scope: &Scope, written: &Spanned<Expression>) -> Code {
+        self.truth_at(function, scope, written, Polarity::default())
+    }
+
+    /// The same for a condition that may be a part of a verdict.
+    pub fn truth_at(
+        &mut self,
+        function: &mut Function,
+        scope: &Scope,
+        written: &Spanned<Expression>,
+        polarity: Polarity,
+    ) -> Code {
         match &written.node {
-            Expression::Group(inner) => self.truth(function, scope, inner),
+            Expression::Group(inner) => self.truth_at(function, scope, inner, polarity),
             Expression::Not(_)
             | Expression::And(..)
             | Expression::Or(..)
             | Expression::Compare { .. }
             | Expression::Quantified { .. }
             | Expression::Holds(_)
-            | Expression::Succeeds(_) => self.condition(function, scope, written),
+            | Expression::Succeeds(_) => self.condition(function, scope, written, polarity),
             _ => {
                 let code = self.expression(function, scope, written)?;
                 Ok(format!("truth({code})"))
@@ -33,26 +44,45 @@ impl Expander<'_> {
         function: &mut Function,
         scope: &Scope,
         written: &Spanned<Expression>,
+        polarity: Polarity,
     ) -> Code {
         match &written.node {
             Expression::Not(inner) => {
-                let inner = self.truth(function, scope, inner)?;
+                let inner = self.truth_at(function, scope, inner, polarity.negated())?;
                 Ok(format!("negate({inner})"))
             }
-            Expression::And(left, right) => self.joined(function, scope, ("both", "bno"), left, right),
-            Expression::Or(left, right) => self.joined(function, scope, ("either", "byes"), left, right),
+            Expression::And(left, right) => {
+                self.joined(function, scope, ("both", "bno"), [left, right], polarity)
+            }
+            Expression::Or(left, right) => {
+                self.joined(function, scope, ("either", "byes"), [left, right], polarity)
+            }
             Expression::Compare {
                 left,
                 operator,
                 right,
-            } => self.two(function, scope, compare_function(operator.node), left, right),
+            } => {
+                let surely = if polarity.passes_by_difference(operator.node) {
+                    "surely_"
+                } else {
+                    ""
+                };
+                let name = format!("{surely}{}", compare_function(operator.node));
+                self.two(function, scope, &name, left, &compared_with(operator.node, right))
+            }
             Expression::Quantified {
                 quantifier,
                 table,
                 condition,
                 or_none,
             } => {
-                let counted = self.counted(function, scope, table, condition)?;
+                let counted = self.counted(
+                    function,
+                    scope,
+                    table,
+                    condition,
+                    polarity.of_rows(&quantifier.node),
+                )?;
                 let (kind, wanted) = self.quantifier(function, scope, &quantifier.node)?;
                 Ok(format!(
                     "quantify({}, {counted}, {wanted}, {})",
@@ -79,11 +109,11 @@ impl Expander<'_> {
         function: &mut Function,
         scope: &Scope,
         (name, decides): (&str, &str),
-        left: &Written,
-        right: &Written,
+        [left, right]: [&Written; 2],
+        polarity: Polarity,
     ) -> Code {
-        let left = self.truth(function, scope, left)?;
-        let right = self.truth(function, scope, right)?;
+        let left = self.truth_at(function, scope, left, polarity)?;
+        let right = self.truth_at(function, scope, right, polarity)?;
         let first = function.temporary();
         Ok(format!(
             "(failed({first} = {left}) || {first} == \"{decides}\" ? {first} : {name}({first}, {right}))"
@@ -141,6 +171,7 @@ impl Expander<'_> {
         scope: &Scope,
         table: &Written,
         condition: &Written,
+        polarity: Polarity,
     ) -> Code {
         let source = self.expression(function, scope, table)?;
         let mut helper = Function::new(&self.functions.name("counted", ""));
@@ -160,7 +191,7 @@ impl Expander<'_> {
             "for ({index} = 1; {index} <= row_count(table); {index}++) {{"
         ));
         helper.line(format!("{it} = {row} = table_row(table, {index})"));
-        let code = self.truth(&mut helper, &inner, condition)?;
+        let code = self.truth_at(&mut helper, &inner, condition, polarity)?;
         helper.line(format!("{truth} = {code}"));
         helper.line(format!("if (failed({truth})) return {truth}"));
         helper.line(format!("{counted} = counted_add({counted}, {row}, {truth})"));
@@ -212,7 +243,7 @@ impl Expander<'_> {
                 condition,
                 ..
             } => {
-                let counted = self.counted(function, scope, table, condition)?;
+                let counted = self.counted(function, scope, table, condition, Polarity::default())?;
                 let (kind, _) = self.quantifier(function, scope, &quantifier.node)?;
                 format!(
                     "explain_rows({}, {}, {counted}, {}, {})",
@@ -267,7 +298,7 @@ impl Expander<'_> {
     pub fn verdict_of(&mut self, scope: &Scope, condition: &Spanned<Expression>) -> Code {
         let mut helper = Function::new(&self.functions.name("check", ""));
         let (found, why) = (helper.local("found"), helper.local("why_"));
-        let truth = self.truth(&mut helper, scope, condition)?;
+        let truth = self.truth_at(&mut helper, scope, condition, Polarity::VERDICT)?;
         helper.line(format!("{found} = {truth}"));
         helper.line(format!("if ({found} != \"bno\") return verdict_from({found})"));
         let explained = self.explain(&mut helper, scope, condition)?;

@@ -5,6 +5,7 @@ use super::expression::{Code, Scope};
 use super::function::Function;
 use crate::check::{FactDefinition, GuardDefinition, ParameterDefinition};
 use crate::diagnostic::{Span, Spanned};
+use crate::evaluate::Polarity;
 use crate::expand::ExpandError;
 use crate::expand::expander::Expander;
 use crate::messages;
@@ -176,7 +177,7 @@ impl Expander<'_> {
                             function.line(format!("{found} = {code}"));
                         }
                         Some(message) => {
-                            let truth = self.truth(function, &scope, condition)?;
+                            let truth = self.truth_at(function, &scope, condition, Polarity::VERDICT)?;
                             function.line(format!("{found} = verdict_from({truth})"));
                             let message = self.message(function, &scope, message)?;
                             function.line(format!("if ({found} == \"bno\") {found} = verdict_no({message})"));
@@ -272,7 +273,11 @@ impl Expander<'_> {
                 continue;
             }
             let given = match named {
-                Some((_, written)) => Some(self.argument(function, scope, written, &parameter.kind)?),
+                Some((_, written)) => {
+                    let written =
+                        crate::check::named_argument(&parameter.name, written, &self.plan.inventory);
+                    Some(self.argument(function, scope, &written, &parameter.kind)?)
+                }
                 None if parameter.is_rest => {
                     let rest: Vec<&Spanned<Expression>> = words.by_ref().collect();
                     match rest.is_empty() {

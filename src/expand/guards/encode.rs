@@ -20,6 +20,11 @@ pub fn encode_value(value: &Value) -> String {
         Value::Unknown(why) | Value::Truth(Truth::Unknown(why)) => format!("?{why}"),
         Value::Text(text) => format!("t{text}"),
         Value::Int(number) => format!("i{number}"),
+        Value::Number(text) => format!("f{text}"),
+        Value::Spelled(_) => {
+            let mark = if value.is_untyped() { '~' } else { '=' };
+            format!("{}{mark}{value}", encode_value(value.plain()))
+        }
         Value::AtLeast(number, why) => format!("a{number} {why}"),
         Value::Bool(true) | Value::Truth(Truth::Yes) => "byes".to_owned(),
         Value::Bool(false) | Value::Truth(Truth::No) => "bno".to_owned(),
@@ -94,6 +99,7 @@ pub fn encode_type(kind: &Type) -> String {
     let code = match kind {
         Type::String => "t",
         Type::Int => "i",
+        Type::Number => "f",
         Type::Bool => "b",
         Type::Duration => "d",
         Type::Size => "s",

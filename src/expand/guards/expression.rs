@@ -3,7 +3,7 @@ use std::rc::Rc;
 use super::encode::{awk_string, encode_type, encode_value};
 use super::function::Function;
 use crate::diagnostic::{Span, Spanned};
-use crate::evaluate::{ExecutionTarget, Frame, describe};
+use crate::evaluate::{ExecutionTarget, Frame, Polarity, describe};
 use crate::expand::ExpandError;
 use crate::expand::checked::{Form, both_forms};
 use crate::expand::expander::Expander;
@@ -174,7 +174,7 @@ impl Expander<'_> {
             Expression::On(on) => self.probe_on(scope, on),
             Expression::Locally(body) => self.body_call(scope, body, "\"@\""),
             Expression::Command(call) => self.probe(function, scope, call),
-            _ => self.condition(function, scope, written),
+            _ => self.condition(function, scope, written, Polarity::default()),
         }
     }
 
@@ -472,7 +472,7 @@ pub(crate) fn measures(code: &str) -> bool {
 
 /// Whole seconds of a length of time, rounded up.
 pub(crate) fn whole_seconds(value: &Value) -> Option<u64> {
-    match value {
+    match value.plain() {
         Value::Duration(length) => Some(length.as_secs() + u64::from(length.subsec_millis() > 0)),
         _ => None,
     }

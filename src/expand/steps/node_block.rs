@@ -369,7 +369,7 @@ impl Expander<'_> {
             Mode::InBatches(written) => {
                 let mut sizes = Vec::new();
                 for size in written {
-                    sizes.push(match self.constant(&context.scope, size)? {
+                    sizes.push(match *self.constant(&context.scope, size)?.plain() {
                         Value::Int(count) if count > 0 => count as usize,
                         Value::Percent(share) if share > 0 => (nodes.len() * share as usize / 10_000).max(1),
                         _ => return None,

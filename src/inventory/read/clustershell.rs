@@ -243,7 +243,7 @@ impl Sources {
 /// The sets of a group: a text, or a list of them.
 fn read_sets(group: &str, value: &Tree) -> Result<Vec<(String, SourceRange)>, InventoryError> {
     let text = |value: &Tree| match &value.kind {
-        Kind::Text(text) | Kind::Number(text) => Some((text.clone(), value.place.clone())),
+        Kind::Text(text) | Kind::Number(text, _) => Some((text.clone(), value.place.clone())),
         _ => None,
     };
     let sets = match &value.kind {

@@ -167,7 +167,7 @@ fn detect_tree(path: &str, source: &Source) -> Result<Format, InventoryError> {
         return Ok(Format::AnsibleList(tree));
     }
     let is_list = |tree: &Tree| matches!(tree.kind, Kind::List(_));
-    let is_set = |tree: &Tree| matches!(tree.kind, Kind::Text(_) | Kind::Number(_) | Kind::List(_));
+    let is_set = |tree: &Tree| matches!(tree.kind, Kind::Text(_) | Kind::Number(..) | Kind::List(_));
     let has_section = |tree: &Tree| SECTIONS.iter().any(|section| tree.get(section).is_some());
     let is_source = |tree: &Tree| match &tree.kind {
         Kind::Table(groups) => {

@@ -1,4 +1,4 @@
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 
 use saphyr_parser::{Event, Parser, ScalarStyle, Span, Tag};
 
@@ -21,8 +21,8 @@ pub(super) struct Tree {
 pub(super) enum Kind {
     Null,
     Truth(bool),
-    /// In decimal digits, whatever the file writes.
-    Number(String),
+    /// In decimal digits, and as the file writes it.
+    Number(String, String),
     Text(String),
     /// Text marked as holding no template.
     PlainText(String),
@@ -47,7 +47,7 @@ impl Tree {
         match self.kind {
             Kind::Null => "nothing",
             Kind::Truth(_) => "a boolean",
-            Kind::Number(_) => "a number",
+            Kind::Number(..) => "a number",
             Kind::Text(_) | Kind::PlainText(_) => "text",
             Kind::Encrypted => "encrypted",
             Kind::List(_) => "a list",
@@ -84,26 +84,38 @@ impl Tree {
         match &self.kind {
             Kind::Null | Kind::Encrypted => None,
             Kind::Truth(yes) => Some(if *yes { "yes" } else { "no" }.to_owned()),
-            Kind::Number(text) | Kind::Text(text) | Kind::PlainText(text) => Some(text.clone()),
-            Kind::List(_) | Kind::Table(_) => Some(self.to_json().to_string()),
+            Kind::Number(text, _) | Kind::Text(text) | Kind::PlainText(text) => Some(text.clone()),
+            Kind::List(_) | Kind::Table(_) => Some(self.to_json()),
         }
     }
 
-    fn to_json(&self) -> serde_json::Value {
+    /// How the file writes a number, where Ansible makes other digits of it: 416 of `0640`.
+    pub fn spelling(&self) -> Option<&str> {
         match &self.kind {
-            Kind::Null | Kind::Encrypted => serde_json::Value::Null,
-            Kind::Truth(yes) => (*yes).into(),
-            Kind::Number(text) => match serde_json::from_str(text) {
-                Ok(number @ serde_json::Value::Number(_)) => number,
-                _ => text.as_str().into(),
-            },
-            Kind::Text(text) | Kind::PlainText(text) => text.as_str().into(),
-            Kind::List(values) => values.iter().map(Tree::to_json).collect(),
+            // `1_000` and `+5` mean what they seem to.
+            Kind::Number(digits, written)
+                if *digits != written.replace(['_', '+', ' '], "") && digits != written =>
+            {
+                Some(written)
+            }
+            _ => None,
+        }
+    }
+
+    /// Written by hand, because the library would make `1.1` of `1.10`.
+    fn to_json(&self) -> String {
+        let string = |text: &str| serde_json::Value::from(text).to_string();
+        match &self.kind {
+            Kind::Null | Kind::Encrypted => "null".to_owned(),
+            Kind::Truth(yes) => yes.to_string(),
+            Kind::Number(text, _) if serde_json::from_str::<serde_json::Number>(text).is_ok() => text.clone(),
+            Kind::Number(text, _) | Kind::Text(text) | Kind::PlainText(text) => string(text),
+            Kind::List(values) => format!("[{}]", Vec::from_iter(values.iter().map(Tree::to_json)).join(",")),
             Kind::Table(entries) => {
-                let entries = entries.iter();
-                entries
-                    .map(|(key, value)| (key.text.clone(), value.to_json()))
-                    .collect()
+                let entries = entries.iter().map(|(key, value)| (&key.text, value.to_json()));
+                let entries = BTreeMap::from_iter(entries).into_iter();
+                let entries = entries.map(|(key, value)| format!("{}:{value}", string(key)));
+                format!("{{{}}}", Vec::from_iter(entries).join(","))
             }
         }
     }
@@ -303,7 +315,7 @@ impl<'a> Reader<'a> {
             let key = self.read_value(event, span, depth + 1)?;
             let text = match (key.kind, written) {
                 (Kind::Text(text) | Kind::PlainText(text), _) => (text, true),
-                (Kind::Null | Kind::Truth(_) | Kind::Number(_), Some(text)) => (text, false),
+                (Kind::Null | Kind::Truth(_) | Kind::Number(..), Some(text)) => (text, false),
                 _ => return Err(key.place.refuse("a key must be text", "")),
             };
             let (event, span) = self.next()?;
@@ -385,7 +397,7 @@ fn resolve_plain(text: &str) -> Kind {
         _ => {}
     }
     match read_integer(text).or_else(|| read_float(text)) {
-        Some(number) => Kind::Number(number),
+        Some(number) => Kind::Number(number, text.to_owned()),
         None => Kind::Text(text.to_owned()),
     }
 }

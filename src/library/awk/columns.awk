@@ -4,6 +4,7 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     if (failed(mark)) return mark
     if (failed(as)) return as
     if (failed(wide)) return wide
+    value = as_text(value)
     if (value !~ /^t/) return not_taken("columns", "text", value)
     if (is_unknown(mark)) return mark
     if (is_unknown(as)) return as

@@ -2,6 +2,7 @@
 function filter_csv(value, separator, or_none,    mark, text, records, widths, count, names, width, at, place, why) {
     if (failed(value)) return value
     if (failed(separator)) return separator
+    value = as_text(value)
     if (value !~ /^t/) return not_taken("csv", "text", value)
     if (is_unknown(separator)) return separator
     mark = is_textual(separator) ? argument_text(separator) : ","

@@ -12,8 +12,8 @@ def clashes:
 
 # Whether digits fit into 64 bits.
 def is_whole:
-  test("^-?[0-9]+$") and
-  (ltrimstr("-") | length < 19 or (length == 19 and . <= "9223372036854775807"));
+  test("^(0|-?[1-9][0-9]*)$") and
+  (. == "-9223372036854775808" or (ltrimstr("-") | length < 19 or (length == 19 and . <= "9223372036854775807")));
 
 # The columns of all rows, each once; those of several kinds may hold anything.
 def all_columns:
@@ -33,14 +33,20 @@ def shape_of(tag):
 def plain(kind; text):
   {kind: kind, shape: kind, text: text};
 
+# A number, given as it is written.
+def number:
+  if is_whole then plain("i"; "i" + .)
+  elif test("^-?(0|[1-9][0-9]*)([.][0-9]+)?([eE][-+]?[0-9]+)?$") then plain("f"; "f" + .)
+  else error("invalid number") end;
+
 # A value as its kind and its text; a row also as its columns and cells.
 # Keys become lower case, except for those among `$kept`.
 def convert($kept):
   if type == "null" then plain("*"; "?it is null")
   elif type == "boolean" then plain("b"; if . then "byes" else "bno" end)
-  elif type == "string" then plain("t"; "t" + .)
-  elif type == "number" then
-    tostring | if is_whole then plain("i"; "i" + .) else plain("t"; "t" + .) end
+  elif type == "string" then
+    if startswith("quorate:number:") then ltrimstr("quorate:number:") | number else plain("t"; "t" + .) end
+  elif type == "number" then tostring | number
   elif type == "object" then
     . as $fields
     | [keys[] | $fields[.] | convert(null)] as $cells

@@ -16,26 +16,59 @@ function filter_sort(value, keys, or_none,    tag, names, count, at, places, pla
 }
 
 # Sorts a list, or the rows of a table, by the cells at the given indexes.
-function sort_by_keys(value, list, places,    signs, width, count, at, place, v, order, found, is_list) {
+function sort_by_keys(value, list, places,    signs, width, count, at, place, v, order, others, found, is_list) {
     is_list = substr(value, 1, 1) == "L"
     width = split(places, signs, " ")
     count = item_count(list)
     for (at = 1; at <= count; at++) {
-        order[at] = at
+        order[at] = others[at] = at
         for (place = 1; place <= width; place++) {
             v = item(list, at)
             if (!is_list) v = cell_at(v, signs[place] < 0 ? -signs[place] : signs[place])
             if (unsure(v) != "") return "?" unsure(v)
-            sort_key[at, place] = v
+            sort_value[place, at] = v
         }
     }
-    sort_fault = ""
-    merge_rows(order, 1, count, signs, width)
-    if (sort_fault != "") return "!f" @takes_other("sort", @ordered_values(), sort_fault)
+    found = count > 1 ? sort_places(order, others, count, signs, width) : ""
+    if (found != "") return found
     found = is_list ? "L" : table_empty_like(value)
     for (at = 1; at <= count; at++)
         found = is_list ? list_add(found, item(list, order[at])) : table_add(found, item(list, order[at]))
     return found
+}
+
+# Sorts `order` by the first reading of each column, and `others` by the last. Returns why no order is sure, if so.
+function sort_places(order, others, count, signs, width,    place, at, has_two, first) {
+    for (place = 1; place <= width; place++) has_two += read_sort_column(place, count)
+    sort_needed = sort_reading = 1
+    merge_rows(order, 1, count, signs, width)
+    sort_reading = 2
+    if (has_two) merge_rows(others, 1, count, signs, width)
+    # A later column matters only where the earlier ones are equal.
+    for (place = 1; place <= sort_needed; place++) if (sort_scales[place] ~ /^[!?]/) return sort_scales[place]
+    for (at = 1; has_two && at <= count; at++) {
+        for (place = 1; place <= width && order[at] != others[at]; place++) {
+            if (sort_scales[place] ~ /^[!?]/) continue
+            first = compare_cells(place, 1, order[at], others[at])
+            if (first != compare_cells(place, 2, order[at], others[at]))
+                return two_readings(sort_scales[place], sort_value[place, order[at]], sort_value[place, others[at]])
+        }
+    }
+    return ""
+}
+
+# Finds the scales and keys of a column. Returns whether it has two readings.
+function read_sort_column(place, count,    at, values, keys, key) {
+    for (at = 1; at <= count; at++) values[at] = sort_value[place, at]
+    sort_scales[place] = sort_readings("sort", values, count, keys)
+    for (key in keys) sort_key[place, key] = keys[key]
+    return sort_scales[place] ~ /^(fv|r:)$/
+}
+
+# Compares two cells of a column by its first or last reading. Returns -1, 0 or 1.
+function compare_cells(place, reading, one, two,    scale) {
+    scale = substr(sort_scales[place], reading == 1 ? 1 : length(sort_scales[place]), 1)
+    return compare_on(scale, sort_key[place, scale, one], sort_key[place, scale, two])
 }
 
 # Merge-sorts a range of rows.
@@ -57,9 +90,10 @@ function merge_rows(order, first, last, signs, width,    middle, one, two, at, s
 # Compares two rows by their sort keys. Returns -1, 0 or 1.
 function compare_keys(one, two, signs, width,    place, order) {
     for (place = 1; place <= width; place++) {
-        order = compare_values(sort_key[one, place], sort_key[two, place])
-        if (order == "") sort_fault = kind_name_of(sort_key[two, place]) " beside " kind_name_of(sort_key[one, place])
-        else if (order) return signs[place] < 0 ? -order : order
+        if (place > sort_needed) sort_needed = place
+        if (sort_scales[place] ~ /^[!?]/) break
+        order = compare_cells(place, sort_reading, one, two)
+        if (order) return signs[place] < 0 ? -order : order
     }
     return 0
 }

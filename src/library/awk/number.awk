@@ -19,12 +19,13 @@ function filter_sum(value, column, or_none,    list, count, at, v, kind, sum) {
     sum = "0"
     for (at = 1; at <= count; at++) {
         v = item(list, at)
-        if (!index("ids%", kind) || substr(v, 1, 1) != kind)
+        if (kind == "i" && v ~ /^f/) kind = "f"
+        if (!index("ifds%", kind) || (substr(v, 1, 1) != kind && !(kind == "f" && v ~ /^i/)))
             return "!f" @takes_other("sum", @numbers_of_one_kind(), kind_name_of(v))
-        sum = reckon_whole(sum, "+", substr(v, 2))
+        sum = reckon_decimal(sum, "+", index("ds", kind) ? substr(unspelled(v), 2) : decimal_of(v))
         if (sum == ">") return "!f" @too_great_sum()
     }
-    return kind sum
+    return kind == "%" ? percent_value(sum) : kind sum
 }
 
 # Returns the smallest value.
@@ -38,18 +39,23 @@ function filter_max(value, column, or_none) {
 }
 
 # The minimum (`wanted` is -1) or maximum (1) of the values.
-function choose_value(name, wanted, value, column,    list, count, at, v, best, order) {
+function choose_value(name, wanted, value, column,    list, count, at, values, keys, scales, best, other) {
     list = items_of(name, value, column)
     if (failed(list) || is_unknown(list)) return list
     count = item_count(list)
     if (!count) return "!f" @nothing_to_choose(name)
-    best = item(list, 1)
-    for (at = 2; at <= count; at++) {
-        v = item(list, at)
-        order = compare_values(v, best)
-        if (order == "")
-            return "!f" @takes_other(name, @ordered_values(), kind_name_of(v) " beside " kind_name_of(best))
-        if (order == wanted) best = v
-    }
+    if (count == 1) return item(list, 1)
+    for (at = 1; at <= count; at++) values[at] = item(list, at)
+    scales = sort_readings(name, values, count, keys)
+    if (failed(scales) || is_unknown(scales)) return scales
+    best = best_place(substr(scales, 1, 1), keys, count, wanted)
+    other = length(scales) > 1 ? best_place(substr(scales, 2), keys, count, wanted) : best
+    return best == other ? values[best] : two_readings(scales, values[best], values[other])
+}
+
+# The place of the first minimum or maximum on a scale.
+function best_place(scale, keys, count, wanted,    at, best) {
+    best = 1
+    for (at = 2; at <= count; at++) if (compare_on(scale, keys[scale, at], keys[scale, best]) == wanted) best = at
     return best
 }

@@ -3,6 +3,7 @@ function filter_match(value, template, strict, or_none,    why, table) {
     if (failed(value)) return value
     if (failed(template)) return template
     if (failed(strict)) return strict
+    value = as_text(value)
     if (value !~ /^t/) return not_taken("match", "text", value)
     if (is_unknown(template)) return template
     if (is_unknown(strict)) return strict
@@ -56,8 +57,25 @@ function read_field_value(piece,    text, v) {
     text = substr(match_text, field_start[piece], field_end[piece] - field_start[piece])
     if ((piece == 1 && is_number_kind(field_kind[piece]) && goes_on_before(field_start[piece])) || (piece == piece_count && is_number_kind(field_kind[piece]) && goes_on_after(field_end[piece])))
         return "?" @part_of_longer(show_line(text))
+    if (index("ifds%rv", field_kind[piece]) && is_part_of_number(piece, text)) return "?" @part_of_longer(show_line(text))
     v = read_value(trim(text), field_kind[piece])
     return failed(v) ? "?in column `" field_name[piece] "`, " message(v) : v
+}
+
+# Whether the letters beside an open end carry a number on: 1,234, 00:45, .5 or -5GB.
+function is_part_of_number(piece, text,    at, before, after) {
+    at = field_start[piece]
+    before = piece == 1 ? substr(match_text, at > 2 ? at - 2 : 1, at > 2 ? 2 : at - 1) : ""
+    after = piece == piece_count ? substr(match_text, field_end[piece], 2) : ""
+    if (before ~ /^[0-9][,:]$/ && !is_separator(2, substr(before, 2), 3)) return 1
+    if (after ~ /^[,:][0-9]$/ && !is_separator(piece - 1, substr(after, 1, 1), piece - 2)) return 1
+    return text !~ /^-/ && before ~ /[-.]$/ && before !~ /^([A-Za-z0-9\200-\377].|--|[.][.])$/
+}
+
+# Whether a piece is just this mark, with a field or the end of the template beyond it.
+function is_separator(piece, mark, beyond) {
+    if (piece < 1 || piece > piece_count || piece_kind[piece] != "=" || piece_text[piece] != mark) return 0
+    return beyond < 1 || beyond > piece_count || beyond in field_name
 }
 
 # Whether a field of this type must not match part of a longer value, such as the 13 of 13.5.
@@ -178,7 +196,7 @@ function add_choice(piece, text,    words, count, at, before, word) {
 
 # The code of a kind that a field can have; empty when there is none.
 function field_code(kind,    kinds, count, at) {
-    count = split("string t int i bool b duration d size s percent % ratio r version v path p service S", kinds, " ")
+    count = split("string t int i number f bool b duration d size s percent % ratio r version v path p service S", kinds, " ")
     for (at = 1; at <= count; at += 2) if ((kinds[at] "") == (kind "")) return kinds[at + 1]
     return ""
 }
@@ -221,10 +239,11 @@ function match_pieces(piece, at,    kind, end, least, rest, ends, count, next_en
         }
         return 0
     }
-    rest = substr(match_text, at, run_end(at, "[-0-9.:%KMGTPB]") - at)
+    rest = substr(match_text, at, run_end(at, "[-+0-9.:%eEKMGTPB]") - at)
     if (kind == "s") found = match(rest, /^[0-9]+(\.[0-9]+)?[KMGTP]?B/)
     else if (kind == "%") found = match(rest, /^-?[0-9]+(\.[0-9]+)?%/)
     else if (kind == "i") found = match(rest, /^-?[0-9]+/)
+    else if (kind == "f") found = match(rest, /^-?([0-9]+(\.[0-9]+)?|\.[0-9]+)([eE][-+]?[0-9]+)?/)
     else if (kind == "r") found = match(rest, /^[0-9]+:[0-9]+/)
     else found = match(rest, /^[0-9]+(\.[0-9]+)*/)
     if (!found) return 0
@@ -232,14 +251,14 @@ function match_pieces(piece, at,    kind, end, least, rest, ends, count, next_en
     least = end
     if (kind == "i") least = at + (rest ~ /^-/ ? 2 : 1)
     if (kind == "r") least = at + index(rest, ":") + 1
-    if (kind == "v") least = at + 1
+    if (kind == "v" || kind == "f") least = at + 1
     return match_down(piece, at, least, end)
 }
 
-# Tries the ends of a piece from the last to the first; a version does not end at a dot.
+# Tries the ends of a piece from the last to the first; a version or a number ends with a digit.
 function match_down(piece, at, least, end,    found) {
     for (; end >= least; end--) {
-        if (piece_kind[piece] == "v" && substr(match_text, end - 1, 1) == ".") continue
+        if (piece_kind[piece] ~ /^[vf]$/ && substr(match_text, end - 1, 1) !~ /[0-9]/) continue
         found = match_pieces(piece + 1, end)
         if (found) return match_ends(piece, at, end, found)
     }
@@ -287,7 +306,7 @@ function duration_goes_on(at) {
 
 # Suggests a type name for a misspelled one.
 function suggest_kind(kind,    kinds, count, at, far, least, found) {
-    count = split("bool duration int path percent ratio service size string version", kinds, " ")
+    count = split("bool duration int number path percent ratio service size string version", kinds, " ")
     least = 1000
     for (at = 1; at <= count; at++) {
         far = letters_apart(tolower(kind), kinds[at])
@@ -298,7 +317,7 @@ function suggest_kind(kind,    kinds, count, at, far, least, found) {
         }
     }
     if (found != "") return @did_you_mean(found)
-    return "there are string, int, bool, duration, size, percent, ratio, version, path, service"
+    return "there are string, int, number, bool, duration, size, percent, ratio, version, path, service"
 }
 
 # Whether a short word is another with two letters swapped or some left out.

@@ -1,6 +1,7 @@
 # Returns the lines of a text as a list.
 function filter_lines(value, or_none,    lines, count, at, list) {
     if (failed(value)) return value
+    value = as_text(value)
     if (value !~ /^t/) return not_taken("lines", "text", value)
     list = "L"
     count = text_lines(substr(value, 2), lines)
@@ -12,6 +13,7 @@ function filter_lines(value, or_none,    lines, count, at, list) {
 function filter_split(value, separator, or_none,    mark, text, parts, count, place) {
     if (failed(value)) return value
     if (failed(separator)) return separator
+    value = as_text(value)
     if (value !~ /^t/) return not_taken("split", "text", value)
     if (is_unknown(separator)) return separator
     mark = argument_text(separator)
@@ -29,6 +31,7 @@ function filter_split(value, separator, or_none,    mark, text, parts, count, pl
 
 # Drops the blanks around each line of a text, and blank lines before and after it.
 function filter_trim(value, or_none,    tag, lines, count, at, found) {
+    value = as_text(value)
     tag = substr(value, 1, 1)
     if (tag == "!") return value
     if (tag == "t") {
@@ -48,6 +51,7 @@ function filter_section(value, from, until, or_none,    text, lines, count, at, 
     if (failed(value)) return value
     if (failed(from)) return from
     if (failed(until)) return until
+    value = as_text(value)
     if (value !~ /^t/) return not_taken("section", "text", value)
     if (is_unknown(from)) return from
     if (is_unknown(until)) return until
@@ -69,6 +73,7 @@ function filter_section(value, from, until, or_none,    text, lines, count, at, 
 function filter_pairs(value, separator, or_none,    mark, lines, count, at, place, table, key) {
     if (failed(value)) return value
     if (failed(separator)) return separator
+    value = as_text(value)
     if (value !~ /^t/) return not_taken("pairs", "text", value)
     if (is_unknown(separator)) return separator
     mark = argument_text(separator)

@@ -1,8 +1,8 @@
 # Reads a date and time with its zone as seconds since 1970. Any other text is unknown.
 function filter_timestamp(value, or_none,    text, seconds) {
     if (failed(value)) return value
-    if (value !~ /^[ti]/) return not_taken("timestamp", @text_or_number(), value)
-    text = trim(substr(value, 2))
+    if (value !~ /^[tif]/) return not_taken("timestamp", @text_or_number(), value)
+    text = trim(show(value))
     seconds = read_timestamp(text)
     return seconds == "" ? "?" @not_timestamp(show_line(text)) : "i" seconds
 }

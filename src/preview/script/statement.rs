@@ -10,8 +10,8 @@ use crate::evaluate::{ExecutionTarget, describe};
 use crate::plan::ServiceTarget;
 use crate::plan::resolve::{Resolver, Scope};
 use crate::syntax::{
-    self, Block, CommandCall, Expression, GuardCall, On, Quoting, Template, TemplatePart, Test, Tree,
-    Variable, find_all,
+    self, Block, CommandCall, Expression, GuardCall, Literal, On, Quoting, Template, TemplatePart, Test,
+    Tree, Variable, find_all,
 };
 use crate::value::{Value, write_duration};
 
@@ -68,7 +68,13 @@ pub(super) fn literal(value: &Value) -> Option<String> {
         Value::Nodes(nodes) if nodes.is_empty() => "(all_nodes - all_nodes)".to_owned(),
         Value::Nodes(nodes) => format!("(all_nodes & {})", text(&nodes.to_string())),
         Value::Duration(length) => write_duration(*length),
+        // `007` and `90s` are literals, but `19d 23h` and `1e3` are not.
+        Value::Number(_) | Value::Spelled(_) if Literal::read(&value.to_string()).is_none() => {
+            text(&value.to_string())
+        }
         Value::Int(_)
+        | Value::Number(_)
+        | Value::Spelled(_)
         | Value::Bool(_)
         | Value::Percent(_)
         | Value::Ratio(..)

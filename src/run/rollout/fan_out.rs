@@ -345,16 +345,23 @@ impl Executor<'_> {
         };
         let mut sizes = Vec::new();
         for size in written {
-            sizes.push(match self.value(&context.keeping_replies(), size).await? {
-                Value::Int(count) if count > 0 => count as usize,
-                Value::Percent(hundredths) if hundredths > 0 => {
-                    (nodes.len() * hundredths as usize / 10_000).max(1)
-                }
-                other => {
-                    let message = messages::not_a_batch_size(&other);
-                    return Err(context.fail(RunFailureKind::Failed, message));
-                }
-            });
+            sizes.push(
+                match self
+                    .value(&context.keeping_replies(), size)
+                    .await?
+                    .plain()
+                    .clone()
+                {
+                    Value::Int(count) if count > 0 => count as usize,
+                    Value::Percent(hundredths) if hundredths > 0 => {
+                        (nodes.len() * hundredths as usize / 10_000).max(1)
+                    }
+                    other => {
+                        let message = messages::not_a_batch_size(&other);
+                        return Err(context.fail(RunFailureKind::Failed, message));
+                    }
+                },
+            );
         }
         Ok(sizes)
     }

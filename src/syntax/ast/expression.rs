@@ -110,6 +110,8 @@ pub enum Literal {
     Ratio(u32, u32),
     /// `6.0.7`
     Version(Version),
+    /// One of the others with its text, where that says more: `90s`, `007`, `2.10`, `22:30`
+    Spelled(Box<Literal>, String),
 }
 
 /// `$name` and what of it: `$server.host` has the fields `["host"]`.

@@ -4,7 +4,6 @@ use crate::syntax::{
     ABSENT, Arguments, ArithmeticOperator, CommandCall, CompareOperator, Expression, FilterCall, FilterForm,
     GuardCall, Literal, NodeExpression, Quantifier, SyntaxError, Test, Variable, Written,
 };
-use crate::value::{read_duration, read_percent, read_ratio, read_size, read_version};
 
 /// How many operators one expression may hold, with those in brackets in it.
 const MOST_OPERATORS: usize = 512;
@@ -476,7 +475,7 @@ impl<'a> Reader<'a> {
     /// A number with its unit.
     pub(super) fn literal(&mut self, pair: &Pair) -> Expression {
         let written = self.written(pair);
-        Expression::Literal(read_literal(written).unwrap_or_else(|| {
+        Expression::Literal(Literal::read(written).unwrap_or_else(|| {
             let at = self.span(pair);
             self.problems.push(SyntaxError::BadLiteral {
                 written: written.to_owned(),
@@ -530,24 +529,6 @@ fn climb(pieces: &mut std::iter::Peekable<std::vec::IntoIter<Piece>>, least: u8)
         left = Spanned::new(node, span);
     }
     left
-}
-
-/// A number with its unit, told by its form.
-fn read_literal(written: &str) -> Option<Literal> {
-    if written.bytes().all(|byte| byte.is_ascii_digit()) {
-        return written.parse().ok().map(Literal::Int);
-    }
-    if written.ends_with('%') {
-        return read_percent(written).ok().map(Literal::Percent);
-    }
-    if written.contains(':') {
-        return read_ratio(written).ok().map(|(of, to)| Literal::Ratio(of, to));
-    }
-    if written.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.') {
-        return read_version(written).ok().map(Literal::Version);
-    }
-    let duration = read_duration(written).ok().map(Literal::Duration);
-    duration.or_else(|| read_size(written).ok().map(Literal::Size))
 }
 
 /// The condition that was meant by what was read as a guard and its arguments, in parentheses.

@@ -44,7 +44,7 @@ function reckon(a, sign, b,    tag, other, found, shown) {
         return sign == "&" ? nodes_intersection(a, b) : nodes_union(a, b)
     }
     found = calculate(a, tag, sign, b, other)
-    if (index("?iadst%L", substr(found, 1, 1)) && found != "") return found
+    if (index("?iadst%Lf", substr(found, 1, 1)) && found != "") return found
     shown = show(a) " " sign " " show(b)
     if (found == "/0") return "!f" @divides_by_zero(shown)
     if (found == "") return "!f" @is_not(shown, @one_unit())
@@ -55,15 +55,19 @@ function reckon(a, sign, b,    tag, other, found, shown) {
 function calculate(a, tag, sign, b, other,    one, two, sum) {
     if (tag == "?") return a
     if (other == "?") return b
-    one = substr(a, 2)
-    two = substr(b, 2)
+    one = substr(unspelled(a), 2)
+    two = substr(unspelled(b), 2)
     if (tag == "i" && other == "i") {
         if (sign == "/" && two == "0") return "/0"
         return with_tag("i", reckon_whole(one, sign, two))
     }
-    if (tag == "a" || other == "a") return calculate_least(a, tag, sign, b, other)
+    if (tag == "a" || other == "a") return calculate_least(unspelled(a), tag, sign, unspelled(b), other)
     if (tag == "L" && other == "L" && sign == "+") return a substr(b, 2)
-    if (tag == "%" && other == "%") return sign ~ /[-+]/ ? with_tag("%", reckon_whole(one, sign, two)) : ""
+    if ((tag other) ~ /^[if][if]$/ || (tag sign other) ~ "^(%[-+]%|%[*/]i|i[*]%)$") {
+        if (sign == "/" && decimal_of(a) != "" && decimal_of(b) == "0") return "/0"
+        sum = reckon_decimal(decimal_of(a), sign, decimal_of(b))
+        return index(tag other, "%") ? percent_value(sum) : with_tag("f", sum)
+    }
     if ((tag == "d" && other == "d") || (tag == "s" && other == "s")) {
         if (sign == "/") return two == "0" ? "/0" : with_tag("i", reckon_whole(one, sign, two))
         if (sign !~ /[-+]/) return ""

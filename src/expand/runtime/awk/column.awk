@@ -18,13 +18,18 @@ function nothing_found(name, what, text, or_none,    lines, count, at) {
 
 # Whether an argument is a text of some kind.
 function is_textual(v) {
-    return v != "" && index("tpSx", substr(v, 1, 1)) > 0
+    return v != "" && index("tpSxf", substr(v, 1, 1)) > 0
 }
 
 # The text of an argument; empty if it is not text.
 function argument_text(v) {
     if (substr(v, 1, 1) == "x") return written_pattern(v)
-    return is_textual(v) ? substr(v, 2) : ""
+    return is_textual(v) ? substr(unspelled(v), 2) : ""
+}
+
+# The input of a filter that takes text. What JSON has as a fraction may be meant as text, such as a version.
+function as_text(v) {
+    return substr(v, 1, 1) == "f" ? "t" substr(unspelled(v), 2) : v
 }
 
 # The error for a missing column.

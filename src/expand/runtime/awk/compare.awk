@@ -47,6 +47,54 @@ function is_not(a, b) {
     return negate(is(a, b))
 }
 
+# a is b, where a difference lets a verdict pass
+function surely_is(a, b) {
+    return doubted(is(a, b), a, list_add("L", b))
+}
+
+# a is not b, likewise
+function surely_is_not(a, b) {
+    return negate(surely_is(a, b))
+}
+
+# a in b, likewise
+function surely_is_in(a, b) {
+    return doubted(is_in(a, b), a, b)
+}
+
+# a not in b, likewise
+function surely_not_in(a, b) {
+    return negate(surely_is_in(a, b))
+}
+
+# Makes a no unknown if it only comes of text that cannot be compared with any of the others.
+function doubted(same, a, others,    count, at, b) {
+    count = same == "bno" ? item_count(others) : 0
+    for (at = 1; at <= count; at++) if (!is_unreadable(a, item(others, at))) return same
+    if (!count) return same
+    b = item(others, 1)
+    if (is_amount(a)) return "?" @unreadable(show_line(show(b)), show(a))
+    return "?" @unreadable(show_line(show(a)), show(b))
+}
+
+# Whether a value is a number, with or without a unit, or yes or no.
+function is_amount(v) {
+    return index("iafv%sdrb", substr(v, 1, 1)) > 0
+}
+
+# Whether one of two values is a text that cannot be read as the amount beside it.
+function is_unreadable(a, b,    keys) {
+    if (!(a ~ /^[tpS]/ && is_amount(b)) && !(b ~ /^[tpS]/ && is_amount(a))) return 0
+    return pair_readings(a, b, keys) == ""
+}
+
+# The plausible scales of two values.
+function pair_readings(a, b, keys,    values) {
+    values[1] = a
+    values[2] = b
+    return readings(values, 2, keys)
+}
+
 # a at least b
 function at_least(a, b) {
     return in_order(a, "at least", b)
@@ -104,10 +152,9 @@ function equal(a, b,    tag, other, count, at, found) {
     if (is_unknown(b)) return b
     tag = substr(a, 1, 1)
     other = substr(b, 1, 1)
-    if (tag == "a" && other == "i") return equal_at_least(a, b)
-    if (tag == "i" && other == "a") return equal_at_least(b, a)
-    if (tag == "a") return "?" unsure(a)
-    if (other == "a") return "?" unsure(b)
+    if (index("tpS", tag) && index("tpS", other)) return yes_or_no(substr(a, 2) == substr(b, 2))
+    if (tag == "a") return equal_at_least(a, b)
+    if (other == "a") return equal_at_least(b, a)
     if ((tag == "n" && other == "N") || (tag == "N" && other == "n"))
         return yes_or_no(substr(a, 2) == substr(b, 2))
     if (tag == "L" && other == "L") {
@@ -119,12 +166,23 @@ function equal(a, b,    tag, other, count, at, found) {
     }
     if (unsure(a) != "") return "?" unsure(a)
     if (unsure(b) != "") return "?" unsure(b)
-    return yes_or_no(value_key(a) == value_key(alike(b, a)))
+    found = answer_of(a, "is", b)
+    if (found != "") return found
+    return yes_or_no(is_name_of(a, b) || is_name_of(b, a) || value_key(a) == value_key(b))
+}
+
+# Whether a text means a value that has no order, such as a node by its address. A node may be called 7.
+function is_name_of(name, v,    found) {
+    if (is_amount(v) || !(name ~ /^[tpS]/ || (v ~ /^[nN]/ && is_amount(name)))) return 0
+    if ((show(name) "") == (show(v) "")) return 1
+    found = read_plain(trim(show(name)), kind_of(v))
+    return found != "" && value_key(found) == value_key(v)
 }
 
 # Whether "at least N" equals a number: no if the number is below N, otherwise unknown.
-function equal_at_least(a, b) {
-    if (compare_digits(substr(b, 2), least_of(a)) < 0) return "bno"
+function equal_at_least(a, b,    keys, scale) {
+    scale = substr(pair_readings(b, "i" least_of(a), keys), 1, 1)
+    if (scale != "" && compare_on(scale, keys[scale, 1], keys[scale, 2]) < 0) return "bno"
     return "?" unsure(a)
 }
 
@@ -133,24 +191,21 @@ function least_of(v) {
     return substr(v, 2, index(v, " ") - 2)
 }
 
-# Converts a value from or to text to match the type of `model`, if possible.
-function alike(v, model,    tag, other, found) {
-    tag = substr(v, 1, 1)
-    other = substr(model, 1, 1)
-    if (tag == other) return v
-    if (index("tpS", tag)) {
-        found = read_plain(substr(v, 2), kind_of(model))
-        return found == "" || failed(found) ? v : found
+# What all readings of two values say, or unknown if they disagree. Empty without any reading.
+function answer_of(a, words, b,    keys, scales, at, scale, order, holds, first) {
+    scales = pair_readings(a, b, keys)
+    # Names can only be sorted.
+    if (scales == "" || (words != "is" && scales ~ /[bnt]/)) return ""
+    for (at = 1; at <= length(scales); at++) {
+        scale = substr(scales, at, 1)
+        order = partial_order(scale, keys[scale, 1], keys[scale, 2])
+        if (order == "") holds = 0
+        else if (order == 0) holds = words !~ /than/
+        else if (order > 0) holds = words == "at least" || words == "more than"
+        else holds = words == "at most" || words == "less than"
+        if (at == 1) first = holds
     }
-    return index("tpS", other) ? other show(v) : v
-}
-
-# Reads a probe's output as what it is compared with. Programs pad their numbers.
-function read_as(v, model) {
-    if (substr(v, 1, 1) != "t" || substr(model, 1, 1) == "t") return v
-    sub(/^t[ \t\r\n]+/, "t", v)
-    sub(/[ \t\r\n]+$/, "", v)
-    return alike(v, model)
+    return holds == first ? yes_or_no(holds) : two_readings(scales, a, b)
 }
 
 # Compares two values that have an order.
@@ -159,9 +214,7 @@ function in_order(a, words, b) {
 }
 
 # Compares two known values. "At least N" decides the result only if every larger number would agree.
-function ordered(a, words, b,    tag, other, upwards, sure, order) {
-    a = read_as(a, b)
-    b = read_as(b, a)
+function ordered(a, words, b,    tag, other, upwards, sure) {
     tag = substr(a, 1, 1)
     other = substr(b, 1, 1)
     upwards = words == "at least" || words == "more than"
@@ -173,21 +226,6 @@ function ordered(a, words, b,    tag, other, upwards, sure, order) {
         sure = ordered(a, words, "i" least_of(b))
         return failed(sure) || sure == (upwards ? "bno" : "byes") ? sure : "?" unsure(b)
     }
-    if (tag == "r" && other == "r") return ordered_ratios(substr(a, 2), words, substr(b, 2))
-    order = index("ids%v", tag) ? compare_values(a, alike(b, a)) : ""
-    if (order == "") return "!f" @is_not("comparing " show(a) " with " show(b), @ordered_pair())
-    if (words == "at least") return yes_or_no(order >= 0)
-    if (words == "at most") return yes_or_no(order <= 0)
-    return yes_or_no(words == "more than" ? order > 0 : order < 0)
-}
-
-# A ratio is at least another when both its numbers are.
-function ordered_ratios(a, words, b,    one, two, above, below) {
-    one = compare_digits(substr(a, 1, index(a, ":") - 1), substr(b, 1, index(b, ":") - 1))
-    two = compare_digits(substr(a, index(a, ":") + 1), substr(b, index(b, ":") + 1))
-    above = one >= 0 && two >= 0
-    below = one <= 0 && two <= 0
-    if (words == "at least") return yes_or_no(above)
-    if (words == "at most") return yes_or_no(below)
-    return yes_or_no(words == "more than" ? above && !below : below && !above)
+    sure = answer_of(a, words, b)
+    return sure != "" ? sure : "!f" @is_not("comparing " show(a) " with " show(b), @ordered_pair())
 }

@@ -13,7 +13,7 @@ function conform(v, columns, fact,    tag, rows, cells, at) {
         return "!f" @other_columns(fact, column_names(columns, 0), column_names(header_of(v), 12))
     }
     if (tag == "T" || tag == "R") return convert_table(as_table(v), columns)
-    if (index("tpS", tag)) return "!f" @is_not("`" substr(v, 2) "`", "a table(" columns_text(columns) ")")
+    if (index("tpSf", tag) || is_untyped(v)) return "!f" @is_not("`" show(v) "`", "a table(" columns_text(columns) ")")
     return "!f`" show(v) "` is not of type table(" columns_text(columns) ")"
 }
 
@@ -77,10 +77,10 @@ function convert_cell(table, cells, place, column,    name, kind, v, tag, text, 
     if (kind == "*") return v
     if (tag != "t") {
         # JSON numbers have no unit, so a size is in bytes.
-        if (tag == "i" && kind == "s" && v !~ /^i-/) return "s" substr(v, 2)
+        if (kind == "s" && v ~ /^i[0-9]+$/) return "s" substr(v, 2)
         if (tag == "a" && kind == "i") return v
         if (index("LTR", tag) && tag == substr(kind, 1, 1)) return v
-        if (tag == kind) return v
+        if (tag == kind && !spelling_mark(v)) return v
     }
     text = show(v)
     if (trim(text) == "" && kind != "t") return "?" @empty_cell(name)

@@ -16,6 +16,7 @@ function kind_name(code,    tag) {
     if (tag == "L") return kind_name(substr(code, 2)) "..."
     if (tag == "t") return "string"
     if (tag == "i") return "int"
+    if (tag == "f") return "number"
     if (tag == "b") return "bool"
     if (tag == "d") return "duration"
     if (tag == "s") return "size"

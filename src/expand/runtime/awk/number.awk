@@ -46,23 +46,3 @@ function compare_versions(one, two,    ones, twos, count, most, at, order) {
     }
     return 0
 }
-
-# -1, 0 or 1 for two values of one kind; empty when they have no order.
-function compare_values(one, two,    tag, other) {
-    tag = substr(one, 1, 1)
-    other = substr(two, 1, 1)
-    one = substr(one, 2)
-    two = substr(two, 2)
-    if (index("tpS", tag) && index("tpS", other)) return compare_texts(one, two)
-    if (tag != other) return ""
-    if (index("ids%", tag)) return compare_digits(one, two)
-    if (tag == "b") return compare_texts(one, two)
-    if (tag == "v") return compare_versions(one, two)
-    if (tag == "n") return compare_names(one, two)
-    if (tag == "r") {
-        tag = compare_digits(substr(one, 1, index(one, ":") - 1), substr(two, 1, index(two, ":") - 1))
-        if (tag) return tag
-        return compare_digits(substr(one, index(one, ":") + 1), substr(two, index(two, ":") + 1))
-    }
-    return ""
-}

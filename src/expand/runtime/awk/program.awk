@@ -212,6 +212,7 @@ function put_instances(v,    count, at, lines) {
 
 # Prints a count, or a duration in whole seconds.
 function put_number(v) {
+    v = unspelled(v)
     if (v ~ /^i-/) v = "!f" @not_a_count(show(v))
     put_error(v)
     if (substr(v, 1, 1) == "d") put(int((substr(v, 2) + 999) / 1000))
@@ -223,7 +224,7 @@ function put_sizes(list, total,    count, at, v, sizes) {
     put_error(list)
     count = item_count(list)
     for (at = 1; at <= count; at++) {
-        v = item(list, at)
+        v = unspelled(item(list, at))
         if (v ~ /^i[1-9]/) v = substr(v, 2)
         else if (v ~ /^%[1-9]/) v = int(total * substr(v, 2) / 10000)
         else put_error("!f" @not_a_batch_size(show(v)))

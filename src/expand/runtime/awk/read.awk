@@ -15,6 +15,17 @@ function read_plain(text, code,    tag, found) {
         found = read_whole(text)
         return found != "" ? "i" found : not_read(text, @whole_number())
     }
+    if (index("fbds%rv", tag)) return read_amount(text, tag)
+    if (tag == "n") return read_unit(tag, text, find_node(text), @node_of_inventory())
+    if (tag == "N") return read_nodes(text)
+    if (tag == "[") return read_choice(text, substr(code, 2, length(code) - 2))
+    if (tag == "L") return read_list(text, substr(code, 2))
+    return not_read(text, "a " kind_name(code))
+}
+
+# The same for the types that text is read as in a comparison. The value keeps its spelling.
+function read_amount(text, tag) {
+    if (tag == "f") return read_decimal(trim(text)) != "" ? "f" trim(text) : not_read(text, @number_example())
     # Programs often print booleans as true and false.
     if (tag == "b") {
         if (text == "true") text = "yes"
@@ -25,12 +36,7 @@ function read_plain(text, code,    tag, found) {
     if (tag == "s") return read_unit(tag, text, read_size(text), @size_example())
     if (tag == "%") return read_unit(tag, text, read_percent(text), @percentage_example())
     if (tag == "r") return read_unit(tag, text, read_ratio(text), @ratio_example())
-    if (tag == "v") return read_unit(tag, text, read_version(text), @version_example())
-    if (tag == "n") return read_unit(tag, text, find_node(text), @node_of_inventory())
-    if (tag == "N") return read_nodes(text)
-    if (tag == "[") return read_choice(text, substr(code, 2, length(code) - 2))
-    if (tag == "L") return read_list(text, substr(code, 2))
-    return not_read(text, "a " kind_name(code))
+    return read_unit(tag, text, read_version(text), @version_example())
 }
 
 # Records the invalid text and the expected form.
@@ -43,7 +49,8 @@ function not_read(text, wanted) {
 # Adds the type tag to a parsed value. A number too large to be exact is an error.
 function read_unit(tag, text, found, wanted) {
     if (failed(found)) return found
-    return found != "" ? tag found : not_read(text, wanted)
+    if (found == "") return not_read(text, wanted)
+    return tag == "n" ? tag found : with_spelling(tag found, trim(text))
 }
 
 # Parses one of a fixed set of words.
@@ -209,7 +216,9 @@ function coerce(v, code,    tag, kind, list, found, count, at) {
         for (at = 1; at <= count; at++) found = list_add(found, coerce(item(list, at), substr(code, 2)))
         return found
     }
-    if (index("tpS", tag)) {
+    if (is_untyped(v) || (spelling_mark(v) && tag == kind)) return coerce("t" show(v), code)
+    if (tag == "i" && kind == "f") return "f" show(v)
+    if (index("tpSf", tag)) {
         found = read_plain(substr(v, 2), code)
         return found != "" ? found : "!f`" wrong_text "` is not " wrong_wanted
     }

@@ -6,9 +6,10 @@ function show(v,    tag, rest, count, at, text) {
     rest = substr(v, 2)
     if (tag == "?") return "unknown (" unsure(v) ")"
     if (tag == "a") return "at least " substr(rest, 1, index(rest, " ") - 1)
+    if (spelling_mark(v)) return substr(v, spelling_mark(v) + 1)
     if (tag == "d") return write_duration(rest)
     if (tag == "s") return write_size(rest)
-    if (tag == "%") return write_percent(rest)
+    if (tag == "%") return write_decimal(rest, 2) "%"
     if (tag == "N") return fold_nodes(rest)
     if (tag == "x") return "/" written_pattern(v) "/"
     if (tag == "R") return show_row(v)
@@ -130,14 +131,4 @@ function hundredths_above(rest, unit,    half, high, low) {
     low -= int(low / half) * half
     rest = int(high / (unit / half))
     return rest + (low > 0 || high > rest * (unit / half) ? 1 : 0)
-}
-
-# Hundredths of a percent as a percentage.
-function write_percent(hundredths,    sign, digits) {
-    digits = hundredths ""
-    if (sub(/^-/, "", digits)) sign = "-"
-    while (length(digits) < 3) digits = "0" digits
-    digits = substr(digits, 1, length(digits) - 2) "." substr(digits, length(digits) - 1)
-    sub(/\.?0?0$/, "", digits)
-    return sign digits "%"
 }

@@ -95,10 +95,12 @@ function has_cell(row, name) {
 function field(v, name,    tag, node) {
     tag = substr(v, 1, 1)
     if (tag == "!" || tag == "?") return v
+    node = substr(v, 2)
+    if (tag == "n" && node_variable(node, name) != "") return node_variable(node, name)
+    # Only the variable of a node has a second name for its spelling.
+    sub(/ as written$/, "", name)
     if (tag == "R") return cell(v, name)
     if (tag != "n") return "!f" @is_not(show(v), @row_or_node())
-    node = substr(v, 2)
-    if (node_variable(node, name) != "") return node_variable(node, name)
     if (name == "name") return "t" node
     return "?" @no_node_variable(node, name)
 }

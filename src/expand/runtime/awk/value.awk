@@ -1,4 +1,6 @@
 # Each value is a string whose first character is its type tag.
+#
+# A number may end with its spelling: d90000=90s. With ~ instead of =, it is a literal without a type: f2.10~2.10.
 
 # Whether a value is an error.
 function failed(v) {
@@ -8,6 +10,27 @@ function failed(v) {
 # Whether a value is unknown as a whole.
 function is_unknown(v) {
     return substr(v, 1, 1) == "?"
+}
+
+# Where the spelling of a value begins; 0 if it has none.
+function spelling_mark(v) {
+    if (!index("idsv%rf", substr(v, 1, 1))) return 0
+    return index(v, "=") ? index(v, "=") : index(v, "~")
+}
+
+# A value without its spelling.
+function unspelled(v) {
+    return spelling_mark(v) ? substr(v, 1, spelling_mark(v) - 1) : v
+}
+
+# A plain value that prints as `text`.
+function with_spelling(v, text) {
+    return (show(v) "") == (text "") ? v : v "=" text
+}
+
+# Whether a value is a literal that has a second reading.
+function is_untyped(v) {
+    return index("fr", substr(v, 1, 1)) && index(v, "~")
 }
 
 # The text of an error, without its mark.
@@ -123,6 +146,9 @@ function item(list, at) {
 # A key that two values share exactly when they are the same value: 6.0 is 6.0.0.
 function value_key(v,    tag, part, count, at, cells, cell_count, place, key) {
     tag = substr(v, 1, 1)
+    if (tag == "%") return "%" decimal_of(v)
+    if (tag == "f") return is_untyped(v) || decimal_of(v) == "" ? v : "i" decimal_of(v)
+    v = unspelled(v)
     if (tag == "v") {
         sub(/(\.0)+$/, "", v)
         return v

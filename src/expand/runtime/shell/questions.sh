@@ -166,7 +166,7 @@ name_node() {
 words() {
     eval "value=\$value_$1"
     case $value in
-    [tpnSiv]*[!%+,./:=@_^0-9A-Za-z-]* | [tpSi] | [!tpnSiv]*)
+    [tpnSiv]*[!%+,./:=@_^0-9A-Za-z-]* | [tpSi] | [iv]*=* | [!tpnSiv]*)
         QUORATE_NAME=$2
         export QUORATE_NAME
         ask_about "$value" && evaluate words || return 1

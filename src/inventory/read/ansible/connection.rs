@@ -127,7 +127,7 @@ pub(super) fn read_connection(node: &mut Node, known: &BTreeMap<&str, &Tree>) ->
 
 fn read_text(name: &str, host: &str, value: &Tree) -> Result<String, InventoryError> {
     match &value.kind {
-        Kind::Text(text) | Kind::PlainText(text) | Kind::Number(text) => Ok(text.clone()),
+        Kind::Text(text) | Kind::PlainText(text) | Kind::Number(text, _) => Ok(text.clone()),
         _ => {
             let why = format!(
                 "`{name}` of `{host}` must be text, but this is {}",

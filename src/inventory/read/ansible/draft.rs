@@ -145,7 +145,7 @@ impl Draft {
             variables.insert("ansible_host".to_owned(), Tree { kind, place });
         }
         if let (None, Some(port)) = (known, port) {
-            let kind = tree::Kind::Number(port.to_string());
+            let kind = tree::Kind::Number(port.to_string(), port.to_string());
             let place = place.clone();
             let variables = &mut self.hosts[host].variables;
             variables.insert("ansible_port".to_owned(), Tree { kind, place });
@@ -182,7 +182,7 @@ impl Draft {
             return Ok(());
         }
         let priority = match &value.kind {
-            Kind::Number(text) | Kind::Text(text) => text.trim().parse().ok(),
+            Kind::Number(text, _) | Kind::Text(text) => text.trim().parse().ok(),
             _ => None,
         };
         let Some(priority) = priority else {

@@ -192,7 +192,7 @@ impl Reader<'_> {
     }
 
     fn read_number(&mut self) -> Option<Kind> {
-        let mut is_negative = false;
+        let (start, mut is_negative) = (self.at, false);
         // One sign at most: of two Python makes a calculation, which is none of a literal's.
         if let Some(sign @ ('+' | '-')) = self.rest().chars().next() {
             is_negative = sign == '-';
@@ -211,7 +211,10 @@ impl Reader<'_> {
         let number = read_digits(&rest[..length])?;
         self.at += length;
         let sign = if is_negative && number != "0" { "-" } else { "" };
-        Some(Kind::Number(format!("{sign}{number}")))
+        Some(Kind::Number(
+            format!("{sign}{number}"),
+            self.text[start..self.at].to_owned(),
+        ))
     }
 
     /// Strings that stand side by side are one.

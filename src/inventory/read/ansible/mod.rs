@@ -19,7 +19,7 @@ use super::source::{Source, SourceRange, Surroundings};
 use super::tree::{Kind, Tree};
 use crate::inventory::node::is_environment_name;
 use crate::inventory::secrets::Marks;
-use crate::inventory::variables::{Assigned, Layer, Layers};
+use crate::inventory::variables::{Assigned, Layer, Layers, written_name};
 use crate::inventory::{Inventory, InventoryError, Node, NodeName, NodeSet};
 use draft::{ALL, Variables};
 use variables::VariableFolder;
@@ -274,6 +274,9 @@ fn make_layer(owner: &str, variables: &Variables) -> Layer {
             (None, None) => Assigned::Nothing,
         };
         layer.values.insert(name.clone(), assigned);
+        if let Some(spelling) = value.spelling() {
+            layer.spellings.insert(written_name(name), spelling.to_owned());
+        }
     }
     layer
 }
@@ -315,10 +318,20 @@ fn read_environment(node: &mut Node, value: &Tree) -> Result<(), InventoryError>
             .place
             .refuse(why, "write it as {\"ETCDCTL_CACERT\": \"/etc/etcd/ca.pem\"}"));
     };
-    let values = names.into_iter().map(|(name, value)| match value {
-        serde_json::Value::String(text) => (name, text),
-        other => (name, other.to_string()),
-    });
+    let values = names
+        .into_iter()
+        .map(|(name, read)| match (value.get(&name).map(|it| &it.kind), read) {
+            (Some(Kind::Number(digits, _)), _) => (
+                name.clone(),
+                value
+                    .get(&name)
+                    .and_then(Tree::spelling)
+                    .unwrap_or(digits)
+                    .to_owned(),
+            ),
+            (_, serde_json::Value::String(text)) => (name, text),
+            (_, other) => (name, other.to_string()),
+        });
     node.environment = values.collect();
     Ok(())
 }

@@ -1,0 +1,159 @@
+//! Finds numbers that may not mean what they seem to.
+
+use std::collections::HashMap;
+
+use super::error::values::ValueFinding;
+use super::fit::is_numeric;
+use super::number_origin::Origin;
+use super::scope::Scope;
+use crate::diagnostic::{Span, Spanned};
+use crate::inventory::Inventory;
+use crate::syntax::{ArithmeticOperator, CompareOperator, Expression, Literal};
+use crate::value::Type;
+
+/// Finds a node's variable that has other digits than the inventory writes.
+pub(super) fn warn_of_spelling(
+    name: &str,
+    at: Span,
+    inventory: &Inventory,
+    scope: &Scope,
+) -> Option<ValueFinding> {
+    let (spelling, value) = inventory.respelled(name)?;
+    if scope.origins.get(&at) == Some(&Origin::Mode) {
+        return None;
+    }
+    let [spelling, value] = [spelling, value].map(|it| inventory.secrets().shown(name, it).into_owned());
+    let name = name.to_owned();
+    Some(ValueFinding::InventoryNumber {
+        name,
+        spelling,
+        value,
+        at,
+    })
+}
+
+/// Lets a `let` pass on where its number comes from.
+pub(super) fn remember(name: &Spanned<String>, value: &Spanned<Expression>, scope: &mut Scope) {
+    if let Some(origin) = origin(value, scope) {
+        scope.origins.insert(name.span, origin);
+    }
+}
+
+fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Origin> {
+    let at = match &written.node {
+        Expression::Group(inner) => return origin(inner, scope),
+        Expression::Literal(literal) => {
+            // Both readings of `5.0` agree with everything.
+            let is_fraction = literal.value().decimal()?.scale() > 0 && literal.value().is_untyped();
+            return is_fraction.then_some(Origin::Untyped);
+        }
+        Expression::Arithmetic { operator, .. } => operator.span,
+        Expression::Variable(variable) if variable.fields.is_empty() => scope.get(&variable.name.node)?.span,
+        _ => return None,
+    };
+    scope.origins.get(&at).copied()
+}
+
+/// Finds `a / b * c` and `c * (a / b)`. A quotient with a name of its own is taken to be meant.
+pub(super) fn warn_of_product(
+    left: &Spanned<Expression>,
+    right: &Spanned<Expression>,
+    scope: &Scope,
+) -> Option<ValueFinding> {
+    let is_quotient = |mut side: &Spanned<Expression>| {
+        while let Expression::Group(inner) = &side.node {
+            side = inner;
+        }
+        matches!(side.node, Expression::Arithmetic { .. }) && origin(side, scope) == Some(Origin::Quotient)
+    };
+    let quotient = [left, right].into_iter().find(|side| is_quotient(side))?;
+    Some(ValueFinding::EarlyDivision { at: quotient.span })
+}
+
+/// Finds a comparison of a fraction with a rounded quotient, and an order that may have two readings.
+pub(super) fn warn_of_order(
+    sides: [(&Spanned<Expression>, &Type); 2],
+    operator: CompareOperator,
+    scope: &Scope,
+) -> Option<ValueFinding> {
+    use CompareOperator as O;
+    let is_order = matches!(operator, O::AtLeast | O::AtMost | O::MoreThan | O::LessThan);
+    let [left, right] = sides;
+    for ((side, _), (other, its_type)) in [(right, left), (left, right)] {
+        let is_declared = is_numeric(its_type) && origin(other, scope) != Some(Origin::Untyped);
+        let may_be_read = matches!(its_type, Type::String | Type::Any | Type::Number);
+        match origin(side, scope) {
+            Some(Origin::Quotient) if *its_type == Type::Number => {
+                return Some(ValueFinding::WholeQuotient { at: side.span });
+            }
+            Some(Origin::Untyped)
+                if is_order && may_be_read && !is_declared && !is_calculated(other, scope) =>
+            {
+                return Some(ValueFinding::FractionOrVersion { at: side.span });
+            }
+            _ => {}
+        }
+    }
+    None
+}
+
+/// Whether it is the result of arithmetic, which is never a version.
+fn is_calculated(written: &Spanned<Expression>, scope: &Scope) -> bool {
+    match &written.node {
+        Expression::Group(inner) => is_calculated(inner, scope),
+        Expression::Arithmetic { .. } | Expression::Negative(_) => true,
+        _ => origin(written, scope) == Some(Origin::Quotient),
+    }
+}
+
+/// Finds digits around a `-` without spaces, such as `2024-01-05`.
+pub(super) fn find_date(
+    left: &Spanned<Expression>,
+    operator: &Spanned<ArithmeticOperator>,
+    right: &Spanned<Expression>,
+    origins: &mut HashMap<Span, Origin>,
+) -> Option<ValueFinding> {
+    let (before, after) = tight_operands(left, operator, right)?;
+    let is_reported = origins.get(&operator.span) == Some(&Origin::Date);
+    let mut at = before.span.join(after.span);
+    let mut is_date = [before, after].iter().any(|side| match &side.node {
+        Expression::Literal(Literal::Spelled(plain, _)) if matches!(**plain, Literal::Int(_)) => true,
+        other => matches!(
+            other.plain_literal(),
+            Some(Literal::Version(_) | Literal::Ratio(..))
+        ),
+    });
+    if let Expression::Arithmetic {
+        left,
+        operator,
+        right,
+    } = &left.node
+        && let Some((first, _)) = tight_operands(left, operator, right)
+        && right.span == before.span
+    {
+        origins.insert(operator.span, Origin::Date);
+        (at, is_date) = (first.span.join(at), true);
+    }
+    match (is_reported, is_date) {
+        (true, _) => None,
+        (false, true) => Some(ValueFinding::UnquotedDate { at }),
+        (false, false) => Some(ValueFinding::TightMinus { at }),
+    }
+}
+
+/// The two literals that touch a `-`.
+fn tight_operands<'w>(
+    mut before: &'w Spanned<Expression>,
+    operator: &Spanned<ArithmeticOperator>,
+    mut after: &'w Spanned<Expression>,
+) -> Option<(&'w Spanned<Expression>, &'w Spanned<Expression>)> {
+    while let Expression::Arithmetic { right, .. } = &before.node {
+        before = right;
+    }
+    while let Expression::Arithmetic { left, .. } = &after.node {
+        after = left;
+    }
+    let is_tight = before.span.end == operator.span.start && operator.span.end == after.span.start;
+    let are_literals = before.node.plain_literal().is_some() && after.node.plain_literal().is_some();
+    (operator.node == ArithmeticOperator::Subtract && is_tight && are_literals).then_some((before, after))
+}

@@ -1,0 +1,48 @@
+//! Which answer of a comparison helps a `require`, `wait` or `check` to pass.
+
+use crate::syntax::{CompareOperator, Quantifier};
+
+/// The answers of a part of a condition that speak for going on.
+///
+/// Text that is no number "is not 0". That serves in `if` and `where`, but `ERROR` must not open a gate that way.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Polarity {
+    yes_passes: bool,
+    no_passes: bool,
+}
+
+impl Polarity {
+    /// Of the whole condition of a verdict.
+    pub const VERDICT: Polarity = Polarity {
+        yes_passes: true,
+        no_passes: false,
+    };
+
+    pub fn negated(self) -> Polarity {
+        Polarity {
+            yes_passes: self.no_passes,
+            no_passes: self.yes_passes,
+        }
+    }
+
+    /// Of the condition on each row.
+    pub fn of_rows(self, quantifier: &Quantifier) -> Polarity {
+        match quantifier {
+            Quantifier::All | Quantifier::Some | Quantifier::AtLeast(_) => self,
+            Quantifier::None | Quantifier::AtMost(_) => self.negated(),
+            Quantifier::Exactly(_) => Polarity {
+                yes_passes: self.yes_passes || self.no_passes,
+                no_passes: self.yes_passes || self.no_passes,
+            },
+        }
+    }
+
+    /// Whether it speaks for going on if the two sides of this operator differ.
+    pub fn passes_by_difference(self, operator: CompareOperator) -> bool {
+        match operator {
+            CompareOperator::Is | CompareOperator::In => self.no_passes,
+            CompareOperator::IsNot | CompareOperator::NotIn => self.yes_passes,
+            _ => false,
+        }
+    }
+}

@@ -1,0 +1,152 @@
+# The one comparison behind `is`, `in`, the four orders, `sort`, `min` and `max`. See src/value/order.rs.
+#
+# A scale is named by the tag of its type; ":" is for times of day, and "t" for letters.
+
+# The plausible scales of some values, as letters: none, one or two. Sets keys[scale, place].
+function readings(values, count, keys,    at, tag, typed, declared, has_untyped, found) {
+    for (at = 1; at <= count; at++) {
+        tag = substr(values[at], 1, 1)
+        if (index("tpS", tag)) continue
+        if (typed == "") typed = tag
+        if (is_untyped(values[at])) has_untyped = 1
+        else declared[tag] = 1
+    }
+    if (typed == "") {
+        found = read_scales(values, count, keys, "fv")
+        for (at = 1; at <= 5 && found == ""; at++) found = read_scales(values, count, keys, substr("%sd:t", at, 1))
+        return found
+    }
+    if (index("ifv", typed)) {
+        if ("v" in declared) return read_scales(values, count, keys, "v")
+        if ("f" in declared) return read_scales(values, count, keys, "f")
+        found = read_scales(values, count, keys, "fv")
+        return found == "v" && !has_untyped ? "" : found
+    }
+    if (typed == "r") return read_scales(values, count, keys, ("r" in declared) ? "r" : "r:")
+    return index("%sdbn", typed) ? read_scales(values, count, keys, typed) : ""
+}
+
+# Those of the scales on which all the values can be read.
+function read_scales(values, count, keys, scales,    place, scale, at, found) {
+    for (place = 1; place <= length(scales); place++) {
+        scale = substr(scales, place, 1)
+        for (at = 1; at <= count; at++) {
+            keys[scale, at] = scale_key(values[at], scale)
+            if (keys[scale, at] == "") break
+        }
+        if (at > count) found = found scale
+    }
+    return found ""
+}
+
+# The place of a value on a scale; empty if it has none.
+function scale_key(v, scale,    tag) {
+    tag = substr(v, 1, 1)
+    if (index("tpS", tag)) {
+        if (scale == "t") return "t" substr(v, 2)
+        if (scale == "n") return ""
+        # Programs pad their numbers.
+        v = read_amount(trim(substr(v, 2)), scale == ":" ? "r" : scale)
+        if (v == "" || failed(v)) return ""
+        tag = substr(v, 1, 1)
+    }
+    if (scale == "f") return index("if", tag) ? decimal_of(v) : ""
+    if (scale == "v" && index("if", tag)) return read_version(substr(unspelled(v), 2))
+    if (scale == ":") return tag == "r" && show(v) ~ /:[0-9][0-9]$/ ? substr(unspelled(v), 2) : ""
+    if (tag != scale) return ""
+    return scale == "%" ? decimal_of(v) : substr(unspelled(v), 2)
+}
+
+# Compares two places on a scale. Returns -1, 0 or 1.
+function compare_on(scale, one, two) {
+    if (index("f%sd", scale)) return compare_decimals(one, two)
+    if (scale == "n") return compare_names(one, two)
+    if (index("tb", scale)) return compare_texts(one, two)
+    sub(/:/, ".", one)
+    sub(/:/, ".", two)
+    return compare_versions(one, two)
+}
+
+# The same for an operator, to which a ratio is at least another only if both its numbers are. Empty if neither is.
+function partial_order(scale, one, two,    order, second) {
+    order = compare_on(scale, one, two)
+    if (scale != "r") return order
+    second = compare_digits(substr(one, index(one, ":") + 1), substr(two, index(two, ":") + 1))
+    return second && second != order ? "" : order
+}
+
+# Why the answer about two values depends on how they are read, as an unknown value.
+function two_readings(scales, a, b) {
+    a = trim(show(a))
+    b = trim(show(b))
+    return "?" (scales ~ /^r/ ? @ratio_or_time(a, b) : @fraction_or_version(a, b))
+}
+
+# The scales by which a filter sorts two or more values; else an error or an unknown value.
+function sort_readings(name, values, count, keys,    scales, at, first) {
+    scales = readings(values, count, keys)
+    if (scales == "t") return letter_scale(values, count, name != "sort")
+    if (scales != "") return scales
+    first = kind_name_of(values[1])
+    for (at = 2; at < count && kind_name_of(values[at]) == first; at++);
+    return "!f" @takes_other(name, @ordered_values(), kind_name_of(values[at]) " beside " first)
+}
+
+# "t", or unknown if the letters of some texts may be in another order than their amounts, as with 9G and 10G.
+function letter_scale(values, count, picks_one,    at, amounts, found, name, text, before, unit) {
+    for (at = 1; at <= count && values[at] ~ /^.[0-9a-fA-F]*$/ && length(values[at]) == length(values[1]); at++);
+    if (at > count) return "t"
+    for (at = 1; at <= count; at++) {
+        text = "t" substr(values[at], 2)
+        if (unit_of(trim(substr(text, 2))) != "") amounts[++found] = text
+        else if (name == "" || text < name) name = text
+    }
+    sort_texts(amounts, 1, found)
+    for (at = 2; at <= found; at++) {
+        before = trim(substr(amounts[at - 1], 2))
+        text = trim(substr(amounts[at], 2))
+        unit = unit_of(text)
+        if (compare_texts(before, text) && (unit != unit_of(before) || unit ~ /^u-/ || compare_groups(before, text) > 0))
+            return "?" @no_sure_order(before, text)
+    }
+    if (!picks_one || !found || name == "") return "t"
+    return "?" @no_sure_order(trim(substr(amounts[found], 2)), trim(substr(name, 2)))
+}
+
+# Merge-sorts a range of texts by their letters.
+function sort_texts(texts, first, last,    middle, one, two, at, sorted) {
+    if (first >= last + 0) return
+    middle = int((first + last) / 2)
+    sort_texts(texts, first, middle)
+    sort_texts(texts, middle + 1, last)
+    one = first
+    two = middle + 1
+    for (at = first; at <= last; at++) {
+        if (two > last || (one <= middle && texts[one] <= texts[two])) sorted[at] = texts[one++]
+        else sorted[at] = texts[two++]
+    }
+    for (at = first; at <= last; at++) texts[at] = sorted[at]
+}
+
+# "u" and all but the digits of a text that looks like an amount or a version; empty for a name or an address.
+function unit_of(text) {
+    if (text !~ /[0-9]/ || text ~ "^[0-9]+[.][0-9]+[.][0-9]+[.][0-9]+([:/].*)?$") return ""
+    if (text ~ "^[-+]?[0-9.,:]*[0-9] ?([kKmMgGtTpP]i?[bB]?|[bBhdw%]|[mun]?s|sec|min|days?)?(/s)?$" || read_duration(text) != "") {
+        gsub(/[0-9.]/, "", text)
+        return "u" text
+    }
+    return text ~ /^v?[0-9]+\.[0-9]/ ? "u" : ""
+}
+
+# Compares the runs of digits in two texts as numbers. Returns -1, 0 or 1.
+function compare_groups(one, two,    ones, twos, count, most, at, order) {
+    gsub(/[^0-9]+/, " ", one)
+    gsub(/[^0-9]+/, " ", two)
+    count = split(one, ones, " ")
+    most = split(two, twos, " ")
+    for (at = 1; at <= count && at <= most; at++) {
+        order = compare_digits(bare_digits(ones[at] ""), bare_digits(twos[at] ""))
+        if (order) return order
+    }
+    return count == most ? 0 : count < most ? -1 : 1
+}
