@@ -15,6 +15,7 @@ mod error;
 mod event;
 mod exchange;
 mod failure;
+mod former_print;
 mod gaps;
 mod guard_values;
 mod hash;

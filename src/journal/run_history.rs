@@ -441,7 +441,7 @@ impl RunHistory {
                 .get(&row.order)
                 .and_then(|it| it.shape.as_deref())
                 .unwrap_or(sent);
-            sent == settled.command
+            super::former_print::is_former_print(sent, &settled.command)
                 || (shape.contains(MASK) && fits(shape, &settled.command))
                 || (!sent.contains(MASK) && start.is_some_and(|it| sent.starts_with(it)))
         };

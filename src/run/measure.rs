@@ -337,6 +337,13 @@ impl Executor<'_> {
 
     /// The name of a turn of a loop in paths: masked, unless the journal of an earlier version has it unmasked.
     pub(super) fn turn_name(&self, context: &ExecutionContext, turn: String) -> String {
+        if let Some(former) = self
+            .resume
+            .past()
+            .and_then(|past| past.former_turn(&context.path, &turn))
+        {
+            return former;
+        }
         let masked = self.masked(turn.clone());
         let is_known = |past: &RunHistory| past.has_reached(&context.path.child(&turn));
         match masked != turn && self.resume.past().is_some_and(is_known) {
