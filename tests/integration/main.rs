@@ -49,6 +49,7 @@ mod shellcheck;
 mod show;
 mod simulations;
 mod sources;
+mod spellings;
 mod storage_layout;
 mod stored;
 #[path = "../support/mod.rs"]

@@ -114,6 +114,9 @@ fn plain_kinds() -> Vec<BoxedStrategy<Value>> {
             .prop_map(|(one, two)| Value::Ratio(one, two % 7))
             .boxed(),
         version().boxed(),
+        "-?[0-9]{1,2}(\\.[0-9]{1,3})?"
+            .prop_map(|text| Value::Number(text.into()))
+            .boxed(),
         text().prop_map(|text| Value::Path(text.into())).boxed(),
         node().prop_map(|name| Value::Node(NodeName::from(name))).boxed(),
         text().prop_map(|text| Value::Service(text.into())).boxed(),
@@ -203,6 +206,7 @@ fn plain_types() -> Vec<Type> {
     vec![
         Type::String,
         Type::Int,
+        Type::Number,
         Type::Bool,
         Type::Duration,
         Type::Duration,

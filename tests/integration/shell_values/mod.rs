@@ -4,6 +4,7 @@
 //! go into one awk program, which mawk, gawk and the one of busybox run.
 
 mod awk;
+mod exact;
 mod filters;
 mod generate;
 mod measured;

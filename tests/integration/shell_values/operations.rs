@@ -173,6 +173,16 @@ fn encode_text(text: &str) -> String {
     awk_string(&format!("t{text}"))
 }
 
+fn spelled_like(context: &Context<'_>, text: &str, kind: &Type) -> Value {
+    let given = match kind {
+        Type::List(_) => Value::read(text, &Type::List(Box::new(Type::String)), &|_| None).expect("words"),
+        _ => Value::text(text),
+    };
+    context
+        .coerce(given, kind, Span::default())
+        .expect("it was read before")
+}
+
 /// The cases of an operation; none where awk is not exact.
 fn cases(context: &Context<'_>, operation: &Operation) -> Vec<Case> {
     let at = Span::default();
@@ -239,7 +249,15 @@ fn cases(context: &Context<'_>, operation: &Operation) -> Vec<Case> {
             {
                 return Vec::new();
             }
-            let wanted = wanted.map_or_else(|error| format!("!f{error}"), |value| encode_value(&value));
+            // `Value::read` drops the spelling, which a run keeps.
+            let spelled = |plain: Value| match encode_type(kind).ends_with(['d', 's', '%', 'r', 'v']) {
+                true => spelled_like(context, text, kind),
+                false => plain,
+            };
+            let wanted = wanted.map_or_else(
+                |error| format!("!f{error}"),
+                |value| encode_value(&spelled(value)),
+            );
             let expression = format!(
                 "read_value({}, {})",
                 awk_string(text),
