@@ -70,15 +70,19 @@ pub(super) struct PreparedPlan {
 }
 
 /// The warnings after which a run may do harm and still succeed.
-const RISKS: [&str; 8] = [
+const RISKS: [&str; 12] = [
+    "check::early_division",
     "check::idle_command",
     "check::idle_undo",
     "check::idle_wait",
+    "check::inventory_number",
     "check::joined_list",
     "check::lost_status",
     "check::risky_command",
+    "check::tight_minus",
     "check::unquotable_value",
     "check::value_in_single_quotes",
+    "check::whole_quotient",
 ];
 
 /// Opens a runbook, on the simulated cluster where none is named nor found; `purpose` says what that is used for.

@@ -22,7 +22,7 @@ impl Context<'_> {
         self.truth_at(frame, written, Polarity::default())
     }
 
-    fn truth_at(
+    pub(crate) fn truth_at(
         &self,
         frame: &Frame,
         written: &Spanned<Expression>,

@@ -71,13 +71,16 @@ impl Context<'_> {
                 self.body(&inner, body)?
             }
             Expression::Command(call) => self.probe(frame, call, at)?,
+            // A guard may use the value later.
             Expression::Not(_)
             | Expression::Compare { .. }
             | Expression::And(..)
             | Expression::Or(..)
             | Expression::Quantified { .. }
             | Expression::Holds(_)
-            | Expression::Succeeds(_) => Value::Truth(self.truth(frame, written)?),
+            | Expression::Succeeds(_) => {
+                Value::Truth(self.truth_at(frame, written, super::Polarity::VERDICT)?)
+            }
         })
     }
 

@@ -174,7 +174,7 @@ impl Expander<'_> {
             Expression::On(on) => self.probe_on(scope, on),
             Expression::Locally(body) => self.body_call(scope, body, "\"@\""),
             Expression::Command(call) => self.probe(function, scope, call),
-            _ => self.condition(function, scope, written, Polarity::default()),
+            _ => self.condition(function, scope, written, Polarity::VERDICT),
         }
     }
 

@@ -252,7 +252,12 @@ impl Expander<'_> {
         let mut inner = scope.clone();
         inner.looks_at_rows = true;
         let truth = match &members.up_when {
-            Some(condition) => self.truth(&mut function, &inner, condition)?,
+            Some(condition) => self.truth_at(
+                &mut function,
+                &inner,
+                condition,
+                crate::evaluate::Polarity::VERDICT,
+            )?,
             None => "\"byes\"".to_owned(),
         };
         function.line(format!("{up} = {truth}"));

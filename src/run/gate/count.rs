@@ -375,7 +375,8 @@ pub(in crate::run) fn count_members(
     for row in &table.rows {
         let is_up = match &members.up_when {
             Some(condition) => {
-                evaluator.truth(&frame.looking_at(std::sync::Arc::new(row.clone())), condition)?
+                let frame = frame.looking_at(std::sync::Arc::new(row.clone()));
+                evaluator.truth_at(&frame, condition, crate::evaluate::Polarity::VERDICT)?
             }
             None => Truth::Yes,
         };
