@@ -137,6 +137,7 @@ pub(super) struct Learned {
     pub(super) looking: BTreeMap<String, &'static str>,
     pub(super) placements: BTreeMap<Span, crate::value::Placement>,
     pub(super) placed_parameters: Vec<(String, Span)>,
+    pub(super) path_parameters: Vec<(String, Span)>,
     /// The `run` steps that affect services, or may with the values of parameters.
     pub(super) commands: BTreeMap<Span, super::impact::KnownCommand>,
     /// The programs that each `run` calls, unless it bypasses a service.

@@ -64,6 +64,13 @@ impl Program {
 
     /// Reports a parameter's value that a step would refuse for its place in a command.
     pub(crate) fn report_given_value(&self, parameter: &str, value: &Value, problems: &mut Problems) {
+        let path = self.path_parameters.iter().find(|(name, _)| name == parameter);
+        if let Some((name, at)) = path.filter(|_| value.to_string().is_empty()) {
+            problems.push(ShellWarning::EmptyParameter {
+                name: name.clone(),
+                at: *at,
+            });
+        }
         for (_, at) in self
             .placed_parameters
             .iter()
@@ -171,13 +178,8 @@ pub(super) fn judge(
         };
         let own = losses.kinds.iter().filter(|(kind, _)| is_lost(kind));
         let mut warnings = Vec::from_iter(own.map(|(kind, at)| ShellWarning::lost(*kind, false, sign(*at))));
-        // No check is written into the program of a second shell, so its pipes lose a status too.
-        warnings.extend(reading.inner_texts.iter().find_map(|(program, at)| {
-            let inner = find_losses(program);
-            let mut kinds = inner.kinds.iter().map(|(kind, _)| *kind).filter(is_lost);
-            let kind = kinds.next().or(inner.checked_pipe.map(|_| LossKind::Pipe))?;
-            Some(ShellWarning::lost(kind, true, place(at)))
-        }));
+        let mut programs = reading.inner_texts.iter();
+        warnings.extend(programs.find_map(|(program, at)| lost_in_second_shell(program, place(at), is_lost)));
         if losses.checks_do_not_fit {
             warnings.push(ShellWarning::unchecked(whole));
         }
@@ -210,6 +212,20 @@ pub(super) fn judge(
         }
     }
     judged
+}
+
+/// No check is written into the program of a second shell, so its pipes lose a status too.
+pub(super) fn lost_in_second_shell(
+    program: &str,
+    at: Span,
+    is_lost: impl Fn(&LossKind) -> bool,
+) -> Option<ShellWarning> {
+    let losses = find_losses(program);
+    let mut kinds = losses.kinds.iter().map(|(kind, _)| *kind);
+    let kind = kinds
+        .find(is_lost)
+        .or(losses.checked_pipe.map(|_| LossKind::Pipe))?;
+    Some(ShellWarning::lost(kind, true, at))
 }
 
 /// What looks must change nothing, nor do what a service or verb is for.

@@ -3,14 +3,16 @@ use std::sync::Arc;
 use super::bypass::Standpoint;
 use super::checker::{Body, Checker, NodeInHand};
 use super::collect::Found;
-use super::command_findings::{Judged, Purpose, Usage, judge, judge_change};
+use super::command_findings::{Judged, Purpose, Usage, judge, judge_change, lost_in_second_shell};
 use super::error::CommandError;
 use super::error::lost::ShellWarning;
 use super::fit::name_type;
 use super::listed_words::constant_text;
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
-use crate::shell::{CommandText, NODE, Reading, find_outer_variables, place_values, read_command};
+use crate::shell::{
+    CommandText, NODE, Reading, find_outer_variables, place_values, read_command, reads_program,
+};
 use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable};
 use crate::value::{Hazard, Placement, Type, quote};
 
@@ -34,6 +36,7 @@ impl Checker<'_, '_> {
         let outer = std::mem::replace(&mut self.accepts_no, has_ok);
         self.command_value(&call.command, purpose);
         self.accepts_no = outer;
+        self.program_as_input(call);
         if purpose == Purpose::Act {
             self.note_impact(call);
         }
@@ -83,6 +86,47 @@ impl Checker<'_, '_> {
         if let Some(test) = &call.done_when {
             self.test(test);
         }
+    }
+
+    /// `input=` for a shell is that shell's program, and its values are not quoted.
+    fn program_as_input(&mut self, call: &CommandCall) {
+        let input = call.named.iter().find(|(name, _)| name.node == "input");
+        let (Expression::Text(command), Some((_, input)), false) =
+            (&call.command.node, input, self.is_built_in)
+        else {
+            return;
+        };
+        let (Expression::Text(program), true) = (&input.node, reads_program(&self.shell_text(command)))
+        else {
+            return;
+        };
+        let mut warnings = Vec::from_iter(lost_in_second_shell(
+            self.shell_text(program).text(),
+            input.span,
+            |_| true,
+        ));
+        for part in &program.parts {
+            let TemplatePart::Variable(variable) = &part.node else {
+                continue;
+            };
+            let kind = self.scope.get(&variable.name.node).map(|it| &it.kind);
+            if matches!(
+                kind,
+                Some(Type::String | Type::Path | Type::Any | Type::List(_) | Type::Secret)
+            ) && self.provenance(variable) != Provenance::Written
+            {
+                warnings.push(ShellWarning::UnquotableValue {
+                    name: variable.name.node.clone(),
+                    place: Hazard::SecondShell.describe().0,
+                    help: "pass it as an argument, as in `sh -s $name`, and write `\"\\$1\"` in the program",
+                    consequence: "As it is, that shell splits and expands it",
+                    at: part.span,
+                });
+            }
+        }
+        warnings
+            .into_iter()
+            .for_each(|it| self.findings.push_overridable(it));
     }
 
     fn takes_secret(&mut self, part: &TemplatePart) -> bool {
@@ -184,7 +228,8 @@ impl Checker<'_, '_> {
             return;
         }
         let text = self.shell_text(template);
-        if !self.is_built_in {
+        let is_standard = self.is_built_in || self.declared.hints.is_copy_of(&self.module, at);
+        if !is_standard {
             let placements = place_values(&text);
             for (variable, kind, at) in values {
                 let placement = placements.iter().find(|(known, _)| *known == at);
@@ -192,6 +237,14 @@ impl Checker<'_, '_> {
                     self.place_value((variable, &kind, at), placement.clone(), text.text());
                 }
             }
+        }
+        if let Some(at) = self
+            .declared
+            .hints
+            .find_escaped_quote(at)
+            .filter(|_| !is_standard)
+        {
+            self.findings.push_overridable(ShellWarning::EscapedQuote { at });
         }
         if template.quoting == Quoting::Single {
             let is_value = |name: &String| name == "node" || self.scope.get(name).is_some();
@@ -204,7 +257,7 @@ impl Checker<'_, '_> {
         }
         let usage = Usage {
             accepts_no: self.accepts_no,
-            is_standard: self.is_built_in,
+            is_standard,
         };
         let findings = judge(
             &text,
@@ -268,13 +321,33 @@ impl Checker<'_, '_> {
                 at,
             });
         }
+        let known = self.known_words(variable).filter(|_| *kind != Type::Command);
+        if known.is_some_and(|it| it.iter().any(|word| word.starts_with("~/"))) && placement.hazard.is_none()
+        {
+            self.findings.push_overridable(ShellWarning::LiteralTilde {
+                name: name.clone(),
+                at,
+            });
+        }
+        if placement.needs_text
+            && self
+                .scope
+                .get(&name)
+                .is_some_and(|it| it.role == Role::Parameter && it.default.as_deref() != Some(""))
+            && provenance == Provenance::Given
+        {
+            self.learned.path_parameters.push((name.clone(), at));
+        }
         // A rule that no value of the type can break would only lengthen an expanded script.
         let is_text = matches!(item, Type::String | Type::Path | Type::Any);
         placement.hazard.take_if(|it| {
-            is_meant || (*it != Hazard::Quotes && matches!(kind, Type::Int | Type::Node | Type::Command))
+            is_meant
+                || (!matches!(it, Hazard::Quotes | Hazard::Arithmetic)
+                    && matches!(kind, Type::Int | Type::Node | Type::Command))
         });
         placement.is_joined &= matches!(kind, Type::List(_) | Type::Any);
         placement.needs_text &= provenance == Provenance::Measured && (is_text || *kind == Type::Nodes);
+        placement.is_echoed &= is_text && provenance != Provenance::Written;
         placement.may_become_syntax &= *kind != Type::Command;
         self.keep_placement(variable, at, placement);
     }
@@ -303,7 +376,7 @@ impl Checker<'_, '_> {
     }
 
     fn keep_placement(&mut self, variable: &Variable, at: Span, mut placement: Placement) {
-        if placement.is_free() {
+        if !placement.has_rule() && !placement.is_echoed {
             return;
         }
         if let Some(binding) = self

@@ -88,6 +88,8 @@ impl Checker<'_, '_> {
                     .hints
                     .write_instead(text.span, |text| format!("({text} | {READ_NUMBER})"));
                 line.map(|line| format!("to read the text as a number, {line}"))
+            } else if is_text(&one) && is_text(&two) && operator != O::Add {
+                Some(format!("read each text as a number: `(… | {READ_NUMBER})`"))
             } else if is_text(&one) || is_text(&two) {
                 Some("join strings by interpolation: \"$one$two\"".to_owned())
             } else if matches!(one, Type::Table(_) | Type::List(_))
@@ -160,6 +162,9 @@ impl Checker<'_, '_> {
                     }
                     (one, two) if is_measure(one) && is_measure(two) => {
                         Some("both values must be of the same kind: `5` is a number, `5m` is a duration and `5MB` is a size".to_owned())
+                    }
+                    (one, two) if is_text(one) && is_text(two) => {
+                        Some(format!("read one side as a number: `(… | {READ_NUMBER})`"))
                     }
                     _ => None,
                 };

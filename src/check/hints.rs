@@ -38,6 +38,24 @@ impl Hints {
         Some(format!("write `{line}`"))
     }
 
+    /// Whether a place is in a file that has exactly the text of this standard module.
+    pub(super) fn is_copy_of(&self, module: &str, at: Span) -> bool {
+        self.find(at)
+            .is_some_and(|(text, _)| crate::library::stdlib(module) == Some(text))
+    }
+
+    /// The first `\"` in a text between triple quotes, where a quote needs no backslash.
+    pub(super) fn find_escaped_quote(&self, at: Span) -> Option<Span> {
+        let inside = self.text_at(at)?.strip_prefix("\"\"\"")?.strip_suffix("\"\"\"")?;
+        // One at the very end keeps the quote apart from the closing ones.
+        let offset = inside
+            .replace("\\\\", "  ")
+            .find("\\\"")
+            .filter(|it| it + 2 < inside.len())?;
+        let start = at.start + 3 + offset as u32;
+        Some(Span::new(start, start + 2))
+    }
+
     /// Escapes the `$` before a name.
     pub(super) fn write_shell_dollar(&self, name: Span) -> Option<String> {
         let starts = [1, 2].map(|length| Span::new(name.start.saturating_sub(length), name.start));

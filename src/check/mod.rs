@@ -252,6 +252,7 @@ fn make_program(
         bypasses: declared.bypasses,
         looking: learned.looking,
         placements: learned.placements,
+        path_parameters: learned.path_parameters,
         placed_parameters: learned.placed_parameters,
         commands: learned.commands,
         opacity: learned.opacity,

@@ -70,13 +70,16 @@ pub(super) struct PreparedPlan {
 }
 
 /// The warnings after which a run may do harm and still succeed.
-const RISKS: [&str; 12] = [
+const RISKS: [&str; 15] = [
     "check::early_division",
+    "check::empty_parameter",
+    "check::escaped_quote",
     "check::idle_command",
     "check::idle_undo",
     "check::idle_wait",
     "check::inventory_number",
     "check::joined_list",
+    "check::literal_tilde",
     "check::lost_status",
     "check::risky_command",
     "check::tight_minus",

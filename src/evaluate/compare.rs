@@ -54,7 +54,7 @@ impl Context<'_> {
             (Matches, _) => {
                 return match left.unsure() {
                     Some(why) => Ok(Truth::Unknown(why)),
-                    None => matches_expression(left, right, at),
+                    None => matches_expression(left, right, !self.program.origin(at).is_standard(), at),
                 };
             }
             (AtLeast | AtMost | MoreThan | LessThan, _) => return ordered(left, operator, right, at),
@@ -84,7 +84,7 @@ impl Context<'_> {
             return Truth::Unknown(why);
         }
         match (left, right) {
-            (Value::Text(left), Value::Text(right)) => Truth::from(left == right),
+            (Value::Text(left), Value::Text(right)) => equal_texts(left, right),
             (Value::Int(left), Value::Int(right)) => Truth::from(left == right),
             (Value::Node(left), Value::Node(right)) => Truth::from(left == right),
             (Value::AtLeast(number, why), other) | (other, Value::AtLeast(number, why)) => {
@@ -117,7 +117,7 @@ impl Context<'_> {
 
     fn equal_known(&self, left: &Value, right: &Value) -> Truth {
         if let (Some(left), Some(right)) = (text_of(left), text_of(right)) {
-            return Truth::from(left == right);
+            return equal_texts(left, right);
         }
         let found = readings(&[left, right]);
         if let Some(answer) = answer(&found, left, right, |order| order == Some(Ordering::Equal)) {
@@ -142,6 +142,7 @@ impl Context<'_> {
 
     fn contained(&self, left: &Value, right: &Value, at: Span) -> Result<Truth, Stop> {
         if let (Value::Text(text), Value::List(values)) = (left, right)
+            && !text.ends_with('\r')
             && let Some(is_there) = self.measured.find_text(values, text)
         {
             return Ok(Truth::from(is_there));
@@ -163,6 +164,15 @@ impl Context<'_> {
             .into()),
         }
     }
+}
+
+/// Nobody sees a carriage return, so it must not decide.
+fn equal_texts(left: &str, right: &str) -> Truth {
+    let differs_in_return = |one: &str, two: &str| !two.is_empty() && one.strip_suffix('\r') == Some(two);
+    if differs_in_return(left, right) || differs_in_return(right, left) {
+        return Truth::Unknown(messages::carriage_return(&show_line(left.trim_end_matches('\r'))).into());
+    }
+    Truth::from(left == right)
 }
 
 fn unknown_of(value: &Value) -> Option<Arc<str>> {
@@ -240,7 +250,8 @@ fn ordered(left: &Value, operator: CompareOperator, right: &Value, at: Span) -> 
     })
 }
 
-fn matches_expression(left: &Value, right: &Value, at: Span) -> Result<Truth, Stop> {
+/// An operator who knows `grep` may mean each line by `^`. With `doubts_anchors`, the answer is unknown if that matters.
+fn matches_expression(left: &Value, right: &Value, doubts_anchors: bool, at: Span) -> Result<Truth, Stop> {
     let (Value::Regex(expression) | Value::Text(expression)) = right else {
         let found = right.to_string();
         return Err(EvaluateError::WrongKind {
@@ -255,5 +266,16 @@ fn matches_expression(left: &Value, right: &Value, at: Span) -> Result<Truth, St
         wanted: messages::regular_expression().into(),
         at,
     })?;
-    Ok(Truth::from(compiled.is_match(&left.to_string())))
+    let text = left.to_string();
+    if compiled.is_match(&text) {
+        return Ok(Truth::Yes);
+    }
+    let is_explicit = expression.contains("\\A") || expression.contains("\\z");
+    let mut lines = text
+        .split('\n')
+        .map(|line| line.strip_suffix('\r').unwrap_or(line));
+    if doubts_anchors && !is_explicit && lines.any(|line| !line.is_empty() && compiled.is_match(line)) {
+        return Ok(Truth::Unknown(messages::matches_a_line(expression).into()));
+    }
+    Ok(Truth::No)
 }

@@ -48,7 +48,9 @@ impl<'w> Sieve<'w> {
     /// Whether the whole condition is surely false for this row.
     pub fn rules_out(&self, context: &Context<'_>, row: &Row) -> bool {
         match (row.get(self.column), self.operator, &self.value) {
-            (Some(Value::Text(cell)), CompareOperator::Is, Value::Text(text)) => cell != text,
+            (Some(Value::Text(cell)), CompareOperator::Is, Value::Text(text)) => {
+                cell.trim_end_matches('\r') != text.trim_end_matches('\r')
+            }
             (Some(cell), operator, value) => {
                 context.compare_at(cell, operator, value, self.polarity, self.at) == Ok(Truth::No)
             }

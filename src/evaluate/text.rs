@@ -107,6 +107,7 @@ impl Context<'_> {
     /// As [`Context::evaluate`]; also when a value is unknown or a secret.
     pub fn command_line(&self, frame: &Frame, template: &Template) -> Result<CommandLine, Stop> {
         let (mut text, mut has_given_pipe, mut has_given_command) = (String::new(), false, false);
+        let mut has_plain_echo = false;
         for part in &template.parts {
             match &part.node {
                 TemplatePart::Text(piece) => text.push_str(piece),
@@ -116,12 +117,21 @@ impl Context<'_> {
                         &variable.name.node,
                         part.span,
                     )?;
-                    let words = match self.program.placements.get(&part.span) {
+                    let placement = self.program.placements.get(&part.span);
+                    let words = match placement {
                         Some(placement) => placement
                             .words(&value, &variable.name.node)
                             .map_err(|why| EvaluateError::Said { why, at: part.span })?,
                         None => command_words(&value),
                     };
+                    if words.contains(char::REPLACEMENT_CHARACTER)
+                        && !self.program.origin(part.span).is_standard()
+                    {
+                        let why = crate::messages::not_unicode(&variable.name.node);
+                        return Err(EvaluateError::Said { why, at: part.span }.into());
+                    }
+                    has_plain_echo |= placement.is_some_and(|it| it.is_echoed)
+                        && (words.starts_with('-') || value.to_string().contains('\\'));
                     has_given_command |=
                         matches!(value, Value::Command(_)) && frame.scope.get(&variable.name.node).is_some();
                     has_given_pipe |= matches!(value, Value::Command(_)) && self.checks_pipes(&words);
@@ -141,6 +151,7 @@ impl Context<'_> {
             false => self.own_command(trimmed),
         };
         command.checks_pipes |= has_given_pipe;
+        command.has_plain_echo = has_plain_echo && !self.inventory.is_simulated;
         command.may_need_bash |= has_given_command && !self.inventory.is_simulated;
         Ok(command.with_privilege(self.privilege(frame, at, Some(template))))
     }

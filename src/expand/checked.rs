@@ -120,6 +120,7 @@ pub(super) fn placed(
         (placement.is_joined, 'j'),
         (placement.needs_text && default != Some(""), 't'),
         (placement.may_become_syntax, 's'),
+        (placement.hazard == Some(Hazard::Arithmetic), 'a'),
         (is_requoted, 'q'),
     ];
     let rules = String::from_iter(

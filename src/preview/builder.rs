@@ -2,9 +2,8 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use super::cleanup::has_restore;
 use super::english::{English, as_clause};
-use super::items::{Cleanups, needs};
+use super::items::{Cleanups, has_restore, needs};
 use super::{Obstacles, PreviewItem, When};
 use crate::check::Origin;
 use crate::check::conventions::TIME_PASSES;

@@ -3,9 +3,9 @@
 use super::builder::{PreviewBuilder, block, remark};
 use super::english::as_clause;
 use super::{PreviewItem, When};
-use crate::check::{Origin, Program};
+use crate::check::Origin;
+use crate::plan::StepKind;
 use crate::plan::resolve::{Part, Resolved, Role};
-use crate::plan::{Step, StepKind};
 
 impl<'p> PreviewBuilder<'p> {
     /// The lines of an `undo` or `finally`, which is resolved twice: where it is written, and where its block ends.
@@ -85,14 +85,4 @@ impl<'p> PreviewBuilder<'p> {
             _ => return None,
         })
     }
-}
-
-/// Whether these steps leave the restore of a `copy` to their block.
-pub(super) fn has_restore(program: &Program, steps: &[Step]) -> bool {
-    steps.iter().any(|step| match &step.kind {
-        StepKind::Undo(..) | StepKind::Finally(_) => program.origin(step.span) == Origin::FILES,
-        StepKind::On(_) => false,
-        StepKind::Verb { verb, .. } if !verb.undoes_with_caller => false,
-        kind => kind.bodies().into_iter().any(|body| has_restore(program, body)),
-    })
 }

@@ -238,6 +238,15 @@ impl Executor<'_> {
             act.limit = Some(limit);
         }
         if let Some(Value::Secret(secret)) = named("input", Type::Secret).await? {
+            let input = call.named.iter().find(|(name, _)| name.node == "input");
+            let variables = input.map_or(Vec::new(), |(_, it)| {
+                crate::syntax::find_all::<crate::syntax::Variable>(it)
+            });
+            if let Some(first) = variables.first().filter(|_| act.command.is_own)
+                && secret.reveal().contains(char::REPLACEMENT_CHARACTER)
+            {
+                return Err(context.fail(RunFailureKind::Failed, messages::not_unicode(&first.name.node)));
+            }
             act.input = Some(secret.into());
         }
         if call.named.iter().any(|(name, _)| name.node.ends_with("-file")) {

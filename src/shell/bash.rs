@@ -47,7 +47,8 @@ const OPTIONS: [(&str, &str); 7] = [
 ];
 
 /// Variables that only bash sets, beside those that begin with `BASH`.
-const VARIABLES: [&str; 9] = [
+const VARIABLES: [&str; 10] = [
+    "_",
     "EPOCHSECONDS",
     "EUID",
     "FUNCNAME",
@@ -98,7 +99,9 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
         Command::Binary(binary) => binary.op == BinaryOp::PipeAll,
         Command::Function(function) => function.header.function_keyword_span.is_some(),
         Command::Compound(CompoundCommand::Case(case)) => {
+            let mut patterns = case.cases.iter().flat_map(|it| &it.patterns);
             case.cases.iter().any(|it| it.terminator != CaseTerminator::Break)
+                || patterns.any(|it| it.span.slice(source).contains("[^"))
         }
         Command::Compound(compound) => matches!(
             compound,
@@ -173,7 +176,11 @@ fn is_bash_word(word: &Word, source: &str) -> bool {
     braces.any(|it| {
         it.quote_context == BraceQuoteContext::Unquoted
             && matches!(it.kind, BraceSyntaxKind::Expansion(CommaList | Sequence))
-    }) || word.parts.iter().any(|part| is_bash_part(part, source))
+    }) || word.parts.iter().any(|part| match part.kind {
+        // To dash, `[^a]` is one of `^` and `a`.
+        WordPart::Literal(_) => part.span.slice(source).contains("[^"),
+        _ => is_bash_part(part, source),
+    })
 }
 
 fn is_bash_part(part: &WordPartNode, source: &str) -> bool {
@@ -187,6 +194,9 @@ fn is_bash_part(part: &WordPartNode, source: &str) -> bool {
         WordPart::ParameterExpansion { operator, .. } => is_bash_operator(operator),
         WordPart::ArithmeticExpansion { expression, .. } => {
             let text = expression.slice(source);
+            if part.span.slice(source).starts_with("$[") {
+                return true;
+            }
             let mut names = text.split(|it: char| !it.is_alphanumeric() && it != '_');
             ["**", "++", "--", "10#"].iter().any(|it| text.contains(it)) || names.any(is_bash_variable)
         }

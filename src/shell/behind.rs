@@ -324,6 +324,10 @@ fn behind_shell(name: &str, words: &[Word]) -> Option<WrappedCommand> {
         _ => Dialect::Other,
     };
     let mut is_text = false;
+    // After `-s`, the words are arguments of the program that comes in.
+    if words.first().is_some_and(|word| word[0] == "-s") {
+        return Some(WrappedCommand::Input(dialect));
+    }
     let mut rest = words.iter().enumerate();
     while let Some((index, word)) = rest.next() {
         let text = word[0].as_str();

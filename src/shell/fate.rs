@@ -17,6 +17,8 @@ pub(crate) enum LossKind {
     Loop,
     Substitution,
     Background,
+    /// `find -exec … \;`
+    Find,
     /// A pipe that quorate does not check.
     Pipe,
     /// A pipe into a `grep` that has a result even without input.

@@ -11,7 +11,7 @@ use shuck_ast::{Command, Stmt};
 
 use super::bash::{in_bash, needs_bash};
 use super::fate::{Fate, LossKind, Site};
-use super::outcome::{looks_for_program, may_fail, may_fail_in_pipe, opened_file};
+use super::outcome::{compares_numbers, looks_for_program, may_fail, may_fail_in_pipe, opened_file};
 use super::pipefail::{Wrapping, is_one_command, pipe_checks};
 use super::plain::plain_words;
 use super::read::parse_strictly;
@@ -29,6 +29,17 @@ struct Hoisted {
 
 /// The text with its checks. `text` is the command itself, or what sudoers have made of it.
 pub(crate) fn checked_text<'t>(command: &CommandLine, text: &'t str) -> Cow<'t, str> {
+    let checked = with_checks(command, text);
+    match command.has_plain_echo {
+        true => Cow::Owned(format!("{PLAIN_ECHO}{checked}")),
+        false => checked,
+    }
+}
+
+/// An `echo` that prints its words as they are, in any shell.
+const PLAIN_ECHO: &str = "echo() ( IFS=' '; printf '%s\\n' \"$*\" ); ";
+
+fn with_checks<'t>(command: &CommandLine, text: &'t str) -> Cow<'t, str> {
     if !command.checks_pipes && command.status_checks == StatusChecks::None {
         return Cow::Borrowed(text);
     }
@@ -144,7 +155,8 @@ impl Rewriter<'_> {
         prelude
             + &format!(
                 "_q() {{ case $1 in 0 | 141) ;; 12[679] | 1[3-8]? | 19[0-2]) \
-                 echo \"$2 could not run or was killed (status $1), so the command stops\" >&2; {signal}exit $1 ;; \
+                 [ $1 -lt 128 ] && _qw='could not run' || _qw='was killed'; echo \"$2 $_qw, so the command stops\" >&2; \
+                 {signal}exit $1 ;; \
                  *) [ $# = 2 ] || echo \"{WARNING_MARK}$2 ended with status $1\" >&2 ;; esac; return $1; }}; "
             )
     }
@@ -222,6 +234,9 @@ impl Rewriter<'_> {
         let after = match (is_watched, runs_more) {
             (false, _) => "; }".to_owned(),
             _ if is_cd => format!(" || _q 126 {what}; }}"),
+            _ if compares_numbers(statement, text) => {
+                format!(" || _q $(($? > 1 ? 126 : 1)) {what}{lost}; }}")
+            }
             (true, false) if tests.is_empty() => format!(" || _q $? {what}{lost}; }}"),
             (true, false) => format!(" || {{ _qs=$?; {tests}_q $_qs {what}{lost}; }}; }}"),
             (true, true) => format!("; _qs=$?; {tests}_q $_qs {what}{lost}; }}"),

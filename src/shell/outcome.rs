@@ -34,6 +34,29 @@ const TESTS: [&str; 15] = [
     "which",
 ];
 
+pub(super) const NUMERIC_TESTS: [&str; 6] = ["-eq", "-ne", "-gt", "-ge", "-lt", "-le"];
+
+/// Whether this is a `[` that compares numbers, and so ends with 2 for anything else. With a redirection, the author
+/// expects that.
+pub(super) fn compares_numbers(statement: &Stmt, source: &str) -> bool {
+    matches!(program_name(statement, source).as_deref(), Some("[" | "test"))
+        && statement.redirects.is_empty()
+        && written_arguments(statement, source)
+            .iter()
+            .any(|it| NUMERIC_TESTS.contains(it))
+}
+
+/// Whether this is a `find` that ends with `-exec … \;`, which ignores the status of what it runs.
+pub(super) fn runs_for_each_file(statement: &Stmt, source: &str) -> bool {
+    let arguments = written_arguments(statement, source);
+    let is_find = program_name(statement, source).as_deref() == Some("find") || arguments.contains(&"find");
+    is_find
+        && arguments.iter().any(|it| it.starts_with("-exec"))
+        && arguments
+            .last()
+            .is_some_and(|it| ["\\;", "';'", "\";\""].contains(it))
+}
+
 /// Whether a statement without blocks may fail by itself. Its substitutions are followed separately.
 pub(super) fn may_fail(statement: &Stmt, source: &str) -> bool {
     if statement

@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use regex::Regex;
-use shuck_ast::{Command, CompoundCommand, PatternPart, Stmt, Word, WordPart, WordPartNode};
+use shuck_ast::{Command, CompoundCommand, ConditionalExpr, PatternPart, Stmt, Word, WordPart, WordPartNode};
 
+use super::behind::{WrappedCommand, behind, logs_in};
+use super::outcome::NUMERIC_TESTS;
 use super::read::{parse_strictly, read_command};
 use super::tree::{
     WordRole, all_statements, assignments, here_documents, patterns, program_name, words, written_arguments,
@@ -25,8 +27,18 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         return Vec::new();
     };
     let mut found: BTreeMap<char, Placement> = BTreeMap::new();
-    for (statement, in_backticks) in all_statements(&body) {
+    let statements = all_statements(&body);
+    // If one `echo` is given an option or an escape, the author relies on the shell's own.
+    let relies_on_echo = statements.iter().any(|(it, _)| {
+        let arguments = written_arguments(it, source);
+        program_name(it, source).as_deref() == Some("echo")
+            && (arguments.first().is_some_and(|it| it.starts_with('-')) || arguments.concat().contains('\\'))
+    });
+    let mut arithmetic = String::new();
+    for (statement, in_backticks) in statements {
+        arithmetic += &arithmetic_text(statement, source);
         for (mark, mut placement) in place_in_statement(statement, source) {
+            placement.is_echoed &= !relies_on_echo;
             if in_backticks {
                 placement.hazard.get_or_insert(Hazard::Backticks);
             }
@@ -36,9 +48,13 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
     let reread = read_command(&text.without_values()).reread_values;
     let placed = marks.into_iter().map(|(mark, offset, at)| {
         // What the tree does not show as a word is none.
-        let mut placement = found
-            .remove(&mark)
-            .unwrap_or_else(|| Placement::at(Hazard::NoWord));
+        let mut placement = found.remove(&mark).unwrap_or_else(|| {
+            Placement::at(if arithmetic.contains(mark) {
+                Hazard::Arithmetic
+            } else {
+                Hazard::NoWord
+            })
+        });
         let before = &source[..offset];
         let is_escaped = (before.len() - before.trim_end_matches('\\').len()) % 2 == 1;
         if is_escaped || (before.ends_with('$') && !before.ends_with("$$")) {
@@ -58,6 +74,15 @@ pub(crate) fn has_misleading_quotes(text: &str) -> bool {
     static MISLEADING: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r#"(^|\s)#.*['"]|<<(?s:.*)\n.*['"]|"\$\([^)]*""#).expect("it is tested"));
     MISLEADING.is_match(text)
+}
+
+/// Whether a command gives its standard input to a shell, as that shell's program.
+pub(crate) fn reads_program(text: &CommandText) -> bool {
+    read_command(text).commands.iter().any(|command| {
+        let behind = behind(&command.words);
+        let is_shell = logs_in(&command.words, &behind) || matches!(behind[..], [WrappedCommand::Input(_)]);
+        is_shell && command.fed_by.is_empty() && command.input.is_empty()
+    })
 }
 
 /// The variables that a text expands and does not set.
@@ -92,12 +117,21 @@ pub(crate) fn find_outer_variables(text: &str) -> Vec<String> {
 fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> {
     let mut found = Vec::new();
     let is_cd = matches!(program_name(statement, source).as_deref(), Some("cd" | "pushd"));
+    let is_echo = program_name(statement, source).as_deref() == Some("echo");
+    let mut operands = String::new();
+    if let Command::Compound(CompoundCommand::Conditional(test)) = &statement.command {
+        numeric_operands(&test.expression, source, &mut operands);
+    }
     for (role, word) in words(statement) {
         for (mark, mut placement) in place_in_word(word, source) {
             placement.is_joined |= matches!(role, WordRole::Assigned | WordRole::Target);
             placement.may_become_syntax |= role == WordRole::Name;
             // `cd ''` succeeds, and stays where it is.
             placement.needs_text |= is_cd && role == WordRole::Argument && !placement.is_joined;
+            placement.is_echoed = is_echo && role == WordRole::Argument;
+            if operands.contains(mark) {
+                placement.hazard.get_or_insert(Hazard::Arithmetic);
+            }
             found.push((mark, placement));
         }
     }
@@ -128,6 +162,47 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
         );
     }
     found
+}
+
+/// All that a statement has in `$(( ))` and `(( ))`.
+fn arithmetic_text(statement: &Stmt, source: &str) -> String {
+    fn collect(parts: &[WordPartNode], source: &str, text: &mut String) {
+        for part in parts {
+            match &part.kind {
+                WordPart::ArithmeticExpansion { expression, .. } => text.push_str(expression.slice(source)),
+                WordPart::DoubleQuoted { parts, .. } => collect(parts, source, text),
+                _ => {}
+            }
+        }
+    }
+    let mut text = match &statement.command {
+        Command::Compound(CompoundCommand::Arithmetic(it)) => it.span.slice(source).to_owned(),
+        Command::Compound(CompoundCommand::ArithmeticFor(it)) => {
+            let head = it.left_paren_span.start.offset()..it.right_paren_span.end.offset();
+            source.get(head).unwrap_or_default().to_owned()
+        }
+        _ => String::new(),
+    };
+    words(statement)
+        .iter()
+        .for_each(|(_, word)| collect(&word.parts, source, &mut text));
+    text
+}
+
+/// Collects what stands beside `-eq` and its like in `[[ ]]`, where bash evaluates it.
+fn numeric_operands(test: &ConditionalExpr, source: &str, text: &mut String) {
+    match test {
+        ConditionalExpr::Binary(both) if NUMERIC_TESTS.contains(&both.op_span.slice(source)) => {
+            text.push_str(test.span().slice(source));
+        }
+        ConditionalExpr::Binary(both) => {
+            numeric_operands(&both.left, source, text);
+            numeric_operands(&both.right, source, text);
+        }
+        ConditionalExpr::Unary(one) => numeric_operands(&one.expr, source, text),
+        ConditionalExpr::Parenthesized(one) => numeric_operands(&one.expr, source, text),
+        _ => {}
+    }
 }
 
 fn place_in_word(word: &Word, source: &str) -> Vec<(char, Placement)> {

@@ -9,7 +9,9 @@ use shuck_ast::{
 };
 
 use super::fate::{Fate, LossKind, LossyPipeline, Site, Statuses};
-use super::outcome::{ends_badly, is_grep, is_test, may_fail, may_fail_in_pipe, set_option};
+use super::outcome::{
+    ends_badly, is_grep, is_test, may_fail, may_fail_in_pipe, runs_for_each_file, set_option,
+};
 use super::tree::{
     WordRole, all_statements, children, has_option, is_block, is_pipe, program_name, substitutions,
     written_arguments,
@@ -245,6 +247,12 @@ impl<'t> Scan<'t> {
         {
             self.note_loss(statement, kind, at);
         }
+        if around.fate != Fate::Ignored
+            && self.options.errexit != Some(false)
+            && runs_for_each_file(statement, self.source)
+        {
+            self.note_loss(statement, LossKind::Find, statement.span.start.offset());
+        }
         self.substitutions(statement, around, name.as_deref() == Some(""));
         around.is_captured |= !statement.redirects.is_empty();
         if let (Some(name), Some(body)) = (name, function) {
@@ -357,7 +365,8 @@ impl<'t> Scan<'t> {
         };
         let fails = ends_badly(right, self.source);
         let mut first = around.as_condition(fate);
-        first.is_inverted ^= list.op == BinaryOp::And && fails;
+        // The text goes on after a no, with `a && exit 1` and with `a || b`.
+        first.is_inverted ^= (list.op == BinaryOp::And) == fails;
         // A question is not asked by its failure alone: `a | grep -q x && exit 1`.
         if list.op == BinaryOp::And && fails && matches!(fate, Fate::Lost(..)) {
             first.fate = Fate::Tested;
@@ -399,6 +408,20 @@ impl<'t> Scan<'t> {
                 }
                 _ => around.fate,
             };
+            // Where the status of `grep` is accepted, so is the same status of the part before it.
+            if parts
+                .get(index + 1)
+                .is_some_and(|next| is_grep(next, self.source))
+                && !sees_parts
+                && matches!(fate, Fate::Final | Fate::Tested | Fate::Handled)
+            {
+                let kind = if around.is_inverted {
+                    LossKind::Grep
+                } else {
+                    LossKind::GrepAnswer
+                };
+                self.note_loss(part, kind, signs[index]);
+            }
             let own = Surroundings {
                 fate,
                 shell: fate,
@@ -471,7 +494,9 @@ impl<'t> Scan<'t> {
             _ => return,
         };
         if let Some(test) = test {
-            self.sequence(test, around.as_condition(Fate::Tested));
+            let mut asked = around.as_condition(Fate::Tested);
+            asked.is_inverted = matches!(compound, CompoundCommand::While(_));
+            self.sequence(test, asked);
         }
         self.sequence(body, self.followed(around, LossKind::Loop, at.start.offset()));
     }
@@ -491,6 +516,8 @@ impl<'t> Scan<'t> {
     }
 
     fn branches(&mut self, branch: &'t IfCommand, around: Surroundings) {
+        let source = self.source;
+        let fails = |body: &StmtSeq| body.last().is_some_and(|last| ends_badly(last, source));
         let further = branch.elif_branches.iter().map(|(test, body)| (test, body));
         for (test, body) in [(&branch.condition, &branch.then_branch)]
             .into_iter()
@@ -498,7 +525,7 @@ impl<'t> Scan<'t> {
         {
             let asked = Surroundings {
                 is_condition: true,
-                is_inverted: body.last().is_some_and(|last| ends_badly(last, self.source)),
+                is_inverted: fails(body) || branch.else_branch.as_ref().is_some_and(|it| !fails(it)),
                 ..around.as_condition(Fate::Tested)
             };
             self.sequence(test, asked);

@@ -188,6 +188,17 @@ pub(crate) fn two_readings(scale: Scale, one: &Value, two: &Value) -> String {
 
 /// The readings by which two or more values are sorted. With `picks_one`, only an end of the order is wanted.
 pub(crate) fn sort_readings(values: &[&Value], picks_one: bool) -> Result<Vec<Reading>, Unordered> {
+    let texts = Vec::from_iter(
+        values
+            .iter()
+            .filter_map(|value| text_of(value))
+            .map(|text| text.trim()),
+    );
+    if let Some(other) = texts.iter().find(|it| **it != texts[0])
+        && texts.iter().all(|it| is_local_date(it))
+    {
+        return Err(Unordered::Unknown(messages::no_sure_order(&texts[0], other)));
+    }
     let found = readings(values);
     match found.first() {
         None => {
@@ -215,6 +226,14 @@ fn misleading_pair(mut texts: Vec<&str>, picks_one: bool) -> Option<(&str, &str)
         return None;
     }
     texts.sort_unstable();
+    // `sort` keeps names in the order of their letters, but nobody takes `release-9` for the last of ten.
+    let letters = |text: &str| String::from_iter(text.chars().filter(|it| !it.is_ascii_digit()));
+    let is_backwards = |pair: &&[&str]| {
+        letters(pair[0]) == letters(pair[1]) && digit_groups(pair[0]) > digit_groups(pair[1])
+    };
+    if let Some(pair) = texts.windows(2).find(is_backwards).filter(|_| picks_one) {
+        return Some((pair[0], pair[1]));
+    }
     let (mut name, mut last) = (None, None::<(&str, String)>);
     for text in texts.into_iter().map(str::trim) {
         let Some(unit) = unit_of(text) else {
@@ -230,6 +249,15 @@ fn misleading_pair(mut texts: Vec<&str>, picks_one: bool) -> Option<(&str, &str)
         last = Some((text, unit));
     }
     last.map(|(amount, _)| amount).zip(name).filter(|_| picks_one)
+}
+
+/// Whether a text begins with a date whose year comes last.
+fn is_local_date(text: &str) -> bool {
+    static DATE: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"^([0-9]{2}\.[0-9]{2}\.|[0-9]{1,2}[-/][0-9]{1,2}[-/])(19|20)[0-9]{2}($|[^0-9.])")
+            .expect("it is a regular expression")
+    });
+    DATE.is_match(text)
 }
 
 /// All but the digits of a text that looks like an amount or a version; `None` for a name or an address.

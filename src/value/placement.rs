@@ -1,6 +1,6 @@
 //! What a value must be like to stay text at its place in a command. `placed_words` in awk does the same.
 
-use super::{Value, quote};
+use super::{Type, Value, quote};
 use crate::messages;
 
 /// A place in a command where quotes do not protect a value.
@@ -11,7 +11,9 @@ pub(crate) enum Hazard {
     /// In a here-document that this line ends.
     HereDocument(String),
     Backticks,
-    /// In a comment, in arithmetic, or after a `\` or `$`.
+    /// In `$(( ))` or beside `-gt` in `[[ ]]`. A word is a variable there, and a leading zero means octal.
+    Arithmetic,
+    /// In a comment, or after a `\` or `$`.
     NoWord,
     /// In the program of `ssh`, `eval` or `sh -c`.
     SecondShell,
@@ -27,6 +29,8 @@ pub(crate) struct Placement {
     pub needs_text: bool,
     /// Whether the shell would take `A=1` for an assignment here, or digits for a descriptor.
     pub may_become_syntax: bool,
+    /// Whether `echo` prints it, which in dash reads backslashes.
+    pub is_echoed: bool,
     /// A default that the author has written, and so has meant for this place.
     pub default: Option<String>,
 }
@@ -41,10 +45,8 @@ impl Hazard {
             ),
             Hazard::HereDocument(_) => ("in a here-document", "pass the text as `input=`"),
             Hazard::Backticks => ("between backticks", "write `\\$( )` in place of the backticks"),
-            Hazard::NoWord => (
-                "in a comment, in arithmetic or after an escape",
-                "give the value a type such as `int`, or move it into an argument",
-            ),
+            Hazard::NoWord => ("in a comment or after an escape", "move it into an argument"),
+            Hazard::Arithmetic => ("in the shell's arithmetic", "read it as an `int` first"),
             Hazard::SecondShell => (
                 "in the program of a second shell",
                 "pass it as an argument, as in `sh -c 'rm \\\"\\$1\\\"' sh $name`, or as `input=`; if it is shell code, give it the type `command`",
@@ -61,9 +63,9 @@ impl Placement {
         }
     }
 
-    /// Whether any value may stand here, quoted as usual.
-    pub(crate) fn is_free(&self) -> bool {
-        self.hazard.is_none() && !self.is_joined && !self.needs_text && !self.may_become_syntax
+    /// Whether some value would be refused here, or not quoted as usual.
+    pub(crate) fn has_rule(&self) -> bool {
+        self.hazard.is_some() || self.is_joined || self.needs_text || self.may_become_syntax
     }
 
     /// The value as words of a command, or why it cannot stand here.
@@ -74,6 +76,9 @@ impl Placement {
                 return Err(messages::list_touches_text(&name, &items.len()));
             }
             Value::List(items) => Vec::from_iter(items.iter().map(Value::to_string)),
+            other if self.hazard == Some(Hazard::Arithmetic) && other.kind() == Type::Int => {
+                vec![other.plain().to_string()]
+            }
             other => vec![other.to_string()],
         };
         if self.needs_text && items.concat().is_empty() && self.default.as_deref() != Some("") {
@@ -82,7 +87,12 @@ impl Placement {
         if let Some(hazard) = &self.hazard {
             let is_meant = *hazard == Hazard::SecondShell && self.default == Some(value.to_string());
             let ends_document = |it: &String| matches!(hazard, Hazard::HereDocument(end) if end == it);
-            if !is_meant && items.iter().any(|it| quote(it) != *it || ends_document(it)) {
+            let is_no_number = |it: &String| *hazard == Hazard::Arithmetic && !is_decimal(it);
+            if !is_meant
+                && items
+                    .iter()
+                    .any(|it| quote(it) != *it || ends_document(it) || is_no_number(it))
+            {
                 let (place, help) = hazard.describe();
                 return Err(messages::not_text_here(&name, &place, &help));
             }
@@ -97,4 +107,17 @@ impl Placement {
         }
         Ok(words.join(" "))
     }
+}
+
+/// Whether a shell's arithmetic reads a text as people do: whole numbers, perhaps with signs between them.
+fn is_decimal(text: &str) -> bool {
+    let is_whole = |it: &str| {
+        !it.is_empty()
+            && it.bytes().all(|it| it.is_ascii_digit())
+            && (!it.starts_with('0') || it.len() == 1 || (it.len() == 2 && it < "08"))
+    };
+    text.strip_prefix('-')
+        .unwrap_or(text)
+        .split(['+', '-', '/'])
+        .all(is_whole)
 }

@@ -55,6 +55,8 @@ pub struct CommandLine {
     pub(crate) status_checks: StatusChecks,
     /// Whether it goes to bash if it has bash's syntax. The standard modules write for `sh`.
     pub(crate) may_need_bash: bool,
+    /// Whether `echo` gets a value that it might take for an escape or an option.
+    pub(crate) has_plain_echo: bool,
     /// Whether the user wrote it, and not a standard module.
     pub(crate) is_own: bool,
 }
@@ -122,6 +124,7 @@ impl CommandLine {
             checks_pipes: false,
             status_checks: StatusChecks::None,
             may_need_bash: false,
+            has_plain_echo: false,
             is_own: false,
         }
     }

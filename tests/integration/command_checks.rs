@@ -152,7 +152,7 @@ fn told(output: &Output) -> String {
 }
 
 /// Each saves `[VALUE]`; with whether every value must arrive.
-const POSITIONS: [(&str, bool); 25] = [
+const POSITIONS: [(&str, bool); 26] = [
     ("save %v", true),
     ("x=%v && save \"$x\"", true),
     ("x=$(printf %s %v) && save \"$x\"", true),
@@ -162,6 +162,7 @@ const POSITIONS: [(&str, bool); 25] = [
     ("# don't\nsave %v", true),
     ("printf '[%s]' %v>saved", true),
     ("printf '[%s]' %v | cat >saved", true),
+    ("x=$(echo %v) && save \"$x\"", true),
     ("x=${unset:-%v} && save \"$x\"", true),
     ("sh -c 'save \"$1\"' sh %v", true),
     ("[[ %v == %v ]] && save %v &>/dev/null", true),
@@ -194,7 +195,7 @@ const VALUES: [&str; 14] = [
     "a\ntouch executed\nb",
     "a\nEND\ntouch executed",
     "*",
-    "back\\slash",
+    "back\\tslash",
 ];
 
 #[test]
@@ -383,6 +384,7 @@ fn nothing_runs_after_what_could_not_run() {
         "while read -r line; do echo; done <missing\nsave x",
         "echo a >missing/file\nsave x",
         "[[ a ]] && missing\nsave x",
+        "if [ 95% -gt 90 ]; then exit 0; fi\nsave x",
     ];
     for (name, host) in Host::all() {
         for code in codes {
@@ -391,6 +393,47 @@ fn nothing_runs_after_what_could_not_run() {
                 (ran.status.code(), host.take("saved")),
                 (Some(1), None),
                 "{name} {code}: {}",
+                told(&ran)
+            );
+        }
+    }
+}
+
+/// Output, a condition on it, and its answer if it has one.
+#[test]
+fn doubtful_text_gives_no_answer() {
+    let cases = [
+        ("ok\nERROR", "$v matches /^ERROR/", None),
+        ("ok\nERROR", "$v matches /\\AERROR/", Some(false)),
+        ("ok\nERROR", "$v matches /^ok/", Some(true)),
+        ("failed\r", "$v is \"failed\"", None),
+        ("failed\r", "$v in [failed dead]", None),
+        ("app-9\napp-10", "($v | lines | max) is \"app-9\"", None),
+        ("app-8\napp-9", "($v | lines | max) is \"app-9\"", Some(true)),
+        (
+            "31.01.2026\n01.12.2026",
+            "($v | lines | max) is \"31.01.2026\"",
+            None,
+        ),
+        ("95%", "succeeds \"[[ $v -gt 90 ]]\"", None),
+        ("x[$(save 1)]", "succeeds \"[[ $v -gt 90 ]]\"", None),
+        ("010", "succeeds \"test \\$(( $v )) = 10\"", None),
+        ("95", "succeeds \"[[ $v -gt 90 ]]\"", Some(true)),
+    ];
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        for (output, condition, answer) in cases {
+            host.write("value", output);
+            let ran = host.run(&format!(
+                "let v = probe \"cat value\"\nif {condition} < run \"save true\" > else < run \"save false\" >"
+            ));
+            let wanted = (
+                Some(i32::from(answer.is_none())),
+                answer.map(|it| format!("[{it}]")),
+            );
+            assert_eq!(
+                (ran.status.code(), host.take("saved")),
+                wanted,
+                "{condition}: {}",
                 told(&ran)
             );
         }
@@ -453,6 +496,8 @@ fn working_script_does_what_its_shell_does() {
         "echo x=1 >vars && source ./vars && save $x",
         "[ a == a ] && save $'a\\tb'",
         "cat <(fine) >saved",
+        "save bin/[^f-z]*",
+        "mkdir -p a/b && save $_",
         "fails | cat\nsave ${PIPESTATUS[0]}",
     ];
     for shell in SHELLS {
@@ -501,6 +546,10 @@ fn check_reports_what_is_lost_or_idle() {
         ("for x in 1 2; do a || exit; done", ""),
         ("a & wait", "lost_status"),
         ("a & wait $!", ""),
+        ("find . -exec a {} \\;", "lost_status"),
+        ("while a | grep -q x; do sleep 1; done", "lost_status"),
+        ("a | grep -q x || b", "lost_status"),
+        ("a | grep -q x || exit 1", ""),
         ("a & wait $!\nb", "lost_status"),
         ("sudo sh -c 'a; b'", "lost_status"),
         ("ssh host 'a | b'", "lost_status"),
@@ -527,6 +576,15 @@ fn check_reports_what_is_lost_or_idle() {
         ("let v = probe \"a\"\nrun \"ssh h a $v\"", "unquotable_value"),
         ("let v = 5\nrun \"ssh h a $v \\$(( $v + 1 ))\"", ""),
         ("let v = probe \"a\"\nrun \"a '$v'\"", "quoted_value"),
+        ("probe \"a | grep x | wc -l\" ok=[0 1]", "lost_status"),
+        ("run \"ssh h bash -s\" input=\"a\\nb\\n\"", "lost_status"),
+        (
+            "let v = probe \"a\"\nrun \"sh\" input=\"a $v\"",
+            "unquotable_value",
+        ),
+        ("let v = probe \"a\"\nrun \"sh -s $v\" input=\"a\"", ""),
+        ("run \"\"\"a \"b \\\"c\\\"\" d\"\"\"", "escaped_quote"),
+        ("let v = \"~/app\"\nrun \"a $v\"", "literal_tilde"),
         ("let v = [a b]\nrun \"a x/$v\"", "joined_list"),
     ];
     for (block, finding) in blocks {

@@ -235,7 +235,7 @@ show mds | where status is "avail" | count
 on mds_nodes serially <
   stop pstorage-mdsd
   start pstorage-mdsd
-  wait up to 5m until (1 is 1) every $pause
+  wait up to 5m until quorum every $pause
 >
 "#;
 

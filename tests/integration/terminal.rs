@@ -108,7 +108,7 @@ fn a_narrow_terminal_can_be_read() {
 fn nothing_is_written_into_a_question() {
     let script = format!(
         "on web in parallel <\n  if ($node is \"a\") < confirm \"Go on?\" > else <\n    \
-         run \"{}\"\n    note \"b is through\"\n    run \"touch through; {}\"\n  >\n>\n",
+         run \"{}\"\n    note \"b is through\"\n    run \"touch through && {}\"\n  >\n>\n",
         wait_for("go"),
         wait_for("over")
     );

@@ -24,7 +24,7 @@ pub enum CommandError {
     #[diagnostic(
         code(check::quoted_value),
         help(
-            "remove the quotes: quorate quotes every value itself; to pass a `$` to the remote shell, write `\\$`"
+            "quorate quotes every value itself, so remove the quotes, or close them around it: `'a '${name}' b'`; to pass a `$` to the remote shell, write `\\$`"
         )
     )]
     QuotedValue {

@@ -56,6 +56,38 @@ pub(in crate::check) enum ShellWarning {
         #[label("no effect")]
         at: Span,
     },
+    #[error("`\\\"` is a plain quote here, so the shell gets no backslash")]
+    #[diagnostic(
+        code(check::escaped_quote),
+        severity(Warning),
+        help("between triple quotes, write `\"` for a quote, and `\\\\\"` for the shell's `\\\"`")
+    )]
+    EscapedQuote {
+        #[label("the backslash is dropped")]
+        at: Span,
+    },
+    #[error("`${name}` begins with `~`, which stays a plain character because the value is quoted")]
+    #[diagnostic(
+        code(check::literal_tilde),
+        severity(Warning),
+        help("write `~/` in the command itself, and leave it out of the value")
+    )]
+    LiteralTilde {
+        name: String,
+        #[label("not the home folder")]
+        at: Span,
+    },
+    #[error("`${name}` is empty, so this path names a whole folder")]
+    #[diagnostic(
+        code(check::empty_parameter),
+        severity(Warning),
+        help("if it may be empty, give the parameter the default `\"\"`")
+    )]
+    EmptyParameter {
+        name: String,
+        #[label("nothing is put in here")]
+        at: Span,
+    },
     #[error("in single quotes, `${name}` is a variable of the host's shell, not the runbook's value")]
     #[diagnostic(
         code(check::value_in_single_quotes),
@@ -105,6 +137,10 @@ impl ShellWarning {
             LossKind::Background => (
                 "`wait` without an argument hides a failure of the background command",
                 "write `wait \\$!`, or keep each `\\$!` in a variable and wait for that",
+            ),
+            LossKind::Find => (
+                "`find` ignores a failure of the command before `\\;`",
+                "end it with `{} +`, or pipe the names into `xargs`; if it may fail, add `|| true`",
             ),
             LossKind::Pipe => (
                 "this pipe has only the status of its last part",

@@ -62,7 +62,9 @@ impl Expander<'_> {
                 operator,
                 right,
             } => {
-                let surely = if polarity.passes_by_difference(operator.node) {
+                let doubts_anchors = operator.node == crate::syntax::CompareOperator::Matches
+                    && !self.plan.program.origin(written.span).is_standard();
+                let surely = if doubts_anchors || polarity.passes_by_difference(operator.node) {
                     "surely_"
                 } else {
                     ""

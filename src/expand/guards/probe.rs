@@ -90,7 +90,17 @@ impl Expander<'_> {
         };
         sent_parts(template, known, |text| match is_standard {
             true => (text.to_owned(), false),
-            false => form.of(self.own_command(text)),
+            false => {
+                let mut command = self.own_command(text);
+                let mut placements = template
+                    .parts
+                    .iter()
+                    .filter_map(|it| self.plan.program.placements.get(&it.span));
+                command.has_plain_echo = form != Form::Embedded
+                    && !self.plan.inventory.is_simulated
+                    && placements.any(|it| it.is_echoed);
+                form.of(command)
+            }
         })
     }
 

@@ -169,7 +169,7 @@ impl Expander<'_> {
                     is_requoted,
                 } => (*variable, part.span, *is_requoted),
             };
-            let placement = plan.program.placements.get(&at);
+            let placement = plan.program.placements.get(&at).filter(|it| it.has_rule());
             let (name, is_usual) = (&variable.name.node, placement.is_none() && !is_requoted);
             let setting = plan.program.setting(&context.scope.module, name, &plan.inventory);
             if let Some(setting) =

@@ -308,7 +308,7 @@ pub struct CommandCall {
 impl CommandCall {
     /// Whether any status but 0 fails it.
     pub(crate) fn accepts_only_success(&self) -> bool {
-        self.acts && !self.named.iter().any(|(name, _)| name.node == "ok")
+        !self.named.iter().any(|(name, _)| name.node == "ok")
     }
 }
 

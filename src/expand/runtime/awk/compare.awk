@@ -146,13 +146,34 @@ function matches(a, b) {
     return yes_or_no(show(a) ~ awk_pattern(b))
 }
 
+# a matches b in a user's text. An operator who knows grep may mean each line by ^; unknown if that matters.
+function surely_matches(a, b,    found, lines, count, at) {
+    found = matches(a, b)
+    if (found != "bno" || index(written_pattern(b), "\\A") || index(written_pattern(b), "\\z")) return found
+    count = split(show(a), lines, "\n")
+    for (at = 1; at <= count; at++) {
+        sub(/\r$/, "", lines[at])
+        if (lines[at] != "" && lines[at] ~ awk_pattern(b)) return "?" @matches_a_line(written_pattern(b))
+    }
+    return found
+}
+
+# Whether two texts are equal. Nobody sees a carriage return, so it must not decide.
+function equal_texts(one, two) {
+    if (one != "" && two != "" && (one "\r" == two "" || two "\r" == one "")) {
+        sub(/\r+$/, "", one)
+        return "?" @carriage_return(show_line(one))
+    }
+    return yes_or_no(one "" == two "")
+}
+
 # Whether two values are equal; unknown if that depends on an unknown value.
 function equal(a, b,    tag, other, count, at, found) {
     if (is_unknown(a)) return a
     if (is_unknown(b)) return b
     tag = substr(a, 1, 1)
     other = substr(b, 1, 1)
-    if (index("tpS", tag) && index("tpS", other)) return yes_or_no(substr(a, 2) == substr(b, 2))
+    if (index("tpS", tag) && index("tpS", other)) return equal_texts(substr(a, 2), substr(b, 2))
     if (tag == "a") return equal_at_least(a, b)
     if (other == "a") return equal_at_least(b, a)
     if ((tag == "n" && other == "N") || (tag == "N" && other == "n"))

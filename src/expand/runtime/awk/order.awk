@@ -84,6 +84,9 @@ function two_readings(scales, a, b) {
 
 # The scales by which a filter sorts two or more values; else an error or an unknown value.
 function sort_readings(name, values, count, keys,    scales, at, first) {
+    for (at = 1; at <= count && is_local_date(values[at]); at++)
+        if (first == "" && compare_texts(trim(substr(values[at], 2)), trim(substr(values[1], 2)))) first = trim(substr(values[at], 2))
+    if (at > count && first != "") return "?" @no_sure_order(trim(substr(values[1], 2)), first)
     scales = readings(values, count, keys)
     if (scales == "t") return letter_scale(values, count, name != "sort")
     if (scales != "") return scales
@@ -96,6 +99,7 @@ function sort_readings(name, values, count, keys,    scales, at, first) {
 function letter_scale(values, count, picks_one,    at, amounts, found, name, text, before, unit) {
     for (at = 1; at <= count && values[at] ~ /^.[0-9a-fA-F]*$/ && length(values[at]) == length(values[1]); at++);
     if (at > count) return "t"
+    if (picks_one && (text = numbered_backwards(values, count)) != "") return text
     for (at = 1; at <= count; at++) {
         text = "t" substr(values[at], 2)
         if (unit_of(trim(substr(text, 2))) != "") amounts[++found] = text
@@ -111,6 +115,26 @@ function letter_scale(values, count, picks_one,    at, amounts, found, name, tex
     }
     if (!picks_one || !found || name == "") return "t"
     return "?" @no_sure_order(trim(substr(amounts[found], 2)), trim(substr(name, 2)))
+}
+
+# Whether a value is a text that begins with a date whose year comes last.
+function is_local_date(v) {
+    return v ~ /^[tpS]/ && trim(substr(v, 2)) ~ "^([0-9][0-9][.][0-9][0-9][.]|[0-9][0-9]?[-/][0-9][0-9]?[-/])(19|20)[0-9][0-9]([^0-9.].*)?$"
+}
+
+# Unknown if two names differ only in numbers that their letters put in the wrong order; otherwise empty.
+function numbered_backwards(values, count,    at, texts, one, two) {
+    for (at = 1; at <= count; at++) texts[at] = "t" substr(values[at], 2)
+    sort_texts(texts, 1, count)
+    for (at = 2; at <= count; at++) {
+        one = texts[at - 1]
+        two = texts[at]
+        gsub(/[0-9]/, "", one)
+        gsub(/[0-9]/, "", two)
+        if (one == two && compare_groups(texts[at - 1], texts[at]) > 0)
+            return "?" @no_sure_order(substr(texts[at - 1], 2), substr(texts[at], 2))
+    }
+    return ""
 }
 
 # Merge-sorts a range of texts by their letters.

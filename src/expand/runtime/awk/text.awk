@@ -25,7 +25,7 @@ function word_list(v,    tag, count, at, words) {
 }
 
 # A value as words of a command, if it may stand at its place. `rules` has j if it touches other text, t if it may not be
-# empty, s if it could become syntax, and q if the whole command is in quotes. `place` names a place that quotes do not
+# empty, s if it could become syntax, a in arithmetic, and q if the whole command is in quotes. `place` names a place that quotes do not
 # protect; `special` is a value that is allowed there after a +, or refused after a -.
 function placed_words(v, name, rules, place, help, special,    list, count, at, text, word, words) {
     v = wholly_known(v, name)
@@ -37,7 +37,9 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
     if (index(rules, "t") && show(v) == "") return "!f" @empty_in_path(name)
     for (at = 1; at <= count; at++) {
         text = show(item(list, at)) ""
+        if (index(rules, "a") && item(list, at) ~ /^i/) text = read_whole(text) ""
         word = quote(text) ""
+        if (index(rules, "a") && text !~ "^-?(0[0-7]?|[1-9][0-9]*)([-+/](0[0-7]?|[1-9][0-9]*))*$") word = "''"
         if (place != "" && special != "+" show(v) && (word != text || special == "-" text))
             return "!f" @not_text_here(name, place, help)
         if (at == 1 && index(rules, "s") && word == text && text ~ /=|^[0-9]+$/) word = "'" text "'"
