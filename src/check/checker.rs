@@ -2,6 +2,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use super::collect::{Declared, Found, SymbolTable};
+use super::error::lost::Usage;
 use super::error::{CheckError, NameError, NodeError};
 use super::findings::{Findings, list_names};
 use super::listed_words::constant_text;
@@ -29,8 +30,8 @@ pub(super) struct Checker<'a, 'p> {
     pub(super) place: StatementContext,
     /// Whether what is written now is given to a guard or fact, which only looks.
     pub(super) is_asked: bool,
-    /// Whether the runbook goes on if the command that is written now says no.
-    pub(super) accepts_no: bool,
+    /// How the status of the command that is written now is used.
+    pub(super) usage: Usage,
     /// Sets of nodes that are written out, read once.
     pub(super) sets: HashMap<String, Option<NodeSet>>,
 }
@@ -137,7 +138,7 @@ pub(super) struct Learned {
     pub(super) looking: BTreeMap<String, &'static str>,
     pub(super) placements: BTreeMap<Span, crate::value::Placement>,
     pub(super) placed_parameters: Vec<(String, Span)>,
-    pub(super) path_parameters: Vec<(String, Span)>,
+    pub(super) path_parameters: Vec<(String, Span, bool)>,
     /// The `run` steps that affect services, or may with the values of parameters.
     pub(super) commands: BTreeMap<Span, super::impact::KnownCommand>,
     /// The programs that each `run` calls, unless it bypasses a service.

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::bypass::{Bypasses, Standpoint};
-use super::error::lost::{ShellWarning, UnquotableParameter};
+use super::error::lost::{ShellWarning, UnquotableParameter, Usage};
 use super::error::probes::ProbeWarning;
 use super::error::{CheckError, CommandError, EffectError};
 use super::program::Program;
@@ -64,11 +64,16 @@ impl Program {
 
     /// Reports a parameter's value that a step would refuse for its place in a command.
     pub(crate) fn report_given_value(&self, parameter: &str, value: &Value, problems: &mut Problems) {
-        let path = self.path_parameters.iter().find(|(name, _)| name == parameter);
-        if let Some((name, at)) = path.filter(|_| value.to_string().is_empty()) {
-            problems.push(ShellWarning::EmptyParameter {
-                name: name.clone(),
-                at: *at,
+        let text = value.to_string();
+        let is_wrong = |needs_text: bool| text.starts_with("~/") || (needs_text && text.is_empty());
+        let mut uses = self.path_parameters.iter();
+        if let Some((name, at, _)) =
+            uses.find(|(name, _, needs_text)| name == parameter && is_wrong(*needs_text))
+        {
+            let (name, at) = (name.clone(), *at);
+            problems.push(match text.is_empty() {
+                true => ShellWarning::EmptyParameter { name, at },
+                false => ShellWarning::LiteralTilde { name, at },
             });
         }
         for (_, at) in self
@@ -103,15 +108,6 @@ impl Program {
         }
         findings
     }
-}
-
-/// What else decides which lost statuses matter.
-#[derive(Clone, Copy, Default)]
-pub(super) struct Usage {
-    /// Whether the runbook goes on if the command says no: under `not`, or with `ok=`.
-    pub accepts_no: bool,
-    /// The standard modules are tested with each of their programs failing.
-    pub is_standard: bool,
 }
 
 /// What is found in a text.
@@ -174,12 +170,19 @@ pub(super) fn judge(
         let is_lost = |kind: &LossKind| match kind {
             LossKind::GrepLines => usage.accepts_no || purpose == Purpose::Act,
             LossKind::GrepAnswer => usage.accepts_no,
+            LossKind::EarlierAnswer => usage.is_test,
             _ => true,
         };
         let own = losses.kinds.iter().filter(|(kind, _)| is_lost(kind));
         let mut warnings = Vec::from_iter(own.map(|(kind, at)| ShellWarning::lost(*kind, false, sign(*at))));
         let mut programs = reading.inner_texts.iter();
         warnings.extend(programs.find_map(|(program, at)| lost_in_second_shell(program, place(at), is_lost)));
+        if let Some(at) = losses
+            .checked_pipe
+            .filter(|_| usage.has_ok && warnings.is_empty())
+        {
+            warnings.push(ShellWarning::accepted_in_pipe(sign(at)));
+        }
         if losses.checks_do_not_fit {
             warnings.push(ShellWarning::unchecked(whole));
         }

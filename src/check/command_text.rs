@@ -3,15 +3,16 @@ use std::sync::Arc;
 use super::bypass::Standpoint;
 use super::checker::{Body, Checker, NodeInHand};
 use super::collect::Found;
-use super::command_findings::{Judged, Purpose, Usage, judge, judge_change, lost_in_second_shell};
+use super::command_findings::{Judged, Purpose, judge, judge_change, lost_in_second_shell};
 use super::error::CommandError;
-use super::error::lost::ShellWarning;
+use super::error::lost::{ShellWarning, Usage};
 use super::fit::name_type;
 use super::listed_words::constant_text;
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::shell::{
-    CommandText, NODE, Reading, find_outer_variables, place_values, read_command, reads_program,
+    CommandText, NODE, Reading, find_outer_variables, find_unread_variables, place_values, read_command,
+    reads_program,
 };
 use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable};
 use crate::value::{Hazard, Placement, Type, quote};
@@ -33,9 +34,14 @@ impl Checker<'_, '_> {
             (false, _) => Purpose::Look(word),
         };
         let has_ok = call.named.iter().any(|(name, _)| name.node == "ok");
-        let outer = std::mem::replace(&mut self.accepts_no, has_ok);
+        let usage = Usage {
+            accepts_no: has_ok,
+            has_ok,
+            ..Usage::default()
+        };
+        let outer = std::mem::replace(&mut self.usage, usage);
         self.command_value(&call.command, purpose);
-        self.accepts_no = outer;
+        self.usage = outer;
         self.program_as_input(call);
         if purpose == Purpose::Act {
             self.note_impact(call);
@@ -76,6 +82,19 @@ impl Checker<'_, '_> {
         let mut named = named;
         for (name, value) in &mut named {
             if let ("input", Expression::Text(template)) = (name.node.as_str(), &mut value.node) {
+                for part in template.parts.iter().filter(|_| !self.is_built_in) {
+                    if let TemplatePart::Variable(it) = &part.node
+                        && matches!(
+                            self.scope.get(&it.name.node).map(|it| &it.kind),
+                            Some(Type::List(_))
+                        )
+                    {
+                        self.findings.push_overridable(ShellWarning::ListInInput {
+                            name: it.name.node.clone(),
+                            at: part.span,
+                        });
+                    }
+                }
                 template.parts.retain(|part| !self.takes_secret(&part.node));
             }
         }
@@ -231,6 +250,17 @@ impl Checker<'_, '_> {
         let is_standard = self.is_built_in || self.declared.hints.is_copy_of(&self.module, at);
         if !is_standard {
             let placements = place_values(&text);
+            let unread = if values.is_empty() {
+                Vec::new()
+            } else {
+                find_unread_variables(text.text())
+            };
+            if let Some((variable, _, at)) = values.iter().find(|(it, ..)| unread.contains(&it.name.node)) {
+                self.findings.push_overridable(ShellWarning::ShellVariable {
+                    name: variable.name.node.clone(),
+                    at: *at,
+                });
+            }
             for (variable, kind, at) in values {
                 let placement = placements.iter().find(|(known, _)| *known == at);
                 if let Some((_, placement)) = placement {
@@ -256,8 +286,8 @@ impl Checker<'_, '_> {
             }
         }
         let usage = Usage {
-            accepts_no: self.accepts_no,
             is_standard,
+            ..self.usage
         };
         let findings = judge(
             &text,
@@ -329,14 +359,13 @@ impl Checker<'_, '_> {
                 at,
             });
         }
-        if placement.needs_text
-            && self
-                .scope
-                .get(&name)
-                .is_some_and(|it| it.role == Role::Parameter && it.default.as_deref() != Some(""))
-            && provenance == Provenance::Given
+        if let Some(binding) = self
+            .scope
+            .get(&name)
+            .filter(|it| it.role == Role::Parameter && provenance == Provenance::Given)
         {
-            self.learned.path_parameters.push((name.clone(), at));
+            let needs_text = placement.needs_text && binding.default.as_deref() != Some("");
+            self.learned.path_parameters.push((name.clone(), at, needs_text));
         }
         // A rule that no value of the type can break would only lengthen an expanded script.
         let is_text = matches!(item, Type::String | Type::Path | Type::Any);

@@ -41,7 +41,7 @@ pub(super) fn check_bodies(
             definition: None,
         },
         is_asked: false,
-        accepts_no: false,
+        usage: Default::default(),
         sets: HashMap::new(),
     };
     checker.constants();

@@ -32,6 +32,23 @@ pub(super) fn report_idle_texts(body: &Block, findings: &mut Findings) {
     }
 }
 
+/// Reports `[a,b]`, which is a list of one word.
+pub(super) fn report_commas(root: &dyn Tree, findings: &mut Findings) {
+    for expression in find_all::<Expression>(root) {
+        if let Expression::List(items) = expression
+            && let [item] = &items[..]
+            && let Expression::Word(word) = &item.node
+            && word.contains(',')
+            && !word.contains('[')
+        {
+            findings.push_overridable(super::error::lost::ShellWarning::CommaInList {
+                word: word.clone(),
+                at: item.span,
+            });
+        }
+    }
+}
+
 fn is_text(expression: &Expression) -> bool {
     match expression {
         Expression::Text(_) | Expression::Literal(_) => true,

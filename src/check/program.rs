@@ -66,8 +66,8 @@ pub struct Program {
     pub(crate) placements: BTreeMap<Span, Placement>,
     /// Those of them at which a parameter of the script stands.
     pub(super) placed_parameters: Vec<(String, Span)>,
-    /// Where such a parameter touches a `/`.
-    pub(super) path_parameters: Vec<(String, Span)>,
+    /// Where such a parameter is a word of a command, and whether an empty one would name a whole folder.
+    pub(super) path_parameters: Vec<(String, Span, bool)>,
     /// The `run` steps that affect services, or may with the values of parameters.
     pub(super) commands: BTreeMap<Span, super::impact::KnownCommand>,
     pub(super) opacity: BTreeMap<Span, Option<crate::shell::Opacity>>,

@@ -138,9 +138,9 @@ impl Checker<'_, '_> {
                 let fails = body
                     .iter()
                     .any(|it| matches!(it.node, Statement::Simple(SimpleWord::Fail, _)));
-                let outer = std::mem::replace(&mut self.accepts_no, fails);
+                let outer = std::mem::replace(&mut self.usage.accepts_no, fails);
                 self.condition(condition);
-                self.accepts_no = outer;
+                self.usage.accepts_no = outer;
                 self.branches(body, otherwise.as_ref());
             }
             Statement::For { name, list, body } => self.for_loop(name, list, body, at),

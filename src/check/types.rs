@@ -71,9 +71,9 @@ impl Checker<'_, '_> {
     fn truth(&mut self, written: &Spanned<Expression>) -> Type {
         match &written.node {
             Expression::Not(inner) => {
-                self.accepts_no = !self.accepts_no;
+                self.usage.accepts_no = !self.usage.accepts_no;
                 self.condition(inner);
-                self.accepts_no = !self.accepts_no;
+                self.usage.accepts_no = !self.usage.accepts_no;
             }
             Expression::And(left, right) | Expression::Or(left, right) => {
                 self.condition(left);
@@ -342,7 +342,9 @@ impl Checker<'_, '_> {
         self.need_node("`succeeds`", at);
         match arguments.positional.first() {
             Some(command) => {
+                self.usage.is_test = true;
                 self.command_value(command, Purpose::Look("`succeeds`"));
+                self.usage.is_test = false;
             }
             None => self.findings.push(TypeError::MissingArgument {
                 what: "`succeeds`".to_owned(),

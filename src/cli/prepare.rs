@@ -70,7 +70,8 @@ pub(super) struct PreparedPlan {
 }
 
 /// The warnings after which a run may do harm and still succeed.
-const RISKS: [&str; 15] = [
+const RISKS: [&str; 17] = [
+    "check::comma_in_list",
     "check::early_division",
     "check::empty_parameter",
     "check::escaped_quote",
@@ -82,6 +83,7 @@ const RISKS: [&str; 15] = [
     "check::literal_tilde",
     "check::lost_status",
     "check::risky_command",
+    "check::shell_variable",
     "check::tight_minus",
     "check::unquotable_value",
     "check::value_in_single_quotes",

@@ -49,13 +49,16 @@ impl Context<'_> {
 
     /// The same as a value: what holds an unknown value is unknown as a whole.
     pub(super) fn text_value(&self, frame: &Frame, template: &Template) -> Result<Value, Stop> {
-        for part in &template.parts {
+        for (index, part) in template.parts.iter().enumerate() {
             let TemplatePart::Variable(variable) = &part.node else {
                 continue;
             };
             let value = self.variable(frame, variable, part.span)?;
             if let Some(why) = value.unsure() {
                 return Ok(Value::Unknown(why));
+            }
+            if matches!(value, Value::Row(_)) && template.has_dot_after(index) {
+                return Ok(Value::unknown(crate::messages::not_words(&variable.name.node)));
             }
             if let Value::Secret(_) = value {
                 return self.secret_value(frame, template);
@@ -124,6 +127,10 @@ impl Context<'_> {
                             .map_err(|why| EvaluateError::Said { why, at: part.span })?,
                         None => command_words(&value),
                     };
+                    if matches!(value, Value::Row(_) | Value::Table(_)) {
+                        let why = crate::messages::not_words(&variable.name.node);
+                        return Err(EvaluateError::Said { why, at: part.span }.into());
+                    }
                     if words.contains(char::REPLACEMENT_CHARACTER)
                         && !self.program.origin(part.span).is_standard()
                     {

@@ -169,7 +169,17 @@ fn unknown_row(template: &Template, line: &str) -> Row {
 
 fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
     let last = template.columns.len();
+    // `healthy: {n}` is also found in `unhealthy: 3`.
+    let is_letter = |it: char| it.is_ascii_alphabetic();
+    let whole = found
+        .get(0)
+        .filter(|all| found.get(1).is_some_and(|first| first.start() > all.start()));
+    let in_word =
+        whole.filter(|all| all.as_str().starts_with(is_letter) && text[..all.start()].ends_with(is_letter));
     let cells = template.columns.iter().zip(1..).map(|(column, index)| {
+        if let Some(all) = in_word {
+            return Value::unknown(messages::part_of_longer(&show_line(all.as_str())));
+        }
         let Some(part) = found.get(index) else {
             return Value::unknown(format!("there is no `{}` in the match", column.name));
         };

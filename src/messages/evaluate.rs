@@ -17,6 +17,7 @@ messages! {
     carriage_return(text) = "`{text}` differs only in a carriage return at its end; remove that with `| trim`";
     matches_a_line(pattern) = "/{pattern}/ matches one line of the text, but `^` and `$` mean the ends of all of it; to test each line, write `| lines | where it matches …`, and for the whole text `\\A` and `\\z`";
     not_unicode(name) = "`${name}` was read from output that is not UTF-8, so it would not arrive unchanged; use the output within one command";
+    not_words(name) = "`${name}` is a row or a table, and no text; name one of its fields inside the braces";
     one_unit() = "a valid calculation: the numbers must have the same unit";
     declared_command() = "a command; declare it `command`, not `string`";
     out_of_range(calculation) = "{calculation} is out of range";

@@ -97,7 +97,14 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
                 || options.any(|it| ["-a", "-A", "-f", "-i", "-n", "-r"].contains(&it))
         }
         Command::Binary(binary) => binary.op == BinaryOp::PipeAll,
-        Command::Function(function) => function.header.function_keyword_span.is_some(),
+        Command::Function(function) => {
+            let mut names = function
+                .header
+                .entries
+                .iter()
+                .map(|it| it.word.span.slice(source));
+            function.header.function_keyword_span.is_some() || names.any(|it| it.contains(['-', '.', ':']))
+        }
         Command::Compound(CompoundCommand::Case(case)) => {
             let mut patterns = case.cases.iter().flat_map(|it| &it.patterns);
             case.cases.iter().any(|it| it.terminator != CaseTerminator::Break)
@@ -146,13 +153,20 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
     }
     match name {
         "set" => has("pipefail") || has("errtrace"),
-        "test" | "[" => has("=="),
+        "test" | "[" => {
+            has("==") || has("=~") || arguments.first().is_some_and(|it| ["-v", "-N"].contains(it))
+        }
+        "read" => arguments.iter().all(|it| it.starts_with('-')),
+        "kill" => arguments
+            .iter()
+            .any(|it| it.trim_start_matches('-').starts_with("SIG")),
+        "ulimit" => has("-u"),
         "trap" => arguments
             .iter()
             .any(|it| matches!(*it, "ERR" | "DEBUG" | "RETURN") || it.starts_with("SIG")),
         "printf" => arguments
             .first()
-            .is_some_and(|it| it.contains("%q") || it.contains("\\x")),
+            .is_some_and(|it| it.contains("%q") || it.contains("%(") || it.contains("\\x")),
         _ => BUILT_INS.contains(&name),
     }
 }
@@ -185,7 +199,13 @@ fn is_bash_word(word: &Word, source: &str) -> bool {
 
 fn is_bash_part(part: &WordPartNode, source: &str) -> bool {
     match &part.kind {
-        WordPart::Literal(_) | WordPart::CommandSubstitution { .. } | WordPart::Length(_) => false,
+        // `$(<file)`
+        WordPart::CommandSubstitution { body, .. } => {
+            body.len() == 1
+                && program_name(&body[0], source).as_deref() == Some("")
+                && body[0].redirects.iter().any(|it| it.kind == RedirectKind::Input)
+        }
+        WordPart::Literal(_) | WordPart::Length(_) => false,
         WordPart::ZshQualifiedGlob(_) => false,
         WordPart::SingleQuoted { dollar, .. } => *dollar,
         WordPart::DoubleQuoted { parts, .. } => parts.iter().any(|part| is_bash_part(part, source)),

@@ -27,6 +27,8 @@ pub(crate) enum LossKind {
     GrepLines,
     /// A pipe into a `grep` that takes a failure for a no.
     GrepAnswer,
+    /// A checked pipe into `grep`, in which the no of an earlier `grep` or `diff` decides.
+    EarlierAnswer,
 }
 
 /// What becomes of a command's status.

@@ -172,6 +172,12 @@ impl Rewriter<'_> {
         let files = statement.redirects.iter().filter_map(|it| opened_file(it, text));
         // A name that runs something would run it again for the test.
         let files = Vec::from_iter(files.filter(|(file, _)| !file.contains("$(") && !file.contains('`')));
+        // So is that of a redirection alone, as in `if echo >file`.
+        let files = if site.is_condition && !may_fail_in_pipe(statement, text) {
+            Vec::new()
+        } else {
+            files
+        };
         let may_not_run = match is_simple && !site.is_call && name.as_deref() != Some("") {
             true => {
                 (may_fail_in_pipe(statement, text)

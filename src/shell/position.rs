@@ -85,6 +85,40 @@ pub(crate) fn reads_program(text: &CommandText) -> bool {
     })
 }
 
+/// The variables that a text sets in a loop, by `read`, or to something other than a value, and never expands.
+pub(crate) fn find_unread_variables(text: &str) -> Vec<String> {
+    let Ok(body) = parse_strictly(text) else {
+        return Vec::new();
+    };
+    let mut set = Vec::new();
+    for (statement, _) in all_statements(&body) {
+        let is_alone = program_name(statement, text).as_deref() == Some("");
+        let own = assignments(statement)
+            .into_iter()
+            .filter(|it| is_alone && !it.span.slice(text).contains(is_mark));
+        set.extend(own.map(|it| it.target.name.as_str()));
+        set.extend(loop_variables(statement, text));
+    }
+    let is_read = |name: &&str| text.contains(&format!("${name}")) || text.contains(&format!("${{{name}"));
+    set.into_iter()
+        .filter(|it| !is_read(it))
+        .map(str::to_owned)
+        .collect()
+}
+
+/// The names that a `for` or a `read` sets.
+fn loop_variables<'s>(statement: &Stmt, source: &'s str) -> Vec<&'s str> {
+    match &statement.command {
+        Command::Compound(CompoundCommand::For(turns)) => {
+            turns.targets.iter().map(|it| it.span.slice(source)).collect()
+        }
+        _ if program_name(statement, source).as_deref() == Some("read") => {
+            written_arguments(statement, source)
+        }
+        _ => Vec::new(),
+    }
+}
+
 /// The variables that a text expands and does not set.
 pub(crate) fn find_outer_variables(text: &str) -> Vec<String> {
     static USE: LazyLock<Regex> =
@@ -95,12 +129,7 @@ pub(crate) fn find_outer_variables(text: &str) -> Vec<String> {
     let (mut used, mut set) = (Vec::new(), Vec::new());
     for (statement, _) in all_statements(&body) {
         set.extend(assignments(statement).iter().map(|it| it.target.name.as_str()));
-        if let Command::Compound(CompoundCommand::For(turns)) = &statement.command {
-            set.extend(turns.targets.iter().map(|it| it.span.slice(text)));
-        }
-        if program_name(statement, text).as_deref() == Some("read") {
-            set.extend(written_arguments(statement, text));
-        }
+        set.extend(loop_variables(statement, text));
         let documents = here_documents(statement).map(|it| it.body.span);
         for span in words(statement)
             .iter()
@@ -224,7 +253,7 @@ fn place_in_word(word: &Word, source: &str) -> Vec<(char, Placement)> {
                 .iter()
                 .flatten()
                 .any(|it| matches!(it, ('/', _) | ('*', false))),
-            may_become_syntax: is_descriptor,
+            may_become_syntax: is_descriptor || letters[..index].contains(&('{', false)),
             ..Placement::default()
         };
         found.push((*mark, placement));

@@ -253,6 +253,14 @@ impl<'t> Scan<'t> {
         {
             self.note_loss(statement, LossKind::Find, statement.span.start.offset());
         }
+        if name.as_deref() == Some("wait")
+            && written_arguments(statement, self.source).len() > 1
+            && let Fate::Lost(kind, at) = around
+                .with(self.lost(LossKind::Background, statement.span.start.offset()))
+                .fate
+        {
+            self.note_loss(statement, kind, at);
+        }
         self.substitutions(statement, around, name.as_deref() == Some(""));
         around.is_captured |= !statement.redirects.is_empty();
         if let (Some(name), Some(body)) = (name, function) {
@@ -437,6 +445,13 @@ impl<'t> Scan<'t> {
             self.options = options;
         }
         if let (true, Some(last)) = (is_checked, parts.last()) {
+            let asks = |it: &&Stmt| is_test(it, self.source);
+            if around.fate == Fate::Final
+                && is_grep(last, self.source)
+                && parts[..parts.len() - 1].iter().any(asks)
+            {
+                self.note_loss(last, LossKind::EarlierAnswer, signs[0]);
+            }
             let pipeline = LossyPipeline {
                 rough_start: start,
                 rough_end: last.span.end.offset(),
@@ -469,8 +484,12 @@ impl<'t> Scan<'t> {
     }
 
     fn compound(&mut self, compound: &'t CompoundCommand, around: Surroundings) {
+        let is_group = matches!(
+            compound,
+            CompoundCommand::BraceGroup(_) | CompoundCommand::Subshell(_)
+        );
         let around = Surroundings {
-            is_condition: false,
+            is_condition: around.is_condition && is_group,
             ..around
         };
         let (test, body, at) = match compound {

@@ -221,18 +221,21 @@ pub(crate) fn sort_readings(values: &[&Value], picks_one: bool) -> Result<Vec<Re
 /// Two texts whose letters may be in another order than the amounts that they stand for, such as `9G` and `10G`.
 fn misleading_pair(mut texts: Vec<&str>, picks_one: bool) -> Option<(&str, &str)> {
     // Some hashes look like numbers. At one length, their letters and their numbers are in the same order.
-    let is_hash = |text: &&str| text.len() == texts[0].len() && text.bytes().all(|it| it.is_ascii_hexdigit());
+    let is_hash = |text: &&str| {
+        text.len() == texts[0].len()
+            && text
+                .bytes()
+                .all(|it| it.is_ascii_hexdigit() || (it == b'-' && text.find('-') == Some(8)))
+    };
     if texts.iter().all(is_hash) {
         return None;
     }
     texts.sort_unstable();
     // `sort` keeps names in the order of their letters, but nobody takes `release-9` for the last of ten.
-    let letters = |text: &str| String::from_iter(text.chars().filter(|it| !it.is_ascii_digit()));
-    let is_backwards = |pair: &&[&str]| {
-        letters(pair[0]) == letters(pair[1]) && digit_groups(pair[0]) > digit_groups(pair[1])
-    };
-    if let Some(pair) = texts.windows(2).find(is_backwards).filter(|_| picks_one) {
-        return Some((pair[0], pair[1]));
+    let (first, end) = (texts[0], texts[texts.len() - 1]);
+    let mut pairs = texts.iter().flat_map(|text| [(first, *text), (*text, end)]);
+    if picks_one && let Some(pair) = pairs.find(|(one, two)| !is_surely_before(one, two)) {
+        return Some(pair);
     }
     let (mut name, mut last) = (None, None::<(&str, String)>);
     for text in texts.into_iter().map(str::trim) {
@@ -249,6 +252,38 @@ fn misleading_pair(mut texts: Vec<&str>, picks_one: bool) -> Option<(&str, &str)
         last = Some((text, unit));
     }
     last.map(|(amount, _)| amount).zip(name).filter(|_| picks_one)
+}
+
+/// Whether the letters of two texts, which are in their order, say the same as any number or date in them.
+fn is_surely_before(one: &str, two: &str) -> bool {
+    static FORMS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
+        [
+            r"^[^0-9]*$|^[A-Za-z][A-Za-z_-]*[0-9]*$",
+            r"(^|[^0-9])[0-9]{2}[-./][0-9]{2}[-./](19|20)[0-9]{2}([^0-9]|$)",
+            r":[0-9.]+([-+][0-9]{2}:?[0-9]{2})$",
+        ]
+        .map(|form| Regex::new(form).expect("it is a regular expression"))
+    });
+    let [name, local_date, zone] = &*FORMS;
+    let same = one
+        .bytes()
+        .zip(two.bytes())
+        .take_while(|(one, two)| one == two)
+        .count();
+    let digits = |text: &str| {
+        text.as_bytes()[same..]
+            .iter()
+            .take_while(|it| it.is_ascii_digit())
+            .count()
+    };
+    let zone = |text| zone.captures(text).map(|it| it[1].to_owned());
+    match (digits(one), digits(two)) {
+        _ if one == two => true,
+        // The number in `app-1.tgz` ends before that in `app-10.tgz`.
+        (0, 1..) if same > 0 && one.as_bytes()[same - 1].is_ascii_digit() => true,
+        (0, _) | (_, 0) => name.is_match(one) && name.is_match(two),
+        (first, second) => first <= second && !local_date.is_match(one) && zone(one) == zone(two),
+    }
 }
 
 /// Whether a text begins with a date whose year comes last.

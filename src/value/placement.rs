@@ -27,7 +27,7 @@ pub(crate) struct Placement {
     pub is_joined: bool,
     /// Whether an empty value would name a whole folder.
     pub needs_text: bool,
-    /// Whether the shell would take `A=1` for an assignment here, or digits for a descriptor.
+    /// Whether the shell would take `A=1` for an assignment here, digits for a descriptor, or `a,b` for a list in braces.
     pub may_become_syntax: bool,
     /// Whether `echo` prints it, which in dash reads backslashes.
     pub is_echoed: bool,
@@ -101,7 +101,9 @@ impl Placement {
         if let Some(first) = words
             .first_mut()
             .filter(|it| self.may_become_syntax && !it.starts_with('\''))
-            && (first.contains('=') || first.bytes().all(|it| it.is_ascii_digit()))
+            && (first.contains(['=', ','])
+                || first.contains("..")
+                || first.bytes().all(|it| it.is_ascii_digit()))
         {
             *first = format!("'{first}'");
         }

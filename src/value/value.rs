@@ -209,8 +209,8 @@ impl Value {
                 .ok_or_else(|| no(messages::number_example()))?,
             Type::Bool => match text {
                 // Programs print `true` and `false` for it.
-                "yes" | "true" => Value::Bool(true),
-                "no" | "false" => Value::Bool(false),
+                "yes" | "true" | "True" | "TRUE" => Value::Bool(true),
+                "no" | "false" | "False" | "FALSE" => Value::Bool(false),
                 _ => return Err(no(messages::yes_or_no())),
             },
             Type::Duration => unit::read_duration(text)

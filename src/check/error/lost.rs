@@ -6,6 +6,18 @@ use thiserror::Error;
 use crate::diagnostic::Span;
 use crate::shell::LossKind;
 
+/// How a command is used, which decides which lost statuses matter.
+#[derive(Clone, Copy, Default)]
+pub(in crate::check) struct Usage {
+    /// Whether the runbook goes on if the command says no: under `not`, or with `ok=`.
+    pub accepts_no: bool,
+    pub has_ok: bool,
+    /// Whether `succeeds` asks it.
+    pub is_test: bool,
+    /// The standard modules are tested with each of their programs failing.
+    pub is_standard: bool,
+}
+
 #[derive(Debug, Error, Diagnostic)]
 pub(in crate::check) enum ShellWarning {
     #[error("{what}{within}")]
@@ -88,6 +100,39 @@ pub(in crate::check) enum ShellWarning {
         #[label("nothing is put in here")]
         at: Span,
     },
+    #[error("`${name}` is the runbook's value, although this command sets a variable of that name")]
+    #[diagnostic(
+        code(check::shell_variable),
+        severity(Warning),
+        help("write `\\${name}` for the shell's variable, or give it another name")
+    )]
+    ShellVariable {
+        name: String,
+        #[label("quorate puts its own value in here")]
+        at: Span,
+    },
+    #[error("the items of `${name}` are joined by spaces here")]
+    #[diagnostic(
+        code(check::joined_list),
+        severity(Warning),
+        help("choose the separator first: `let text = ${name} | join \"\\n\"`")
+    )]
+    ListInInput {
+        name: String,
+        #[label("a list")]
+        at: Span,
+    },
+    #[error("`{word}` is one item of the list")]
+    #[diagnostic(
+        code(check::comma_in_list),
+        severity(Warning),
+        help("separate items with spaces; if it is one item, put it in quotes")
+    )]
+    CommaInList {
+        word: String,
+        #[label("a comma separates nothing")]
+        at: Span,
+    },
     #[error("in single quotes, `${name}` is a variable of the host's shell, not the runbook's value")]
     #[diagnostic(
         code(check::value_in_single_quotes),
@@ -135,12 +180,16 @@ impl ShellWarning {
                 "assign it first, as in `name=\\$(…) && …`; if it may fail, write `\\$(… || true)`",
             ),
             LossKind::Background => (
-                "`wait` without an argument hides a failure of the background command",
+                "`wait` has the status of only one background command, and none without an argument",
                 "write `wait \\$!`, or keep each `\\$!` in a variable and wait for that",
             ),
             LossKind::Find => (
                 "`find` ignores a failure of the command before `\\;`",
                 "end it with `{} +`, or pipe the names into `xargs`; if it may fail, add `|| true`",
+            ),
+            LossKind::EarlierAnswer => (
+                "the status 1 of an earlier part of this pipe is the answer, whatever the last `grep` finds",
+                "write `{ PART || true; } |` for that part",
             ),
             LossKind::Pipe => (
                 "this pipe has only the status of its last part",
@@ -159,6 +208,15 @@ impl ShellWarning {
                 ""
             },
             help,
+            at,
+        }
+    }
+
+    pub(in crate::check) fn accepted_in_pipe(at: Span) -> Self {
+        ShellWarning::LostStatus {
+            what: "`ok=` accepts its statuses from every part of this pipe, and they then hide a later failure",
+            within: "",
+            help: "accept a status where it arises, as in `{ PART || [ \\$? = 1 ]; } |`, and remove `ok=`",
             at,
         }
     }

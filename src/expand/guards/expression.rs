@@ -195,9 +195,20 @@ impl Expander<'_> {
     /// A text with its values put in, by `text_add` or, for people, by `say_add`.
     pub fn text(&mut self, scope: &Scope, template: &Template, add: &str) -> Code {
         let mut code = "\"t\"".to_owned();
-        for part in &template.parts {
+        for (index, part) in template.parts.iter().enumerate() {
             let piece = match &part.node {
                 TemplatePart::Text(text) => awk_string(&format!("t{text}")),
+                TemplatePart::Variable(variable)
+                    if add == "text_add"
+                        && template.has_dot_after(index)
+                        && !self.plan.program.placements.contains_key(&part.span) =>
+                {
+                    format!(
+                        "no_row({}, {})",
+                        self.variable(scope, variable)?,
+                        awk_string(&variable.name.node)
+                    )
+                }
                 TemplatePart::Variable(variable) if self.plan.program.placements.contains_key(&part.span) => {
                     let code = self.variable(scope, variable)?;
                     match self.plan.program.placements[&part.span].default.as_deref() {

@@ -21,9 +21,14 @@ function rows_of_matches(text,    at, end, rows) {
     match_text = text
     for (at = 1; (at = next_start(at)) > 0; at = end > at ? end : at + 1) {
         end = match_pieces(1, at)
-        if (end) rows = rows "\036" matched_row("")
+        if (end) rows = rows "\036" matched_row(begins_in_word(at) ? "?" @part_of_longer(show_line(substr(text, at, end - at))) : "")
     }
     return rows
+}
+
+# Whether the template's first word is only the end of a longer one, as `healthy` is in `unhealthy`.
+function begins_in_word(at) {
+    return piece_kind[1] == "=" && at > 1 && substr(match_text, at - 1, 2) ~ /^[A-Za-z][A-Za-z]$/
 }
 
 # One row for each line that is not blank; it is unknown unless the line begins with the template.

@@ -441,10 +441,13 @@ impl Reader<'_> {
         (self.manner, self.is_in_trap) = (outer, was_in_trap);
     }
 
-    /// What `echo` or `printf` prints.
+    /// What `echo` or `printf` prints, or `cat` with a here-document.
     fn printed(&self, command: usize) -> Option<String> {
         let words = &self.commands.get(command)?.words;
         let (name, rest) = words.split_first()?;
+        if own_name(&name[0]) == "cat" && rest.is_empty() {
+            return self.commands[command].input.last().cloned();
+        }
         matches!(own_name(&name[0]), "echo" | "printf").then(|| {
             let words: Vec<&str> = rest.iter().map(|word| word[0].as_str()).collect();
             words.join(" ")

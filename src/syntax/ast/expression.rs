@@ -132,6 +132,17 @@ pub struct Template {
     pub parts: Vec<Spanned<TemplatePart>>,
 }
 
+impl Template {
+    /// Whether what follows a part looks like the name of a field, as in `"$row.name"`.
+    pub(crate) fn has_dot_after(&self, index: usize) -> bool {
+        let Some(TemplatePart::Text(next)) = self.parts.get(index + 1).map(|it| &it.node) else {
+            return false;
+        };
+        next.strip_prefix('.')
+            .is_some_and(|it| it.starts_with(char::is_alphabetic))
+    }
+}
+
 /// How a text was written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Quoting {

@@ -149,6 +149,8 @@ function matches(a, b) {
 # a matches b in a user's text. An operator who knows grep may mean each line by ^; unknown if that matters.
 function surely_matches(a, b,    found, lines, count, at) {
     found = matches(a, b)
+    if (found == "bno" && show(a) ~ /[\200-\377]/ && written_pattern(b) ~ /\\w|(^|[^\\[])[.]([^*+]|$)|[(][?]i/)
+        return "?awk reads /" written_pattern(b) "/ bytewise, and this text goes beyond ASCII; use `quorate run`"
     if (found != "bno" || index(written_pattern(b), "\\A") || index(written_pattern(b), "\\z")) return found
     count = split(show(a), lines, "\n")
     for (at = 1; at <= count; at++) {

@@ -97,9 +97,9 @@ function sort_readings(name, values, count, keys,    scales, at, first) {
 
 # "t", or unknown if the letters of some texts may be in another order than their amounts, as with 9G and 10G.
 function letter_scale(values, count, picks_one,    at, amounts, found, name, text, before, unit) {
-    for (at = 1; at <= count && values[at] ~ /^.[0-9a-fA-F]*$/ && length(values[at]) == length(values[1]); at++);
+    for (at = 1; at <= count && (values[at] ~ /^.[0-9a-fA-F]*$/ || (values[at] ~ /^.[-0-9a-fA-F]*$/ && index(values[at], "-") == 10)) && length(values[at]) == length(values[1]); at++);
     if (at > count) return "t"
-    if (picks_one && (text = numbered_backwards(values, count)) != "") return text
+    if (picks_one && (text = misleading_end(values, count)) != "") return text
     for (at = 1; at <= count; at++) {
         text = "t" substr(values[at], 2)
         if (unit_of(trim(substr(text, 2))) != "") amounts[++found] = text
@@ -122,19 +122,41 @@ function is_local_date(v) {
     return v ~ /^[tpS]/ && trim(substr(v, 2)) ~ "^([0-9][0-9][.][0-9][0-9][.]|[0-9][0-9]?[-/][0-9][0-9]?[-/])(19|20)[0-9][0-9]([^0-9.].*)?$"
 }
 
-# Unknown if two names differ only in numbers that their letters put in the wrong order; otherwise empty.
-function numbered_backwards(values, count,    at, texts, one, two) {
+# Unknown if the letters of the first or last text may mislead about its place; otherwise empty.
+function misleading_end(values, count,    at, texts) {
     for (at = 1; at <= count; at++) texts[at] = "t" substr(values[at], 2)
     sort_texts(texts, 1, count)
-    for (at = 2; at <= count; at++) {
-        one = texts[at - 1]
-        two = texts[at]
-        gsub(/[0-9]/, "", one)
-        gsub(/[0-9]/, "", two)
-        if (one == two && compare_groups(texts[at - 1], texts[at]) > 0)
-            return "?" @no_sure_order(substr(texts[at - 1], 2), substr(texts[at], 2))
+    for (at = 1; at <= count; at++) {
+        if (!is_surely_before(substr(texts[1], 2), substr(texts[at], 2)))
+            return "?" @no_sure_order(substr(texts[1], 2), substr(texts[at], 2))
+        if (!is_surely_before(substr(texts[at], 2), substr(texts[count], 2)))
+            return "?" @no_sure_order(substr(texts[at], 2), substr(texts[count], 2))
     }
     return ""
+}
+
+# Whether the letters of two texts, which are in their order, say the same as any number or date in them.
+function is_surely_before(one, two,    at, first, second) {
+    if (!compare_texts(one, two)) return 1
+    for (at = 1; !compare_texts(substr(one, at, 1), substr(two, at, 1)); at++);
+    first = match(substr(one, at), /^[0-9]+/) ? RLENGTH : 0
+    second = match(substr(two, at), /^[0-9]+/) ? RLENGTH : 0
+    if (!first && second && at > 1 && substr(one, at - 1, 1) ~ /[0-9]/) return 1
+    if (!first || !second) return is_plain_name(one) && is_plain_name(two)
+    if ((" " one " ") ~ "[^0-9][0-9][0-9][-./][0-9][0-9][-./](19|20)[0-9][0-9][^0-9]") return 0
+    return first <= second && !compare_texts(zone_of(one), zone_of(two))
+}
+
+# Whether a text has no digits, or is one word that ends with them.
+function is_plain_name(text) {
+    return text !~ /[0-9]/ || text ~ /^[A-Za-z][A-Za-z_-]*[0-9]*$/
+}
+
+# The offset from UTC at the end of a time; empty without one.
+function zone_of(text) {
+    if (text !~ /:[0-9.]+[-+][0-9][0-9]:?[0-9][0-9]$/) return ""
+    match(text, /[-+][0-9][0-9]:?[0-9][0-9]$/)
+    return substr(text, RSTART)
 }
 
 # Merge-sorts a range of texts by their letters.

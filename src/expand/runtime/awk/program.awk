@@ -186,7 +186,7 @@ function put_items(v,    count, at, lines) {
 
 # Prints a value as shell words.
 function put_words(v, name) {
-    v = wholly_known(v, name)
+    v = known_words(v, name)
     put_error(v)
     put(word_list(v))
 }

@@ -28,8 +28,8 @@ function read_amount(text, tag) {
     if (tag == "f") return read_decimal(trim(text)) != "" ? "f" trim(text) : not_read(text, @number_example())
     # Programs often print booleans as true and false.
     if (tag == "b") {
-        if (text == "true") text = "yes"
-        if (text == "false") text = "no"
+        if (text ~ /^(true|True|TRUE)$/) text = "yes"
+        if (text ~ /^(false|False|FALSE)$/) text = "no"
         return text == "yes" || text == "no" ? "b" text : not_read(text, @yes_or_no())
     }
     if (tag == "d") return read_unit(tag, text, read_duration(text), @duration_example())

@@ -28,7 +28,7 @@ function word_list(v,    tag, count, at, words) {
 # empty, s if it could become syntax, a in arithmetic, and q if the whole command is in quotes. `place` names a place that quotes do not
 # protect; `special` is a value that is allowed there after a +, or refused after a -.
 function placed_words(v, name, rules, place, help, special,    list, count, at, text, word, words) {
-    v = wholly_known(v, name)
+    v = known_words(v, name)
     if (failed(v)) return v
     if (substr(v, 1, 1) == "c") return "c" (index(rules, "q") ? quote(show(v)) : show(v))
     list = substr(v, 1, 1) == "L" ? v : list_add("L", v)
@@ -42,10 +42,21 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
         if (index(rules, "a") && text !~ "^-?(0[0-7]?|[1-9][0-9]*)([-+/](0[0-7]?|[1-9][0-9]*))*$") word = "''"
         if (place != "" && special != "+" show(v) && (word != text || special == "-" text))
             return "!f" @not_text_here(name, place, help)
-        if (at == 1 && index(rules, "s") && word == text && text ~ /=|^[0-9]+$/) word = "'" text "'"
+        if (at == 1 && index(rules, "s") && word == text && text ~ /[=,]|\.\.|^[0-9]+$/) word = "'" text "'"
         words = words (at > 1 ? " " : "") word
     }
     return "c" (index(rules, "q") ? quote(words) : words)
+}
+
+# A part of a text before something like `.name`. It is unknown if it is a row.
+function no_row(v, name) {
+    return v ~ /^R/ ? "?" @not_words(name) : v
+}
+
+# Returns a value if it can be words of a command, otherwise an error.
+function known_words(v, name) {
+    v = wholly_known(v, name)
+    return v ~ /^[RT]/ ? "!f" @not_words(name) : v
 }
 
 # A part of a text that may be a path. It is unknown if it is empty.
@@ -62,7 +73,7 @@ function command_forms(embedded, whole) {
 # Appends a value to a command, which starts as "c". `name` names the value in errors.
 function command_add(command, v, name) {
     if (failed(command)) return command
-    v = wholly_known(v, name)
+    v = known_words(v, name)
     return failed(v) ? v : command word_list(v)
 }
 
