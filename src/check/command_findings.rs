@@ -168,7 +168,7 @@ pub(super) fn judge(
     let mut judged: Vec<Judged> = found.into_iter().map(Judged::Finding).collect();
     if !is_refused && !usage.is_standard {
         let is_lost = |kind: &LossKind| match kind {
-            LossKind::GrepLines => usage.accepts_no || purpose == Purpose::Act,
+            LossKind::GrepLines => usage.accepts_no || !usage.is_test,
             LossKind::GrepAnswer => usage.accepts_no,
             LossKind::EarlierAnswer => usage.is_test,
             _ => true,

@@ -276,6 +276,15 @@ impl Checker<'_, '_> {
         {
             self.findings.push_overridable(ShellWarning::EscapedQuote { at });
         }
+        if let Some(at) = self
+            .declared
+            .hints
+            .find_continued_comment(at)
+            .filter(|_| !is_standard)
+        {
+            self.findings
+                .push_overridable(ShellWarning::ContinuedComment { at });
+        }
         if template.quoting == Quoting::Single {
             let is_value = |name: &String| name == "node" || self.scope.get(name).is_some();
             if let Some(name) = find_outer_variables(text.text()).into_iter().find(is_value) {
@@ -374,6 +383,7 @@ impl Checker<'_, '_> {
                 || (!matches!(it, Hazard::Quotes | Hazard::Arithmetic)
                     && matches!(kind, Type::Int | Type::Node | Type::Command))
         });
+        placement.needs_text |= placement.needs_item && matches!(kind, Type::List(_));
         placement.is_joined &= matches!(kind, Type::List(_) | Type::Any);
         placement.needs_text &= provenance == Provenance::Measured && (is_text || *kind == Type::Nodes);
         placement.is_echoed &= is_text && provenance != Provenance::Written;

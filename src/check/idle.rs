@@ -23,6 +23,9 @@ pub(super) fn report_idle_texts(body: &Block, findings: &mut Findings) {
             Statement::Value(value) if is_text(&value.node) => {
                 findings.push(EffectError::IdleText { at: value.span });
             }
+            Statement::Value(value) if is_condition(&value.node) => {
+                findings.push_overridable(IdleWarning::Condition { at: value.span });
+            }
             other => {
                 for body in other.blocks() {
                     report_idle_texts(body, findings);
@@ -46,6 +49,38 @@ pub(super) fn report_commas(root: &dyn Tree, findings: &mut Findings) {
                 at: item.span,
             });
         }
+    }
+}
+
+/// The same for the conditions of a verb. Its last statement is its value.
+pub(super) fn report_idle_conditions(root: &dyn Tree, findings: &mut Findings) {
+    for verb in find_all::<Verb>(root) {
+        let statements = find_all::<Spanned<Statement>>(&verb.body);
+        let values = find_all::<Expression>(&verb.body)
+            .into_iter()
+            .flat_map(|it| find_all::<Spanned<Statement>>(it));
+        let inside_values = HashSet::<Span>::from_iter(values.map(|it| it.span));
+        for written in statements
+            .iter()
+            .rev()
+            .skip(1)
+            .filter(|it| !inside_values.contains(&it.span))
+        {
+            if matches!(&written.node, Statement::Value(value) if is_condition(&value.node)) {
+                findings.push_overridable(IdleWarning::Condition { at: written.span });
+            }
+        }
+    }
+}
+
+fn is_condition(expression: &Expression) -> bool {
+    use Expression::{And, Compare, Group, Holds, Not, Or, Quantified, Succeeds};
+    match expression {
+        Group(inner) => is_condition(&inner.node),
+        other => matches!(
+            other,
+            And(..) | Compare { .. } | Holds(_) | Not(_) | Or(..) | Quantified { .. } | Succeeds(_)
+        ),
     }
 }
 

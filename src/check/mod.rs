@@ -168,6 +168,7 @@ fn check_declared(
     }
     for module in modules.iter().filter(|it| !it.is_built_in).chain([main]) {
         idle::report_idle_undos(&module.script.statements, findings);
+        idle::report_idle_conditions(&module.script.statements, findings);
         idle::report_commas(&module.script.statements, findings);
         idle::report_idle_waits(module, &declared, findings);
     }

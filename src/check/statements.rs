@@ -134,10 +134,10 @@ impl Checker<'_, '_> {
                 body,
                 otherwise,
             } => {
-                // An `if` that fails is a guard, which passes on a no.
+                // An `if` that fails or skips is a guard, which passes on a no.
                 let fails = body
                     .iter()
-                    .any(|it| matches!(it.node, Statement::Simple(SimpleWord::Fail, _)));
+                    .any(|it| matches!(it.node, Statement::Simple(SimpleWord::Fail | SimpleWord::Skip, _)));
                 let outer = std::mem::replace(&mut self.usage.accepts_no, fails);
                 self.condition(condition);
                 self.usage.accepts_no = outer;

@@ -70,12 +70,14 @@ pub(super) struct PreparedPlan {
 }
 
 /// The warnings after which a run may do harm and still succeed.
-const RISKS: [&str; 17] = [
+const RISKS: [&str; 19] = [
     "check::comma_in_list",
+    "check::continued_comment",
     "check::early_division",
     "check::empty_parameter",
     "check::escaped_quote",
     "check::idle_command",
+    "check::idle_condition",
     "check::idle_undo",
     "check::idle_wait",
     "check::inventory_number",

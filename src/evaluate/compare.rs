@@ -143,6 +143,7 @@ impl Context<'_> {
     fn contained(&self, left: &Value, right: &Value, at: Span) -> Result<Truth, Stop> {
         if let (Value::Text(text), Value::List(values)) = (left, right)
             && !text.ends_with('\r')
+            && truth_of(text).is_none()
             && let Some(is_there) = self.measured.find_text(values, text)
         {
             return Ok(Truth::from(is_there));
@@ -172,7 +173,19 @@ fn equal_texts(left: &str, right: &str) -> Truth {
     if differs_in_return(left, right) || differs_in_return(right, left) {
         return Truth::Unknown(messages::carriage_return(&show_line(left.trim_end_matches('\r'))).into());
     }
+    if left != right && truth_of(left).is_some() && truth_of(left) == truth_of(right) {
+        return Truth::Unknown(messages::spelled_truth(&left, &right).into());
+    }
     Truth::from(left == right)
+}
+
+/// An inventory's `true` is the text `yes`.
+pub(super) fn truth_of(text: &str) -> Option<bool> {
+    match text {
+        "yes" | "true" | "True" => Some(true),
+        "no" | "false" | "False" => Some(false),
+        _ => None,
+    }
 }
 
 fn unknown_of(value: &Value) -> Option<Arc<str>> {

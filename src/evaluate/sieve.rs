@@ -48,7 +48,9 @@ impl<'w> Sieve<'w> {
     /// Whether the whole condition is surely false for this row.
     pub fn rules_out(&self, context: &Context<'_>, row: &Row) -> bool {
         match (row.get(self.column), self.operator, &self.value) {
-            (Some(Value::Text(cell)), CompareOperator::Is, Value::Text(text)) => {
+            (Some(Value::Text(cell)), CompareOperator::Is, Value::Text(text))
+                if super::compare::truth_of(text).is_none() =>
+            {
                 cell.trim_end_matches('\r') != text.trim_end_matches('\r')
             }
             (Some(cell), operator, value) => {

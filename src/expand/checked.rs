@@ -121,6 +121,7 @@ pub(super) fn placed(
         (placement.needs_text && default != Some(""), 't'),
         (placement.may_become_syntax, 's'),
         (placement.hazard == Some(Hazard::Arithmetic), 'a'),
+        (placement.follows_name, 'n'),
         (is_requoted, 'q'),
     ];
     let rules = String::from_iter(

@@ -18,6 +18,7 @@ messages! {
     matches_a_line(pattern) = "/{pattern}/ matches one line of the text, but `^` and `$` mean the ends of all of it; to test each line, write `| lines | where it matches …`, and for the whole text `\\A` and `\\z`";
     not_unicode(name) = "`${name}` was read from output that is not UTF-8, so it would not arrive unchanged; use the output within one command";
     not_words(name) = "`${name}` is a row or a table, and no text; name one of its fields inside the braces";
+    spelled_truth(one, two) = "`{one}` and `{two}` are different texts, but the same truth; compare with `yes` or `no`, without quotes";
     one_unit() = "a valid calculation: the numbers must have the same unit";
     declared_command() = "a command; declare it `command`, not `string`";
     out_of_range(calculation) = "{calculation} is out of range";
@@ -45,7 +46,7 @@ messages! {
     matching_row(row) = "offending row: {row}";
     more_failures(first, second, count) = "{first}\n    {second}\n    the query also failed on {count} of the other nodes";
     list_touches_text(name, count) = "the list `${name}` has {count} items, and touches other text in the command; use `each` to give that text to every item, or `join` to make one word";
-    empty_in_path(name) = "`${name}` is empty, so the path would name a whole folder; test for that first: `if ${name} is not \"\"`";
+    empty_in_path(name) = "`${name}` is empty, so the command would mean another file or a whole folder; test for that first with `if`";
     not_text_here(name, place, help) = "the value of `${name}` would not stay text {place}; {help}";
     its_output() = "its output was";
     faulty_row(row) = "row that does not match: {row}";

@@ -235,6 +235,7 @@ fn is_bash_parameter(parameter: &ParameterExpansion, source: &str) -> bool {
         _ => return true,
     };
     !is_posix
+        || parameter.raw_body.slice(source).contains("[^")
         || reference.subscript.is_some()
         || is_bash_variable(reference.name.as_str())
         || operand(parameter).is_some_and(|it| it.parts.iter().any(|part| is_bash_part(part, source)))

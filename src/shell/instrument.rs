@@ -20,6 +20,9 @@ use super::tree::{WordRole, assignments, program_name, range, substitutions, wor
 use super::{WARNING_MARK, is_mark};
 use crate::value::{CommandLine, StatusChecks, quote};
 
+/// With the quotes for ssh and sudo, a longer text might pass Linux's limit where the command alone does not.
+const LONGEST_CHECKED: usize = 48 << 10;
+
 /// A substitution that runs before its statement, so that the statement does not run without its output.
 struct Hoisted {
     at: Range<usize>,
@@ -117,6 +120,9 @@ pub(super) fn instrument(text: &str, checks_pipes: bool, checks: StatusChecks) -
         String::new()
     };
     let checked = prelude + &rewriter.render(&rewriter.edges(), 0..text.len(), None);
+    if checked.len() > LONGEST_CHECKED && rewriter.wrappings.len() > pipes {
+        return None;
+    }
     parse_strictly(&checked).is_ok().then_some(Cow::Owned(checked))
 }
 

@@ -5,8 +5,8 @@ use shuck_ast::{BinaryOp, BuiltinCommand, Command, CompoundCommand, Redirect, Re
 use super::tree::{WordRole, has_option, program_name, substitutions, written_arguments};
 
 /// Commands that do not fail, or whose failure changes nothing for the next one.
-const HARMLESS: [&str; 14] = [
-    ":", "echo", "printf", "true", "yes", "set", "shift", "unset", "umask", "trap", "sleep", "exit",
+const HARMLESS: [&str; 15] = [
+    "shopt", ":", "echo", "printf", "true", "yes", "set", "shift", "unset", "umask", "trap", "sleep", "exit",
     "return", "wait",
 ];
 

@@ -60,6 +60,8 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         if is_escaped || (before.ends_with('$') && !before.ends_with("$$")) {
             placement.hazard.get_or_insert(Hazard::NoWord);
         }
+        let stem = before.trim_end_matches(|it: char| it.is_ascii_alphanumeric() || it == '_');
+        placement.follows_name = stem.len() < before.len() && stem.ends_with('$');
         if reread.contains(&mark) {
             placement.hazard.get_or_insert(Hazard::SecondShell);
         }
@@ -147,6 +149,10 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
     let mut found = Vec::new();
     let is_cd = matches!(program_name(statement, source).as_deref(), Some("cd" | "pushd"));
     let is_echo = program_name(statement, source).as_deref() == Some("echo");
+    let needs_operand = matches!(
+        program_name(statement, source).as_deref(),
+        Some("[" | "test" | "find")
+    );
     let mut operands = String::new();
     if let Command::Compound(CompoundCommand::Conditional(test)) = &statement.command {
         numeric_operands(&test.expression, source, &mut operands);
@@ -157,6 +163,7 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             placement.may_become_syntax |= role == WordRole::Name;
             // `cd ''` succeeds, and stays where it is.
             placement.needs_text |= is_cd && role == WordRole::Argument && !placement.is_joined;
+            placement.needs_item = needs_operand && role == WordRole::Argument;
             placement.is_echoed = is_echo && role == WordRole::Argument;
             if operands.contains(mark) {
                 placement.hazard.get_or_insert(Hazard::Arithmetic);

@@ -289,7 +289,7 @@ fn is_surely_before(one: &str, two: &str) -> bool {
 /// Whether a text begins with a date whose year comes last.
 fn is_local_date(text: &str) -> bool {
     static DATE: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"^([0-9]{2}\.[0-9]{2}\.|[0-9]{1,2}[-/][0-9]{1,2}[-/])(19|20)[0-9]{2}($|[^0-9.])")
+        Regex::new(r"^([0-9]{2}\.[0-9]{2}\.|[0-9]{1,2}[-/][0-9]{1,2}[-/])(19|20)[0-9]{2}($|[^0-9.])|^[0-9]{1,2}([-/. ]+[A-Z][a-z]{2,}[-/. ]|/[0-9]{2}/)[0-9]{2}")
             .expect("it is a regular expression")
     });
     DATE.is_match(text)
@@ -312,7 +312,11 @@ fn unit_of(text: &str) -> Option<String> {
     if amount.is_match(text) || read_duration(text).is_ok() {
         return Some(text.replace(|letter: char| letter.is_ascii_digit() || letter == '.', ""));
     }
-    version.is_match(text).then(String::new)
+    // A line of `du` or `uniq -c` begins with its number.
+    let is_counted = text
+        .trim_start_matches(|it: char| it.is_ascii_digit())
+        .starts_with([' ', '\t']);
+    (version.is_match(text) || is_counted).then(String::new)
 }
 
 /// The runs of digits in a text, as what compares like their numbers.

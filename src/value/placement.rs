@@ -29,6 +29,10 @@ pub(crate) struct Placement {
     pub needs_text: bool,
     /// Whether the shell would take `A=1` for an assignment here, digits for a descriptor, or `a,b` for a list in braces.
     pub may_become_syntax: bool,
+    /// Whether it follows a variable of the shell, whose name it would lengthen.
+    pub follows_name: bool,
+    /// Whether the command means something else without this word, as `find` and `test` do.
+    pub needs_item: bool,
     /// Whether `echo` prints it, which in dash reads backslashes.
     pub is_echoed: bool,
     /// A default that the author has written, and so has meant for this place.
@@ -65,7 +69,11 @@ impl Placement {
 
     /// Whether some value would be refused here, or not quoted as usual.
     pub(crate) fn has_rule(&self) -> bool {
-        self.hazard.is_some() || self.is_joined || self.needs_text || self.may_become_syntax
+        self.hazard.is_some()
+            || self.is_joined
+            || self.needs_text
+            || self.may_become_syntax
+            || self.follows_name
     }
 
     /// The value as words of a command, or why it cannot stand here.
@@ -107,8 +115,18 @@ impl Placement {
         {
             *first = format!("'{first}'");
         }
+        if let Some(first) = words
+            .first_mut()
+            .filter(|it| self.follows_name && it.starts_with(is_name_letter))
+        {
+            *first = format!("'{first}'");
+        }
         Ok(words.join(" "))
     }
+}
+
+fn is_name_letter(letter: char) -> bool {
+    letter.is_ascii_alphanumeric() || letter == '_'
 }
 
 /// Whether a shell's arithmetic reads a text as people do: whole numbers, perhaps with signs between them.

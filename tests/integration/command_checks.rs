@@ -276,6 +276,14 @@ fn empty_value_and_list_never_change_a_path() {
             "let v = probe \"echo 'save a b'\"\nrun \"ssh host $v\"".to_owned(),
             Some("[a][b]"),
         ),
+        (
+            "let v = probe \"fine\"\nrun \"P=a && save \\$P$v\"".to_owned(),
+            Some("[aword]"),
+        ),
+        (
+            "let v = probe \"true\" | lines\nrun \"test -s $v && save x\"".to_owned(),
+            None,
+        ),
     ];
     for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
         for (block, saved) in &cases {
@@ -444,6 +452,10 @@ fn doubtful_text_gives_no_answer() {
             "($v | match \"well: {n: int}\" | get n | first) is 3",
             None,
         ),
+        ("yes", "$v is \"true\"", None),
+        ("31 Mar 2026\n01 Apr 2026", "($v | lines | max) is \"x\"", None),
+        ("12/31/25\n01/01/26", "($v | lines | max) is \"x\"", None),
+        ("9\t/a\n120\t/b", "($v | lines | max) is \"x\"", None),
         ("True", "$v is yes", Some(true)),
         ("95%", "succeeds \"[[ $v -gt 90 ]]\"", None),
         ("x[$(save 1)]", "succeeds \"[[ $v -gt 90 ]]\"", None),
@@ -632,6 +644,9 @@ fn check_reports_what_is_lost_or_idle() {
         ),
         ("let n = 1\nrun \"n=$n a\"", ""),
         ("for n in [1,2] < run \"a $n\" >", "comma_in_list"),
+        ("succeeds \"a\"\nrun \"b\"", "idle_condition"),
+        ("probe \"a | grep -v x\"", "lost_status"),
+        ("run \"\"\"\n# old \\\nb\n\"\"\"", "continued_comment"),
         ("let v = [a b]\nrun \"a\" input=\"$v\\n\"", "joined_list"),
         ("let v = [a b]\nrun \"a x/$v\"", "joined_list"),
     ];

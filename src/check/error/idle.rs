@@ -7,6 +7,16 @@ use crate::diagnostic::Span;
 
 #[derive(Debug, Error, Diagnostic)]
 pub(in crate::check) enum IdleWarning {
+    #[error("nothing uses the answer of this condition")]
+    #[diagnostic(
+        code(check::idle_condition),
+        severity(Warning),
+        help("to stop unless it holds, write `require (…)`; to see the answer, write `show …`")
+    )]
+    Condition {
+        #[label("the run continues after a no")]
+        at: Span,
+    },
     #[error("no step follows this `undo` in its block")]
     #[diagnostic(
         code(check::idle_undo),

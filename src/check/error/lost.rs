@@ -133,6 +133,12 @@ pub(in crate::check) enum ShellWarning {
         #[label("a comma separates nothing")]
         at: Span,
     },
+    #[error("this `\\` makes the next line a part of the comment")]
+    #[diagnostic(code(check::continued_comment), severity(Warning), help("remove the `\\`"))]
+    ContinuedComment {
+        #[label("the next line does not run")]
+        at: Span,
+    },
     #[error("in single quotes, `${name}` is a variable of the host's shell, not the runbook's value")]
     #[diagnostic(
         code(check::value_in_single_quotes),

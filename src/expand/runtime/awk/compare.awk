@@ -166,6 +166,8 @@ function equal_texts(one, two) {
         sub(/\r+$/, "", one)
         return "?" @carriage_return(show_line(one))
     }
+    if (one "" != two "" && (one " " two) ~ /^((yes|[tT]rue) (yes|[tT]rue)|(no|[fF]alse) (no|[fF]alse))$/)
+        return "?" @spelled_truth(one, two)
     return yes_or_no(one "" == two "")
 }
 

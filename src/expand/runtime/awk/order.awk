@@ -119,6 +119,7 @@ function letter_scale(values, count, picks_one,    at, amounts, found, name, tex
 
 # Whether a value is a text that begins with a date whose year comes last.
 function is_local_date(v) {
+    if (v ~ /^[tpS]/ && trim(substr(v, 2)) ~ "^[0-9][0-9]?([-/. ]+[A-Z][a-z][a-z]+[-/. ]|/[0-9][0-9]/)[0-9][0-9]") return 1
     return v ~ /^[tpS]/ && trim(substr(v, 2)) ~ "^([0-9][0-9][.][0-9][0-9][.]|[0-9][0-9]?[-/][0-9][0-9]?[-/])(19|20)[0-9][0-9]([^0-9.].*)?$"
 }
 
@@ -181,7 +182,7 @@ function unit_of(text) {
         gsub(/[0-9.]/, "", text)
         return "u" text
     }
-    return text ~ /^v?[0-9]+\.[0-9]/ ? "u" : ""
+    return text ~ /^v?[0-9]+\.[0-9]|^[0-9]+[ \t]/ ? "u" : ""
 }
 
 # Compares the runs of digits in two texts as numbers. Returns -1, 0 or 1.

@@ -25,7 +25,7 @@ function word_list(v,    tag, count, at, words) {
 }
 
 # A value as words of a command, if it may stand at its place. `rules` has j if it touches other text, t if it may not be
-# empty, s if it could become syntax, a in arithmetic, and q if the whole command is in quotes. `place` names a place that quotes do not
+# empty, s if it could become syntax, a in arithmetic, n after a name, and q if the whole command is in quotes. `place` names a place that quotes do not
 # protect; `special` is a value that is allowed there after a +, or refused after a -.
 function placed_words(v, name, rules, place, help, special,    list, count, at, text, word, words) {
     v = known_words(v, name)
@@ -43,6 +43,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
         if (place != "" && special != "+" show(v) && (word != text || special == "-" text))
             return "!f" @not_text_here(name, place, help)
         if (at == 1 && index(rules, "s") && word == text && text ~ /[=,]|\.\.|^[0-9]+$/) word = "'" text "'"
+        if (at == 1 && index(rules, "n") && word ~ /^[A-Za-z0-9_]/) word = "'" text "'"
         words = words (at > 1 ? " " : "") word
     }
     return "c" (index(rules, "q") ? quote(words) : words)
