@@ -10,7 +10,8 @@ use super::behind::{WrappedCommand, behind, logs_in};
 use super::outcome::NUMERIC_TESTS;
 use super::read::{parse_strictly, read_command};
 use super::tree::{
-    WordRole, all_statements, assignments, here_documents, patterns, program_name, words, written_arguments,
+    WordRole, all_statements, assignments, children, here_documents, patterns, program_name, words,
+    written_arguments,
 };
 use super::{CommandText, UNKNOWN, is_mark};
 use crate::diagnostic::Span;
@@ -34,9 +35,19 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         program_name(it, source).as_deref() == Some("echo")
             && (arguments.first().is_some_and(|it| it.starts_with('-')) || arguments.concat().contains('\\'))
     });
+    let mut reread = read_command(&text.without_values()).reread_values;
+    let relays = Vec::from_iter(statements.iter().filter_map(|(it, _)| relay_name(it, source)));
     let mut arithmetic = String::new();
     for (statement, in_backticks) in statements {
         arithmetic += &arithmetic_text(statement, source);
+        if program_name(statement, source).is_some_and(|name| relays.contains(&name.as_str())) {
+            reread.extend(
+                written_arguments(statement, source)
+                    .concat()
+                    .chars()
+                    .filter(|it| is_mark(*it)),
+            );
+        }
         for (mark, mut placement) in place_in_statement(statement, source) {
             placement.is_echoed &= !relies_on_echo;
             if in_backticks {
@@ -45,7 +56,6 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
             found.entry(mark).or_insert(placement);
         }
     }
-    let reread = read_command(&text.without_values()).reread_values;
     let placed = marks.into_iter().map(|(mark, offset, at)| {
         // What the tree does not show as a word is none.
         let mut placement = found.remove(&mark).unwrap_or_else(|| {
@@ -198,6 +208,36 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
         );
     }
     found
+}
+
+/// The name of a function that gives its arguments to a second shell, as in `remote() { ssh host "$@"; }`.
+fn relay_name<'s>(statement: &Stmt, source: &'s str) -> Option<&'s str> {
+    let Command::Function(function) = &statement.command else {
+        return None;
+    };
+    let mut inside = vec![&*function.body];
+    while let Some(inner) = inside.pop() {
+        inside.extend(children(inner));
+        if !matches!(inner.command, Command::Simple(_)) {
+            continue;
+        }
+        // Read with a mark for the arguments, the command shows where they go.
+        let mut call = CommandText::default();
+        for (_, word) in words(inner) {
+            let written = word.span.slice(source);
+            if written.starts_with('\'') || !(written.contains("$@") || written.contains("$*")) {
+                call.add_text(&written.replace(is_mark, "x"), Span::default());
+            } else {
+                call.add_text("x", Span::default());
+                call.add_value(None, Span::default());
+            }
+            call.add_text(" ", Span::default());
+        }
+        if read_command(&call).reread_values.iter().any(|it| *it != UNKNOWN) {
+            return Some(function.header.entries.first()?.word.span.slice(source));
+        }
+    }
+    None
 }
 
 /// All that a statement has in `$(( ))` and `(( ))`.

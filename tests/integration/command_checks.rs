@@ -152,7 +152,7 @@ fn told(output: &Output) -> String {
 }
 
 /// Each saves `[VALUE]`; with whether every value must arrive.
-const POSITIONS: [(&str, bool); 26] = [
+const POSITIONS: [(&str, bool); 29] = [
     ("save %v", true),
     ("x=%v && save \"$x\"", true),
     ("x=$(printf %s %v) && save \"$x\"", true),
@@ -172,7 +172,10 @@ const POSITIONS: [(&str, bool); 26] = [
     ("x=`printf %s %v` && save \"$x\"", false),
     ("save %v # for %v", false),
     ("ssh host save %v", false),
+    ("near() { sh -c 'save \"$@\"' sh \"$@\"; }\nnear %v", true),
     ("eval save %v", false),
+    ("far() { ssh host \"$@\"; }\nfar save %v", false),
+    ("S='ssh host' && $S save %v", false),
     ("sh -c 'save '%v", false),
     ("echo save %v | sh", false),
     ("echo save %v | ssh host", false),

@@ -373,6 +373,15 @@ impl Reader<'_> {
         };
         self.manner.is_detached |= detaches;
         let takes_words = words.first().is_some_and(|name| own_name(&name[0]) == "xargs");
+        // `SSH='ssh host'; $SSH …`: the shell splits the variable into a command and its first words.
+        if let Some((name, rest)) = words.split_first()
+            && name[0]
+                .split_once(' ')
+                .is_some_and(|(program, _)| own_name(program) == "ssh")
+        {
+            let program = Vec::from_iter(rest.iter().map(|word| word[0].as_str()));
+            self.note_program(&program.join(" "), &at);
+        }
         if logs_in(&words, &behind) {
             let printed = fed_by.last().and_then(|last| self.printed(*last));
             input
