@@ -5,7 +5,7 @@ use super::hints::READ_NUMBER;
 use super::listed_words::constant_text;
 use crate::diagnostic::Spanned;
 use crate::library::{FilterArguments, ParameterKind, filter_names, find_filter};
-use crate::syntax::{Arguments, Expression, FilterCall, FilterForm, TemplatePart};
+use crate::syntax::{Arguments, Expression, FilterCall, FilterForm};
 use crate::value::{Column, Type, Value};
 
 impl Checker<'_, '_> {
@@ -239,14 +239,6 @@ fn bare_text(expression: &Expression) -> Option<String> {
     match expression {
         Expression::Name(name) => Some(name.clone()),
         Expression::Regex(text) => Some(text.clone()),
-        Expression::Text(template) => template
-            .parts
-            .iter()
-            .map(|part| match &part.node {
-                TemplatePart::Text(text) => Some(text.as_str()),
-                TemplatePart::Variable(_) => None,
-            })
-            .collect(),
         other => constant_text(other),
     }
 }

@@ -1,4 +1,4 @@
-//! Recognises what 0.4.0 and earlier releases have recorded: they printed each value anew, so `90s` was `1m30s`.
+//! Matches commands in journals of 0.4.0 and earlier. Those releases normalised values, so `90s` was logged as `1m30s`.
 
 use std::borrow::Cow;
 use std::sync::LazyLock;

@@ -90,7 +90,7 @@ pub fn drop_overridden(problems: &mut Problems, overrides: &[Override]) -> Vec<O
     let mut dropped = Vec::new();
     problems.retain(|problem| {
         let code = problem.code();
-        // Whoever has accepted a shell's own statuses has accepted that some are lost.
+        // Overriding `hidden_status` turns the status checks off, so it also silences `lost_status`.
         let covers = |name: &str| {
             is_code(name, &code) || (code == "check::lost_status" && is_code(name, "check::hidden_status"))
         };

@@ -60,7 +60,7 @@ use std::rc::Rc;
 /// The longest text that is read: Linux gives a program no longer argument.
 pub(crate) const LONGEST: usize = (128 << 10) - 1;
 
-/// Starts each line of standard error by which a checked command tells of something that did not stop it.
+/// The prefix of the warnings that a checked command writes to standard error.
 const WARNING_MARK: &str = "quorate-warning: ";
 
 /// A word of a command: all that it may be, one thing mostly. What is not known in it is a mark.

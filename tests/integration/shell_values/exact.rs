@@ -12,7 +12,7 @@ use quorate::value::{Truth, Value};
 use super::awk::{Case, check_cases};
 use super::world::{World, encode_result, parse};
 
-/// Its words, its awk function, and what it says of an order.
+/// An operator's keyword, its awk function, and whether it holds for a given ordering.
 type Operator = (&'static str, &'static str, fn(Ordering) -> bool);
 
 const OPERATORS: [Operator; 6] = [
