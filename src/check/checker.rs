@@ -138,6 +138,7 @@ pub(super) struct Learned {
     pub(super) looking: BTreeMap<String, &'static str>,
     pub(super) placements: BTreeMap<Span, crate::value::Placement>,
     pub(super) placed_parameters: Vec<(String, Span)>,
+    pub(super) relayed_parameters: Vec<(String, Span)>,
     pub(super) path_parameters: Vec<(String, Span, bool)>,
     /// The `run` steps that affect services, or may with the values of parameters.
     pub(super) commands: BTreeMap<Span, super::impact::KnownCommand>,

@@ -13,7 +13,7 @@ use crate::shell::{
     CommandText, Dialect, LONGEST, LossKind, Reading, Simple, find_change, find_losses,
     find_unseen_statements, names_client, needs_bash, read_command,
 };
-use crate::value::Value;
+use crate::value::{Value, quote};
 
 /// What a command is for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -53,6 +53,16 @@ impl Program {
         inventory: &Inventory,
         problems: &mut Problems,
     ) {
+        if let Some((name, at)) = self.relayed_parameters.iter().find(|(name, _)| name == parameter)
+            && text
+                .split(' ')
+                .any(|word| !word.is_empty() && quote(word) != word)
+        {
+            problems.push(ShellWarning::RelayedCode {
+                name: name.clone(),
+                at: *at,
+            });
+        }
         for finding in self.judge_given(parameter, text, base, inventory) {
             match finding {
                 Judged::Finding(finding) | Judged::UnlessDown(_, finding) => problems.push(finding),

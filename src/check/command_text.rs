@@ -354,6 +354,9 @@ impl Checker<'_, '_> {
                 at,
             });
         }
+        if placement.is_program || placement.hazard.is_some() {
+            self.place_program((variable, kind, at), placement.is_program, provenance);
+        }
         if placement.is_joined && matches!(kind, Type::List(_)) && words.is_none_or(|it| it.len() != 1) {
             self.findings.push_overridable(ShellWarning::JoinedList {
                 name: name.clone(),
@@ -386,9 +389,30 @@ impl Checker<'_, '_> {
         placement.needs_text |= placement.needs_item && matches!(kind, Type::List(_));
         placement.is_joined &= matches!(kind, Type::List(_) | Type::Any);
         placement.needs_text &= provenance == Provenance::Measured && (is_text || *kind == Type::Nodes);
+        placement.needs_one_line &=
+            provenance == Provenance::Measured && matches!(kind, Type::String | Type::Any);
         placement.is_echoed &= is_text && provenance != Provenance::Written;
         placement.may_become_syntax &= *kind != Type::Command;
         self.keep_placement(variable, at, placement);
+    }
+
+    /// Warns of shell code that a second shell gets after it was put together elsewhere. The first shell reads a `command`
+    /// itself, and so removes its quotes. The values in a text never had any.
+    fn place_program(
+        &mut self,
+        (variable, kind, at): (&Variable, &Type, Span),
+        is_whole: bool,
+        provenance: Provenance,
+    ) {
+        let name = variable.name.node.clone();
+        let is_given = self.place.body == Body::Script
+            && self.scope.get(&name).is_some_and(|it| it.role == Role::Parameter);
+        if *kind == Type::Command && is_given {
+            self.learned.relayed_parameters.push((name, at));
+        } else if !is_given && provenance != Provenance::Written && (*kind == Type::Command || is_whole) {
+            self.findings
+                .push_overridable(ShellWarning::RelayedCode { name, at });
+        }
     }
 
     /// The same for a text that may be a path, such as `let old = "releases/$oldest"`.
@@ -548,42 +572,4 @@ impl Checker<'_, '_> {
             _ => self.inventory.variables.get(name).cloned().and_then(one),
         }
     }
-
-    /// A word of the command that is the name of a loop's variable, which the command uses nowhere.
-    fn find_loop_words(&mut self, template: &Template, part: &Spanned<TemplatePart>, text: &str) {
-        if !self.scope.has_loops() {
-            return;
-        }
-        let mut offset = 0;
-        for word in text.split(|letter: char| letter.is_whitespace()) {
-            let start = offset;
-            offset += word.len() + 1;
-            let Some(binding) = self.scope.loop_of(word) else {
-                continue;
-            };
-            let set = binding.span;
-            let is_used = template.parts.iter().any(
-                |part| matches!(&part.node, TemplatePart::Variable(variable) if variable.name.node == word),
-            );
-            if is_used {
-                continue;
-            }
-            // One finding: the variable is not called unused on top.
-            self.scope.take(word);
-            self.findings.push(CommandError::ForgottenDollar {
-                name: word.to_owned(),
-                at: within(part, text, start, word.len()),
-                set,
-            });
-        }
-    }
-}
-
-/// The place of `length` bytes of a part; of the whole part where escapes moved them.
-fn within(part: &Spanned<TemplatePart>, text: &str, offset: usize, length: usize) -> Span {
-    if text.len() as u32 != part.span.end - part.span.start {
-        return part.span;
-    }
-    let start = part.span.start + offset as u32;
-    Span::new(start, start + length as u32)
 }

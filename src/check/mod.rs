@@ -256,6 +256,7 @@ fn make_program(
         placements: learned.placements,
         path_parameters: learned.path_parameters,
         placed_parameters: learned.placed_parameters,
+        relayed_parameters: learned.relayed_parameters,
         commands: learned.commands,
         opacity: learned.opacity,
         suggested: declared.visibility.suggested.clone(),

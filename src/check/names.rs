@@ -1,10 +1,10 @@
 use super::checker::{Checker, Definition, RowNames};
 use super::collect::Found;
-use super::error::NameError;
+use super::error::{CommandError, NameError};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::OUTSIDE_LIMIT;
 use crate::messages;
-use crate::syntax::{Arguments, Expression};
+use crate::syntax::{Arguments, Expression, Template, TemplatePart};
 use crate::value::{Column, Type};
 
 impl Checker<'_, '_> {
@@ -188,4 +188,42 @@ impl Checker<'_, '_> {
         self.call(Definition::Fact(index), name.span);
         fact.kind.clone()
     }
+
+    /// A word of the command that is the name of a loop's variable, which the command uses nowhere.
+    pub(super) fn find_loop_words(&mut self, template: &Template, part: &Spanned<TemplatePart>, text: &str) {
+        if !self.scope.has_loops() {
+            return;
+        }
+        let mut offset = 0;
+        for word in text.split(|letter: char| letter.is_whitespace()) {
+            let start = offset;
+            offset += word.len() + 1;
+            let Some(binding) = self.scope.loop_of(word) else {
+                continue;
+            };
+            let set = binding.span;
+            let is_used = template.parts.iter().any(
+                |part| matches!(&part.node, TemplatePart::Variable(variable) if variable.name.node == word),
+            );
+            if is_used {
+                continue;
+            }
+            // One finding: the variable is not called unused on top.
+            self.scope.take(word);
+            self.findings.push(CommandError::ForgottenDollar {
+                name: word.to_owned(),
+                at: within(part, text, start, word.len()),
+                set,
+            });
+        }
+    }
+}
+
+/// The place of `length` bytes of a part; of the whole part where escapes moved them.
+fn within(part: &Spanned<TemplatePart>, text: &str, offset: usize, length: usize) -> Span {
+    if text.len() as u32 != part.span.end - part.span.start {
+        return part.span;
+    }
+    let start = part.span.start + offset as u32;
+    Span::new(start, start + length as u32)
 }

@@ -80,6 +80,7 @@ fn describe_named(named: &[(Spanned<String>, Spanned<Expression>)]) -> String {
 fn describe_filter(filter: &FilterCall) -> String {
     let arguments = match &filter.form {
         FilterForm::Where(written) | FilterForm::Each(written) => format!(" {}", inner(written)),
+        FilterForm::SortBy(columns) if columns.is_empty() => String::new(),
         FilterForm::SortBy(columns) => {
             let column = |(name, down): &(Spanned<String>, bool)| match down {
                 true => format!("{} down", name.node),

@@ -3,7 +3,7 @@ use std::sync::Arc;
 use super::sieve::Sieve;
 use super::{Context, EvaluateError, Frame, Polarity, Stop};
 use crate::diagnostic::{Span, Spanned};
-use crate::library::{Apply, FilterArguments, find_filter};
+use crate::library::{Apply, FilterArguments, PICKS_ONE, find_filter};
 use crate::messages;
 use crate::syntax::{Arguments, Expression, FilterCall, FilterForm};
 use crate::value::{Row, Table, Truth, Value};
@@ -16,7 +16,7 @@ impl Context<'_> {
     /// As [`Context::evaluate`].
     pub fn pipe(&self, frame: &Frame, value: Value, filters: &[Spanned<FilterCall>]) -> Result<Value, Stop> {
         let mut value = value;
-        for filter in filters {
+        for (index, filter) in filters.iter().enumerate() {
             value = match &filter.node.form {
                 FilterForm::Where(condition) => self.keep_where(frame, value, condition, filter.span)?,
                 FilterForm::Each(expression) => self.each(frame, value, expression, filter.span)?,
@@ -25,8 +25,13 @@ impl Context<'_> {
                         .iter()
                         .map(|(column, down)| (column.node.clone(), *down))
                         .collect();
+                    let picks_one = (
+                        PICKS_ONE.to_owned(),
+                        Value::Bool(self.program.sorts_to_pick(&filters[index..])),
+                    );
                     let arguments = FilterArguments {
                         keys,
+                        named: vec![picks_one],
                         or_none: filter.node.or_none,
                         ..FilterArguments::default()
                     };

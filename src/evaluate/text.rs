@@ -131,7 +131,7 @@ impl Context<'_> {
                         let why = crate::messages::not_words(&variable.name.node);
                         return Err(EvaluateError::Said { why, at: part.span }.into());
                     }
-                    if words.contains(char::REPLACEMENT_CHARACTER)
+                    if words.contains([char::REPLACEMENT_CHARACTER, '\0'])
                         && !self.program.origin(part.span).is_standard()
                     {
                         let why = crate::messages::not_unicode(&variable.name.node);

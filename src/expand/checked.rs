@@ -122,6 +122,7 @@ pub(super) fn placed(
         (placement.may_become_syntax, 's'),
         (placement.hazard == Some(Hazard::Arithmetic), 'a'),
         (placement.follows_name, 'n'),
+        (placement.needs_one_line, 'l'),
         (is_requoted, 'q'),
     ];
     let rules = String::from_iter(

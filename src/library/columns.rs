@@ -1,4 +1,5 @@
 use std::collections::{HashMap, HashSet};
+use std::ops::Range;
 use std::sync::Arc;
 
 use super::error::{show_line, show_lines};
@@ -58,24 +59,41 @@ struct Layout<'a> {
     mark: Option<&'a str>,
     /// The place of the one column whose cells have several words.
     wide: Option<usize>,
-    /// Where the last header begins, if some headers may belong together. A row that reaches there has its last cell.
-    last_begins: Option<usize>,
+    /// Where each header stands, if some of them may belong together. Otherwise empty.
+    mixed_headers: Vec<Range<usize>>,
+    /// Whether the last header only continues the one before it, as in `Mounted on`.
+    ends_with_phrase: bool,
 }
 
-/// Where the last header of a line begins, if some of its gaps are a single blank and others wider, as in
-/// `Node  Commit Index  State`.
-fn find_last_of_mixed(headers: &str) -> Option<usize> {
-    let headers = headers.trim_end();
-    let gaps = headers
-        .trim_start()
-        .split(|letter: char| !letter.is_ascii_whitespace());
-    let (mut is_single, mut is_wide) = (false, false);
-    for gap in gaps.filter(|gap| !gap.is_empty()) {
-        is_single |= gap == " ";
-        is_wide |= gap != " ";
-    }
-    let last = headers.rfind(|letter: char| letter.is_ascii_whitespace())?;
-    (is_single && is_wide).then_some(last + 1)
+/// Whether some gaps are a single blank and others wider, as in `Node  Commit Index  State`.
+fn has_mixed_gaps(headers: &str) -> bool {
+    let gaps = headers.trim().split(|letter: char| !letter.is_ascii_whitespace());
+    let gaps = Vec::from_iter(gaps.filter(|gap| !gap.is_empty()));
+    gaps.contains(&" ") && gaps.iter().any(|gap| *gap != " ")
+}
+
+/// Whether a capitalised word, one blank and a word in lower case end the line.
+fn ends_with_phrase(headers: &str) -> bool {
+    let mut words = headers.trim_end().rsplit(' ');
+    let (Some(last), Some(before)) = (words.next(), words.next()) else {
+        return false;
+    };
+    let is_lower = |word: &str| !word.is_empty() && word.bytes().all(|it| it.is_ascii_lowercase());
+    is_lower(last)
+        && before
+            .strip_prefix(|it: char| it.is_ascii_uppercase())
+            .is_some_and(is_lower)
+}
+
+/// Where each word of a line stands.
+fn find_words(line: &str) -> Vec<Range<usize>> {
+    let mut from = 0;
+    let places = line.split_whitespace().map(|word| {
+        let start = from + line[from..].find(word).unwrap_or(0);
+        from = start + word.len();
+        start..from
+    });
+    places.collect()
 }
 
 fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError> {
@@ -101,7 +119,12 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
         width: names.len(),
         mark,
         wide: find_wide(&columns, arguments.named_text("wide"))?,
-        last_begins: find_last_of_mixed(headers),
+        mixed_headers: if has_mixed_gaps(headers) {
+            find_words(headers)
+        } else {
+            Vec::new()
+        },
+        ends_with_phrase: has_mixed_gaps(headers) && ends_with_phrase(headers),
     };
     if let Some(name) = mark_name {
         columns.push(Column::new(name.to_lowercase(), Type::Bool));
@@ -157,6 +180,8 @@ impl Layout<'_> {
         let is_marked = self.mark.is_some_and(|mark| take_mark(&mut words, mark));
         let mut cells = match self.wide {
             Some(place) => self.read_wide(&words, place),
+            None if self.is_shifted(line, words.len()) => None,
+            None if self.ends_with_phrase => self.read_phrase(&words),
             None if self.is_last_there(line, words.len()) => None,
             None => self.read_plain(&words),
         }
@@ -166,7 +191,12 @@ impl Layout<'_> {
                 None if self.is_last_there(line, words.len()) => messages::several_words_in_header(),
                 _ => "",
             };
-            let why = messages::uneven_row(&show_line(line.trim()), &words.len(), &self.width);
+            let row = show_line(line.trim());
+            let why = if self.wide.is_none() && words.len() == self.width {
+                messages::shifted_row(&row)
+            } else {
+                messages::uneven_row(&row, &words.len(), &self.width)
+            };
             vec![Value::unknown(why + hint); self.width]
         });
         if self.mark.is_some() {
@@ -178,10 +208,32 @@ impl Layout<'_> {
     /// Whether a row with one cell too few has its last cell all the same, so that another one seems to be missing.
     fn is_last_there(&self, line: &str, cells: usize) -> bool {
         let is_short = cells + 1 == self.width;
-        is_short
-            && self
-                .last_begins
-                .is_some_and(|begins| line.trim_end().len() > begins)
+        let last = self.mixed_headers.last();
+        is_short && last.is_some_and(|it| line.trim_end().len() > it.start)
+    }
+
+    /// Whether a word of an aligned row stands under another header than its own. Counting alone cannot tell if both a
+    /// header and a cell have several words. A long cell only pushes its neighbours to the right, by any distance.
+    fn is_shifted(&self, line: &str, cells: usize) -> bool {
+        if line.contains('\t') || !line.trim().contains("  ") {
+            return false;
+        }
+        let (words, headers) = (find_words(line), &self.mixed_headers);
+        let words = &words[words.len() - cells..];
+        let counted = headers.len().saturating_sub(usize::from(self.ends_with_phrase));
+        words.iter().zip(&headers[..counted]).any(|(word, own)| {
+            let lines_up = |other: &Range<usize>| other.start == word.start || other.end == word.end;
+            word.end < own.start || (word.start > own.end && headers.iter().any(lines_up))
+        })
+    }
+
+    /// The rest of the line belongs to the last but one header.
+    fn read_phrase(&self, words: &[&str]) -> Option<Vec<Value>> {
+        let (first, rest) = words.split_at_checked(self.width - 2)?;
+        let mut cells = Vec::from_iter(first.iter().map(|word| Value::text(*word)));
+        cells.push(Value::text(rest.join(" ")));
+        cells.push(Value::unknown(messages::empty_last_cell()));
+        (!rest.is_empty()).then_some(cells)
     }
 
     fn read_plain(&self, words: &[&str]) -> Option<Vec<Value>> {
@@ -294,6 +346,29 @@ mod tests {
         assert_eq!(cells(&table, "a"), ["1", "1", "?", "?"]);
         assert_eq!(cells(&table, "c"), ["3", "3", "?", "?"]);
         assert_eq!(cells(&table, "flags"), ["4", "?", "?", "?"]);
+    }
+
+    #[test]
+    fn words_under_another_header_are_unknown() {
+        let pods = "NAME    RESTARTS     AGE   NODE   NOMINATED NODE   READINESS GATES\n\
+                    web-1   3 (2d ago)   9d    n1     <none>           <none>";
+        assert_eq!(cells(&read(pods, &[]), "node"), ["?"]);
+        let containers = "CONTAINER ID   IMAGE   STATUS\n4c01db0b339c   nginx   Up 2h";
+        assert_eq!(cells(&read(containers, &[]), "image"), ["?"]);
+        let overflowing = "  PID TTY      TIME CMD\n1234567 ?      0:01 sh";
+        assert_eq!(cells(&read(overflowing, &[]), "cmd"), ["sh"]);
+    }
+
+    #[test]
+    fn mount_points_are_read_whole() {
+        let disks = "Filesystem      Size Use% Mounted on\n/dev/vda        252G  28% /\n\
+                     /dev/vdb         10G  99% /mnt/my disk\n/dev/vdc         10G   1% /var/lib/docker\n\
+                     //nas/my share   10G   1% /mnt/nas";
+        let table = read(disks, &[]);
+        assert_eq!(
+            cells(&table, "mounted"),
+            ["/", "/mnt/my disk", "/var/lib/docker", "?"]
+        );
     }
 
     #[test]

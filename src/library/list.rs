@@ -74,11 +74,15 @@ pub(super) static SORT: Filter = Filter {
     shell: AWK,
 };
 
+/// Tells `sort` that only an end of its order will be used. A runbook cannot write it.
+pub(crate) const PICKS_ONE: &str = "picks one";
+
 fn sort(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError> {
+    let picks_one = arguments.named(PICKS_ONE) == Some(&Value::Bool(true));
     match value {
         Value::List(values) => {
             let keyed = values.iter().map(|value| (vec![value.clone()], value.clone()));
-            let sorted = sort_by_keys(keyed.collect(), &[false])?;
+            let sorted = sort_by_keys(keyed.collect(), &[false], picks_one)?;
             Ok(sorted.map_or_else(|unknown| unknown, Value::list))
         }
         Value::Table(table) if is_bare(&table) => Ok(Value::Table(table)),
@@ -98,7 +102,7 @@ fn sort(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError>
                 let keys = places.iter().filter_map(|place| row.cells.get(*place).cloned());
                 (keys.collect(), row.clone())
             });
-            let sorted = sort_by_keys(keyed.collect(), &downs)?;
+            let sorted = sort_by_keys(keyed.collect(), &downs, picks_one)?;
             Ok(sorted.map_or_else(
                 |unknown| unknown,
                 |rows| with_rows(&table, rows, table.or_more.clone()),
@@ -113,6 +117,7 @@ fn sort(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError>
 fn sort_by_keys<T: Clone>(
     keyed: Vec<(Vec<Value>, T)>,
     downs: &[bool],
+    picks_one: bool,
 ) -> Result<Result<Vec<T>, Value>, FilterError> {
     if let Some(unknown) = unsure_of(keyed.iter().flat_map(|(keys, _)| keys)) {
         return Ok(Err(unknown));
@@ -121,7 +126,8 @@ fn sort_by_keys<T: Clone>(
         return Ok(Ok(keyed.into_iter().map(|(_, item)| item).collect()));
     }
     let column = |place: usize| Vec::from_iter(keyed.iter().map(|(keys, _)| &keys[place]));
-    let columns = Vec::from_iter((0..downs.len()).map(|place| sort_readings(&column(place), false)));
+    let columns =
+        Vec::from_iter((0..downs.len()).map(|place| sort_readings(&column(place), picks_one && place == 0)));
     // A later column matters only where the earlier ones are equal.
     let mut needed = 0;
     let mut sorted_by = |pick: fn(&[Reading]) -> Option<&Reading>| {

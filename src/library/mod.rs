@@ -27,6 +27,8 @@ mod unit;
 
 use crate::value::{Type, Value};
 
+pub(crate) use list::PICKS_ONE;
+
 #[doc(hidden)]
 pub use crate::renamed::library::*;
 pub use contents::{ModuleEntry, list_module};

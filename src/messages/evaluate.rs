@@ -16,7 +16,7 @@ messages! {
     unreadable(text, other) = "`{text}` cannot be compared with {other}, so it does not count as different";
     carriage_return(text) = "`{text}` differs only in a carriage return at its end; remove that with `| trim`";
     matches_a_line(pattern) = "/{pattern}/ matches one line of the text, but `^` and `$` mean the ends of all of it; to test each line, write `| lines | where it matches …`, and for the whole text `\\A` and `\\z`";
-    not_unicode(name) = "`${name}` was read from output that is not UTF-8, so it would not arrive unchanged; use the output within one command";
+    not_unicode(name) = "`${name}` was read from output that is not UTF-8 or has a NUL, so it would not arrive unchanged; use the output within one command";
     not_words(name) = "`${name}` is a row or a table, and no text; name one of its fields inside the braces";
     spelled_truth(one, two) = "`{one}` and `{two}` are different texts, but the same truth; compare with `yes` or `no`, without quotes";
     one_unit() = "a valid calculation: the numbers must have the same unit";
@@ -47,6 +47,7 @@ messages! {
     more_failures(first, second, count) = "{first}\n    {second}\n    the query also failed on {count} of the other nodes";
     list_touches_text(name, count) = "the list `${name}` has {count} items, and touches other text in the command; use `each` to give that text to every item, or `join` to make one word";
     empty_in_path(name) = "`${name}` is empty, so the command would mean another file or a whole folder; test for that first with `if`";
+    lines_as_one_word(name) = "`${name}` has several lines, which the command would get as one name; make a list of it with `| lines`";
     not_text_here(name, place, help) = "the value of `${name}` would not stay text {place}; {help}";
     its_output() = "its output was";
     faulty_row(row) = "row that does not match: {row}";

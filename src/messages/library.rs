@@ -31,6 +31,8 @@ messages! {
     uneven_row(row, cells, headers) = "the row `{row}` has the wrong number of cells: {cells} instead of {headers}";
     several_words_in_cell() = "; if the cells of a column contain spaces, name that column with wide=HEADER";
     several_words_in_header() = "; if a header contains spaces, read the lines with `match`";
+    shifted_row(row) =
+        "the words of the row `{row}` do not stand under their headers; if a header contains spaces, read the lines with `match`";
     empty_last_cell() = "the output of a command has a row whose last column is empty";
     no_matching_line(pattern) = "no line that matches /{pattern}/";
     ask_whether_line_matches(pattern) =

@@ -154,7 +154,10 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
     match name {
         "set" => has("pipefail") || has("errtrace"),
         "test" | "[" => {
-            has("==") || has("=~") || arguments.first().is_some_and(|it| ["-v", "-N"].contains(it))
+            // dash takes a missing file for neither older nor newer.
+            let first = arguments.iter().find(|it| **it != "!");
+            ["==", "=~", "-nt", "-ot"].into_iter().any(has)
+                || first.is_some_and(|it| ["-a", "-v", "-N"].contains(it))
         }
         "read" => arguments.iter().all(|it| it.starts_with('-')),
         "kill" => arguments
@@ -167,8 +170,16 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
         "printf" => arguments
             .first()
             .is_some_and(|it| it.contains("%q") || it.contains("%(") || it.contains("\\x")),
-        _ => BUILT_INS.contains(&name),
+        // Only bash reads the `~` in an argument such as `if=~/disk`.
+        _ => BUILT_INS.contains(&name) || arguments.iter().any(|it| is_home_assignment(it)),
     }
+}
+
+fn is_home_assignment(word: &str) -> bool {
+    let Some((name, _)) = word.split_once("=~/") else {
+        return false;
+    };
+    !name.is_empty() && name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
 }
 
 fn is_bash_redirect(redirect: &Redirect, source: &str) -> bool {

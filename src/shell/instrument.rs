@@ -7,11 +7,14 @@ use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::ops::Range;
 
-use shuck_ast::{Command, Stmt};
+use shuck_ast::{Command, CompoundCommand, Stmt};
 
 use super::bash::{in_bash, needs_bash};
 use super::fate::{Fate, LossKind, Site};
-use super::outcome::{compares_numbers, looks_for_program, may_fail, may_fail_in_pipe, opened_file};
+use super::outcome::{
+    compares_numbers, is_bash_test, looks_for_program, may_fail, may_fail_in_pipe, numeric_operands,
+    opened_file, tells_trouble_from_no,
+};
 use super::pipefail::{Wrapping, is_one_command, pipe_checks};
 use super::plain::plain_words;
 use super::read::parse_strictly;
@@ -169,6 +172,12 @@ impl Rewriter<'_> {
 
     fn check(&mut self, start: usize, site: &Site<'_>) -> Option<()> {
         let (statement, text) = (site.statement, self.text);
+        if is_bash_test(statement) && statement.redirects.is_empty() {
+            if !matches!(site.fate, Fate::Handled | Fate::Ignored) {
+                self.check_arithmetic(statement);
+            }
+            return Some(());
+        }
         let name = program_name(statement, text);
         let is_simple = matches!(statement.command, Command::Simple(_) | Command::Decl(_));
         let is_alone = self.is_alone && !site.in_subshell;
@@ -246,7 +255,9 @@ impl Rewriter<'_> {
         let after = match (is_watched, runs_more) {
             (false, _) => "; }".to_owned(),
             _ if is_cd => format!(" || _q 126 {what}; }}"),
-            _ if compares_numbers(statement, text) => {
+            _ if compares_numbers(statement, text)
+                || (site.is_denied && tells_trouble_from_no(statement, text)) =>
+            {
                 format!(" || _q $(($? > 1 ? 126 : 1)) {what}{lost}; }}")
             }
             (true, false) if tests.is_empty() => format!(" || _q $? {what}{lost}; }}"),
@@ -261,6 +272,48 @@ impl Rewriter<'_> {
         let before = "{ ".to_owned();
         self.wrappings.push(Wrapping { at, before, after });
         Some(())
+    }
+
+    /// bash answers no if it cannot read a number such as `95.5`. So a subshell tries to read it first.
+    fn check_arithmetic(&mut self, statement: &Stmt) {
+        let text = self.text;
+        let mut wrappings = Vec::new();
+        match &statement.command {
+            Command::Compound(CompoundCommand::Conditional(test)) => {
+                let operands = numeric_operands(&test.expression, text).into_iter();
+                let is_surely_whole = |it: &str| {
+                    ["$?", "$#", "${#", "$(("]
+                        .iter()
+                        .any(|start| it.trim_start_matches('"').starts_with(start))
+                };
+                let may_be_text = |at: &Range<usize>| {
+                    text.get(at.clone())
+                        .is_some_and(|it| it.contains(['$', '`']) && !is_surely_whole(it))
+                };
+                wrappings.extend(operands.filter(may_be_text).map(|at| Wrapping {
+                    at,
+                    before: "\"$(_qv=".to_owned(),
+                    after: " || :; ((_qv, 1)) || _q 126 '[['; printf %s \"$_qv\")\"".to_owned(),
+                }));
+            }
+            Command::Compound(CompoundCommand::Arithmetic(sum)) => {
+                let written = sum.span.slice(text).trim_end();
+                // A substitution would run twice.
+                if let Some(open) = written.strip_suffix("))").filter(|it| it.starts_with("(("))
+                    && !["$(", "`", "$?"].iter().any(|it| open.contains(it))
+                {
+                    let start = sum.span.start.offset();
+                    wrappings.push(Wrapping {
+                        at: start..start + written.len(),
+                        before: format!("{{ ( {open}, 1)) ) || _q 126 '(('; "),
+                        after: "; }".to_owned(),
+                    });
+                }
+            }
+            _ => {}
+        }
+        self.needs_signal |= !wrappings.is_empty();
+        self.wrappings.extend(wrappings);
     }
 
     /// The substitutions of a simple command that may fail, if running them first changes nothing.

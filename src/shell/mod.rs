@@ -122,6 +122,8 @@ pub(crate) struct Reading {
     pub(crate) inner_texts: Vec<(String, Range<usize>)>,
     /// The marks of the values that are a part of such a program, and not all of it.
     pub(crate) reread_values: Vec<char>,
+    /// The marks of values that are the whole program of a second shell.
+    pub(crate) whole_programs: Vec<char>,
     /// Why no shell can read it, and where.
     pub(crate) unreadable: Option<(String, usize)>,
 }

@@ -1,8 +1,12 @@
 //! What the status of a single statement can be, and what it means.
 
-use shuck_ast::{BinaryOp, BuiltinCommand, Command, CompoundCommand, Redirect, RedirectKind, Stmt};
+use std::ops::Range;
 
-use super::tree::{WordRole, has_option, program_name, substitutions, written_arguments};
+use shuck_ast::{
+    BinaryOp, BuiltinCommand, Command, CompoundCommand, ConditionalExpr, Redirect, RedirectKind, Stmt,
+};
+
+use super::tree::{WordRole, has_option, program_name, range, substitutions, written_arguments};
 
 /// Commands that do not fail, or whose failure changes nothing for the next one.
 const HARMLESS: [&str; 15] = [
@@ -34,7 +38,7 @@ const TESTS: [&str; 15] = [
     "which",
 ];
 
-pub(super) const NUMERIC_TESTS: [&str; 6] = ["-eq", "-ne", "-gt", "-ge", "-lt", "-le"];
+const NUMERIC_TESTS: [&str; 6] = ["-eq", "-ne", "-gt", "-ge", "-lt", "-le"];
 
 /// Whether this is a `[` that compares numbers, and so ends with 2 for anything else. With a redirection, the author
 /// expects that.
@@ -44,6 +48,69 @@ pub(super) fn compares_numbers(statement: &Stmt, source: &str) -> bool {
         && written_arguments(statement, source)
             .iter()
             .any(|it| NUMERIC_TESTS.contains(it))
+}
+
+/// Whether a program says no with 1, and reports trouble with anything higher. With `-s` or a redirection of its
+/// errors, the author expects trouble.
+pub(super) fn tells_trouble_from_no(statement: &Stmt, source: &str) -> bool {
+    let hides_errors = statement
+        .redirects
+        .iter()
+        .any(|it| it.fd == Some(2) || it.kind == RedirectKind::OutputBoth);
+    if is_grep(statement, source) {
+        return !hides_errors && !has_option(&written_arguments(statement, source), 's');
+    }
+    !hides_errors
+        && matches!(
+            program_name(statement, source).as_deref(),
+            Some("cmp" | "diff" | "pgrep")
+        )
+}
+
+/// `[[ ]]` or `(( ))`
+pub(super) fn is_bash_test(statement: &Stmt) -> bool {
+    matches!(
+        statement.command,
+        Command::Compound(CompoundCommand::Conditional(_) | CompoundCommand::Arithmetic(_))
+    )
+}
+
+/// What stands beside `-eq` and its like in `[[ ]]`, where bash evaluates it.
+pub(super) fn numeric_operands(test: &ConditionalExpr, source: &str) -> Vec<Range<usize>> {
+    match test {
+        ConditionalExpr::Binary(both) if NUMERIC_TESTS.contains(&both.op_span.slice(source)) => {
+            vec![range(both.left.span()), range(both.right.span())]
+        }
+        ConditionalExpr::Binary(both) => [&both.left, &both.right]
+            .into_iter()
+            .flat_map(|it| numeric_operands(it, source))
+            .collect(),
+        ConditionalExpr::Unary(one) => numeric_operands(&one.expr, source),
+        ConditionalExpr::Parenthesized(one) => numeric_operands(&one.expr, source),
+        _ => Vec::new(),
+    }
+}
+
+/// Whether a `wait` is given several jobs. It has the status of the last one.
+pub(super) fn waits_for_several(statement: &Stmt, source: &str) -> bool {
+    if program_name(statement, source).as_deref() != Some("wait") {
+        return false;
+    }
+    let arguments = written_arguments(statement, source);
+    let [jobs] = arguments[..] else {
+        return !arguments.is_empty();
+    };
+    let name = jobs.trim_matches(['$', '{', '}']);
+    let additions = [
+        "+=".to_owned(),
+        format!("=\"${name} "),
+        format!("=\"${{{name}}} "),
+        "=\"$! ".to_owned(),
+    ];
+    ["[@]", "[*]", "$(", "`", "$@", "$*"]
+        .iter()
+        .any(|it| jobs.contains(it))
+        || additions.iter().any(|it| source.contains(&format!("{name}{it}")))
 }
 
 /// Whether this is a `find` that ends with `-exec … \;`, which ignores the status of what it runs.
@@ -137,12 +204,7 @@ pub(super) fn is_test(statement: &Stmt, source: &str) -> bool {
             is_test(&binary.left, source) && is_test(&binary.right, source)
         }
         Command::Binary(binary) => is_test(&binary.right, source),
-        Command::Compound(compound) => {
-            matches!(
-                compound,
-                CompoundCommand::Conditional(_) | CompoundCommand::Arithmetic(_)
-            )
-        }
+        Command::Compound(_) => is_bash_test(statement),
         _ => program_name(statement, source).is_some_and(|name| {
             TESTS.contains(&name.as_str())
                 || written_arguments(statement, source)

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use regex::Regex;
-use shuck_ast::{Command, CompoundCommand, ConditionalExpr, PatternPart, Stmt, Word, WordPart, WordPartNode};
+use shuck_ast::{Command, CompoundCommand, PatternPart, Stmt, Word, WordPart, WordPartNode};
 
-use super::behind::{WrappedCommand, behind, logs_in};
-use super::outcome::NUMERIC_TESTS;
+use super::behind::{WrappedCommand, behind, logs_in, own_name};
+use super::outcome::numeric_operands;
 use super::read::{parse_strictly, read_command};
 use super::tree::{
     WordRole, all_statements, assignments, children, here_documents, patterns, program_name, words,
@@ -35,7 +35,8 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         program_name(it, source).as_deref() == Some("echo")
             && (arguments.first().is_some_and(|it| it.starts_with('-')) || arguments.concat().contains('\\'))
     });
-    let mut reread = read_command(&text.without_values()).reread_values;
+    let reading = read_command(&text.without_values());
+    let mut reread = reading.reread_values;
     let relays = Vec::from_iter(statements.iter().filter_map(|(it, _)| relay_name(it, source)));
     let mut arithmetic = String::new();
     for (statement, in_backticks) in statements {
@@ -75,6 +76,7 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         if reread.contains(&mark) {
             placement.hazard.get_or_insert(Hazard::SecondShell);
         }
+        placement.is_program = reading.whole_programs.contains(&mark);
         (at, placement)
     });
     placed.collect()
@@ -163,9 +165,20 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
         program_name(statement, source).as_deref(),
         Some("[" | "test" | "find")
     );
+    // These say nothing if several lines arrive as one name.
+    let takes_names = matches!(statement.command, Command::Compound(CompoundCommand::For(_)))
+        || (words(statement)
+            .iter()
+            .map(|(_, it)| it.span.slice(source))
+            .find(|it| *it != "sudo"))
+        .is_some_and(|it| matches!(own_name(it), "rm" | "mkdir" | "touch" | "[" | "test"))
+            && !written_arguments(statement, source)
+                .iter()
+                .any(|it| ["-n", "-z", "=", "==", "!="].contains(it));
     let mut operands = String::new();
     if let Command::Compound(CompoundCommand::Conditional(test)) = &statement.command {
-        numeric_operands(&test.expression, source, &mut operands);
+        let places = numeric_operands(&test.expression, source);
+        operands.extend(places.into_iter().filter_map(|at| source.get(at)));
     }
     for (role, word) in words(statement) {
         for (mark, mut placement) in place_in_word(word, source) {
@@ -174,6 +187,7 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             // `cd ''` succeeds, and stays where it is.
             placement.needs_text |= is_cd && role == WordRole::Argument && !placement.is_joined;
             placement.needs_item = needs_operand && role == WordRole::Argument;
+            placement.needs_one_line = takes_names && role != WordRole::Assigned;
             placement.is_echoed = is_echo && role == WordRole::Argument;
             if operands.contains(mark) {
                 placement.hazard.get_or_insert(Hazard::Arithmetic);
@@ -263,22 +277,6 @@ fn arithmetic_text(statement: &Stmt, source: &str) -> String {
         .iter()
         .for_each(|(_, word)| collect(&word.parts, source, &mut text));
     text
-}
-
-/// Collects what stands beside `-eq` and its like in `[[ ]]`, where bash evaluates it.
-fn numeric_operands(test: &ConditionalExpr, source: &str, text: &mut String) {
-    match test {
-        ConditionalExpr::Binary(both) if NUMERIC_TESTS.contains(&both.op_span.slice(source)) => {
-            text.push_str(test.span().slice(source));
-        }
-        ConditionalExpr::Binary(both) => {
-            numeric_operands(&both.left, source, text);
-            numeric_operands(&both.right, source, text);
-        }
-        ConditionalExpr::Unary(one) => numeric_operands(&one.expr, source, text),
-        ConditionalExpr::Parenthesized(one) => numeric_operands(&one.expr, source, text),
-        _ => {}
-    }
 }
 
 fn place_in_word(word: &Word, source: &str) -> Vec<(char, Placement)> {

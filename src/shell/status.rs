@@ -10,7 +10,8 @@ use shuck_ast::{
 
 use super::fate::{Fate, LossKind, LossyPipeline, Site, Statuses};
 use super::outcome::{
-    ends_badly, is_grep, is_test, may_fail, may_fail_in_pipe, runs_for_each_file, set_option,
+    ends_badly, is_bash_test, is_grep, is_test, may_fail, may_fail_in_pipe, runs_for_each_file, set_option,
+    waits_for_several,
 };
 use super::tree::{
     WordRole, all_statements, children, has_option, is_block, is_pipe, program_name, substitutions,
@@ -220,6 +221,7 @@ impl<'t> Scan<'t> {
     }
 
     fn statement(&mut self, statement: &'t Stmt, mut around: Surroundings) {
+        let is_denied = statement.negated && around.fate == Fate::Final;
         if statement.negated {
             let fate = match around.fate {
                 _ if around.relies_on_set_e => {
@@ -238,8 +240,8 @@ impl<'t> Scan<'t> {
         let function = name.as_ref().and_then(|name| self.functions.get(name)).copied();
         let is_simple = matches!(statement.command, Command::Simple(_) | Command::Decl(_));
         let is_leaf = is_simple || children(statement).is_empty();
-        if is_simple || !statement.redirects.is_empty() {
-            self.note_site(statement, around, function.is_some());
+        if is_simple || !statement.redirects.is_empty() || is_bash_test(statement) {
+            self.note_site(statement, around, function.is_some()).is_denied = is_denied;
         }
         if let Fate::Lost(kind, at) = around.fate
             && function.is_none()
@@ -253,8 +255,7 @@ impl<'t> Scan<'t> {
         {
             self.note_loss(statement, LossKind::Find, statement.span.start.offset());
         }
-        if name.as_deref() == Some("wait")
-            && written_arguments(statement, self.source).len() > 1
+        if waits_for_several(statement, self.source)
             && let Fate::Lost(kind, at) = around
                 .with(self.lost(LossKind::Background, statement.span.start.offset()))
                 .fate
@@ -308,7 +309,7 @@ impl<'t> Scan<'t> {
     }
 
     /// A function's body has one site for all of its calls. If one call handles a status, none may stop at it.
-    fn note_site(&mut self, statement: &'t Stmt, around: Surroundings, is_call: bool) {
+    fn note_site(&mut self, statement: &'t Stmt, around: Surroundings, is_call: bool) -> &mut Site<'t> {
         let key = (statement.span.start.offset(), statement.span.end.offset());
         let site = self.found.sites.entry(key).or_insert(Site {
             statement,
@@ -317,6 +318,7 @@ impl<'t> Scan<'t> {
             is_captured: false,
             is_call,
             is_condition: around.is_condition,
+            is_denied: false,
         });
         site.in_subshell |= around.in_subshell;
         site.is_captured |= around.is_captured;
@@ -326,6 +328,7 @@ impl<'t> Scan<'t> {
             (lost @ Fate::Lost(..), Fate::Lost(..)) => lost,
             _ => Fate::Tested,
         };
+        site
     }
 
     /// An assignment has the status of its last substitution. Any other statement has its own.
@@ -366,6 +369,7 @@ impl<'t> Scan<'t> {
         let fate = match (list.op, around.fate) {
             (BinaryOp::Or, _) if is_ignored => Fate::Ignored,
             (BinaryOp::Or, _) => Fate::Handled,
+            (_, Fate::Final) if left.negated && !is_test(right, self.source) => Fate::Tested,
             (_, Fate::Lost(..)) if is_test(left, self.source) => Fate::Tested,
             _ if around.relies_on_set_e && is_test(left, self.source) => Fate::Tested,
             _ if around.relies_on_set_e => Fate::Lost(LossKind::IgnoredBySetE, list.op_span.start.offset()),

@@ -33,6 +33,10 @@ pub(crate) struct Placement {
     pub follows_name: bool,
     /// Whether the command means something else without this word, as `find` and `test` do.
     pub needs_item: bool,
+    /// Whether it is the name of a file or an item of a loop, where several lines were meant to be several words.
+    pub needs_one_line: bool,
+    /// Whether it is the whole program of a second shell.
+    pub is_program: bool,
     /// Whether `echo` prints it, which in dash reads backslashes.
     pub is_echoed: bool,
     /// A default that the author has written, and so has meant for this place.
@@ -72,6 +76,7 @@ impl Placement {
         self.hazard.is_some()
             || self.is_joined
             || self.needs_text
+            || self.needs_one_line
             || self.may_become_syntax
             || self.follows_name
     }
@@ -91,6 +96,9 @@ impl Placement {
         };
         if self.needs_text && items.concat().is_empty() && self.default.as_deref() != Some("") {
             return Err(messages::empty_in_path(&name));
+        }
+        if self.needs_one_line && !matches!(value, Value::List(_)) && items.concat().contains('\n') {
+            return Err(messages::lines_as_one_word(&name));
         }
         if let Some(hazard) = &self.hazard {
             let is_meant = *hazard == Hazard::SecondShell && self.default == Some(value.to_string());

@@ -157,7 +157,7 @@ const POSITIONS: [(&str, bool); 29] = [
     ("x=%v && save \"$x\"", true),
     ("x=$(printf %s %v) && save \"$x\"", true),
     ("x=\"$(printf %s %v)\" && save \"$x\"", true),
-    ("for x in %v; do save \"$x\" || exit; done", true),
+    ("for x in %v; do save \"$x\" || exit; done", false),
     ("case %v in %v) save %v ;; esac", true),
     ("# don't\nsave %v", true),
     ("printf '[%s]' %v>saved", true),
@@ -264,6 +264,34 @@ fn empty_value_and_list_never_change_a_path() {
         (
             "let v = probe \"seq 2\" | lines\nrun \"save $v\"".to_owned(),
             Some("[1][2]"),
+        ),
+        (
+            "let v = probe \"seq 2\"\nrun \"rm -f $v && save x\"".to_owned(),
+            None,
+        ),
+        (
+            "let v = probe \"seq 2\"\nrun \"for x in $v; do save \\$x || exit; done\"".to_owned(),
+            None,
+        ),
+        (
+            "let v = probe \"seq 2\"\nrun \"test -n $v && save x\"".to_owned(),
+            Some("[x]"),
+        ),
+        (
+            "let v = probe \"printf 'a\\\\0b'\"\nrun \"save $v\"".to_owned(),
+            None,
+        ),
+        (
+            "let v = probe \"printf 'r-9\\\\nr-10'\" | lines | sort | last\nrun \"save $v\"".to_owned(),
+            None,
+        ),
+        (
+            "let v = probe \"printf 'r-11\\\\nr-10'\" | lines | sort | last\nrun \"save $v\"".to_owned(),
+            Some("[r-11]"),
+        ),
+        (
+            "let v = probe \"printf 'r-9\\\\nr-10'\" | lines | sort\nrun \"save $v\"".to_owned(),
+            Some("[r-10][r-9]"),
         ),
         ("let v = '{\"a\": 1}' | json\nrun \"save $v.a\"".to_owned(), None),
         (
@@ -401,6 +429,10 @@ fn nothing_runs_after_what_could_not_run() {
         "echo a >missing/file\nsave x",
         "[[ a ]] && missing\nsave x",
         "if [ 95% -gt 90 ]; then exit 0; fi\nsave x",
+        "v=95.5\nif [[ $v -gt 90 ]]; then exit 0; fi\nsave x",
+        "if [[ -n a && ! \"$(echo 95%)\" -lt 90 ]]; then save y; fi\nsave x",
+        "v=95.5\nif (( v > 90 )); then exit 0; fi\nsave x",
+        "! grep -q x missing",
     ];
     for (name, host) in Host::all() {
         for code in codes {
@@ -412,6 +444,89 @@ fn nothing_runs_after_what_could_not_run() {
                 told(&ran)
             );
         }
+    }
+}
+
+#[test]
+fn checks_leave_working_tests_alone() {
+    let codes = [
+        "v=95 && if [[ $v -gt 90 && \"$(echo 1)\" -eq 1 && $unset -eq 0 ]]; then save x; fi",
+        "v=1 && if (( v++ == 1 )) && (( v == 2 )); then save x; fi",
+        "v=9.5 && { [[ $v -gt 90 ]] || save x; }",
+        "! grep -q x missing && save x",
+        "if ! grep -q x missing; then save x; fi",
+        "save x && ! grep -qs x missing",
+        ": >new && [ new -nt missing ] && [ -a new ] && save x",
+    ];
+    for (name, host) in Host::all() {
+        for code in codes {
+            let ran = host.run(&format!("run {}", quoted(code)));
+            let found = (ran.status.code(), host.take("saved"));
+            assert_eq!(
+                found,
+                (Some(0), Some("[x]".to_owned())),
+                "{name} {code}: {}",
+                told(&ran)
+            );
+        }
+    }
+}
+
+/// Whether a value stays text in code that was put together before it reached `ssh`, or `check` says that it does not.
+#[test]
+fn relayed_code_keeps_its_quotes_or_is_reported() {
+    let cases = [
+        ("", "let c = \"save $v\"\nrun \"ssh host $c\"", true),
+        (
+            "verb far(c: command) < run \"ssh host $c\" >",
+            "far \"save $v\"",
+            true,
+        ),
+        (
+            "verb far(c: string) < run \"sh -c $c\" >",
+            "far \"save $v\"",
+            true,
+        ),
+        (
+            "verb far(c: command) < run \"ssh host sh\" input=\"$c\" >",
+            "far \"save $v\"",
+            false,
+        ),
+        (
+            "verb near(c: command) < run \"nice $c\" >",
+            "near \"save $v\"",
+            false,
+        ),
+    ];
+    let host = Host::new("dash", Way::Run);
+    host.write("value", "a  $(touch executed)");
+    for (head, block, is_reported) in cases {
+        let ran = host.run_with(head, &format!("let v = probe \"cat value\"\n{block}"), &[]);
+        let is_whole = host.take("saved").as_deref() == Some("[a  $(touch executed)]");
+        let found = (told(&ran).contains("check::unquotable_value"), is_whole);
+        assert_eq!(
+            found,
+            (is_reported, !is_reported),
+            "{head} {block}: {}",
+            told(&ran)
+        );
+    }
+}
+
+#[test]
+fn wait_for_several_jobs_is_reported() {
+    let host = Host::new("dash", Way::Run);
+    for (code, is_lost) in [
+        ("set -e\nfor i in 1 2; do fine & p=\"$p $!\"; done\nwait $p", true),
+        (
+            "set -e\nfor i in 1 2; do fine & p+=($!); done\nwait \"${p[@]}\"",
+            true,
+        ),
+        ("set -e\nfine &\nwait $(jobs -p)", true),
+        ("set -e\nfine & p=$!\nwait $p", false),
+    ] {
+        let findings = host.findings(&format!("run {}", quoted(code)));
+        assert_eq!(findings.iter().any(|it| it == "lost_status"), is_lost, "{code}");
     }
 }
 
@@ -459,6 +574,26 @@ fn doubtful_text_gives_no_answer() {
         ("31 Mar 2026\n01 Apr 2026", "($v | lines | max) is \"x\"", None),
         ("12/31/25\n01/01/26", "($v | lines | max) is \"x\"", None),
         ("9\t/a\n120\t/b", "($v | lines | max) is \"x\"", None),
+        (
+            "NAME  RESTARTS     AGE  NOMINATED NODE\nweb   3 (2d)       9d   <none>",
+            "($v | columns | get age | first) is \"9d\"",
+            None,
+        ),
+        (
+            "CONTAINER ID   IMAGE   STATUS\n4c01db0b339c   nginx   Up 2h",
+            "($v | columns | get image | first) is \"nginx\"",
+            None,
+        ),
+        (
+            "Size  Use% Mounted on\n 10G   99% /mnt/my disk\n  1G    1% /var/lib/docker",
+            "($v | columns | get mounted | join \",\") is \"/mnt/my disk,/var/lib/docker\"",
+            Some(true),
+        ),
+        (
+            "Size  Use% Mounted on\n 10G   99% /",
+            "($v | columns | get mounted | first) is \"/\"",
+            Some(true),
+        ),
         ("True", "$v is yes", Some(true)),
         ("95%", "succeeds \"[[ $v -gt 90 ]]\"", None),
         ("x[$(save 1)]", "succeeds \"[[ $v -gt 90 ]]\"", None),

@@ -43,6 +43,17 @@ pub(in crate::check) enum ShellWarning {
         #[label("not a word of the command")]
         at: Span,
     },
+    #[error("`${name}` is shell code, and in this place the values in it lose their quotes")]
+    #[diagnostic(
+        code(check::unquotable_value),
+        severity(Warning),
+        help("give it the type `command`, and send it as input: `run \"ssh HOST sh\" input=\"${name}\"`")
+    )]
+    RelayedCode {
+        name: String,
+        #[label("read as shell code")]
+        at: Span,
+    },
     #[error("the list `${name}` touches other text, so the step fails unless it has exactly one item")]
     #[diagnostic(
         code(check::joined_list),

@@ -16,8 +16,7 @@ impl Expander<'_> {
         filters: &[Spanned<FilterCall>],
     ) -> Code {
         let mut code = source;
-        for filter in filters {
-            let or_none = u8::from(filter.node.or_none);
+        for (index, filter) in filters.iter().enumerate() {
             code = match &filter.node.form {
                 FilterForm::Where(condition) => self.where_call(scope, &code, condition)?,
                 FilterForm::Each(expression) => self.each_call(scope, &code, expression)?,
@@ -27,7 +26,8 @@ impl Expander<'_> {
                         .map(|(column, down)| format!("{}{}", if *down { "-" } else { "" }, column.node))
                         .collect();
                     let keys = awk_string(&keys.join("\u{1f}"));
-                    format!("filter_sort({code}, {keys}, {or_none})")
+                    let picks_one = u8::from(self.plan.program.sorts_to_pick(&filters[index..]));
+                    format!("filter_sort({code}, {keys}, 0, {picks_one})")
                 }
                 FilterForm::Plain(arguments) => {
                     self.plain_filter(function, scope, &code, &filter.node, arguments)?
@@ -69,9 +69,6 @@ impl Expander<'_> {
                 },
             };
             code.push_str(&format!(", {argument}"));
-        }
-        if filter.name.node == "sort" {
-            code.push_str(", \"\"");
         }
         code.push_str(&format!(", {})", u8::from(filter.or_none)));
         Ok(code)

@@ -15,7 +15,8 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     for (at = 1; at <= count && trim(lines[at]) == ""; at++);
     width = at <= count ? split_words(lines[at], names) : 0
     header = name_columns(names, width)
-    begins = width ? find_last_of_mixed(lines[at]) : 0
+    begins = width && has_mixed_gaps(lines[at]) ? header_start[find_words(lines[at], header_start, header_end)] - 1 : 0
+    ends_with_phrase = begins && lines[at] ~ /(^| )[A-Z][a-z]+ [a-z]+[ \t\r]*$/
     if (is_textual(wide)) {
         place = find_column(header, argument_text(wide))
         if (!place && width) return no_column("columns", argument_text(wide))
@@ -32,11 +33,30 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     return "!f" @finds("columns", ("no " (width ? "rows below the header" : "header line")))
 }
 
-# The start of the last header, if single spaces and wider gaps are mixed: a header may then have several words.
-function find_last_of_mixed(headers) {
-    if (headers !~ /[^ \t\r] [^ \t\r]/ || headers !~ /[^ \t\r](\t| [ \t])[ \t]*[^ \t\r]/) return 0
-    match(headers, /[^ \t\r]+[ \t\r]*$/)
-    return RSTART - 1
+# Whether single spaces and wider gaps are mixed: a header may then have several words.
+function has_mixed_gaps(headers) {
+    return headers ~ /[^ \t\r] [^ \t\r]/ && headers ~ /[^ \t\r](\t| [ \t])[ \t]*[^ \t\r]/
+}
+
+# Finds where each word of a line begins, and the place after its end. Returns their number.
+function find_words(line, starts, ends,    count, from) {
+    for (from = 1; match(substr(line, from), /[^ \t\r]+/); from = ends[count]) {
+        starts[++count] = from + RSTART - 1
+        ends[count] = starts[count] + RLENGTH
+    }
+    return count
+}
+
+# Whether a word of an aligned row stands under another header than its own.
+function is_shifted(line, cells, width,    starts, ends, marks, at, other) {
+    if (index(line, "\t") || !index(trim(line), "  ")) return 0
+    marks = find_words(line, starts, ends) - cells
+    for (at = 1; at <= cells && at <= width - ends_with_phrase; at++) {
+        if (ends[at + marks] < header_start[at]) return 1
+        for (other = 1; other <= width && starts[at + marks] > header_end[at]; other++)
+            if (header_start[other] == starts[at + marks] || header_end[other] == ends[at + marks]) return 1
+    }
+    return 0
 }
 
 # Builds a header of text columns. Names become lower case, unless only their letter case tells them apart.
@@ -69,15 +89,14 @@ function read_row(line, width, mark, place, begins,    words, count, at, marked,
     }
     count -= first - 1
     last = place ? count - (width - place) : 0
-    if (place ? last < place : count != width && (count + 1 != width || width < 2))
-        why = "?" @uneven_row(show_line(trim(line)), count, width) \
-            (!place && count > width ? @several_words_in_cell() : "")
-    else if (!place && begins && count + 1 == width) {
-        sub(/[ \t\r]+$/, "", line)
-        # The row reaches the last column, so a different cell seems to be missing.
-        if (length(line) > begins)
-            why = "?" @uneven_row(show_line(trim(line)), count, width) @several_words_in_header()
-    }
+    if (!place && begins && is_shifted(line, count, width))
+        why = "?" (count == width ? @shifted_row(show_line(trim(line))) : uneven(line, count, width, place, begins))
+    else if (!place && ends_with_phrase && count + 1 >= width) {
+        # The rest of the line belongs to the last but one header.
+        words[width + first - 2] = join_words(words, width + first - 2, count + first - 1)
+        count = width - 1
+    } else if (place ? last < place : count != width && (count + 1 != width || width < 2 || is_last_there(line, begins)))
+        why = "?" uneven(line, count, width, place, begins)
     for (at = 1; at <= width; at++) {
         if (why != "") v = why
         else if (at == count + 1 && !place) v = "?" @empty_last_cell()
@@ -87,6 +106,19 @@ function read_row(line, width, mark, place, begins,    words, count, at, marked,
         row = row (at > 1 ? "\037" : "") esc(v)
     }
     return width ? row marked : substr(marked, 2)
+}
+
+# Whether a row reaches the last of the headers that may belong together.
+function is_last_there(line, begins) {
+    sub(/[ \t\r]+$/, "", line)
+    return begins && length(line) > begins
+}
+
+# Why a row with the wrong number of cells is unknown.
+function uneven(line, count, width, place, begins,    why) {
+    why = @uneven_row(show_line(trim(line)), count, width)
+    if (!place && count > width) return why @several_words_in_cell()
+    return !place && count + 1 == width && is_last_there(line, begins) ? why @several_words_in_header() : why
 }
 
 # Strips the mark from the start of a row. Returns 2 if it is a separate word, 1 if it is attached to the first

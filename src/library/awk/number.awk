@@ -46,7 +46,7 @@ function choose_value(name, wanted, value, column,    list, count, at, values, k
     if (!count) return "!f" @nothing_to_choose(name)
     if (count == 1) return item(list, 1)
     for (at = 1; at <= count; at++) values[at] = item(list, at)
-    scales = sort_readings(name, values, count, keys)
+    scales = sort_readings(name, values, count, keys, 1)
     if (failed(scales) || is_unknown(scales)) return scales
     best = best_place(substr(scales, 1, 1), keys, count, wanted)
     other = length(scales) > 1 ? best_place(substr(scales, 2), keys, count, wanted) : best

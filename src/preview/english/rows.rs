@@ -70,6 +70,7 @@ impl English<'_> {
                     rows.qualifiers += &format!("{link} {}", self.clause(test, true));
                     continue;
                 }
+                FilterForm::SortBy(columns) if columns.is_empty() => String::new(),
                 FilterForm::SortBy(columns) => {
                     let columns = columns.iter().map(|(name, is_down)| match is_down {
                         true => format!("{} (highest first)", name.node),
@@ -114,8 +115,8 @@ impl English<'_> {
                 "sum" => format!("the sum of {column}"),
                 "min" => format!("the minimum of {column}"),
                 "max" => format!("the maximum of {column}"),
-                "unique" => format!("{all}, without duplicates"),
                 "sort" => format!("{all}, sorted"),
+                "unique" => format!("{all}, without duplicates"),
                 "reverse" => format!("{all}, in reverse order"),
                 "join" => format!("{all}, as one text"),
                 "lines" => format!("the lines of {all}"),

@@ -42,6 +42,7 @@ pub(crate) fn read_command(text: &CommandText) -> Reading {
         look_alikes: Vec::new(),
         inner_texts: Vec::new(),
         reread_values: Vec::new(),
+        whole_programs: Vec::new(),
         dialect: Dialect::Sh,
         is_tried: false,
         is_in_trap: false,
@@ -57,6 +58,7 @@ pub(crate) fn read_command(text: &CommandText) -> Reading {
             commands: reader.commands,
             inner_texts: reader.inner_texts,
             reread_values: reader.reread_values,
+            whole_programs: reader.whole_programs,
             ..Reading::default()
         };
     }
@@ -75,6 +77,7 @@ pub(crate) fn read_command(text: &CommandText) -> Reading {
         look_alikes: reader.look_alikes,
         inner_texts: reader.inner_texts,
         reread_values: reader.reread_values,
+        whole_programs: reader.whole_programs,
         unreadable: None,
     }
 }
@@ -121,6 +124,7 @@ struct Reader<'t> {
     look_alikes: Vec<LookAlike>,
     inner_texts: Vec<(String, Range<usize>)>,
     reread_values: Vec<char>,
+    whole_programs: Vec<char>,
     dialect: Dialect,
     /// Whether a subshell alone is changed.
     is_tried: bool,
@@ -464,8 +468,11 @@ impl Reader<'_> {
     }
 
     fn note_program(&mut self, text: &str, at: &Range<usize>) {
+        let marks = text.chars().filter(|it| is_mark(*it));
         if text.trim().chars().nth(1).is_some() {
-            self.reread_values.extend(text.chars().filter(|it| is_mark(*it)));
+            self.reread_values.extend(marks);
+        } else {
+            self.whole_programs.extend(marks);
         }
         if !self.is_in_trap {
             self.inner_texts.push((text.to_owned(), at.clone()));

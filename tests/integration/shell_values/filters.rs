@@ -55,8 +55,7 @@ fn every_example_gives_the_same() {
             }
         }
     }
-    // Filters are told of a `sort` without `by`, which no script can write.
-    assert_eq!(odd, ["[3 1 2] | sort"]);
+    assert!(odd.is_empty(), "{odd:?}");
     check_cases(cases);
 }
 

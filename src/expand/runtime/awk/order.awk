@@ -83,12 +83,12 @@ function two_readings(scales, a, b) {
 }
 
 # The scales by which a filter sorts two or more values; else an error or an unknown value.
-function sort_readings(name, values, count, keys,    scales, at, first) {
+function sort_readings(name, values, count, keys, picks_one,    scales, at, first) {
     for (at = 1; at <= count && is_local_date(values[at]); at++)
         if (first == "" && compare_texts(trim(substr(values[at], 2)), trim(substr(values[1], 2)))) first = trim(substr(values[at], 2))
     if (at > count && first != "") return "?" @no_sure_order(trim(substr(values[1], 2)), first)
     scales = readings(values, count, keys)
-    if (scales == "t") return letter_scale(values, count, name != "sort")
+    if (scales == "t") return letter_scale(values, count, picks_one)
     if (scales != "") return scales
     first = kind_name_of(values[1])
     for (at = 2; at < count && kind_name_of(values[at]) == first; at++);

@@ -137,7 +137,11 @@ function none_answers(what, said,    reasons, count, why) {
 }
 
 # Prints the result of the evaluation and exits with status 0.
-function put(text) {
+function put(text,    nul) {
+    # The shell would drop a NUL. As U+FFFD, it keeps the value out of commands.
+    nul = sprintf("%c", 0)
+    while (length(nul) && index(text, nul))
+        text = substr(text, 1, index(text, nul) - 1) "\357\277\275" substr(text, index(text, nul) + 1)
     printf "%s", text
     exit 0
 }

@@ -35,6 +35,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
     count = item_count(list)
     if (index(rules, "j") && count != 1) return "!f" @list_touches_text(name, count)
     if (index(rules, "t") && show(v) == "") return "!f" @empty_in_path(name)
+    if (index(rules, "l") && v !~ /^L/ && index(show(v), "\n")) return "!f" @lines_as_one_word(name)
     for (at = 1; at <= count; at++) {
         text = show(item(list, at)) ""
         if (index(rules, "a") && item(list, at) ~ /^i/) text = read_whole(text) ""
@@ -55,8 +56,10 @@ function no_row(v, name) {
 }
 
 # Returns a value if it can be words of a command, otherwise an error.
-function known_words(v, name) {
+function known_words(v, name,    nul) {
     v = wholly_known(v, name)
+    nul = sprintf("%c", 0)
+    if (!failed(v) && ((length(nul) && index(v, nul)) || index(v, "\357\277\275"))) return "!f" @not_unicode(name)
     return v ~ /^[RT]/ ? "!f" @not_words(name) : v
 }
 
