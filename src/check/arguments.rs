@@ -2,15 +2,20 @@ use std::sync::Arc;
 
 use super::checker::{Checker, Definition};
 use super::collect::Found;
+use super::error::misleading::Misreading;
 use super::error::{NameError, TypeError};
 use super::findings::list_names;
 use super::fit::{example_of, fits, name_type};
 use super::hints::hint_use;
 use super::listed_words::constant_text;
 use super::listed_words::listed_words;
+use super::number_origin::Origin;
+use super::numbers::origin;
 use super::program::ParameterDefinition;
+use super::scope::Provenance;
 use crate::diagnostic::{Span, Spanned, nearest};
 use crate::messages;
+use crate::syntax::CommandCall;
 use crate::syntax::{Arguments, Expression, GuardCall, KEYWORDS, TAKE_OUT, VerbCall};
 use crate::value::Type;
 
@@ -18,6 +23,34 @@ use crate::value::Type;
 type Known = (&'static str, Type);
 
 impl Checker<'_, '_> {
+    /// Warns of an `input=` that differs from the text that was read.
+    pub(super) fn judge_input(&mut self, call: &CommandCall) {
+        let Some((_, input)) = call.named.iter().find(|(name, _)| name.node == "input") else {
+            return;
+        };
+        self.refuse_rows(&input.node);
+        let (Expression::Variable(variable), Expression::Text(command)) = (&input.node, &call.command.node)
+        else {
+            return;
+        };
+        let command = self.shell_text(command);
+        let words = Vec::from_iter(command.text().split_whitespace());
+        let cat_writes = |sign: &str| {
+            words
+                .windows(2)
+                .any(|it| it[0] == "cat" && it[1].starts_with(sign))
+        };
+        let appends = cat_writes(">>")
+            || (words.contains(&"tee") && words.iter().any(|it| ["-a", "--append"].contains(it)));
+        if self.provenance(variable) != Provenance::Written && (appends || words.contains(&"read")) {
+            self.warn_misleading(Misreading::UnendedInput, input.span);
+        } else if origin(input, &self.scope) == Some(Origin::Trimmed)
+            && (cat_writes(">") || words.contains(&"tee"))
+        {
+            self.warn_misleading(Misreading::TrimmedInput, input.span);
+        }
+    }
+
     /// Holds what a call gives against what is declared: missing, too many, unknown, of the wrong type.
     pub(super) fn fill_parameters(
         &mut self,

@@ -1,8 +1,9 @@
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use super::collect::{Declared, Found, SymbolTable};
 use super::error::lost::Usage;
+use super::error::misleading::Misreading;
 use super::error::{CheckError, NameError, NodeError};
 use super::findings::{Findings, list_names};
 use super::listed_words::constant_text;
@@ -138,6 +139,9 @@ pub(super) struct Learned {
     pub(super) looking: BTreeMap<String, &'static str>,
     pub(super) placements: BTreeMap<Span, crate::value::Placement>,
     pub(super) placed_parameters: Vec<(String, Span)>,
+    pub(super) picking_sorts: BTreeSet<Span>,
+    pub(super) rowless: BTreeSet<Span>,
+    pub(super) exclusions: BTreeSet<Span>,
     pub(super) relayed_parameters: Vec<(String, Span)>,
     pub(super) path_parameters: Vec<(String, Span, bool)>,
     /// The `run` steps that affect services, or may with the values of parameters.
@@ -179,6 +183,13 @@ impl Body {
 }
 
 impl Checker<'_, '_> {
+    /// The standard modules mean what they say.
+    pub(super) fn warn_misleading(&mut self, kind: Misreading, at: Span) {
+        if !self.is_built_in {
+            self.findings.push_overridable(kind.at(at));
+        }
+    }
+
     /// Begins a body that sees only what it is given.
     pub(super) fn begin_body(&mut self, module: &str, is_built_in: bool, place: StatementContext) {
         self.module = module.to_owned();
@@ -358,7 +369,12 @@ impl Checker<'_, '_> {
             let known = self.learned.constants.get(index);
             return known.map_or(Type::Any, |(kind, _)| kind.clone());
         }
-        if self.inventory.variables.contains_key(&name.node) {
+        if let Some(shared) = self.inventory.variables.get(&name.node) {
+            let nodes = self.inventory.nodes();
+            let mut own = nodes.filter_map(|it| self.inventory.variable(&it.name, &name.node));
+            if matches!(self.place.node, NodeInHand::Here(_)) && own.any(|it| it != shared) {
+                self.warn_misleading(Misreading::SharedVariable, name.span);
+            }
             return Type::String;
         }
         if matches!(

@@ -6,13 +6,14 @@ use super::collect::Found;
 use super::command_findings::{Judged, Purpose, judge, judge_change, lost_in_second_shell};
 use super::error::CommandError;
 use super::error::lost::{ShellWarning, Usage};
+use super::error::misleading::Misreading;
 use super::fit::name_type;
 use super::listed_words::constant_text;
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::shell::{
-    CommandText, NODE, Reading, find_outer_variables, find_unread_variables, place_values, read_command,
-    reads_program,
+    CommandText, NODE, Reading, find_doubtful_echo, find_outer_variables, find_unread_variables, needs_bash,
+    place_values, read_command, reads_program,
 };
 use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable};
 use crate::value::{Hazard, Placement, Type, quote};
@@ -43,6 +44,7 @@ impl Checker<'_, '_> {
         self.command_value(&call.command, purpose);
         self.usage = outer;
         self.program_as_input(call);
+        self.judge_input(call);
         if purpose == Purpose::Act {
             self.note_impact(call);
         }
@@ -285,6 +287,11 @@ impl Checker<'_, '_> {
             self.findings
                 .push_overridable(ShellWarning::ContinuedComment { at });
         }
+        if let Some(start) =
+            find_doubtful_echo(text.text()).filter(|_| !is_standard && !needs_bash(text.text()))
+        {
+            self.warn_misleading(Misreading::EchoEscape, text.place(&(start..start + "echo".len())));
+        }
         if template.quoting == Quoting::Single {
             let is_value = |name: &String| name == "node" || self.scope.get(name).is_some();
             if let Some(name) = find_outer_variables(text.text()).into_iter().find(is_value) {
@@ -353,6 +360,12 @@ impl Checker<'_, '_> {
                 consequence,
                 at,
             });
+        }
+        if placement.is_pattern && !is_plain {
+            self.warn_misleading(Misreading::QuotedPattern, at);
+        }
+        if placement.needs_one_line && *kind == Type::Nodes {
+            self.warn_misleading(Misreading::FoldedSet, at);
         }
         if placement.is_program || placement.hazard.is_some() {
             self.place_program((variable, kind, at), placement.is_program, provenance);

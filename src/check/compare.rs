@@ -1,12 +1,14 @@
 use super::checker::Checker;
 use super::error::TypeError;
+use super::error::misleading::Misreading;
 use super::fit::{are_alike, fits, has_order, is_numeric, is_text, name_type};
 use super::hints::READ_NUMBER;
 use super::listed_words::constant_text;
+use super::misleading::{compares_constants, find_absorbed, names_value};
 use super::number_origin::Origin;
 use super::numbers::{find_date, warn_of_order, warn_of_product};
 use crate::diagnostic::{Span, Spanned};
-use crate::syntax::{ArithmeticOperator, CompareOperator, Expression, Quantifier, Written};
+use crate::syntax::{ArithmeticOperator, CompareOperator, Expression, Literal, Quantifier, Written};
 use crate::value::{Type, read_version};
 
 impl Checker<'_, '_> {
@@ -31,6 +33,15 @@ impl Checker<'_, '_> {
         if operator.node == O::Multiply {
             self.findings
                 .push_value(warn_of_product(left, right, &self.scope));
+            let is_factor = |it: &Written| matches!(it.node, Expression::Literal(Literal::Int(..=10)));
+            if matches!(
+                (&one, &two),
+                (Type::Int, Type::Percent) | (Type::Percent, Type::Int)
+            ) && !is_factor(left)
+                && !is_factor(right)
+            {
+                self.warn_misleading(Misreading::PercentOfNumber, operator.span);
+            }
         }
         let is_set = |kind: &Type| match kind {
             Type::Node | Type::Nodes => true,
@@ -38,6 +49,9 @@ impl Checker<'_, '_> {
             _ => false,
         };
         let operator = operator.node;
+        if let (O::Subtract, Expression::Variable(variable), true) = (operator, &right.node, is_set(&one)) {
+            self.note_exclusion(variable);
+        }
         let result = match (&one, operator, &two) {
             (Type::Any, _, Type::Any) => Some(Type::Any),
             (one, O::Add | O::Subtract | O::Intersect, two)
@@ -115,6 +129,12 @@ impl Checker<'_, '_> {
         use CompareOperator as O;
         let words = operator.node.words();
         let one = self.infer(left);
+        if !self.rows.is_empty() && compares_constants(&left.node, right) {
+            self.warn_misleading(Misreading::QuotedColumn, left.span);
+        }
+        if matches!(&right.node, Expression::Regex(pattern) if names_value(pattern, &self.scope)) {
+            self.warn_misleading(Misreading::ValueInPattern, right.span);
+        }
         if matches!(operator.node, O::In | O::NotIn) {
             return self.compare_in(&one, left, words, right);
         }
@@ -134,6 +154,9 @@ impl Checker<'_, '_> {
             }
         }
         let two = self.infer(right);
+        if is_text(&one) && two == Type::Nodes && matches!(right.node, Expression::Name(_)) {
+            self.warn_misleading(Misreading::GroupAsText, right.span);
+        }
         self.findings.push_value(warn_of_order(
             [(left, &one), (right, &two)],
             operator.node,
@@ -189,7 +212,12 @@ impl Checker<'_, '_> {
                 let text = constant_text(&item.node);
                 match text {
                     Some(text) if is_text(one) || has_order(one) || matches!(one, Type::Node) => {
-                        if *one != Type::Any {
+                        if *one == Type::Node
+                            && self.inventory.find(&text).is_none()
+                            && self.is_set_name(&text, item.span)
+                        {
+                            self.warn_misleading(Misreading::GroupInList, item.span);
+                        } else if *one != Type::Any {
                             self.read_compared(&text, one, item.span);
                         }
                     }
@@ -262,6 +290,9 @@ impl Checker<'_, '_> {
             self.wrong_type("the value after `of`", "a table", &kind, table.span, None);
         }
         self.condition(condition);
+        if let Some(at) = find_absorbed(&quantifier.node, condition, &|name| self.is_column(name)) {
+            self.warn_misleading(Misreading::AbsorbedCondition, at);
+        }
         self.rows.pop();
         self.scope.close(mark);
     }

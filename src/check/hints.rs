@@ -27,7 +27,7 @@ impl Hints {
         })
     }
 
-    fn text_at(&self, at: Span) -> Option<&str> {
+    pub(super) fn text_at(&self, at: Span) -> Option<&str> {
         self.find(at).map(|(text, range)| &text[range])
     }
 

@@ -86,7 +86,7 @@ fn is_condition(expression: &Expression) -> bool {
 
 fn is_text(expression: &Expression) -> bool {
     match expression {
-        Expression::Text(_) | Expression::Literal(_) => true,
+        Expression::Text(_) | Expression::Literal(_) | Expression::Negative(_) => true,
         Expression::Group(inner) => is_text(&inner.node),
         _ => false,
     }

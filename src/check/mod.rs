@@ -25,6 +25,7 @@ mod fit;
 mod hints;
 mod idle;
 mod listed_words;
+mod misleading;
 mod mode;
 mod model;
 mod names;
@@ -165,11 +166,13 @@ fn check_declared(
     let body = body_of(main);
     if extent == Extent::Whole {
         idle::report_idle_texts(&body, findings);
+        misleading::report_outer_skips(&body, findings);
     }
     for module in modules.iter().filter(|it| !it.is_built_in).chain([main]) {
         idle::report_idle_undos(&module.script.statements, findings);
         idle::report_idle_conditions(&module.script.statements, findings);
         idle::report_commas(&module.script.statements, findings);
+        misleading::report_statements(&module.script.statements, &declared.hints, findings);
         idle::report_idle_waits(module, &declared, findings);
     }
     let input = safety::SafetyInput {
@@ -256,6 +259,9 @@ fn make_program(
         placements: learned.placements,
         path_parameters: learned.path_parameters,
         placed_parameters: learned.placed_parameters,
+        picking_sorts: learned.picking_sorts,
+        rowless: learned.rowless,
+        exclusions: learned.exclusions,
         relayed_parameters: learned.relayed_parameters,
         commands: learned.commands,
         opacity: learned.opacity,

@@ -1,12 +1,17 @@
 use super::checker::{Checker, Definition, RowNames};
 use super::collect::Found;
+use super::error::misleading::Misreading;
 use super::error::{NameError, NodeError, TypeError};
 use super::fit::{fits, name_type};
+use super::misleading::{report_on, uses_row};
+use super::number_origin::Origin;
+use super::numbers::origin;
+use super::scope::Provenance;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeSet};
 use crate::library::{CLUSTERS, Shipped};
 use crate::messages;
-use crate::syntax::{ArithmeticOperator, Expression, NodeExpression};
+use crate::syntax::{ArithmeticOperator, Expression, Mode, NodeExpression, On, Variable, find_all};
 use crate::value::Type;
 
 impl Checker<'_, '_> {
@@ -34,6 +39,11 @@ impl Checker<'_, '_> {
                 operator,
                 right,
             } => {
+                if let (ArithmeticOperator::Subtract, NodeExpression::Value(variable)) =
+                    (operator, &right.node)
+                {
+                    self.note_exclusion(variable);
+                }
                 // Large sets are put together once, however often a script writes them.
                 let key = key_of(&written.node).map(|key| format!("{}: {key}", self.module));
                 if let Some(known) = key.as_ref().and_then(|key| self.sets.get(key)) {
@@ -57,11 +67,65 @@ impl Checker<'_, '_> {
                 self.rows.push(RowNames::Node);
                 self.lend("it", Type::Node, at);
                 self.condition(condition);
+                self.judge_node_filter(condition);
                 self.rows.pop();
                 self.scope.close(mark);
                 None
             }
         }
+    }
+
+    /// Warns of an `on` that does not do what it seems to.
+    pub(super) fn judge_on(&mut self, on: &On, set: Option<&NodeSet>) {
+        if self.is_built_in {
+            return;
+        }
+        report_on(on, set, self.inventory, self.findings);
+        let origin = match &on.nodes.node {
+            NodeExpression::Expression(written) => origin(written, &self.scope),
+            NodeExpression::Value(variable) => {
+                let binding = self.scope.get(&variable.name.node);
+                binding.and_then(|it| self.scope.origins.get(&it.span).copied())
+            }
+            _ => None,
+        };
+        if matches!(origin, Some(Origin::Ordered(_)))
+            && !on.mode.as_ref().is_some_and(|it| it.node == Mode::InParallel)
+        {
+            self.warn_misleading(Misreading::LostOrder, on.nodes.span);
+        }
+    }
+
+    pub(super) fn note_exclusion(&mut self, variable: &Variable) {
+        if !self.is_built_in && self.provenance(variable) == Provenance::Measured {
+            self.learned.exclusions.insert(variable.name.span);
+        }
+    }
+
+    /// Warns of a `where` on nodes that asks the current node, and not each of them.
+    pub(super) fn judge_node_filter(&mut self, condition: &Spanned<Expression>) {
+        let asks = |it: &&Expression| match it {
+            Expression::Variable(variable) => variable.name.node == "node",
+            other => matches!(
+                other,
+                Expression::Call { .. }
+                    | Expression::Command(_)
+                    | Expression::Name(_)
+                    | Expression::Succeeds(_)
+            ),
+        };
+        if !uses_row(condition, &|name| self.is_column(name))
+            && find_all::<Expression>(condition).iter().any(asks)
+        {
+            self.warn_misleading(Misreading::FilterAsksOuterNode, condition.span);
+        }
+    }
+
+    /// Whether a bare name may be of the row or node in hand.
+    pub(super) fn is_column(&self, name: &str) -> bool {
+        let is_other =
+            self.declared.facts.get(&self.module, name).is_some() || self.inventory.group(name).is_some();
+        !is_other || self.row_name(name).is_some()
     }
 
     fn expect_nodes(&mut self, kind: &Type, at: Span) {

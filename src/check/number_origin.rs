@@ -1,6 +1,8 @@
-//! What the checker knows of a number beyond its type.
+//! What the checker knows of a value beyond its type.
 
-/// Where a number comes from.
+use crate::diagnostic::Span;
+
+/// Where a value comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Origin {
     /// A division that drops its remainder.
@@ -11,4 +13,8 @@ pub(super) enum Origin {
     Date,
     /// An inventory variable that is given as `mode=`.
     Mode,
+    /// A list whose order the filter at this place has chosen.
+    Ordered(Span),
+    /// A text whose lines have lost their indentation.
+    Trimmed,
 }

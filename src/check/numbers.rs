@@ -8,7 +8,7 @@ use super::number_origin::Origin;
 use super::scope::Scope;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
-use crate::syntax::{ArithmeticOperator, CompareOperator, Expression, Literal};
+use crate::syntax::{ArithmeticOperator, CompareOperator, Expression, FilterCall, Literal};
 use crate::value::Type;
 
 /// Finds a node's variable that has other digits than the inventory writes.
@@ -39,13 +39,19 @@ pub(super) fn remember(name: &Spanned<String>, value: &Spanned<Expression>, scop
     }
 }
 
-fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Origin> {
+pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Origin> {
     let at = match &written.node {
         Expression::Group(inner) => return origin(inner, scope),
         Expression::Literal(literal) => {
             // Both readings of `5.0` agree with everything.
             let is_fraction = literal.value().decimal()?.scale() > 0 && literal.value().is_untyped();
             return is_fraction.then_some(Origin::Untyped);
+        }
+        Expression::Pipeline { filters, .. } if filters.last()?.node.name.node == "trim" => {
+            return Some(Origin::Trimmed);
+        }
+        Expression::Pipeline { source, filters } => {
+            return find_order(source, filters, scope).map(Origin::Ordered);
         }
         Expression::Arithmetic { operator, .. } => operator.span,
         Expression::Variable(variable) if variable.fields.is_empty() => scope.get(&variable.name.node)?.span,
@@ -54,17 +60,42 @@ fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Origin> {
     scope.origins.get(&at).copied()
 }
 
-/// Finds `a / b * c` and `c * (a / b)`. A quotient with a name of its own is taken to be meant.
+/// The `sort` that has given a list its order, or else a `reverse`.
+pub(super) fn find_order(
+    source: &Spanned<Expression>,
+    filters: &[Spanned<FilterCall>],
+    scope: &Scope,
+) -> Option<Span> {
+    let mut reverse = None;
+    for filter in filters.iter().rev() {
+        match filter.node.name.node.as_str() {
+            "sort" => return Some(filter.span),
+            "reverse" => reverse = Some(filter.span),
+            "get" | "each" | "where" | "unique" | "known" => {}
+            _ => return reverse,
+        }
+    }
+    match origin(source, scope) {
+        Some(Origin::Ordered(at)) => Some(at),
+        _ => reverse,
+    }
+}
+
+/// Finds `a / b * c` and `c * (a / b)`. A quotient with a name of its own is taken to be meant, except in a percentage.
 pub(super) fn warn_of_product(
     left: &Spanned<Expression>,
     right: &Spanned<Expression>,
     scope: &Scope,
 ) -> Option<ValueFinding> {
+    let is_percentage = [left, right]
+        .iter()
+        .any(|it| matches!(it.node, Expression::Literal(Literal::Int(100))));
     let is_quotient = |mut side: &Spanned<Expression>| {
         while let Expression::Group(inner) = &side.node {
             side = inner;
         }
-        matches!(side.node, Expression::Arithmetic { .. }) && origin(side, scope) == Some(Origin::Quotient)
+        (is_percentage || matches!(side.node, Expression::Arithmetic { .. }))
+            && origin(side, scope) == Some(Origin::Quotient)
     };
     let quotient = [left, right].into_iter().find(|side| is_quotient(side))?;
     Some(ValueFinding::EarlyDivision { at: quotient.span })

@@ -3,6 +3,8 @@ use super::error::{NameError, TypeError};
 use super::fit::name_type;
 use super::hints::READ_NUMBER;
 use super::listed_words::constant_text;
+use super::misleading::report_filters;
+use super::numbers::find_order;
 use crate::diagnostic::Spanned;
 use crate::library::{FilterArguments, ParameterKind, filter_names, find_filter};
 use crate::syntax::{Arguments, Expression, FilterCall, FilterForm};
@@ -18,6 +20,33 @@ impl Checker<'_, '_> {
         kind
     }
 
+    /// Looks at the filters of a runbook as a whole. The standard modules only need every run to pick the same item.
+    pub(super) fn judge_pipeline(&mut self, source: &Spanned<Expression>, filters: &[Spanned<FilterCall>]) {
+        if self.is_built_in {
+            return;
+        }
+        report_filters(filters, self.findings);
+        for (index, filter) in filters.iter().enumerate() {
+            match &filter.node.form {
+                FilterForm::Each(value) => self.refuse_rows(&value.node),
+                _ if matches!(filter.node.name.node.as_str(), "first" | "last") => {
+                    let sort = find_order(source, &filters[..index], &self.scope);
+                    self.learned.picking_sorts.extend(sort);
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// Makes a text unknown if a whole row goes into it.
+    pub(super) fn refuse_rows(&mut self, written: &Expression) {
+        if let (Expression::Text(template), false) = (written, self.is_built_in) {
+            self.learned
+                .rowless
+                .extend(template.parts.iter().map(|it| it.span));
+        }
+    }
+
     pub(super) fn filter(&mut self, kind: Type, call: &Spanned<FilterCall>) -> Type {
         let name = &call.node.name;
         match &call.node.form {
@@ -30,6 +59,9 @@ impl Checker<'_, '_> {
                     );
                 }
                 self.condition(condition);
+                if kind == Type::Nodes {
+                    self.judge_node_filter(condition);
+                }
                 self.rows.pop();
                 self.scope.close(mark);
                 kind

@@ -1,4 +1,4 @@
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::{Arc, RwLock};
 
 use foldhash::HashMap;
@@ -9,7 +9,6 @@ use super::settings::Settings;
 use crate::diagnostic::{Span, Spanned};
 use crate::guard::Budget;
 use crate::inventory::Inventory;
-use crate::syntax::FilterCall;
 use crate::syntax::{Block, Expression, GuardCall, Script, Template, Test, Variable};
 use crate::value::{Placement, Type};
 
@@ -67,6 +66,12 @@ pub struct Program {
     pub(crate) placements: BTreeMap<Span, Placement>,
     /// Those of them at which a parameter of the script stands.
     pub(super) placed_parameters: Vec<(String, Span)>,
+    /// Each `sort` whose order decides which item a later `first` or `last` takes.
+    pub(crate) picking_sorts: BTreeSet<Span>,
+    /// The values in texts that may not be a whole row, which would be written as `name value`.
+    pub(crate) rowless: BTreeSet<Span>,
+    /// The measured texts that are subtracted from nodes. An empty one would leave out nobody.
+    pub(crate) exclusions: BTreeSet<Span>,
     /// Where a parameter of type `command` is read by two shells.
     pub(super) relayed_parameters: Vec<(String, Span)>,
     /// Where such a parameter is a word of a command, and whether an empty one would name a whole folder.
@@ -331,12 +336,6 @@ impl Program {
         let unit = self.settings.unit(&service.module, &service.name);
         unit.and_then(|unit| unit.commands.get(action))
             .unwrap_or(&service.command)
-    }
-
-    /// Whether the `sort` that begins these filters decides which item a later one picks. The standard modules only
-    /// need every run to pick the same.
-    pub(crate) fn sorts_to_pick(&self, filters: &[Spanned<FilterCall>]) -> bool {
-        !self.origin(filters[0].span).is_standard() && filters.iter().any(|it| it.node.picks_an_end())
     }
 
     /// Whether the script itself uses the group `outside_limit`.

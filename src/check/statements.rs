@@ -339,6 +339,7 @@ impl Checker<'_, '_> {
                 at: on.nodes.span,
             });
         }
+        self.judge_on(on, set.as_ref());
         if let Some(mode) = &on.mode {
             self.mode(mode);
         }

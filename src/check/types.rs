@@ -1,5 +1,6 @@
 use super::checker::{Checker, NodeInHand, RowNames};
 use super::command_findings::Purpose;
+use super::error::misleading::Misreading;
 use super::error::{CommandError, TypeError};
 use super::findings::list_names;
 use super::fit::{fits, name_type, show_type};
@@ -55,6 +56,7 @@ impl Checker<'_, '_> {
             } => self.arithmetic(left, operator, right),
             Expression::Group(inner) => self.infer(inner),
             Expression::Pipeline { source, filters } => {
+                self.judge_pipeline(source, filters);
                 let kind = self.infer(source);
                 self.pipeline(kind, filters)
             }
@@ -99,6 +101,9 @@ impl Checker<'_, '_> {
 
     /// Sees to it that an expression is a condition.
     pub(super) fn condition(&mut self, written: &Spanned<Expression>) {
+        if let Some(at) = super::misleading::find_absorbed_or(&written.node) {
+            self.warn_misleading(Misreading::OrAsDefault, at);
+        }
         let kind = self.infer(written);
         if !matches!(kind, Type::Truth | Type::Bool | Type::Any) {
             let help = match &kind {
@@ -254,7 +259,7 @@ impl Checker<'_, '_> {
 
     /// Reports `$row.column` in a quoted text, where the dot is text.
     pub(super) fn find_fields(&mut self, template: &Template) {
-        if template.quoting != Quoting::Double {
+        if template.quoting == Quoting::Single {
             return;
         }
         for pair in template.parts.windows(2) {
@@ -278,7 +283,9 @@ impl Checker<'_, '_> {
                 Some(Type::Node) => self.inventory.variable_names().any(|known| known == field),
                 _ => false,
             };
-            if has_field && variable.fields.is_empty() {
+            if has_field && variable.fields.is_empty() && template.quoting == Quoting::Bare {
+                self.warn_misleading(Misreading::FieldInWord, first.span.join(second.span));
+            } else if has_field && variable.fields.is_empty() {
                 self.findings.push(CommandError::FieldInText {
                     name: name.clone(),
                     field: field.to_owned(),

@@ -70,7 +70,7 @@ pub(super) struct PreparedPlan {
 }
 
 /// The warnings after which a run may do harm and still succeed.
-const RISKS: [&str; 19] = [
+const RISKS: [&str; 20] = [
     "check::comma_in_list",
     "check::continued_comment",
     "check::early_division",
@@ -84,6 +84,7 @@ const RISKS: [&str; 19] = [
     "check::joined_list",
     "check::literal_tilde",
     "check::lost_status",
+    "check::misleading",
     "check::risky_command",
     "check::shell_variable",
     "check::tight_minus",

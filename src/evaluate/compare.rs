@@ -59,6 +59,12 @@ impl Context<'_> {
             }
             (AtLeast | AtMost | MoreThan | LessThan, _) => return ordered(left, operator, right, at),
         };
+        if let (NotIn, Truth::No, Value::Nodes(nodes)) = (operator, &same, right) {
+            let shared = self.as_nodes(left.clone(), "this node", at)?.intersection(nodes);
+            if !shared.is_empty() {
+                return Ok(Truth::Unknown(messages::partly_in(&shared).into()));
+            }
+        }
         if same == Truth::No
             && polarity.passes_by_difference(operator)
             && others.iter().all(|other| is_unreadable(left, other))
@@ -95,7 +101,10 @@ impl Context<'_> {
                 }
             }
             (Value::Nodes(nodes), Value::Node(node)) | (Value::Node(node), Value::Nodes(nodes)) => {
-                Truth::from(nodes.len() == 1 && nodes.contains(node))
+                if nodes.len() > 1 && nodes.contains(node) {
+                    return Truth::Unknown(messages::one_of_several(node, nodes).into());
+                }
+                Truth::from(nodes.contains(node))
             }
             (Value::List(left), Value::List(right)) => {
                 if left.len() != right.len() {
@@ -125,7 +134,22 @@ impl Context<'_> {
         }
         let is_same =
             self.names(left, right) || self.names(right, left) || left.normalized() == right.normalized();
-        Truth::from(is_same)
+        if is_same {
+            return Truth::Yes;
+        }
+        let is_single = |it: &Value| text_of(it).is_some() || is_amount(it) || matches!(it, Value::Node(_));
+        for (one, other) in [(left, right), (right, left)] {
+            match (one, other) {
+                (Value::Table(table), Value::List(items)) if items.is_empty() => {
+                    return Truth::from(table.rows.is_empty());
+                }
+                (Value::List(_) | Value::Table(_), _) if is_single(other) => {
+                    return Truth::Unknown(messages::several_for_one(&show_line(&one.to_string())).into());
+                }
+                _ => {}
+            }
+        }
+        Truth::No
     }
 
     /// Whether a text means a value that has no order, such as a node by its address. A node may be called `7`.
@@ -142,16 +166,27 @@ impl Context<'_> {
 
     fn contained(&self, left: &Value, right: &Value, at: Span) -> Result<Truth, Stop> {
         if let (Value::Text(text), Value::List(values)) = (left, right)
-            && !text.ends_with('\r')
+            && !text.ends_with(['\r', '"'])
             && truth_of(text).is_none()
+            && !values
+                .iter()
+                .any(|it| matches!(it, Value::List(_) | Value::Nodes(_)))
             && let Some(is_there) = self.measured.find_text(values, text)
         {
             return Ok(Truth::from(is_there));
         }
         match right {
-            Value::List(values) => Ok(values
-                .iter()
-                .fold(Truth::No, |so_far, value| so_far.or(self.equal(left, value)))),
+            Value::List(values) => values.iter().try_fold(Truth::No, |so_far, value| {
+                let is_single = !matches!(left, Value::List(_) | Value::Nodes(_));
+                // `[$protected app]` has the items of `$protected`.
+                Ok(so_far.or(match value {
+                    Value::List(_) | Value::Nodes(_) if is_single => self.contained(left, value, at)?,
+                    _ => self.equal(left, value),
+                }))
+            }),
+            Value::Nodes(_) if text_of(left).is_some_and(|it| it.trim().is_empty()) => {
+                Ok(Truth::Unknown(messages::empty_as_node(&"this").into()))
+            }
             Value::Nodes(nodes) => {
                 let left = self.as_nodes(left.clone(), "this node", at)?;
                 Ok(Truth::from(left.difference(nodes).is_empty()))
@@ -172,6 +207,11 @@ fn equal_texts(left: &str, right: &str) -> Truth {
     let differs_in_return = |one: &str, two: &str| !two.is_empty() && one.strip_suffix('\r') == Some(two);
     if differs_in_return(left, right) || differs_in_return(right, left) {
         return Truth::Unknown(messages::carriage_return(&show_line(left.trim_end_matches('\r'))).into());
+    }
+    for (quoted, plain) in [(left, right), (right, left)] {
+        if quoted.strip_prefix('"').and_then(|it| it.strip_suffix('"')) == Some(plain) {
+            return Truth::Unknown(messages::enclosing_quotes(&show_line(quoted)).into());
+        }
     }
     if left != right && truth_of(left).is_some() && truth_of(left) == truth_of(right) {
         return Truth::Unknown(messages::spelled_truth(&left, &right).into());
@@ -284,6 +324,11 @@ fn matches_expression(left: &Value, right: &Value, doubts_anchors: bool, at: Spa
         return Ok(Truth::Yes);
     }
     let is_explicit = expression.contains("\\A") || expression.contains("\\z");
+    let text = if let Value::List(_) = left {
+        left.flat_texts().join("\n")
+    } else {
+        text
+    };
     let mut lines = text
         .split('\n')
         .map(|line| line.strip_suffix('\r').unwrap_or(line));

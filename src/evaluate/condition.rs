@@ -55,6 +55,13 @@ impl Context<'_> {
                 or_none,
             } => {
                 let counted = self.count_rows(frame, table, condition, polarity.of_rows(&quantifier.node))?;
+                let is_empty = counted.total == 0 && counted.or_more.is_none() && counted.unknown.is_none();
+                if is_empty
+                    && polarity.acts_on_empty(&quantifier.node, *or_none)
+                    && !self.program.origin(written.span).is_standard()
+                {
+                    return Ok(Truth::Unknown(messages::no_rows_to_judge().into()));
+                }
                 self.quantify(frame, &quantifier.node, &counted, *or_none)
             }
             Expression::Holds(call) => Ok(self.guard(frame, call)?.truth),

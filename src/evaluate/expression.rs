@@ -234,6 +234,13 @@ impl Context<'_> {
         for field in &variable.fields {
             value = self.field(value, &field.node, field.span)?;
         }
+        if matches!(&value, Value::Text(text) if text.trim().is_empty())
+            && self.program.exclusions.contains(&variable.name.span)
+        {
+            return Ok(Value::unknown(crate::messages::empty_as_node(&format!(
+                "`${name}`"
+            ))));
+        }
         Ok(value)
     }
 

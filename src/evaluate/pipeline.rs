@@ -16,7 +16,7 @@ impl Context<'_> {
     /// As [`Context::evaluate`].
     pub fn pipe(&self, frame: &Frame, value: Value, filters: &[Spanned<FilterCall>]) -> Result<Value, Stop> {
         let mut value = value;
-        for (index, filter) in filters.iter().enumerate() {
+        for filter in filters {
             value = match &filter.node.form {
                 FilterForm::Where(condition) => self.keep_where(frame, value, condition, filter.span)?,
                 FilterForm::Each(expression) => self.each(frame, value, expression, filter.span)?,
@@ -27,7 +27,7 @@ impl Context<'_> {
                         .collect();
                     let picks_one = (
                         PICKS_ONE.to_owned(),
-                        Value::Bool(self.program.sorts_to_pick(&filters[index..])),
+                        Value::Bool(self.program.picking_sorts.contains(&filter.span)),
                     );
                     let arguments = FilterArguments {
                         keys,

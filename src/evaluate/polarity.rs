@@ -37,6 +37,16 @@ impl Polarity {
         }
     }
 
+    /// Whether a quantifier's no for an empty table could be acted on. In a verdict, it only refuses.
+    pub fn acts_on_empty(self, quantifier: &Quantifier, or_none: bool) -> bool {
+        self != Polarity::VERDICT
+            && !or_none
+            && matches!(
+                quantifier,
+                Quantifier::All | Quantifier::None | Quantifier::AtMost(_)
+            )
+    }
+
     /// Whether it speaks for going on if the two sides of this operator differ.
     pub fn passes_by_difference(self, operator: CompareOperator) -> bool {
         match operator {

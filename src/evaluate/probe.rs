@@ -368,7 +368,18 @@ pub fn gather(values: Vec<(NodeName, Value)>) -> Value {
     let mut or_more = None;
     let mut rows = Vec::new();
     let mut push = |node: &NodeName, cells: Vec<Value>| {
-        let mut all = vec![Value::Node(node.clone())];
+        // `kubectl get pods -o wide` has a column NODE, which this one would hide.
+        let own = columns
+            .iter()
+            .skip(1)
+            .position(|it| it.name == "node")
+            .and_then(|place| cells.get(place));
+        let is_other = own.is_some_and(|it| !it.is_unknown() && it.to_string() != node.as_str());
+        let mut all = vec![if is_other {
+            Value::unknown(messages::own_node_column(node))
+        } else {
+            Value::Node(node.clone())
+        }];
         all.extend(cells);
         rows.push(Row {
             columns: columns.clone(),

@@ -57,7 +57,9 @@ impl Context<'_> {
             if let Some(why) = value.unsure() {
                 return Ok(Value::Unknown(why));
             }
-            if matches!(value, Value::Row(_)) && template.has_dot_after(index) {
+            if matches!(value, Value::Row(_))
+                && (template.has_dot_after(index) || self.program.rowless.contains(&part.span))
+            {
                 return Ok(Value::unknown(crate::messages::not_words(&variable.name.node)));
             }
             if let Value::Secret(_) = value {

@@ -59,8 +59,11 @@ struct Layout<'a> {
     mark: Option<&'a str>,
     /// The place of the one column whose cells have several words.
     wide: Option<usize>,
-    /// Where each header stands, if some of them may belong together. Otherwise empty.
-    mixed_headers: Vec<Range<usize>>,
+    /// Where each header stands.
+    headers: Vec<Range<usize>>,
+    tabs: usize,
+    /// Where the last header begins, if some headers may belong together. A row that reaches there has its last cell.
+    last_begins: Option<usize>,
     /// Whether the last header only continues the one before it, as in `Mounted on`.
     ends_with_phrase: bool,
 }
@@ -70,6 +73,10 @@ fn has_mixed_gaps(headers: &str) -> bool {
     let gaps = headers.trim().split(|letter: char| !letter.is_ascii_whitespace());
     let gaps = Vec::from_iter(gaps.filter(|gap| !gap.is_empty()));
     gaps.contains(&" ") && gaps.iter().any(|gap| *gap != " ")
+}
+
+fn is_ruler(line: &str) -> bool {
+    (line.contains("--") || line.contains("==")) && line.chars().all(|it| "-=+| \t\r".contains(it))
 }
 
 /// Whether a capitalised word, one blank and a word in lower case end the line.
@@ -85,15 +92,23 @@ fn ends_with_phrase(headers: &str) -> bool {
             .is_some_and(is_lower)
 }
 
-/// Where each word of a line stands.
+/// Where each word of a line stands, in characters. A tab begins a new field, far to the right.
 fn find_words(line: &str) -> Vec<Range<usize>> {
-    let mut from = 0;
-    let places = line.split_whitespace().map(|word| {
-        let start = from + line[from..].find(word).unwrap_or(0);
-        from = start + word.len();
-        start..from
-    });
-    places.collect()
+    const FIELD: usize = 100_000;
+    let (mut words, mut at) = (Vec::<Range<usize>>::new(), 0);
+    for letter in line.chars() {
+        match words.last_mut() {
+            _ if letter.is_whitespace() => {}
+            Some(word) if word.end == at => word.end += 1,
+            _ => words.push(at..at + 1),
+        }
+        at = if letter == '\t' {
+            (at / FIELD + 1) * FIELD
+        } else {
+            at + 1
+        };
+    }
+    words
 }
 
 fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError> {
@@ -111,19 +126,23 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
             why: messages::mark_without_column().to_owned(),
         });
     }
-    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
+    let mut lines = text.lines().filter(|line| !line.trim().is_empty()).peekable();
     let headers = lines.next().unwrap_or_default();
+    lines.next_if(|line| is_ruler(line));
     let names = name_columns(&headers.split_whitespace().collect::<Vec<_>>());
     let mut columns: Vec<Column> = names.iter().map(|name| Column::new(name, Type::String)).collect();
     let layout = Layout {
         width: names.len(),
         mark,
         wide: find_wide(&columns, arguments.named_text("wide"))?,
-        mixed_headers: if has_mixed_gaps(headers) {
-            find_words(headers)
-        } else {
-            Vec::new()
-        },
+        headers: find_words(headers),
+        tabs: headers.matches('\t').count(),
+        last_begins: has_mixed_gaps(headers).then(|| {
+            let before_last = headers
+                .trim_end()
+                .trim_end_matches(|it: char| !it.is_ascii_whitespace());
+            before_last.len()
+        }),
         ends_with_phrase: has_mixed_gaps(headers) && ends_with_phrase(headers),
     };
     if let Some(name) = mark_name {
@@ -179,8 +198,8 @@ impl Layout<'_> {
         let mut words: Vec<&str> = line.split_whitespace().collect();
         let is_marked = self.mark.is_some_and(|mark| take_mark(&mut words, mark));
         let mut cells = match self.wide {
+            _ if self.is_shifted(line, words.len()) => None,
             Some(place) => self.read_wide(&words, place),
-            None if self.is_shifted(line, words.len()) => None,
             None if self.ends_with_phrase => self.read_phrase(&words),
             None if self.is_last_there(line, words.len()) => None,
             None => self.read_plain(&words),
@@ -192,7 +211,7 @@ impl Layout<'_> {
                 _ => "",
             };
             let row = show_line(line.trim());
-            let why = if self.wide.is_none() && words.len() == self.width {
+            let why = if words.len() == self.width || (self.wide.is_some() && words.len() > self.width) {
                 messages::shifted_row(&row)
             } else {
                 messages::uneven_row(&row, &words.len(), &self.width)
@@ -208,22 +227,33 @@ impl Layout<'_> {
     /// Whether a row with one cell too few has its last cell all the same, so that another one seems to be missing.
     fn is_last_there(&self, line: &str, cells: usize) -> bool {
         let is_short = cells + 1 == self.width;
-        let last = self.mixed_headers.last();
-        is_short && last.is_some_and(|it| line.trim_end().len() > it.start)
+        is_short
+            && self
+                .last_begins
+                .is_some_and(|begins| line.trim_end().len() > begins)
     }
 
-    /// Whether a word of an aligned row stands under another header than its own. Counting alone cannot tell if both a
-    /// header and a cell have several words. A long cell only pushes its neighbours to the right, by any distance.
+    /// Whether a word of an aligned row lines up with another header than its own. Counting alone cannot tell if a header
+    /// or a cell has several words, or a sign stands before the row.
     fn is_shifted(&self, line: &str, cells: usize) -> bool {
-        if line.contains('\t') || !line.trim().contains("  ") {
+        let is_indented = self.headers.first().is_some_and(|it| it.start > 0);
+        let is_aligned = self.tabs > 0 || is_indented || line.trim().contains("  ");
+        if !is_aligned || line.matches('\t').count() != self.tabs {
             return false;
         }
-        let (words, headers) = (find_words(line), &self.mixed_headers);
+        let (words, headers) = (find_words(line), &self.headers);
         let words = &words[words.len() - cells..];
-        let counted = headers.len().saturating_sub(usize::from(self.ends_with_phrase));
-        words.iter().zip(&headers[..counted]).any(|(word, own)| {
+        let (place, surplus) = match self.wide {
+            Some(place) => (place, cells.saturating_sub(self.width)),
+            None => (self.width, 0),
+        };
+        let counted = self.width - usize::from(self.ends_with_phrase);
+        headers[..counted].iter().enumerate().any(|(index, own)| {
+            let Some(word) = words.get(if index > place { index + surplus } else { index }) else {
+                return false;
+            };
             let lines_up = |other: &Range<usize>| other.start == word.start || other.end == word.end;
-            word.end < own.start || (word.start > own.end && headers.iter().any(lines_up))
+            (word.end < own.start || word.start > own.end) && headers.iter().any(lines_up)
         })
     }
 
@@ -355,6 +385,14 @@ mod tests {
         assert_eq!(cells(&read(pods, &[]), "node"), ["?"]);
         let containers = "CONTAINER ID   IMAGE   STATUS\n4c01db0b339c   nginx   Up 2h";
         assert_eq!(cells(&read(containers, &[]), "image"), ["?"]);
+        let units = "  UNIT        LOAD   ACTIVE SUB     DESCRIPTION\n● app.service loaded failed failed  My app\n  \
+                     db.service  loaded active running My data";
+        assert_eq!(
+            cells(&read(units, &[("wide", "DESCRIPTION")]), "active"),
+            ["?", "active"]
+        );
+        let releases = "NAME\tUPDATED   \tSTATUS\tCHART\tAPP VERSION\nshop\t1 May 2024\tfailed\tshop \t1.0";
+        assert_eq!(cells(&read(releases, &[("wide", "UPDATED")]), "status"), ["?"]);
         let overflowing = "  PID TTY      TIME CMD\n1234567 ?      0:01 sh";
         assert_eq!(cells(&read(overflowing, &[]), "cmd"), ["sh"]);
     }

@@ -75,7 +75,14 @@ fn read_csv(value: Value, arguments: &FilterArguments) -> Result<Value, FilterEr
     let columns: Arc<Vec<Column>> = Arc::new(names.map(|name| Column::new(name, Type::String)).collect());
     // Most cells of a wide table are empty.
     let empty = Value::text("");
+    // nvidia-smi writes a space after each comma.
+    let is_padded = width > 1 && records[0].iter().skip(1).all(|it| it.starts_with(' '));
     let read_cell = |cell: &str| {
+        let cell = if is_padded {
+            cell.strip_prefix(' ').unwrap_or(cell)
+        } else {
+            cell
+        };
         if cell.is_empty() {
             empty.clone()
         } else {

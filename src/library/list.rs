@@ -58,13 +58,11 @@ pub(super) static SORT: Filter = Filter {
             }
             Ok(given.clone())
         }
-        Type::List(_) if !arguments.keys.is_empty() => {
-            Err("needs no `by` for a list of plain values; remove it".to_owned())
-        }
         other => keep_type(other, arguments),
     },
     examples: &[
         ("[3 1 2] | sort", "1 2 3"),
+        ("[3 1 2] | sort by it down", "3 2 1"),
         (
             r#""A B\nx 1\ny 2\nx 3" | columns | sort by a, b down | get b"#,
             "3 1 2",
@@ -82,7 +80,8 @@ fn sort(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError>
     match value {
         Value::List(values) => {
             let keyed = values.iter().map(|value| (vec![value.clone()], value.clone()));
-            let sorted = sort_by_keys(keyed.collect(), &[false], picks_one)?;
+            let is_down = arguments.keys.first().is_some_and(|(_, is_down)| *is_down);
+            let sorted = sort_by_keys(keyed.collect(), &[is_down], picks_one)?;
             Ok(sorted.map_or_else(|unknown| unknown, Value::list))
         }
         Value::Table(table) if is_bare(&table) => Ok(Value::Table(table)),

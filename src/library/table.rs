@@ -130,6 +130,12 @@ fn get_or(value: Value, name: &str, absent: &Value) -> Result<Value, FilterError
     if Column::spellings(columns, name).len() > 1 {
         column_place("get", columns, name)?;
     }
+    let outer = name
+        .split_once('.')
+        .and_then(|(outer, _)| Column::place(columns, outer));
+    if outer.is_some() && Column::place(columns, name).is_none() {
+        return Ok(Value::unknown(messages::nested_key(&name)));
+    }
     match value {
         Value::Table(table) => Ok(match &table.or_more {
             Some(why) => Value::Unknown(why.clone()),

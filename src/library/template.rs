@@ -169,13 +169,9 @@ fn unknown_row(template: &Template, line: &str) -> Row {
 
 fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
     let last = template.columns.len();
-    // `healthy: {n}` is also found in `unhealthy: 3`.
-    let is_letter = |it: char| it.is_ascii_alphabetic();
-    let whole = found
+    let in_word = found
         .get(0)
-        .filter(|all| found.get(1).is_some_and(|first| first.start() > all.start()));
-    let in_word =
-        whole.filter(|all| all.as_str().starts_with(is_letter) && text[..all.start()].ends_with(is_letter));
+        .filter(|all| is_in_word(template, found, &text[..all.start()], &text[all.end()..]));
     let cells = template.columns.iter().zip(1..).map(|(column, index)| {
         if let Some(all) = in_word {
             return Value::unknown(messages::part_of_longer(&show_line(all.as_str())));
@@ -187,9 +183,12 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
         let is_number = !matches!(column.kind, Type::Bool | Type::Choice(_));
         let [at_start, at_end] = template.separators;
         let is_cut_before = goes_on_before(before)
+            || (column.kind == Type::Duration && follows_days(before))
             || (is_number
                 && (is_grouped(before.chars().rev(), at_start) || has_prefix(before, part.as_str())));
-        let is_cut_after = goes_on_after(after) || (is_number && is_grouped(after.chars(), at_end));
+        let is_cut_after = goes_on_after(after)
+            || (!is_number && is_joined(after.chars()))
+            || (is_number && is_grouped(after.chars(), at_end));
         let is_cut = (index == 1 && template.has_open_start && is_cut_before)
             || (index == last && template.has_open_end && is_cut_after);
         if is_cut {
@@ -203,6 +202,39 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
         columns: template.columns.clone(),
         cells: cells.collect(),
     }
+}
+
+/// Whether the first or last word of a template is only a part of a longer one: `healthy` of `unhealthy`, `lag` of
+/// `max_lag`, `up` of `upgrading`. After a number, the word may be a unit in short, as in `5 sec`.
+fn is_in_word(template: &Template, found: &Captures<'_>, before: &str, after: &str) -> bool {
+    let is_letter = |it: char| it.is_ascii_alphabetic();
+    let (Some(all), Some(first), Some(last)) =
+        (found.get(0), found.get(1), found.get(template.columns.len()))
+    else {
+        return false;
+    };
+    let (head, tail) = (
+        &all.as_str()[..first.start() - all.start()],
+        &all.as_str()[last.end() - all.start()..],
+    );
+    let follows_text = template.columns.last().is_some_and(|it| it.kind == Type::String);
+    let ends_with_word = tail.ends_with(is_letter) && tail.trim_end_matches(is_letter).ends_with([' ', '\t']);
+    (head.starts_with(is_letter) && (before.ends_with(is_letter) || is_joined(before.chars().rev())))
+        || (follows_text && ends_with_word && after.starts_with(is_letter))
+}
+
+/// Whether `-` or `_` joins another word.
+fn is_joined(mut outwards: impl Iterator<Item = char>) -> bool {
+    matches!(outwards.next(), Some('-' | '_')) && outwards.next().is_some_and(|it| it.is_ascii_alphanumeric())
+}
+
+/// systemd writes `1 day 3h ago`.
+fn follows_days(before: &str) -> bool {
+    let word = before.strip_suffix(' ').unwrap_or_default();
+    let word = word.strip_suffix('s').unwrap_or(word);
+    [" day", " week", " month", " year"]
+        .iter()
+        .any(|it| word.ends_with(it))
 }
 
 /// Whether the letters beside a number carry it on, as in `1,234` and `00:45`.

@@ -159,7 +159,16 @@ fn take_section(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
         match start {
             None if from.is_match(bare) => start = Some(at),
             None => {}
-            Some(_) if bare.trim().is_empty() || until.as_ref().is_some_and(|it| it.is_match(bare)) => {
+            Some(_) if until.as_ref().is_some_and(|it| it.is_match(bare)) => break,
+            Some(_) if bare.trim().is_empty() => {
+                let mut rest = text[at..].lines().filter(|it| !it.trim().is_empty());
+                if let Some(until) = &until
+                    && rest.next().is_some_and(|it| !until.is_match(it))
+                    && rest.any(|it| until.is_match(it))
+                {
+                    let until = arguments.named_text("until").unwrap_or_default();
+                    return Ok(Value::unknown(messages::blank_before_until(&until)));
+                }
                 break;
             }
             Some(_) => {}
@@ -224,7 +233,10 @@ fn cut_pairs(value: Value, arguments: &FilterArguments) -> Result<Value, FilterE
     let columns = Arc::new(pair_columns());
     let rows: Vec<Row> = text
         .lines()
-        .filter_map(|line| line.split_once(separator))
+        .filter_map(|line| match separator {
+            " " => line.trim_start_matches([' ', '\t']).split_once([' ', '\t']),
+            _ => line.split_once(separator),
+        })
         .map(|(key, value)| Row {
             columns: columns.clone(),
             cells: vec![Value::text(key.trim()), Value::text(value.trim())],

@@ -47,7 +47,11 @@ static DATE_AND_TIME: LazyLock<Regex> = LazyLock::new(|| {
 
 fn read_timestamp(text: &str) -> Option<i64> {
     if let Some(found) = SECONDS.captures(text) {
-        return found[1].parse().ok();
+        // `261228` and `20261228` are dates, not times in 1970.
+        return found[1]
+            .parse()
+            .ok()
+            .filter(|_| ![6, 8].contains(&found[1].len()));
     }
     let found = DATE_AND_TIME.captures(text)?;
     let part = |at: usize| found.get(at).map(|part| part.as_str());

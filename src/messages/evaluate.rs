@@ -18,6 +18,13 @@ messages! {
     matches_a_line(pattern) = "/{pattern}/ matches one line of the text, but `^` and `$` mean the ends of all of it; to test each line, write `| lines | where it matches …`, and for the whole text `\\A` and `\\z`";
     not_unicode(name) = "`${name}` was read from output that is not UTF-8 or has a NUL, so it would not arrive unchanged; use the output within one command";
     not_words(name) = "`${name}` is a row or a table, and no text; name one of its fields inside the braces";
+    enclosing_quotes(text) = "{text} differs only in the quotes around it; compare with the quotes, or remove them with `match`";
+    several_for_one(text) = "`{text}` is a list or table, and the other side is a single value; take one item with `| only`, or test each with `none of … have`";
+    own_node_column(node) = "the output of {node} has a column `node` of its own; rename it inside the block, with `each (row …)`";
+    one_of_several(node, nodes) = "{node} is one of {nodes}, but not all of them; write `in`";
+    partly_in(some) = "only {some} of these nodes are in the set; to demand that none is, write `((… & …) | count) is 0`, and otherwise `not (… in …)`";
+    empty_as_node(what) = "{what} is an empty text, which names no node; if it may be empty, make a list of it with `| lines`";
+    no_rows_to_judge() = "the table has no rows; if that is as good as a yes, add `or none`, and otherwise test its `count` first";
     spelled_truth(one, two) = "`{one}` and `{two}` are different texts, but the same truth; compare with `yes` or `no`, without quotes";
     one_unit() = "a valid calculation: the numbers must have the same unit";
     declared_command() = "a command; declare it `command`, not `string`";

@@ -32,7 +32,10 @@ messages! {
     several_words_in_cell() = "; if the cells of a column contain spaces, name that column with wide=HEADER";
     several_words_in_header() = "; if a header contains spaces, read the lines with `match`";
     shifted_row(row) =
-        "the words of the row `{row}` do not stand under their headers; if a header contains spaces, read the lines with `match`";
+        "the words of the row `{row}` do not stand under their headers; name a sign before the row with `mark=`, or read the lines with `match`";
+    blank_before_until(pattern) =
+        "a blank line comes before /{pattern}/, so the section has two ends; to end at the blank line, remove `until=`; to read on, first remove the blank lines with `lines | where it matches /\\S/ | join \"\\n\"`";
+    nested_key(key) = "`{key}` is not one key; write a `get` for each level";
     empty_last_cell() = "the output of a command has a row whose last column is empty";
     no_matching_line(pattern) = "no line that matches /{pattern}/";
     ask_whether_line_matches(pattern) =

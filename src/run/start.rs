@@ -1,6 +1,6 @@
 //! The ways to start a run, and what every run does first and last.
 
-use super::execution_context::Interrupt;
+use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
 use super::step_observer::StepObserver;
 use super::{Ending, RunOptions, SessionState};
@@ -64,6 +64,11 @@ pub(super) async fn run_executor(executor: Executor<'_>, session: &SessionState)
     // The end is news even if the journal has answered every step.
     if let Some(replay) = executor.resume.replay().filter(|it| !it.is_live()) {
         replay.go_live(&StepPath::default()).await;
+    }
+    if let Err(Interrupt::Skipped(why)) = &ended {
+        let text = format!("the rest of the runbook is skipped: {why}");
+        let place = ExecutionContext::default().place();
+        executor.record(EventKind::Note { place, text });
     }
     let mut failure = match ended {
         Ok(_) | Err(Interrupt::Skipped(_) | Interrupt::GivenUp(_)) => executor.tolerated_cleanups(),

@@ -47,16 +47,24 @@ const OPTIONS: [(&str, &str); 7] = [
 ];
 
 /// Variables that only bash sets, beside those that begin with `BASH`.
-const VARIABLES: [&str; 10] = [
+const VARIABLES: [&str; 18] = [
     "_",
+    "DIRSTACK",
+    "EPOCHREALTIME",
     "EPOCHSECONDS",
     "EUID",
     "FUNCNAME",
+    "GROUPS",
     "HOSTNAME",
+    "HOSTTYPE",
+    "LINENO",
+    "MACHTYPE",
     "OSTYPE",
     "PIPESTATUS",
     "RANDOM",
     "SECONDS",
+    "SHELLOPTS",
+    "SRANDOM",
     "UID",
 ];
 
@@ -164,12 +172,20 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
             .iter()
             .any(|it| it.trim_start_matches('-').starts_with("SIG")),
         "ulimit" => has("-u"),
-        "trap" => arguments
-            .iter()
-            .any(|it| matches!(*it, "ERR" | "DEBUG" | "RETURN") || it.starts_with("SIG")),
-        "printf" => arguments
-            .first()
-            .is_some_and(|it| it.contains("%q") || it.contains("%(") || it.contains("\\x")),
+        "trap" | "eval" => arguments.iter().any(|it| {
+            let code = it
+                .strip_prefix(['\'', '"'])
+                .and_then(|it| it.strip_suffix(['\'', '"']));
+            matches!(*it, "ERR" | "DEBUG" | "RETURN")
+                || it.starts_with("SIG")
+                || needs_bash(code.unwrap_or(it))
+        }),
+        "printf" => arguments.first().is_some_and(|it| {
+            ["%q", "%(", "\\x", "\\u", "\\e"]
+                .iter()
+                .any(|own| it.contains(own))
+                || (!it.starts_with('"') && it.contains("\\\""))
+        }),
         // Only bash reads the `~` in an argument such as `if=~/disk`.
         _ => BUILT_INS.contains(&name) || arguments.iter().any(|it| is_home_assignment(it)),
     }
@@ -189,6 +205,8 @@ fn is_bash_redirect(redirect: &Redirect, source: &str) -> bool {
         || redirect.span.slice(source).starts_with('&')
         || (redirect.kind == RedirectKind::DupOutput && !target.contains('$') && target.contains(is_file))
         || redirect.fd_var.is_some()
+        // Only bash expands a pattern here.
+        || redirect.word_target().is_some_and(|word| unquoted_text(word, source).contains(['*', '?']))
         || redirect.fd.is_some_and(|it| it > 9)
         || ["/dev/tcp/", "/dev/udp/"]
             .iter()
@@ -201,11 +219,19 @@ fn is_bash_word(word: &Word, source: &str) -> bool {
     braces.any(|it| {
         it.quote_context == BraceQuoteContext::Unquoted
             && matches!(it.kind, BraceSyntaxKind::Expansion(CommaList | Sequence))
-    }) || word.parts.iter().any(|part| match part.kind {
-        // To dash, `[^a]` is one of `^` and `a`.
-        WordPart::Literal(_) => part.span.slice(source).contains("[^"),
-        _ => is_bash_part(part, source),
-    })
+    }) || word.parts.iter().any(|part| is_bash_part(part, source))
+        // To dash, `[^a]` is one of `^` and `a`, and `.*` includes `..`.
+        || unquoted_text(word, source).contains("[^")
+        || unquoted_text(word, source).split('/').any(|it| it == ".*")
+}
+
+/// The letters of a word that stand outside of quotes and expansions.
+fn unquoted_text(word: &Word, source: &str) -> String {
+    let parts = word.parts.iter().map(|part| match part.kind {
+        WordPart::Literal(_) => part.span.slice(source),
+        _ => "x",
+    });
+    parts.collect()
 }
 
 fn is_bash_part(part: &WordPartNode, source: &str) -> bool {

@@ -10,6 +10,7 @@ use std::ops::Range;
 use shuck_ast::{Command, CompoundCommand, Stmt};
 
 use super::bash::{in_bash, needs_bash};
+use super::echo::{PLAIN_ECHO, echoes_data};
 use super::fate::{Fate, LossKind, Site};
 use super::outcome::{
     compares_numbers, is_bash_test, looks_for_program, may_fail, may_fail_in_pipe, numeric_operands,
@@ -36,14 +37,11 @@ struct Hoisted {
 /// The text with its checks. `text` is the command itself, or what sudoers have made of it.
 pub(crate) fn checked_text<'t>(command: &CommandLine, text: &'t str) -> Cow<'t, str> {
     let checked = with_checks(command, text);
-    match command.has_plain_echo {
-        true => Cow::Owned(format!("{PLAIN_ECHO}{checked}")),
-        false => checked,
+    if command.has_plain_echo || (command.status_checks != StatusChecks::None && echoes_data(text)) {
+        return Cow::Owned(format!("{PLAIN_ECHO}{checked}"));
     }
+    checked
 }
-
-/// An `echo` that prints its words as they are, in any shell.
-const PLAIN_ECHO: &str = "echo() ( IFS=' '; printf '%s\\n' \"$*\" ); ";
 
 fn with_checks<'t>(command: &CommandLine, text: &'t str) -> Cow<'t, str> {
     if !command.checks_pipes && command.status_checks == StatusChecks::None {

@@ -7,6 +7,7 @@ use regex::Regex;
 use shuck_ast::{Command, CompoundCommand, PatternPart, Stmt, Word, WordPart, WordPartNode};
 
 use super::behind::{WrappedCommand, behind, logs_in, own_name};
+use super::echo::relies_on_echo;
 use super::outcome::numeric_operands;
 use super::read::{parse_strictly, read_command};
 use super::tree::{
@@ -29,12 +30,7 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
     };
     let mut found: BTreeMap<char, Placement> = BTreeMap::new();
     let statements = all_statements(&body);
-    // If one `echo` is given an option or an escape, the author relies on the shell's own.
-    let relies_on_echo = statements.iter().any(|(it, _)| {
-        let arguments = written_arguments(it, source);
-        program_name(it, source).as_deref() == Some("echo")
-            && (arguments.first().is_some_and(|it| it.starts_with('-')) || arguments.concat().contains('\\'))
-    });
+    let relies_on_echo = relies_on_echo(&body, source);
     let reading = read_command(&text.without_values());
     let mut reread = reading.reread_values;
     let relays = Vec::from_iter(statements.iter().filter_map(|(it, _)| relay_name(it, source)));
@@ -76,6 +72,7 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         if reread.contains(&mark) {
             placement.hazard.get_or_insert(Hazard::SecondShell);
         }
+        placement.is_pattern = before.trim_end().ends_with(" =~");
         placement.is_program = reading.whole_programs.contains(&mark);
         (at, placement)
     });

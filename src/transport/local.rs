@@ -153,7 +153,9 @@ impl Transport for LocalTransport {
                 why,
             });
         }
-        let is_shared = request.node.is_none() && request.purpose == Purpose::Probe;
+        // A runbook's own probes may be meant to differ, like those that make a password.
+        let is_shared =
+            request.node.is_none() && request.purpose == Purpose::Probe && !request.command.is_own;
         if !is_shared || request.input.is_some() || request.output_file.is_some() {
             return self.carry_out_here(request, Ends::default()).await;
         }

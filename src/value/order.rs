@@ -256,15 +256,17 @@ fn misleading_pair(mut texts: Vec<&str>, picks_one: bool) -> Option<(&str, &str)
 
 /// Whether the letters of two texts, which are in their order, say the same as any number or date in them.
 fn is_surely_before(one: &str, two: &str) -> bool {
-    static FORMS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
+    static FORMS: LazyLock<[Regex; 4]> = LazyLock::new(|| {
         [
+            r"^[0-9.,]+( ?[kKMGTP]i?B?[ \t]| (second|minute|hour|day|week|month|year))",
             r"^[^0-9]*$|^[A-Za-z][A-Za-z_-]*[0-9]*$",
             r"(^|[^0-9])[0-9]{2}[-./][0-9]{2}[-./](19|20)[0-9]{2}([^0-9]|$)",
             r":[0-9.]+([-+][0-9]{2}:?[0-9]{2})$",
         ]
         .map(|form| Regex::new(form).expect("it is a regular expression"))
     });
-    let [name, local_date, zone] = &*FORMS;
+    let [unit, name, local_date, zone] = &*FORMS;
+    let unit = |text| unit.captures(text).map(|it| it[1].to_owned());
     let same = one
         .bytes()
         .zip(two.bytes())
@@ -279,6 +281,7 @@ fn is_surely_before(one: &str, two: &str) -> bool {
     let zone = |text| zone.captures(text).map(|it| it[1].to_owned());
     match (digits(one), digits(two)) {
         _ if one == two => true,
+        _ if unit(one) != unit(two) => false,
         // The number in `app-1.tgz` ends before that in `app-10.tgz`.
         (0, 1..) if same > 0 && one.as_bytes()[same - 1].is_ascii_digit() => true,
         (0, _) | (_, 0) => name.is_match(one) && name.is_match(two),

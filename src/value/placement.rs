@@ -35,6 +35,8 @@ pub(crate) struct Placement {
     pub needs_item: bool,
     /// Whether it is the name of a file or an item of a loop, where several lines were meant to be several words.
     pub needs_one_line: bool,
+    /// Whether it follows `=~`, where quotes turn a regular expression into plain text.
+    pub is_pattern: bool,
     /// Whether it is the whole program of a second shell.
     pub is_program: bool,
     /// Whether `echo` prints it, which in dash reads backslashes.
@@ -85,15 +87,15 @@ impl Placement {
     pub(crate) fn words(&self, value: &Value, name: &str) -> Result<String, String> {
         let items = match value {
             Value::Command(_) => return Ok(value.command_words()),
-            Value::List(items) if self.is_joined && items.len() != 1 => {
-                return Err(messages::list_touches_text(&name, &items.len()));
-            }
-            Value::List(items) => Vec::from_iter(items.iter().map(Value::to_string)),
+            Value::List(_) => value.flat_texts(),
             other if self.hazard == Some(Hazard::Arithmetic) && other.kind() == Type::Int => {
                 vec![other.plain().to_string()]
             }
             other => vec![other.to_string()],
         };
+        if self.is_joined && items.len() != 1 {
+            return Err(messages::list_touches_text(&name, &items.len()));
+        }
         if self.needs_text && items.concat().is_empty() && self.default.as_deref() != Some("") {
             return Err(messages::empty_in_path(&name));
         }

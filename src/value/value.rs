@@ -98,13 +98,20 @@ impl Value {
     /// The value as words of a command, quoted; a list is several words.
     pub(crate) fn command_words(&self) -> String {
         match self {
-            Value::List(values) => values
-                .iter()
-                .map(|value| super::quote(&value.to_string()).into_owned())
-                .collect::<Vec<String>>()
-                .join(" "),
+            Value::List(_) => {
+                let items = self.flat_texts();
+                Vec::from_iter(items.iter().map(|it| super::quote(it))).join(" ")
+            }
             Value::Command(command) => Value::Command(command.clone()).to_string(),
             other => super::quote(&other.to_string()).into_owned(),
+        }
+    }
+
+    /// The items of a list as texts, also those of the lists in it.
+    pub(crate) fn flat_texts(&self) -> Vec<String> {
+        match self {
+            Value::List(items) => items.iter().flat_map(Value::flat_texts).collect(),
+            other => vec![other.to_string()],
         }
     }
 

@@ -2,6 +2,7 @@ mod commands;
 mod effects;
 pub(super) mod idle;
 pub(super) mod lost;
+pub(super) mod misleading;
 mod names;
 mod nodes;
 pub(super) mod probes;

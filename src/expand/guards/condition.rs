@@ -86,10 +86,17 @@ impl Expander<'_> {
                     polarity.of_rows(&quantifier.node),
                 )?;
                 let (kind, wanted) = self.quantifier(function, scope, &quantifier.node)?;
+                let is_own = !self.plan.program.origin(written.span).is_standard();
+                let if_empty = if is_own && polarity.acts_on_empty(&quantifier.node, *or_none) {
+                    "\"?\""
+                } else if *or_none {
+                    "1"
+                } else {
+                    "0"
+                };
                 Ok(format!(
-                    "quantify({}, {counted}, {wanted}, {})",
-                    awk_string(kind),
-                    u8::from(*or_none)
+                    "quantify({}, {counted}, {wanted}, {if_empty})",
+                    awk_string(kind)
                 ))
             }
             Expression::Holds(call) => {

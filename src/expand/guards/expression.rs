@@ -200,7 +200,8 @@ impl Expander<'_> {
                 TemplatePart::Text(text) => awk_string(&format!("t{text}")),
                 TemplatePart::Variable(variable)
                     if add == "text_add"
-                        && template.has_dot_after(index)
+                        && (template.has_dot_after(index)
+                            || self.plan.program.rowless.contains(&part.span))
                         && !self.plan.program.placements.contains_key(&part.span) =>
                 {
                     format!(
@@ -300,6 +301,9 @@ impl Expander<'_> {
         for field in &variable.fields {
             self.variables.names.insert(field.node.clone());
             code = format!("field({code}, {})", awk_string(&field.node));
+        }
+        if self.plan.program.exclusions.contains(&variable.name.span) {
+            code = format!("as_exclusion({code}, {})", awk_string(&format!("`${name}`")));
         }
         Ok(code)
     }

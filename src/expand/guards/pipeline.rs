@@ -16,7 +16,7 @@ impl Expander<'_> {
         filters: &[Spanned<FilterCall>],
     ) -> Code {
         let mut code = source;
-        for (index, filter) in filters.iter().enumerate() {
+        for filter in filters {
             code = match &filter.node.form {
                 FilterForm::Where(condition) => self.where_call(scope, &code, condition)?,
                 FilterForm::Each(expression) => self.each_call(scope, &code, expression)?,
@@ -26,7 +26,7 @@ impl Expander<'_> {
                         .map(|(column, down)| format!("{}{}", if *down { "-" } else { "" }, column.node))
                         .collect();
                     let keys = awk_string(&keys.join("\u{1f}"));
-                    let picks_one = u8::from(self.plan.program.sorts_to_pick(&filters[index..]));
+                    let picks_one = u8::from(self.plan.program.picking_sorts.contains(&filter.span));
                     format!("filter_sort({code}, {keys}, 0, {picks_one})")
                 }
                 FilterForm::Plain(arguments) => {

@@ -15,7 +15,9 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     for (at = 1; at <= count && trim(lines[at]) == ""; at++);
     width = at <= count ? split_words(lines[at], names) : 0
     header = name_columns(names, width)
-    begins = width && has_mixed_gaps(lines[at]) ? header_start[find_words(lines[at], header_start, header_end)] - 1 : 0
+    begins = width && has_mixed_gaps(lines[at]) ? match(lines[at], /[^ \t\r]+[ \t\r]*$/) - 1 : 0
+    find_words(lines[at], header_start, header_end)
+    header_tabs = count_tabs(lines[at])
     ends_with_phrase = begins && lines[at] ~ /(^| )[A-Z][a-z]+ [a-z]+[ \t\r]*$/
     if (is_textual(wide)) {
         place = find_column(header, argument_text(wide))
@@ -24,7 +26,9 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     if (is_textual(mark))
         header = header (header == "" ? "" : "\037") esc(tolower(argument_text(as))) ":b"
     table = table_under(header)
-    for (at++; at <= count; at++) {
+    for (at++; at <= count && trim(lines[at]) == ""; at++);
+    if (at <= count && lines[at] ~ /--|==/ && lines[at] ~ /^[-=+| \t\r]*$/) at++
+    for (; at <= count; at++) {
         if (trim(lines[at]) == "") continue
         row = read_row(lines[at], width, mark, place, begins)
         table = table "\036" row
@@ -38,23 +42,33 @@ function has_mixed_gaps(headers) {
     return headers ~ /[^ \t\r] [^ \t\r]/ && headers ~ /[^ \t\r](\t| [ \t])[ \t]*[^ \t\r]/
 }
 
-# Finds where each word of a line begins, and the place after its end. Returns their number.
-function find_words(line, starts, ends,    count, from) {
-    for (from = 1; match(substr(line, from), /[^ \t\r]+/); from = ends[count]) {
-        starts[++count] = from + RSTART - 1
-        ends[count] = starts[count] + RLENGTH
-    }
+# Finds where each word of a line begins, and the place after its end, in characters. A tab begins a new field, far to
+# the right. Returns the number of words.
+function find_words(line, starts, ends,    count, fields, part, text, from) {
+    gsub(/[\200-\277]/, "", line)
+    fields = split(line, text, "\t")
+    for (part = 1; part <= fields; part++)
+        for (from = 1; match(substr(text[part], from), /[^ \r]+/); from += RSTART - 1 + RLENGTH) {
+            starts[++count] = part * 100000 + from + RSTART
+            ends[count] = starts[count] + RLENGTH
+        }
     return count
 }
 
-# Whether a word of an aligned row stands under another header than its own.
-function is_shifted(line, cells, width,    starts, ends, marks, at, other) {
-    if (index(line, "\t") || !index(trim(line), "  ")) return 0
+# The number of tabs in a line.
+function count_tabs(line) {
+    return gsub(/\t/, "", line)
+}
+
+# Whether a word of an aligned row lines up with another header than its own.
+function is_shifted(line, cells, width, place,    starts, ends, marks, at, word, other) {
+    if (count_tabs(line) != header_tabs || (!header_tabs && !index(trim(line), "  ") && header_start[1] == 100002)) return 0
     marks = find_words(line, starts, ends) - cells
-    for (at = 1; at <= cells && at <= width - ends_with_phrase; at++) {
-        if (ends[at + marks] < header_start[at]) return 1
-        for (other = 1; other <= width && starts[at + marks] > header_end[at]; other++)
-            if (header_start[other] == starts[at + marks] || header_end[other] == ends[at + marks]) return 1
+    for (at = 1; at <= width - ends_with_phrase && at <= cells; at++) {
+        word = marks + at + (place && at > place && cells > width ? cells - width : 0)
+        if (ends[word] >= header_start[at] && starts[word] <= header_end[at]) continue
+        for (other = 1; other <= width; other++)
+            if (header_start[other] == starts[word] || header_end[other] == ends[word]) return 1
     }
     return 0
 }
@@ -89,8 +103,8 @@ function read_row(line, width, mark, place, begins,    words, count, at, marked,
     }
     count -= first - 1
     last = place ? count - (width - place) : 0
-    if (!place && begins && is_shifted(line, count, width))
-        why = "?" (count == width ? @shifted_row(show_line(trim(line))) : uneven(line, count, width, place, begins))
+    if (is_shifted(line, count, width, place))
+        why = "?" (count == width || (place && count > width) ? @shifted_row(show_line(trim(line))) : uneven(line, count, width, place, begins))
     else if (!place && ends_with_phrase && count + 1 >= width) {
         # The rest of the line belongs to the last but one header.
         words[width + first - 2] = join_words(words, width + first - 2, count + first - 1)

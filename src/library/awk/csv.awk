@@ -1,5 +1,5 @@
 # Reads comma-separated values under a header line.
-function filter_csv(value, separator, or_none,    mark, text, records, widths, count, names, width, at, place, why) {
+function filter_csv(value, separator, or_none,    mark, text, records, widths, count, names, width, at, place, why, padded) {
     if (failed(value)) return value
     if (failed(separator)) return separator
     value = as_text(value)
@@ -15,11 +15,16 @@ function filter_csv(value, separator, or_none,    mark, text, records, widths, c
     if (count < 2 && !or_none) return "!f" @finds("csv", ("no " (count ? "rows below the header" : "header line")))
     if (!count) return table_under("")
     width = split(records[1], names, "\037")
+    # nvidia-smi writes a space after each comma.
+    for (at = 2; at <= width && names[at] ~ /^t /; at++);
+    padded = width > 1 && at > width
     for (at = 1; at <= width; at++) names[at] = trim(unesc(substr(names[at], 2)))
     # HAProxy ends each line with a separator.
     if (width > 1 && names[width] == "") width--
     records[1] = table_under(name_columns(names, width))
     for (at = 2; at <= count; at++) {
+        if (padded) gsub(/\037t /, "\037t", records[at])
+        if (padded) sub(/^t /, "t", records[at])
         if (widths[at] != widths[1]) {
             records[at] = why = "?" @uneven_csv_row((at - 1), widths[at], widths[1])
             for (place = 2; place <= width; place++) records[at] = records[at] "\037" why

@@ -3,7 +3,7 @@ function filter_sort(value, keys, or_none, picks_one,    tag, names, count, at, 
     sort_picks_one = picks_one
     if (failed(value)) return value
     tag = substr(value, 1, 1)
-    if (tag == "L") return sort_by_keys(value, value, "1")
+    if (tag == "L") return sort_by_keys(value, value, keys ~ /^-/ ? "-1" : "1")
     if (tag != "T") return not_taken("sort", @table_or_list(), value)
     if (is_bare(value)) return value
     count = split(keys, names, "\037")

@@ -1,6 +1,6 @@
 # Returns the cells of one column as a list, or the one cell of a row.
 # With `absent`, rows without such a key have that value.
-function filter_get(value, column, absent, or_none,    tag, place) {
+function filter_get(value, column, absent, or_none,    tag, place, outer) {
     if (failed(value)) return value
     if (failed(column) || is_unknown(column)) return column
     if (failed(absent) || is_unknown(absent)) return absent
@@ -10,6 +10,9 @@ function filter_get(value, column, absent, or_none,    tag, place) {
     # A key that is there in several spellings is not absent.
     if (!place && spelling_place(header_of(value), argument_text(column), 2))
         return no_column("get", argument_text(column))
+    outer = argument_text(column)
+    if (absent != "" && !place && sub(/[.].*/, "", outer) && find_column(header_of(value), outer))
+        return "?" @nested_key(argument_text(column))
     if (absent != "") return get_or(value, tag, place, absent)
     if (is_bare(value)) return "L"
     if (!place) return no_column("get", argument_text(column))

@@ -21,23 +21,33 @@ function rows_of_matches(text,    at, end, rows) {
     match_text = text
     for (at = 1; (at = next_start(at)) > 0; at = end > at ? end : at + 1) {
         end = match_pieces(1, at)
-        if (end) rows = rows "\036" matched_row(begins_in_word(at) ? "?" @part_of_longer(show_line(substr(text, at, end - at))) : "")
+        if (end) rows = rows "\036" matched_row(in_word(at, end))
     }
     return rows
 }
 
-# Whether the template's first word is only the end of a longer one, as `healthy` is in `unhealthy`.
-function begins_in_word(at) {
-    return piece_kind[1] == "=" && at > 1 && substr(match_text, at - 1, 2) ~ /^[A-Za-z][A-Za-z]$/
+# Unknown if the template's first or last word is only a part of a longer one, as `healthy` is of `unhealthy`.
+function in_word(at, end,    last, is_part) {
+    for (last = piece_count; !(last in field_name); last--);
+    is_part = piece_kind[1] == "=" && piece_text[1] ~ /^[A-Za-z]/ && letters_before(at, 2) ~ /([A-Za-z]|[A-Za-z0-9][-_])$/
+    if (field_kind[last] == "t" && substr(match_text, field_end[last], end - field_end[last]) ~ /[ \t][A-Za-z]+$/)
+        is_part = is_part || substr(match_text, end, 1) ~ /[A-Za-z]/
+    return is_part ? "?" @part_of_longer(show_line(substr(match_text, at, end - at))) : ""
+}
+
+# At most so many letters before a position.
+function letters_before(at, most) {
+    return at > most ? substr(match_text, at - most, most) : substr(match_text, 1, at - 1)
 }
 
 # One row for each line that is not blank; it is unknown unless the line begins with the template.
-function rows_of_lines(text,    lines, count, at, rows) {
+function rows_of_lines(text,    lines, count, at, rows, end) {
     count = text_lines(text, lines)
     for (at = 1; at <= count; at++) {
         match_text = trim(lines[at])
         if (match_text == "") continue
-        rows = rows "\036" matched_row(match_pieces(1, 1) ? "" : "?" @unexpected_line(show_line(match_text)))
+        end = match_pieces(1, 1)
+        rows = rows "\036" matched_row(end ? in_word(1, end) : "?" @unexpected_line(show_line(match_text)))
     }
     return rows
 }
@@ -61,6 +71,10 @@ function next_start(at,    found) {
 function read_field_value(piece,    text, v) {
     text = substr(match_text, field_start[piece], field_end[piece] - field_start[piece])
     if ((piece == 1 && is_number_kind(field_kind[piece]) && goes_on_before(field_start[piece])) || (piece == piece_count && is_number_kind(field_kind[piece]) && goes_on_after(field_end[piece])))
+        return "?" @part_of_longer(show_line(text))
+    if (piece == piece_count && piece_kind[piece] == "choice" && substr(match_text, field_end[piece], 2) ~ /^[-_][A-Za-z0-9]/)
+        return "?" @part_of_longer(show_line(text))
+    if (piece == 1 && field_kind[piece] == "d" && letters_before(field_start[piece], 9) ~ / (day|week|month|year)s? $/)
         return "?" @part_of_longer(show_line(text))
     if (index("ifds%rv", field_kind[piece]) && is_part_of_number(piece, text)) return "?" @part_of_longer(show_line(text))
     v = read_value(trim(text), field_kind[piece])

@@ -60,13 +60,30 @@ function filter_section(value, from, until, or_none,    text, lines, count, at, 
     for (at = 1; at <= count; at++) {
         bare = lines[at]
         sub(/\r+$/, "", bare)
-        if (inside && (trim(bare) == "" || (is_textual(until) && bare ~ awk_pattern(until)))) break
+        if (inside && is_textual(until) && bare ~ awk_pattern(until)) break
+        if (inside && trim(bare) == "") {
+            if (is_textual(until) && ends_later(lines, at, count, awk_pattern(until)))
+                return "?" @blank_before_until(written_pattern(until))
+            break
+        }
         if (!inside && !(at == count && lines[at] == "")) inside = bare ~ awk_pattern(from)
         if (inside) found = found lines[at] (at < count ? "\n" : "")
     }
     if (inside) return "t" found
     found = nothing_found("section", @no_matching_line(written_pattern(from)), text, or_none)
     return found == "" ? "t" : found
+}
+
+# Whether more text, and then a line that matches, follows a blank line.
+function ends_later(lines, at, count, pattern,    bare, has_more) {
+    for (; at <= count; at++) {
+        bare = lines[at]
+        sub(/\r$/, "", bare)
+        if (trim(bare) == "") continue
+        if (bare ~ pattern) return has_more
+        has_more = 1
+    }
+    return 0
 }
 
 # Splits each line at the first separator and returns a table of `key` and `value`.
@@ -81,7 +98,8 @@ function filter_pairs(value, separator, or_none,    mark, lines, count, at, plac
     table = table_under("key:t\037value:t")
     count = text_lines(substr(value, 2), lines)
     for (at = 1; at <= count; at++) {
-        place = index(lines[at], mark)
+        if (mark == " ") sub(/^[ \t]+/, "", lines[at])
+        place = mark == " " ? match(lines[at], /[ \t]/) : index(lines[at], mark)
         if (!place) continue
         key = esc("t" trim(substr(lines[at], 1, place - 1)))
         table = table "\036" key "\037" esc("t" trim(substr(lines[at], place + length(mark))))

@@ -11,8 +11,8 @@ function filter_timestamp(value, or_none,    text, seconds) {
 function read_timestamp(text,    days, hour, minute, seconds, offset) {
     if (text ~ /^[0-9]+(\.[0-9]+)?$/) {
         sub(/\..*/, "", text)
-        # Milliseconds must not pass for a time in the far future.
-        if (length(text) > 11) return ""
+        # Milliseconds must not pass for a time in the far future, nor 20261228 for one in 1970.
+        if (length(text) > 11 || length(text) == 6 || length(text) == 8) return ""
         # BusyBox would read a leading zero as octal.
         sub(/^0+/, "", text)
         return sprintf("%.0f", text + 0)

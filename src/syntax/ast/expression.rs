@@ -259,13 +259,6 @@ pub struct FilterCall {
     pub or_none: bool,
 }
 
-impl FilterCall {
-    /// Whether the filter takes an item from an end, so that the order before it decides the result.
-    pub(crate) fn picks_an_end(&self) -> bool {
-        matches!(self.name.node.as_str(), "first" | "last")
-    }
-}
-
 /// The argument of `get` that is written `or VALUE`.
 pub const ABSENT: &str = "absent";
 

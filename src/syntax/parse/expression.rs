@@ -123,10 +123,8 @@ impl<'a> Reader<'a> {
                 // `[a=b]`: a word like any other.
                 Rule::named_in_list => {
                     let span = self.span(&part);
-                    items.push(Spanned::new(
-                        Expression::Word(self.written(&part).to_owned()),
-                        span,
-                    ));
+                    let word = self.word_with_name(part);
+                    items.push(Spanned::new(word, span));
                 }
                 _ => {
                     let value = first(part.into_inner());

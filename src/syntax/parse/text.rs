@@ -108,6 +108,31 @@ impl<'a> Reader<'a> {
         Variable { name, fields }
     }
 
+    /// `ENV=$env` in a list.
+    pub(super) fn word_with_name(&mut self, pair: Pair<'a>) -> Expression {
+        let word = Expression::Word(self.written(&pair).to_owned());
+        if !pair.as_str().contains('$') {
+            return word;
+        }
+        let (from, _) = self.range(&pair);
+        let value = pair.into_inner().next_back().expect("a value follows the name");
+        let (start, end) = self.range(&value);
+        let name = TemplatePart::Text(self.text[from..start].to_owned());
+        let mut parts = vec![Spanned::new(name, self.at(from, start))];
+        match self.bare(value) {
+            Expression::Text(template) => parts.extend(template.parts),
+            Expression::Variable(variable) => parts.push(Spanned::new(
+                TemplatePart::Variable(variable),
+                self.at(start, end),
+            )),
+            _ => return word,
+        }
+        Expression::Text(Template {
+            quoting: Quoting::Bare,
+            parts,
+        })
+    }
+
     /// A bare word in argument mode, maybe with values in it.
     pub(super) fn bare(&mut self, pair: Pair<'a>) -> Expression {
         let (_, end) = self.range(&pair);

@@ -190,7 +190,11 @@ fn quantifiers_give_the_same() {
         let quantified = format!(
             "quantify({}, {counted}, \"i{number}\", {})",
             awk_string(kind),
-            u8::from(or_none)
+            match (or_none, kind) {
+                (true, _) => "1",
+                (false, "all" | "none" | "at-most") => "\"?\"",
+                (false, _) => "0",
+            }
         );
         let truth = world.context().truth(&frame, &written).map(Value::Truth);
         cases.push(Case::new(quantified, encode_result(truth)));

@@ -64,7 +64,7 @@ function surely_is_in(a, b) {
 
 # a not in b, likewise
 function surely_not_in(a, b) {
-    return negate(surely_is_in(a, b))
+    return outside(surely_is_in(a, b), a, b)
 }
 
 # Makes a no unknown if it only comes of text that cannot be compared with any of the others.
@@ -123,19 +123,28 @@ function is_in(a, b,    tag, found, count, at) {
     tag = substr(b, 1, 1)
     if (tag == "n") return equal(a, b)
     if (tag == "N") {
+        if (a ~ /^[tpS]/ && trim(substr(a, 2)) == "") return "?" @empty_as_node("this")
         a = as_nodes(a, "this node")
         return failed(a) ? a : yes_or_no(nodes_difference(a, b) == "N")
     }
     if (tag != "L") return "!f" show(b) " is not a list"
     found = "bno"
     count = item_count(b)
-    for (at = 1; at <= count; at++) found = either(found, equal(a, item(b, at)))
+    # A list in the list counts with its items.
+    for (at = 1; at <= count; at++)
+        found = either(found, a !~ /^[LN]/ && item(b, at) ~ /^[LN]/ ? is_in(a, item(b, at)) : equal(a, item(b, at)))
     return found
 }
 
 # a not in b
 function not_in(a, b) {
-    return negate(is_in(a, b))
+    return outside(is_in(a, b), a, b)
+}
+
+# Negates an `in`; unknown if only some of several nodes are in the set.
+function outside(is_inside, a, b,    shared) {
+    shared = is_inside == "bno" && b ~ /^N/ ? nodes_intersection(as_nodes(a, "this node"), b) : "N"
+    return shared == "N" || failed(shared) ? negate(is_inside) : "?" @partly_in(show(shared))
 }
 
 # a matches b
@@ -152,7 +161,7 @@ function surely_matches(a, b,    found, lines, count, at) {
     if (found == "bno" && show(a) ~ /[\200-\377]/ && written_pattern(b) ~ /\\w|(^|[^\\[])[.]([^*+]|$)|[(][?]i/)
         return "?awk reads /" written_pattern(b) "/ bytewise, and this text goes beyond ASCII; use `quorate run`"
     if (found != "bno" || index(written_pattern(b), "\\A") || index(written_pattern(b), "\\z")) return found
-    count = split(show(a), lines, "\n")
+    count = split(a ~ /^L/ ? item_lines(flat_list("L", a)) : show(a), lines, "\n")
     for (at = 1; at <= count; at++) {
         sub(/\r$/, "", lines[at])
         if (lines[at] != "" && lines[at] ~ awk_pattern(b)) return "?" @matches_a_line(written_pattern(b))
@@ -166,6 +175,8 @@ function equal_texts(one, two) {
         sub(/\r+$/, "", one)
         return "?" @carriage_return(show_line(one))
     }
+    if (one "" == "\"" two "\"" || two "" == "\"" one "\"")
+        return "?" @enclosing_quotes(show_line(length(one) > length(two) ? one : two))
     if (one "" != two "" && (one " " two) ~ /^((yes|[tT]rue) (yes|[tT]rue)|(no|[fF]alse) (no|[fF]alse))$/)
         return "?" @spelled_truth(one, two)
     return yes_or_no(one "" == two "")
@@ -180,8 +191,11 @@ function equal(a, b,    tag, other, count, at, found) {
     if (index("tpS", tag) && index("tpS", other)) return equal_texts(substr(a, 2), substr(b, 2))
     if (tag == "a") return equal_at_least(a, b)
     if (other == "a") return equal_at_least(b, a)
-    if ((tag == "n" && other == "N") || (tag == "N" && other == "n"))
-        return yes_or_no(substr(a, 2) == substr(b, 2))
+    if (tag == "N" && other == "n") return equal(b, a)
+    if (tag == "n" && other == "N") {
+        if (substr(a, 2) == substr(b, 2)) return "byes"
+        return is_in(a, b) == "byes" ? "?" @one_of_several(show(a), show(b)) : "bno"
+    }
     if (tag == "L" && other == "L") {
         count = item_count(a)
         if (count != item_count(b)) return "bno"
@@ -193,7 +207,11 @@ function equal(a, b,    tag, other, count, at, found) {
     if (unsure(b) != "") return "?" unsure(b)
     found = answer_of(a, "is", b)
     if (found != "") return found
-    return yes_or_no(is_name_of(a, b) || is_name_of(b, a) || value_key(a) == value_key(b))
+    if (is_name_of(a, b) || is_name_of(b, a) || value_key(a) == value_key(b)) return "byes"
+    if ((tag == "T" && b == "L") || (other == "T" && a == "L")) return yes_or_no(!row_count(tag == "T" ? a : b))
+    if (index("LT", tag) && (index("tpSn", other) || is_amount(b))) return "?" @several_for_one(show_line(show(a)))
+    if (index("LT", other) && (index("tpSn", tag) || is_amount(a))) return "?" @several_for_one(show_line(show(b)))
+    return "bno"
 }
 
 # Whether a text means a value that has no order, such as a node by its address. A node may be called 7.
@@ -253,4 +271,10 @@ function ordered(a, words, b,    tag, other, upwards, sure) {
     }
     sure = answer_of(a, words, b)
     return sure != "" ? sure : "!f" @is_not("comparing " show(a) " with " show(b), @ordered_pair())
+}
+
+# The items of a list, one on each line.
+function item_lines(list,    at, text) {
+    for (at = 1; at <= item_count(list); at++) text = text show(item(list, at)) "\n"
+    return text
 }

@@ -53,6 +53,7 @@ function quantify(kind, counted, wanted, or_none,    part, total, least, no, uns
 # Applies a quantifier to an empty table. A parser that matched nothing must not be mistaken for a
 # healthy cluster.
 function quantify_none(kind, wanted, or_none) {
+    if (or_none == "?") return "?" @no_rows_to_judge()
     if (kind == "some") return "bno"
     if (kind !~ /^(at-least|exactly)/) return yes_or_no(or_none)
     if (kind == "exactly" && !or_none) return "bno"

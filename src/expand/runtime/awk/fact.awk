@@ -203,12 +203,15 @@ function spread_cells(node, row, header,    columns, count, at, name, place, cel
 }
 
 # The rows of one node under a header, the node before each.
-function gathered_rows(node, v, header,    count, at, row, rows) {
+function gathered_rows(node, v, header,    count, at, row, rows, own, first) {
     count = row_count(v)
     for (at = 1; at <= count; at++) {
         row = table_row(v, at)
+        # The column NODE of an output must not be hidden by this one.
+        own = column_place(header_of(v), "node") ? cell_at(row, column_place(header_of(v), "node")) : node
+        first = is_unknown(own) || show(own) "" == substr(node, 2) ? node : esc("?" @own_node_column(substr(node, 2)))
         row = header_of(v) == header ? cells_of(row) : spread_cells(node, row, header)
-        rows = rows "\036" node (row == "" ? "" : "\037") row
+        rows = rows "\036" first (row == "" ? "" : "\037") row
     }
     return rows
 }

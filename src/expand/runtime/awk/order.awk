@@ -136,9 +136,16 @@ function misleading_end(values, count,    at, texts) {
     return ""
 }
 
+# The unit of the amount with which a line begins, as in `12G /var` or `2 weeks ago`.
+function leading_unit(text) {
+    if (!sub(/^[0-9.,]+/, "", text) || !match(text, /^( ?[kKMGTP]i?B?[ \t]| (second|minute|hour|day|week|month|year))/)) return ""
+    return substr(text, 1, RLENGTH) ""
+}
+
 # Whether the letters of two texts, which are in their order, say the same as any number or date in them.
 function is_surely_before(one, two,    at, first, second) {
     if (!compare_texts(one, two)) return 1
+    if (leading_unit(one) != leading_unit(two)) return 0
     for (at = 1; !compare_texts(substr(one, at, 1), substr(two, at, 1)); at++);
     first = match(substr(one, at), /^[0-9]+/) ? RLENGTH : 0
     second = match(substr(two, at), /^[0-9]+/) ? RLENGTH : 0

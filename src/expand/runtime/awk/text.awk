@@ -60,12 +60,25 @@ function known_words(v, name,    nul) {
     v = wholly_known(v, name)
     nul = sprintf("%c", 0)
     if (!failed(v) && ((length(nul) && index(v, nul)) || index(v, "\357\277\275"))) return "!f" @not_unicode(name)
+    if (v ~ /^L/ && index(v, "\036L")) return flat_list("L", v)
     return v ~ /^[RT]/ ? "!f" @not_words(name) : v
+}
+
+# Appends the items of a list to another, also those of the lists in it.
+function flat_list(flat, list,    at) {
+    for (at = 1; at <= item_count(list); at++)
+        flat = item(list, at) ~ /^L/ ? flat_list(flat, item(list, at)) : list_add(flat, item(list, at))
+    return flat
 }
 
 # A part of a text that may be a path. It is unknown if it is empty.
 function in_path(v, name) {
     return !failed(v) && unsure(v) == "" && show(v) == "" ? "?" @empty_in_path(name) : v
+}
+
+# A text that names nodes to leave out. It is unknown if it is empty.
+function as_exclusion(v, name) {
+    return v ~ /^t/ && trim(substr(v, 2)) == "" ? "?" @empty_as_node(name) : v
 }
 
 # A command with one text for the inside of another command, and one for when it runs by itself.

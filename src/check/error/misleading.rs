@@ -1,0 +1,181 @@
+//! Text that is valid, and probably means something else than its author thinks.
+
+use miette::Diagnostic;
+use thiserror::Error;
+
+use crate::diagnostic::Span;
+
+#[derive(Debug, Error, Diagnostic)]
+#[error("{}", .kind.describe().0)]
+#[diagnostic(code(check::misleading), severity(Warning), help("{}", .kind.describe().1))]
+pub(in crate::check) struct Misleading {
+    kind: Misreading,
+    #[label("here")]
+    at: Span,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(in crate::check) enum Misreading {
+    AbsorbedCondition,
+    QuotedColumn,
+    GroupInList,
+    SharedProbe,
+    LostOrder,
+    UnorderedDomains,
+    SkipInAny,
+    SharedOutputFile,
+    PercentOfNumber,
+    ValueInPattern,
+    DefaultForColumn,
+    UnendedInput,
+    TrimmedInput,
+    OrAsDefault,
+    QuotedPattern,
+    FoldedSet,
+    EchoEscape,
+    SharedVariable,
+    FilterAsksOuterNode,
+    GroupAsText,
+    FieldInWord,
+    LastInAny,
+    SkipInLoop,
+    ValueOfLastStep,
+    RangeInList,
+    OctalEscape,
+    RepeatedClause,
+    GluedLine,
+    LostIndentation,
+    EarlyValue,
+}
+
+impl Misreading {
+    pub(in crate::check) fn at(self, at: Span) -> Misleading {
+        Misleading { kind: self, at }
+    }
+
+    /// What the text means, and how to write each meaning.
+    fn describe(self) -> (&'static str, &'static str) {
+        match self {
+            Self::AbsorbedCondition => (
+                "this condition uses no column, but is asked as a part of `have`, for each row",
+                "to ask it once, write `(none of … have …) and …`; to ask it for each row, write `have (… and …)`",
+            ),
+            Self::QuotedColumn => (
+                "this is a constant text, not a column, so every row gets the same answer",
+                "write the column without quotes; if its name has other signs, write `($it | get \"Use%\")`",
+            ),
+            Self::GroupInList => (
+                "in a list, the name of a group is only a word, which no node equals",
+                "write `in GROUP`, or `in (GROUP + NODE)`",
+            ),
+            Self::SharedProbe => (
+                "this probe is the same for every item, so it runs once and all items get its answer",
+                "for one answer, name it with `let` first; for a new one each time, use a `for` loop",
+            ),
+            Self::LostOrder => (
+                "`on` takes nodes in the order of their names, not in this one",
+                "to keep the order, write `for host in LIST < on $host < … > >`",
+            ),
+            Self::UnorderedDomains => (
+                "`by` takes these numbers in the order of their first nodes, not from the lowest",
+                "to choose the order, write `for n in [1 2 3] < on NODES where VARIABLE is $n in parallel < … > >`",
+            ),
+            Self::SkipInAny => (
+                "`skip` ends this `on any`; it does not try the next node",
+                "choose the node first: `on any (NODES | where …)`; if the block is optional, use `if`",
+            ),
+            Self::SharedOutputFile => (
+                "each node saves its output to this one file, so only the last one stays",
+                "put `$node` into the name",
+            ),
+            Self::PercentOfNumber => (
+                "a number times a percentage is a percentage: `200 * 80%` is 16000%",
+                "for a share of a number, write `$total * 80 / 100`",
+            ),
+            Self::ValueInPattern => (
+                "a regular expression does not replace `$name`, so this cannot match",
+                "write the pattern as text: `matches \"app $name\"`",
+            ),
+            Self::DefaultForColumn => (
+                "this table has fixed columns, so `or` only hides a wrong name",
+                "remove `or …`; it is for keys that JSON may lack",
+            ),
+            Self::UnendedInput => (
+                "a measured value has no final newline, and this command appends or reads whole lines",
+                "write `input=\"$name\\n\"`; if no newline is meant, write `input=\"$name\"`",
+            ),
+            Self::TrimmedInput => (
+                "`trim` has removed the indentation of each line, and this command writes the text to a file",
+                "remove `trim`; if the lines are to be trimmed, write `input=\"$name\\n\"`",
+            ),
+            Self::OrAsDefault => (
+                "after `get`, this is the default for a missing key, not a second condition",
+                "write `(… | get KEY) or …`",
+            ),
+            Self::QuotedPattern => (
+                "quorate quotes this value, and bash then takes it for plain text, not for a pattern",
+                "assign it first: `pattern=$name && [[ … =~ \\$pattern ]]`",
+            ),
+            Self::FoldedSet => (
+                "a set of nodes is one word here, such as `db[1-2]`",
+                "for a word each, make a list of it: `$name | each $it`",
+            ),
+            Self::SharedVariable => (
+                "this is the cluster's value, although a node has another of its own",
+                "write `${node.NAME}` for the node's; if the cluster's is meant, give one of them another name",
+            ),
+            Self::FilterAsksOuterNode => (
+                "this asks the current node, not each node of the set, so it keeps all of them or none",
+                "name a variable without `$node`, as in `where rack is \"r1\"`; to ask each node, use `if` inside the block",
+            ),
+            Self::GroupAsText => (
+                "without quotes this is a group of nodes, not the text of its name",
+                "put the word in quotes; to test for a member, write `in`",
+            ),
+            Self::FieldInWord => (
+                "inside a longer word, the dot and the name after it are plain text",
+                "write braces around the value, as in `${node.rack}`",
+            ),
+            Self::LastInAny => (
+                "`on any` ignores `last`",
+                "leave that node out: `on any NODES - NODE`",
+            ),
+            Self::SkipInLoop => (
+                "outside of `on`, `skip` ends the whole runbook, not this turn of the loop",
+                "put the rest of the loop's block into an `if`",
+            ),
+            Self::ValueOfLastStep => (
+                "the value of this block is that of its last step, and this step measures nothing",
+                "name the value with `let`, and end the block with `$name`",
+            ),
+            Self::RangeInList => (
+                "this is one word, not a range",
+                "write each number, as in `[1 2 3]`; if it is one word, put it in quotes",
+            ),
+            Self::OctalEscape => (
+                "`\\0` is a NUL, and the digits after it are plain text",
+                "write `\\e` for an escape, or `\\u{1b}`",
+            ),
+            Self::RepeatedClause => (
+                "of a clause that is written twice, only the last one counts",
+                "join the conditions: `as long as (… and …)`",
+            ),
+            Self::GluedLine => (
+                "`\\` joins the next line without its indentation, so two words become one",
+                "write a space before the `\\`; for one word, do not indent the next line",
+            ),
+            Self::LostIndentation => (
+                "the lines after the first lose their common indentation",
+                "begin the text on the line after its quote",
+            ),
+            Self::EarlyValue => (
+                "a fact has the value of its last line, so this value is dropped",
+                "put the rest of the fact into an `else`",
+            ),
+            Self::EchoEscape => (
+                "`echo` reads this backslash where `sh` is dash, and prints it where `sh` is bash",
+                "write `echo -e` to read it, or `echo -E` to print it",
+            ),
+        }
+    }
+}

@@ -1,0 +1,327 @@
+//! Finds text that is valid, and probably means something else than its author thinks.
+
+use std::any::Any;
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+use super::error::misleading::Misreading;
+use super::findings::Findings;
+use super::hints::Hints;
+use super::listed_words::constant_text;
+use super::scope::Scope;
+use crate::diagnostic::{Span, Spanned};
+use crate::inventory::{Inventory, NodeName, NodeSet};
+use crate::syntax::{
+    ABSENT, ArithmeticOperator, Block, CommandCall, Expression, Fact, FilterCall, FilterForm, Mode,
+    NodeExpression, On, OnOption, Quantifier, SimpleWord, Statement, Tree, Variable, find_all,
+};
+
+/// The part of `none of T have A and B` that says nothing about a row. `is_column` judges a bare name.
+pub(super) fn find_absorbed(
+    quantifier: &Quantifier,
+    condition: &Spanned<Expression>,
+    is_column: &dyn Fn(&str) -> bool,
+) -> Option<Span> {
+    let last = match (&condition.node, quantifier) {
+        // For these, both readings agree.
+        (_, Quantifier::All | Quantifier::Some) | (Expression::And(..), Quantifier::AtLeast(_)) => {
+            return None;
+        }
+        (Expression::And(_, last) | Expression::Or(_, last), _) => last,
+        _ => return None,
+    };
+    (!uses_row(&**last, is_column)).then_some(last.span)
+}
+
+/// The `B` of a condition `… | get A or B`, unless that is a constant.
+pub(super) fn find_absorbed_or(condition: &Expression) -> Option<Span> {
+    let filters = match condition {
+        Expression::Group(inner) => return find_absorbed_or(&inner.node),
+        Expression::Pipeline { filters, .. } => filters,
+        _ => return None,
+    };
+    let FilterForm::Plain(arguments) = &filters.last()?.node.form else {
+        return None;
+    };
+    let (_, default) = arguments.named.iter().find(|(name, _)| name.node == ABSENT)?;
+    (!find_all::<Variable>(default).is_empty()).then_some(default.span)
+}
+
+pub(super) fn uses_row(root: &dyn Tree, is_column: &dyn Fn(&str) -> bool) -> bool {
+    let node = root as &dyn Any;
+    if let Some(variable) = node.downcast_ref::<Variable>() {
+        return variable.name.node == "it";
+    }
+    // Further inside, names are the columns of another table.
+    match node.downcast_ref() {
+        Some(Expression::Name(name)) => return is_column(name),
+        Some(Expression::Quantified { table: source, .. } | Expression::Pipeline { source, .. }) => {
+            return uses_row(&**source, is_column);
+        }
+        _ => {}
+    }
+    let mut is_used = false;
+    root.for_each_child(&mut |child| is_used = is_used || uses_row(child, is_column));
+    is_used
+}
+
+/// Whether a quoted text is compared with another constant.
+pub(super) fn compares_constants(left: &Expression, right: &Spanned<Expression>) -> bool {
+    let is_constant = |it: &&Expression| {
+        use Expression::{List, Literal, Regex, Word};
+        matches!(it, List(_) | Literal(_) | Regex(_) | Word(_)) || constant_text(it).is_some()
+    };
+    matches!(left, Expression::Text(_))
+        && constant_text(left).is_some()
+        && find_all::<Expression>(right).iter().all(is_constant)
+}
+
+/// Whether a regular expression has `$name` for a value of the runbook.
+pub(super) fn names_value(pattern: &str, scope: &Scope) -> bool {
+    pattern.match_indices('$').any(|(at, _)| {
+        let rest = pattern[at + 1..].trim_start_matches('{');
+        let name = rest.split(|it: char| !it.is_alphanumeric() && it != '_').next();
+        !pattern[..at].ends_with('\\') && name.is_some_and(|it| it == "node" || scope.get(it).is_some())
+    })
+}
+
+pub(super) fn report_filters(filters: &[Spanned<FilterCall>], findings: &mut Findings) {
+    let mut has_fixed_columns = false;
+    for filter in filters {
+        match (&filter.node.form, filter.node.name.node.as_str()) {
+            (FilterForm::Each(value), _) => {
+                has_fixed_columns = false;
+                let has_on = !find_all::<On>(&**value).is_empty();
+                let mut probes = find_all::<CommandCall>(&**value).into_iter();
+                if let Some(probe) = probes.find(|it| !has_on && !uses_row(*it, &|_| true)) {
+                    findings.push_overridable(Misreading::SharedProbe.at(probe.command.span));
+                }
+            }
+            (FilterForm::Plain(arguments), "get") => {
+                let has_default = arguments.named.iter().any(|(name, _)| name.node == ABSENT);
+                if std::mem::take(&mut has_fixed_columns) && has_default {
+                    findings.push_overridable(Misreading::DefaultForColumn.at(filter.span));
+                }
+            }
+            (_, "columns" | "csv") => has_fixed_columns = true,
+            _ => {}
+        }
+    }
+}
+
+/// `set` has the nodes of the `on`, if they are known.
+pub(super) fn report_on(on: &On, set: Option<&NodeSet>, inventory: &Inventory, findings: &mut Findings) {
+    let mut own = Vec::new();
+    collect_own(&on.body, &mut own);
+    for statement in own {
+        match &statement.node {
+            Statement::Simple(SimpleWord::Skip, _) if on.any => {
+                findings.push_overridable(Misreading::SkipInAny.at(statement.span));
+            }
+            Statement::Command(call) if !on.any && set.is_some_and(|it| it.len() > 1) => {
+                let file = call.named.iter().find(|(name, _)| name.node == "output-file");
+                if let Some((_, file)) =
+                    file.filter(|(_, it)| constant_text(&it.node).is_some_and(|it| !it.ends_with('/')))
+                {
+                    findings.push_overridable(Misreading::SharedOutputFile.at(file.span));
+                }
+            }
+            _ => {}
+        }
+    }
+    if let Some(last) = on
+        .options
+        .iter()
+        .find(|it| on.any && matches!(it.node, OnOption::Last(_)))
+    {
+        findings.push_overridable(Misreading::LastInAny.at(last.span));
+    }
+    let Some(mode) = &on.mode else { return };
+    match (&mode.node, set) {
+        (Mode::By(variable), Some(set)) => {
+            let domains = inventory.domains(set, variable);
+            let numbers: Option<Vec<i64>> = domains.iter().map(|(it, _)| it.parse().ok()).collect();
+            if numbers.is_some_and(|it| !it.is_sorted()) {
+                findings.push_overridable(Misreading::UnorderedDomains.at(mode.span));
+            }
+        }
+        (Mode::Serially | Mode::InBatches(_), _)
+            if !listed_nodes(&on.nodes.node, inventory).is_none_or(|it| it.is_sorted()) =>
+        {
+            findings.push_overridable(Misreading::LostOrder.at(on.nodes.span));
+        }
+        _ => {}
+    }
+}
+
+/// Outside of any `on`, a `skip` ends the runbook.
+pub(super) fn report_outer_skips(body: &Block, findings: &mut Findings) {
+    let mut own = Vec::new();
+    collect_own(body, &mut own);
+    let mut in_loops = Vec::new();
+    for statement in own {
+        if let Statement::For { body, .. } = &statement.node {
+            collect_own(body, &mut in_loops);
+        }
+    }
+    if let Some(skip) = in_loops
+        .iter()
+        .find(|it| matches!(it.node, Statement::Simple(SimpleWord::Skip, _)))
+    {
+        findings.push_overridable(Misreading::SkipInLoop.at(skip.span));
+    }
+}
+
+/// Reports what needs no types to be seen.
+pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut Findings) {
+    let mut found = Vec::new();
+    for written in find_all::<Spanned<Expression>>(root) {
+        let last = match &written.node {
+            Expression::On(on) => on.body.last(),
+            Expression::Locally(body) => body.last(),
+            _ => None,
+        };
+        if let Some(last) = last.filter(|it| has_no_value(&it.node)) {
+            found.push(Misreading::ValueOfLastStep.at(last.span));
+        }
+        if matches!(&written.node, Expression::List(items) if matches!(&items[..], [item] if is_range(&item.node)))
+        {
+            found.push(Misreading::RangeInList.at(written.span));
+        }
+    }
+    for statement in find_all::<Spanned<Statement>>(root) {
+        if let Statement::Wait {
+            test,
+            holding,
+            every,
+            as_long_as,
+            ..
+        } = &statement.node
+        {
+            let spans = [
+                holding.as_ref().map(|it| it.span),
+                every.as_ref().map(|it| it.span),
+                as_long_as.as_ref().map(|it| it.span),
+            ];
+            let clauses = spans.into_iter().flatten().fold(test.span, Span::join);
+            let text = hints
+                .text_at(Span::new(test.span.end, clauses.end))
+                .unwrap_or_default();
+            if [" holding ", " every ", " as long as "]
+                .iter()
+                .any(|it| text.matches(it).count() > 1)
+            {
+                found.push(Misreading::RepeatedClause.at(clauses));
+            }
+        }
+    }
+    for call in find_all::<CommandCall>(root) {
+        let is_quoted = |it: &&str| it.starts_with('"');
+        let command = hints.text_at(call.command.span).filter(is_quoted);
+        if command.is_some_and(|it| GLUED_LINE.is_match(it)) {
+            found.push(Misreading::GluedLine.at(call.command.span));
+        }
+        let Some((_, input)) = call.named.iter().find(|(name, _)| name.node == "input") else {
+            continue;
+        };
+        let text = hints.text_at(input.span).filter(is_quoted).unwrap_or_default();
+        if loses_nesting(text) {
+            found.push(Misreading::LostIndentation.at(input.span));
+        }
+        if OCTAL.is_match(&text.replace("\\\\", "")) {
+            found.push(Misreading::OctalEscape.at(input.span));
+        }
+    }
+    for fact in find_all::<Fact>(root) {
+        let gives_value = |it: &Spanned<Statement>| {
+            matches!(
+                it.node,
+                Statement::Command(_) | Statement::On(_) | Statement::Value(_)
+            )
+        };
+        for (index, statement) in fact.body.iter().enumerate() {
+            if let Statement::If { body, .. } = &statement.node
+                && let Some(value) = body.last().filter(|it| gives_value(it))
+                && fact.body[index + 1..].iter().any(gives_value)
+            {
+                found.push(Misreading::EarlyValue.at(value.span));
+            }
+        }
+    }
+    found.into_iter().for_each(|it| findings.push_overridable(it));
+}
+
+static OCTAL: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\0[0-7]{2}").expect("it is tested"));
+static GLUED_LINE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"[\w/'.-]\\\r?\n[ \t]+[\w/'$.-]").expect("it is tested"));
+
+fn has_no_value(statement: &Statement) -> bool {
+    use Statement::{Let, Require, Simple, Wait};
+    matches!(
+        statement,
+        Let { .. } | Require { .. } | Wait { .. } | Simple(SimpleWord::Note | SimpleWord::Show, _)
+    )
+}
+
+/// `1..3` or `1-3`
+fn is_range(item: &Expression) -> bool {
+    let Expression::Word(word) = item else {
+        return false;
+    };
+    let ends = word.split_once("..").or(word.split_once('-'));
+    ends.is_some_and(
+        |(from, to)| matches!((from.parse::<u16>(), to.parse::<u16>()), (Ok(from), Ok(to)) if from < to),
+    )
+}
+
+/// Whether a text opens a block beside its quote, and all further lines have an indentation that will be removed.
+fn loses_nesting(written: &str) -> bool {
+    let mut lines = written
+        .trim_end_matches('"')
+        .lines()
+        .filter(|it| !it.trim().is_empty());
+    let opens_block = lines.next().is_some_and(|it| it.trim_end().ends_with(':'));
+    let rest = Vec::from_iter(lines);
+    opens_block && !rest.is_empty() && rest.iter().all(|it| it.starts_with([' ', '\t']))
+}
+
+/// The statements of a block, without those of another `on`.
+fn collect_own<'b>(block: &'b [Spanned<Statement>], found: &mut Vec<&'b Spanned<Statement>>) {
+    for statement in block.iter().filter(|it| !matches!(it.node, Statement::On(_))) {
+        found.push(statement);
+        for inner in statement.node.blocks() {
+            collect_own(inner, found);
+        }
+    }
+}
+
+/// The nodes of a set that names each of them, as they are written.
+fn listed_nodes(written: &NodeExpression, inventory: &Inventory) -> Option<Vec<NodeName>> {
+    match written {
+        NodeExpression::Name(text) | NodeExpression::Folded(text) | NodeExpression::Quoted(text) => {
+            text.split(',').map(|it| inventory.find(it.trim())).collect()
+        }
+        NodeExpression::Combined {
+            left,
+            operator: ArithmeticOperator::Add,
+            right,
+        } => Some(
+            [
+                listed_nodes(&left.node, inventory)?,
+                listed_nodes(&right.node, inventory)?,
+            ]
+            .concat(),
+        ),
+        NodeExpression::Expression(list) => {
+            let Expression::List(items) = &list.node else {
+                return None;
+            };
+            items
+                .iter()
+                .map(|it| inventory.find(&constant_text(&it.node)?))
+                .collect()
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,71 @@
+//! `echo` reads backslashes in dash, and prints them in bash.
+
+use shuck_ast::{Stmt, StmtSeq};
+
+use super::read::parse_strictly;
+use super::tree::{all_statements, program_name, written_arguments};
+
+/// An `echo` that prints its words as they are, in any shell.
+pub(super) const PLAIN_ECHO: &str = "echo() ( IFS=' '; printf '%s\\n' \"$*\" ); ";
+
+fn echoes<'t>(body: &'t StmtSeq, source: &'t str) -> impl Iterator<Item = &'t Stmt> {
+    let statements = all_statements(body).into_iter().map(|(it, _)| it);
+    statements.filter(move |it| program_name(it, source).as_deref() == Some("echo"))
+}
+
+/// Whether one `echo` is given an option or an escape, so that the author relies on the shell's own.
+pub(super) fn relies_on_echo(body: &StmtSeq, source: &str) -> bool {
+    echoes(body, source).any(|it| {
+        let arguments = written_arguments(it, source);
+        arguments.first().is_some_and(|it| it.starts_with('-')) || has_escape(&arguments.concat())
+    })
+}
+
+/// Whether `echo` prints a variable or a substitution, whose backslashes can only be data.
+pub(super) fn echoes_data(text: &str) -> bool {
+    if !text.contains("echo") || !text.contains(['$', '`']) || has_escape(text) {
+        return false;
+    }
+    let Ok(body) = parse_strictly(text) else {
+        return false;
+    };
+    let is_data = |word: &&str| {
+        let mut expansions = word.split('$').skip(1);
+        word.contains('`')
+            || expansions.any(|it| !it.starts_with(['?', '$', '#', '!']) && !it.starts_with("(("))
+    };
+    !relies_on_echo(&body, text)
+        && echoes(&body, text).any(|it| written_arguments(it, text).iter().any(is_data))
+}
+
+/// Where an `echo` without `-e` or `-E` has an escape that dash reads and bash prints.
+pub(crate) fn find_doubtful_echo(text: &str) -> Option<usize> {
+    if !text.contains("echo") || !has_escape(text) {
+        return None;
+    }
+    let body = parse_strictly(text).ok()?;
+    let doubtful = echoes(&body, text).find(|it| {
+        let arguments = written_arguments(it, text);
+        let has_chosen = arguments
+            .first()
+            .is_some_and(|it| it.starts_with('-') && it.contains(['e', 'E']));
+        let is_doubtful = |word: &&str| {
+            let is_substituted = word.contains("$(") || word.contains('`');
+            // Between double quotes, the shell has already made one backslash of two.
+            let word = if word.starts_with('"') {
+                word.replace("\\\\", "\\")
+            } else {
+                (*word).to_owned()
+            };
+            !is_substituted && word.contains(['\'', '"']) && has_escape(&word)
+        };
+        !has_chosen && arguments.iter().any(is_doubtful)
+    });
+    doubtful.map(|it| it.span.start.offset())
+}
+
+/// The escapes of XSI's `echo`, and dash's own.
+fn has_escape(text: &str) -> bool {
+    let mut pairs = text.as_bytes().windows(2);
+    pairs.any(|it| it[0] == b'\\' && b"abcefnrtv\\01234567".contains(&it[1]))
+}

@@ -1,0 +1,162 @@
+//! A host with local connections and real shells, for a run and for an expanded script.
+
+use std::fs;
+use std::os::unix::fs::{PermissionsExt, symlink};
+use std::path::PathBuf;
+use std::process::{Command, Output};
+
+use crate::support::{Finish, program};
+
+pub const SHELLS: [&str; 3] = ["dash", "bash", "busybox"];
+
+const NODES: &str = r#"
+variables.port = 80
+groups = { web = "a,b,c", db = "c" }
+nodes.a = { connection = "local", role = "web", wave = 3 }
+nodes.b = { connection = "local", role = "web", wave = 1, port = 81 }
+nodes.c = { connection = "local", role = "db", wave = 2 }
+"#;
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub enum Way {
+    Run,
+    Script,
+}
+
+/// A folder in which `locally` runs its commands.
+pub struct Host {
+    folder: tempfile::TempDir,
+    path: String,
+    pub way: Way,
+}
+
+fn find_program(name: &str) -> PathBuf {
+    let folders = std::env::var("PATH").expect("there is a PATH");
+    let mut candidates = std::env::split_paths(&folders).map(|it| it.join(name));
+    candidates
+        .find(|it| it.is_file())
+        .expect("tests/prepare installs it")
+}
+
+impl Host {
+    pub fn new(shell: &str, way: Way) -> Host {
+        let folder = tempfile::tempdir().expect("there is a temporary folder");
+        let bin = folder.path().join("bin");
+        fs::create_dir(&bin).expect("the folder is writable");
+        symlink(find_program(shell), bin.join("sh")).expect("the folder is writable");
+        let path = format!(
+            "{}:{}",
+            bin.display(),
+            std::env::var("PATH").expect("there is a PATH")
+        );
+        let host = Host { folder, path, way };
+        let name = host
+            .folder
+            .path()
+            .file_name()
+            .expect("it has a name")
+            .to_string_lossy()
+            .replace('.', "");
+        host.write("cluster.toml", &format!("name = \"c{name}\"\n{NODES}"));
+        for (name, text) in [
+            ("save", "printf '[%s]' \"$@\" >>saved"),
+            ("far", "shift; exec sh -c \"${*:-sh}\""),
+            ("fine", "echo word"),
+            ("fails", "echo word; : >reached; exit 3"),
+            ("dies", "kill -9 $$"),
+        ] {
+            let file = format!("bin/{}", if name == "far" { "ssh" } else { name });
+            host.write(&file, &format!("#!/bin/sh\n{text}\n"));
+            fs::set_permissions(host.file(&file), fs::Permissions::from_mode(0o755)).expect("it is ours");
+        }
+        host
+    }
+
+    pub fn all() -> impl Iterator<Item = (String, Host)> {
+        let pairs = SHELLS
+            .into_iter()
+            .flat_map(|shell| [Way::Run, Way::Script].map(|way| (shell, way)));
+        pairs.map(|(shell, way)| (format!("{shell} {way:?}"), Host::new(shell, way)))
+    }
+
+    pub fn file(&self, name: &str) -> PathBuf {
+        self.folder.path().join(name)
+    }
+
+    pub fn write(&self, name: &str, text: &str) {
+        fs::write(self.file(name), text).expect("the folder is writable");
+    }
+
+    /// Reads a file and removes it.
+    pub fn take(&self, name: &str) -> Option<String> {
+        let text = fs::read_to_string(self.file(name)).ok()?;
+        fs::remove_file(self.file(name)).expect("it is ours");
+        Some(text)
+    }
+
+    pub fn finish(&self, mut command: Command, arguments: &[&str]) -> Output {
+        command
+            .args(arguments)
+            .current_dir(self.folder.path())
+            .env("PATH", &self.path);
+        command.env("XDG_STATE_HOME", self.file("state")).finish()
+    }
+
+    /// Runs the statements of a `locally` block; `given` are parameters as `NAME=VALUE`.
+    pub fn run_with(&self, head: &str, block: &str, given: &[&str]) -> Output {
+        self.run_whole(&format!("{head}\nlocally <\n{block}\n>\n"), given)
+    }
+
+    pub fn run_whole(&self, runbook: &str, given: &[&str]) -> Output {
+        self.write("it.runbook", runbook);
+        let first = if self.way == Way::Run { "run" } else { "expand" };
+        let mut arguments = vec![first, "it.runbook"];
+        if self.way == Way::Run {
+            arguments.extend(given.iter().flat_map(|it| ["--set", it]));
+            return self.finish(program(), &arguments);
+        }
+        arguments.push("--without-lock=only this test uses the folder");
+        let expanded = self.finish(program(), &arguments);
+        if !expanded.status.success() {
+            return expanded;
+        }
+        self.write("script", &String::from_utf8_lossy(&expanded.stdout));
+        let given = Vec::from_iter(given.iter().map(|it| it.replace("=@", "_file=")));
+        let mut script = Command::new("dash");
+        script
+            .arg("script")
+            .args(given)
+            .stdin(std::process::Stdio::null());
+        self.finish(script, &[])
+    }
+
+    pub fn run(&self, block: &str) -> Output {
+        self.run_with("", block, &[])
+    }
+
+    /// The codes that `check` reports.
+    pub fn findings(&self, block: &str) -> Vec<String> {
+        self.findings_of_whole(&format!("locally <\n{block}\n>\n"))
+    }
+
+    pub fn findings_of_whole(&self, runbook: &str) -> Vec<String> {
+        self.write("it.runbook", runbook);
+        let checked = self.finish(program(), &["check", "it.runbook", "--format", "json"]);
+        let code = regex::Regex::new(r#""code": ?"\w+::(\w+)""#).expect("it is a pattern");
+        let text = String::from_utf8_lossy(&checked.stdout).into_owned();
+        code.captures_iter(&text).map(|it| it[1].to_owned()).collect()
+    }
+}
+
+/// Shell code as a text of the language, with `%v` for the value `$v`.
+pub fn quoted(code: &str) -> String {
+    let escaped = code
+        .replace('\\', "\\\\")
+        .replace('"', "\\\"")
+        .replace('$', "\\$");
+    format!("\"{}\"", escaped.replace('\n', "\\n").replace("%v", "${v}"))
+}
+
+pub fn told(output: &Output) -> String {
+    String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned()
+}

@@ -1,0 +1,281 @@
+//! Text that seems to say one thing: it does that, or stops, or `check` warns.
+
+use crate::local_host::{Host, Way, told};
+
+/// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
+const VALUES: [(&str, &str, Option<&str>); 26] = [
+    ("2\n10\n3", "$v | lines | sort by it down", Some("[10][3][2]")),
+    ("r-9\nr-10", "$v | lines | sort\nlet w = $w0 | last", None),
+    ("12G\t/var\n900M\t/home", "$v | lines | max", None),
+    ("5 hours ago\n2 weeks ago", "$v | lines | max", None),
+    ("20261228", "$v | timestamp", None),
+    ("a\n x\n\n y\nb", "$v | section /^a/ until=/^b/", None),
+    (
+        "a\n x\n\nb",
+        "$v | section /^a/ until=/^b/ | lines | count",
+        Some("[2]"),
+    ),
+    (
+        "Package Version\n------- -------\npip     23",
+        "$v | columns | count",
+        Some("[1]"),
+    ),
+    (
+        "NAME   FSTYPE   SIZE\nvda             256G",
+        "$v | columns | get fstype",
+        None,
+    ),
+    (
+        "  UNIT        ACTIVE DESCRIPTION\n● app.service failed My app",
+        "$v | columns wide=DESCRIPTION | get active",
+        None,
+    ),
+    (
+        "NAME\tUPDATED   \tSTATUS\tAPP VERSION\nshop\t1 May 2024\tfailed\t1.0",
+        "$v | columns wide=UPDATED | get status",
+        None,
+    ),
+    ("HOST\nweb1", "$v | columns | each \"$it:80\"", None),
+    (
+        "HOST\nweb1",
+        "$v | columns | get host | each \"$it:80\"",
+        Some("[web1:80]"),
+    ),
+    (
+        "n1 up\nn2 upgrading",
+        "$v | match \"{name} up\" strict=yes | get name",
+        None,
+    ),
+    ("5 seconds", "$v | match \"{n: int} sec\" | get n", Some("[5]")),
+    (
+        "max_lag: 100\nlag: 3",
+        "$v | match \"lag: {n: int}\" | first | get n",
+        None,
+    ),
+    (
+        "is active-standby",
+        "$v | match \"is {s: [active passive]}\" | get s",
+        None,
+    ),
+    (
+        "since 1 day 3h ago",
+        "$v | match \"{d: duration} ago\" | get d",
+        None,
+    ),
+    ("index, pstate\n0, P0", "$v | csv | get pstate", Some("[P0]")),
+    (
+        "{\"status\": {\"restarts\": 7}}",
+        "$v | json | get \"status.restarts\" or 0",
+        None,
+    ),
+    (
+        "Port\t22\n  Root yes",
+        "$v | pairs \" \" | get key",
+        Some("[Port][Root]"),
+    ),
+    ("x\ny", "$v | lines\nlet w = [$w0 z]", Some("[x][y][z]")),
+    (
+        "x\ny",
+        "$v | lines\nlet w = [x y z] | where it not in [$w0 q]",
+        Some("[z]"),
+    ),
+    ("prod", "[ENV=$v]", Some("[ENV=prod]")),
+    ("", "(web - $v) | count", None),
+    ("a", "(web - $v) | count", Some("[2]")),
+];
+
+/// Runbooks, and what they save. `None` if they must stop before that.
+const RUNBOOKS: [(&str, Option<&str>); 13] = [
+    (
+        r#"on a < require ("\"rocky\"" is not "rocky"); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < require (("S\nfailed" | columns | get s) is not "failed"); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < require (not (("S\nup\nfailed" | columns | get s) matches /^failed/)); run "save x" >"#,
+        None,
+    ),
+    (r#"on a < require ((probe "true") in web); run "save x" >"#, None),
+    (
+        "let l = on any db < probe \"true\" >\non web - $l < run \"save x\" >",
+        None,
+    ),
+    (
+        "param l: string = \"\"\non db - $l < run \"save x\" >",
+        Some("[x]"),
+    ),
+    ("on a < require ($node is not web); run \"save x\" >", None),
+    ("on a < require ($node is not db); run \"save x\" >", Some("[x]")),
+    ("on a < require (web not in db); run \"save x\" >", None),
+    (
+        "on a < if none of (\"S\" | columns or none) have s is \"x\" < note \"none\" > else < run \"save x\" > >",
+        None,
+    ),
+    (
+        "on a < if none of (\"S\" | columns or none) have s is \"x\" or none < run \"save x\" > >",
+        Some("[x]"),
+    ),
+    (
+        "let t = on a < probe \"echo NODE && echo k7\" | columns >\non a < require (none of $t have node is \"k7\"); run \"save x\" >",
+        None,
+    ),
+    (
+        "on a < let j = '{\"a\": {\"b\": 1}}' | json; run \"cat >saved\" input=\"${j.a}\" >",
+        None,
+    ),
+];
+
+#[test]
+fn what_is_read_is_right_or_stops_the_step() {
+    let mut wrong = Vec::new();
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        let values = VALUES.map(|(output, value, saved)| {
+            let name = if value.contains("let w") { "w0" } else { "w" };
+            let block = format!("let v = probe \"cat value\"\nlet {name} = {value}\nrun \"save $w\"");
+            (output, format!("locally <\n{block}\n>"), saved)
+        });
+        let runbooks = RUNBOOKS.map(|(runbook, saved)| ("", runbook.to_owned(), saved));
+        for (output, runbook, saved) in values.into_iter().chain(runbooks) {
+            host.write("value", output);
+            let ran = host.run_whole(&runbook, &[]);
+            let codes: &[i32] = if saved.is_some() { &[0] } else { &[1, 4] };
+            if host.take("saved").as_deref() != saved || !codes.contains(&ran.status.code().unwrap_or(-1)) {
+                wrong.push(format!("{:?} {runbook}: {}", host.way, told(&ran)));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn each_host_gets_its_own_local_probe() {
+    let host = Host::new("dash", Way::Run);
+    let runbook = "on web in parallel < let id = locally < probe \"cat /proc/sys/kernel/random/uuid\" >; run \"save $id\" >";
+    assert!(host.run_whole(runbook, &[]).status.success());
+    let saved = host.take("saved").expect("each host saves");
+    assert_eq!(
+        std::collections::BTreeSet::from_iter(saved.split_terminator(']')).len(),
+        3,
+        "{saved}"
+    );
+}
+
+/// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
+const PAIRS: [(&str, &str); 28] = [
+    (
+        "require (none of $t have s is \"x\" and (succeeds \"true\"))",
+        "require ((none of $t have s is \"x\") and (succeeds \"true\"))",
+    ),
+    (
+        "require (none of $t have s is \"x\" and $v is \"y\")",
+        "require (none of $t have s is \"x\" and s is \"y\")",
+    ),
+    (
+        "require (none of $t have \"Use%\" matches /9/)",
+        "require (none of $t have ($it | get \"Use%\") matches /9/)",
+    ),
+    ("show ($node in [web])", "show ($node in web)"),
+    (
+        "show ([x y] | each (probe \"date\"))",
+        "show ([x y] | each (probe \"date -r $it\"))",
+    ),
+    (
+        "on (web | reverse) serially < run \"id\" >",
+        "on (web | reverse) in parallel < run \"id\" >",
+    ),
+    (
+        "let o = $t | sort by s | get s; on $o serially < run \"id\" >",
+        "let o = $t | sort by s | get s; for h in $o < on $h < run \"id\" > >",
+    ),
+    (
+        "on \"c,a\" serially < run \"id\" >",
+        "on \"a,c\" serially < run \"id\" >",
+    ),
+    ("on web by wave < run \"id\" >", "on web by role < run \"id\" >"),
+    ("on any web < skip \"no\" >", "on web serially < skip \"no\" >"),
+    (
+        "on any web, a last < run \"id\" >",
+        "on any web - a < run \"id\" >",
+    ),
+    (
+        "on web serially < run \"id\" output-file=out >",
+        "on db serially < run \"id\" output-file=out >",
+    ),
+    ("show (200 * 80%)", "show (2 * 40%)"),
+    ("show ($v matches /app $v/)", "show ($v matches \"app $v\")"),
+    ("show ($v | csv | get q or 0)", "show ($v | json | get q or 0)"),
+    (
+        "if ($v | json | get q or $v) < note \"x\" >",
+        "if ($v | json | get q or no) < note \"x\" >",
+    ),
+    (
+        "run \"tee -a keys\" input=$v",
+        "run \"tee -a keys\" input=\"$v\\n\"",
+    ),
+    (
+        "let w = $v | trim; run \"tee file\" input=$w",
+        "run \"tee file\" input=$v",
+    ),
+    ("run \"[[ x =~ $v ]]\"", "run \"p=$v && [[ x =~ \\$p ]]\""),
+    (
+        "let s = web; run \"for h in $s; do id || exit; done\"",
+        "let s = web | each $it; run \"for h in $s; do id || exit; done\"",
+    ),
+    ("run \"echo 'a\\\\nb' >file\"", "run \"echo -E 'a\\\\nb' >file\""),
+    ("show $port", "show $node.wave"),
+    (
+        "on web where $node.role is \"db\" < run \"id\" >",
+        "on web where role is $node.role < run \"id\" >",
+    ),
+    (
+        "on web where role is not db < run \"id\" >",
+        "on web where role is not \"db\" < run \"id\" >",
+    ),
+    ("show [/srv/$node.role/x]", "show [/srv/${node.role}/x]"),
+    (
+        "let x = on web < probe \"id\"; note \"read\" >; show $x",
+        "let x = on web < note \"read\"; probe \"id\" >; show $x",
+    ),
+    ("for i in [1..3] < note $i >", "for i in [1 2 3] < note $i >"),
+    ("run \"cat\" input=\"\\033[1m\"", "run \"cat\" input=\"\\e[1m\""),
+];
+
+const WHOLE_PAIRS: [(&str, &str); 5] = [
+    (
+        "for h in [a b] < skip $h >",
+        "on a < for h in [a b] < skip $h > >",
+    ),
+    (
+        "fact f: string < if (succeeds \"true\") < \"x\" >; \"y\" >\non a < show f >",
+        "fact f: string < if (succeeds \"true\") < \"x\" > else < \"y\" > >\non a < show f >",
+    ),
+    (
+        "on a < wait up to 9s until (succeeds \"id\") holding 5s holding 1s >",
+        "on a < wait up to 9s until (succeeds \"id\") holding 5s every 1s >",
+    ),
+    (
+        "on a < run \"rm /srv/a\\\n  /srv/b\" >",
+        "on a < run \"rm /srv/a \\\n  /srv/b\" >",
+    ),
+    (
+        "on a < run \"cat\" input=\"server:\n  port: 80\n\" >",
+        "on a < run \"cat\" input=\"\nserver:\n  port: 80\n\" >",
+    ),
+];
+
+#[test]
+fn check_warns_of_the_misleading_spelling_alone() {
+    let host = Host::new("dash", Way::Run);
+    let inside =
+        |text: &str| format!("on a <\nlet v = probe \"id\"\nlet t = $v | columns\nshow $t\n{text}\n>");
+    let pairs = PAIRS.map(|(wrong, right)| (inside(wrong), inside(right)));
+    let whole = WHOLE_PAIRS.map(|(wrong, right)| (wrong.to_owned(), right.to_owned()));
+    let mut all = Vec::from_iter(pairs.into_iter().chain(whole));
+    all.retain(|(wrong, right)| {
+        host.findings_of_whole(wrong) != ["misleading"] || !host.findings_of_whole(right).is_empty()
+    });
+    assert!(all.is_empty(), "{all:#?}");
+}
