@@ -42,12 +42,14 @@ impl Checker<'_, '_> {
         };
         let appends = cat_writes(">>")
             || (words.contains(&"tee") && words.iter().any(|it| ["-a", "--append"].contains(it)));
-        if self.provenance(variable) != Provenance::Written && (appends || words.contains(&"read")) {
-            self.warn_misleading(Misreading::UnendedInput, input.span);
-        } else if origin(input, &self.scope) == Some(Origin::Trimmed)
-            && (cat_writes(">") || words.contains(&"tee"))
-        {
+        let provenance = self.provenance(variable);
+        let writes = cat_writes(">") || words.contains(&"tee");
+        if writes && origin(input, &self.scope) == Some(Origin::Trimmed) {
             self.warn_misleading(Misreading::TrimmedInput, input.span);
+        } else if (writes && provenance == Provenance::Measured)
+            || (provenance != Provenance::Written && (appends || words.contains(&"read")))
+        {
+            self.warn_misleading(Misreading::UnendedInput, input.span);
         }
     }
 

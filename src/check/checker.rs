@@ -142,6 +142,7 @@ pub(super) struct Learned {
     pub(super) picking_sorts: BTreeSet<Span>,
     pub(super) rowless: BTreeSet<Span>,
     pub(super) exclusions: BTreeSet<Span>,
+    pub(super) file_parameters: Vec<(String, Span)>,
     pub(super) relayed_parameters: Vec<(String, Span)>,
     pub(super) path_parameters: Vec<(String, Span, bool)>,
     /// The `run` steps that affect services, or may with the values of parameters.

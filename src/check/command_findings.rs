@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use super::bypass::{Bypasses, Standpoint};
 use super::error::lost::{ShellWarning, UnquotableParameter, Usage};
+use super::error::misleading::Misreading;
 use super::error::probes::ProbeWarning;
 use super::error::{CheckError, CommandError, EffectError};
 use super::program::Program;
@@ -85,6 +86,11 @@ impl Program {
                 true => ShellWarning::EmptyParameter { name, at },
                 false => ShellWarning::LiteralTilde { name, at },
             });
+        }
+        if let Some((_, at)) = self.file_parameters.iter().find(|(name, _)| name == parameter)
+            && text.contains('*')
+        {
+            problems.push(Misreading::QuotedWildcard.at(*at));
         }
         for (_, at) in self
             .placed_parameters

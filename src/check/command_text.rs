@@ -6,14 +6,14 @@ use super::collect::Found;
 use super::command_findings::{Judged, Purpose, judge, judge_change, lost_in_second_shell};
 use super::error::CommandError;
 use super::error::lost::{ShellWarning, Usage};
-use super::error::misleading::Misreading;
 use super::fit::name_type;
 use super::listed_words::constant_text;
+use super::misleading_shell::{misread_command, misread_value};
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::shell::{
-    CommandText, NODE, Reading, find_doubtful_echo, find_outer_variables, find_unread_variables, needs_bash,
-    place_values, read_command, reads_program,
+    CommandText, NODE, Reading, find_outer_variables, find_unread_variables, place_values, read_command,
+    reads_program,
 };
 use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable};
 use crate::value::{Hazard, Placement, Type, quote};
@@ -287,10 +287,8 @@ impl Checker<'_, '_> {
             self.findings
                 .push_overridable(ShellWarning::ContinuedComment { at });
         }
-        if let Some(start) =
-            find_doubtful_echo(text.text()).filter(|_| !is_standard && !needs_bash(text.text()))
-        {
-            self.warn_misleading(Misreading::EchoEscape, text.place(&(start..start + "echo".len())));
+        if let Some(misreading) = misread_command(&text).filter(|_| !is_standard) {
+            self.warn_misleading(misreading, at);
         }
         if template.quoting == Quoting::Single {
             let is_value = |name: &String| name == "node" || self.scope.get(name).is_some();
@@ -361,11 +359,9 @@ impl Checker<'_, '_> {
                 at,
             });
         }
-        if placement.is_pattern && !is_plain {
-            self.warn_misleading(Misreading::QuotedPattern, at);
-        }
-        if placement.needs_one_line && *kind == Type::Nodes {
-            self.warn_misleading(Misreading::FoldedSet, at);
+        if let Some(misreading) = misread_value(&placement, (kind, is_plain), &self.texts_of(variable), text)
+        {
+            self.warn_misleading(misreading, at);
         }
         if placement.is_program || placement.hazard.is_some() {
             self.place_program((variable, kind, at), placement.is_program, provenance);
@@ -391,6 +387,9 @@ impl Checker<'_, '_> {
         {
             let needs_text = placement.needs_text && binding.default.as_deref() != Some("");
             self.learned.path_parameters.push((name.clone(), at, needs_text));
+            if placement.names_file {
+                self.learned.file_parameters.push((name.clone(), at));
+            }
         }
         // A rule that no value of the type can break would only lengthen an expanded script.
         let is_text = matches!(item, Type::String | Type::Path | Type::Any);
@@ -547,7 +546,7 @@ impl Checker<'_, '_> {
     }
 
     /// All that a value may be, where the script, the inventory or a module says it.
-    fn known_words(&self, variable: &Variable) -> Option<Arc<Vec<String>>> {
+    pub(super) fn known_words(&self, variable: &Variable) -> Option<Arc<Vec<String>>> {
         let name = variable.name.node.as_str();
         if !variable.fields.is_empty() {
             return None;

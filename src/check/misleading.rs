@@ -89,6 +89,15 @@ pub(super) fn names_value(pattern: &str, scope: &Scope) -> bool {
 pub(super) fn report_filters(filters: &[Spanned<FilterCall>], findings: &mut Findings) {
     let mut has_fixed_columns = false;
     for filter in filters {
+        if let FilterForm::Plain(arguments) = &filter.node.form {
+            let named = arguments.named.iter().map(|(_, value)| value);
+            let is_escape = |it: &&Spanned<Expression>| {
+                constant_text(&it.node).is_some_and(|it| ["\\t", "\\n"].contains(&&*it))
+            };
+            if let Some(separator) = arguments.positional.iter().chain(named).find(is_escape) {
+                findings.push_overridable(Misreading::EscapeInSingleQuotes.at(separator.span));
+            }
+        }
         match (&filter.node.form, filter.node.name.node.as_str()) {
             (FilterForm::Each(value), _) => {
                 has_fixed_columns = false;
@@ -177,6 +186,9 @@ pub(super) fn report_outer_skips(body: &Block, findings: &mut Findings) {
 pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut Findings) {
     let mut found = Vec::new();
     for written in find_all::<Spanned<Expression>>(root) {
+        if matches!(&written.node, Expression::Regex(pattern) if GREP_ALTERNATIVE.is_match(pattern)) {
+            found.push(Misreading::GrepAlternative.at(written.span));
+        }
         let last = match &written.node {
             Expression::On(on) => on.body.last(),
             Expression::Locally(body) => body.last(),
@@ -222,6 +234,13 @@ pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut F
         if command.is_some_and(|it| GLUED_LINE.is_match(it)) {
             found.push(Misreading::GluedLine.at(call.command.span));
         }
+        if command.is_some_and(|it| SED_TEXT.is_match(it)) {
+            found.push(Misreading::EscapeInSed.at(call.command.span));
+        }
+        let document = command.and_then(|it| it.split_once("<<")?.1.split_once('\n'));
+        if document.is_some_and(|(_, body)| ESCAPE.is_match(&body.replace("\\\\", ""))) {
+            found.push(Misreading::EscapeInDocument.at(call.command.span));
+        }
         let Some((_, input)) = call.named.iter().find(|(name, _)| name.node == "input") else {
             continue;
         };
@@ -252,6 +271,11 @@ pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut F
     found.into_iter().for_each(|it| findings.push_overridable(it));
 }
 
+static GREP_ALTERNATIVE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"[A-Za-z]{2}\\\|[A-Za-z]{2}").expect("it is tested"));
+static ESCAPE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\[nrt\n]").expect("it is tested"));
+static SED_TEXT: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"\bsed .*[/0-9$] ?[aic]\\[enrt][A-Za-z]").expect("it is tested"));
 static OCTAL: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\0[0-7]{2}").expect("it is tested"));
 static GLUED_LINE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"[\w/'.-]\\\r?\n[ \t]+[\w/'$.-]").expect("it is tested"));

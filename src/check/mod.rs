@@ -26,6 +26,7 @@ mod hints;
 mod idle;
 mod listed_words;
 mod misleading;
+mod misleading_shell;
 mod mode;
 mod model;
 mod names;
@@ -262,6 +263,7 @@ fn make_program(
         picking_sorts: learned.picking_sorts,
         rowless: learned.rowless,
         exclusions: learned.exclusions,
+        file_parameters: learned.file_parameters,
         relayed_parameters: learned.relayed_parameters,
         commands: learned.commands,
         opacity: learned.opacity,

@@ -4,7 +4,7 @@ use super::error::{CommandError, NameError};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::OUTSIDE_LIMIT;
 use crate::messages;
-use crate::syntax::{Arguments, Expression, Template, TemplatePart};
+use crate::syntax::{Arguments, Expression, Template, TemplatePart, Variable};
 use crate::value::{Column, Type};
 
 impl Checker<'_, '_> {
@@ -187,6 +187,25 @@ impl Checker<'_, '_> {
         self.fill_asked(&format!("fact `{}`", name.node), &fact.parameters, &given, at);
         self.call(Definition::Fact(index), name.span);
         fact.kind.clone()
+    }
+
+    /// All that a value is known to be, also as a variable of each node.
+    pub(super) fn texts_of(&self, variable: &Variable) -> Vec<String> {
+        let is_node = variable.name.node == "node"
+            || self
+                .scope
+                .get(&variable.name.node)
+                .is_some_and(|it| it.kind == Type::Node);
+        if let ([field], true) = (&variable.fields[..], is_node) {
+            let nodes = self.inventory.nodes();
+            return nodes
+                .filter_map(|it| self.inventory.variable(&it.name, &field.node))
+                .map(str::to_owned)
+                .collect();
+        }
+        self.known_words(variable)
+            .map(|it| it.to_vec())
+            .unwrap_or_default()
     }
 
     /// A word of the command that is the name of a loop's variable, which the command uses nowhere.

@@ -72,6 +72,8 @@ pub struct Program {
     pub(crate) rowless: BTreeSet<Span>,
     /// The measured texts that are subtracted from nodes. An empty one would leave out nobody.
     pub(crate) exclusions: BTreeSet<Span>,
+    /// Where a parameter names a file for `rm` and its like.
+    pub(super) file_parameters: Vec<(String, Span)>,
     /// Where a parameter of type `command` is read by two shells.
     pub(super) relayed_parameters: Vec<(String, Span)>,
     /// Where such a parameter is a word of a command, and whether an empty one would name a whole folder.

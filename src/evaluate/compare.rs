@@ -137,6 +137,15 @@ impl Context<'_> {
         if is_same {
             return Truth::Yes;
         }
+        for (text, other) in [(left, right), (right, left)] {
+            if let Some(bare) = text_of(text)
+                .map(|it| bare_text(it))
+                .filter(|it| *it != text.to_string())
+                && self.equal(&Value::text(bare), other) != Truth::No
+            {
+                return Truth::Unknown(messages::differs_in_wrapping(&show_line(bare)).into());
+            }
+        }
         let is_single = |it: &Value| text_of(it).is_some() || is_amount(it) || matches!(it, Value::Node(_));
         for (one, other) in [(left, right), (right, left)] {
             match (one, other) {
@@ -166,11 +175,8 @@ impl Context<'_> {
 
     fn contained(&self, left: &Value, right: &Value, at: Span) -> Result<Truth, Stop> {
         if let (Value::Text(text), Value::List(values)) = (left, right)
-            && !text.ends_with(['\r', '"'])
+            && bare_text(text) == &**text
             && truth_of(text).is_none()
-            && !values
-                .iter()
-                .any(|it| matches!(it, Value::List(_) | Value::Nodes(_)))
             && let Some(is_there) = self.measured.find_text(values, text)
         {
             return Ok(Truth::from(is_there));
@@ -202,16 +208,22 @@ impl Context<'_> {
     }
 }
 
-/// Nobody sees a carriage return, so it must not decide.
+/// A text without line ends at its end, and without quotes around it. Nobody means these to decide a comparison.
+pub(super) fn bare_text(text: &str) -> &str {
+    let text = text.trim_end_matches(['\r', '\n']);
+    let inside = |quote: char| text.strip_prefix(quote)?.strip_suffix(quote);
+    inside('"').or_else(|| inside('\'')).unwrap_or(text)
+}
+
 fn equal_texts(left: &str, right: &str) -> Truth {
-    let differs_in_return = |one: &str, two: &str| !two.is_empty() && one.strip_suffix('\r') == Some(two);
-    if differs_in_return(left, right) || differs_in_return(right, left) {
-        return Truth::Unknown(messages::carriage_return(&show_line(left.trim_end_matches('\r'))).into());
-    }
-    for (quoted, plain) in [(left, right), (right, left)] {
-        if quoted.strip_prefix('"').and_then(|it| it.strip_suffix('"')) == Some(plain) {
-            return Truth::Unknown(messages::enclosing_quotes(&show_line(quoted)).into());
-        }
+    // An empty line of a protocol with CRLF is no empty text.
+    let is_return = |one: &str, two: &str| one == "\r" && two.is_empty();
+    if left != right
+        && bare_text(left) == bare_text(right)
+        && !is_return(left, right)
+        && !is_return(right, left)
+    {
+        return Truth::Unknown(messages::differs_in_wrapping(&show_line(bare_text(left))).into());
     }
     if left != right && truth_of(left).is_some() && truth_of(left) == truth_of(right) {
         return Truth::Unknown(messages::spelled_truth(&left, &right).into());
@@ -222,8 +234,8 @@ fn equal_texts(left: &str, right: &str) -> Truth {
 /// An inventory's `true` is the text `yes`.
 pub(super) fn truth_of(text: &str) -> Option<bool> {
     match text {
-        "yes" | "true" | "True" => Some(true),
-        "no" | "false" | "False" => Some(false),
+        "yes" | "true" | "True" | "on" => Some(true),
+        "no" | "false" | "False" | "off" => Some(false),
         _ => None,
     }
 }

@@ -189,7 +189,18 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
         let is_cut_after = goes_on_after(after)
             || (!is_number && is_joined(after.chars()))
             || (is_number && is_grouped(after.chars(), at_end));
-        let is_cut = (index == 1 && template.has_open_start && is_cut_before)
+        // The space may be a part of the path.
+        let is_path_cut = index == last
+            && column.kind == Type::Path
+            && found.get(0).is_some_and(|all| all.end() == part.end())
+            && !after
+                .split('\n')
+                .next()
+                .unwrap_or_default()
+                .trim_matches([' ', '\t', '\r'])
+                .is_empty();
+        let is_cut = is_path_cut
+            || (index == 1 && template.has_open_start && is_cut_before)
             || (index == last && template.has_open_end && is_cut_after);
         if is_cut {
             let shown = show_line(part.as_str());

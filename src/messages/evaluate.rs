@@ -14,11 +14,10 @@ messages! {
     regular_expression() = "a regular expression";
     ordered_pair() = "possible";
     unreadable(text, other) = "`{text}` cannot be compared with {other}, so it does not count as different";
-    carriage_return(text) = "`{text}` differs only in a carriage return at its end; remove that with `| trim`";
+    differs_in_wrapping(text) = "only quotes around `{text}`, or a line end after it, make the difference; remove them with `| trim` or `match`";
     matches_a_line(pattern) = "/{pattern}/ matches one line of the text, but `^` and `$` mean the ends of all of it; to test each line, write `| lines | where it matches …`, and for the whole text `\\A` and `\\z`";
     not_unicode(name) = "`${name}` was read from output that is not UTF-8 or has a NUL, so it would not arrive unchanged; use the output within one command";
     not_words(name) = "`${name}` is a row or a table, and no text; name one of its fields inside the braces";
-    enclosing_quotes(text) = "{text} differs only in the quotes around it; compare with the quotes, or remove them with `match`";
     several_for_one(text) = "`{text}` is a list or table, and the other side is a single value; take one item with `| only`, or test each with `none of … have`";
     own_node_column(node) = "the output of {node} has a column `node` of its own; rename it inside the block, with `each (row …)`";
     one_of_several(node, nodes) = "{node} is one of {nodes}, but not all of them; write `in`";

@@ -54,6 +54,13 @@ impl Conversation {
         {
             self.destination = Some(named);
         }
+        let folder = self.destination.as_ref().and_then(|it| it.folder.as_deref());
+        if let Some(folder) = folder.filter(|it| text.contains(" run ") && !text.contains(it)) {
+            say!(
+                "note: `{}` holds for shell lines only; a `run` starts in the home folder",
+                neutralise_text(folder)
+            );
+        }
     }
 
     /// Where a command goes: to the nodes that it names, to those named last, or else to the first node.

@@ -171,6 +171,10 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
         "kill" => arguments
             .iter()
             .any(|it| it.trim_start_matches('-').starts_with("SIG")),
+        // dash would read the backslashes in the variable.
+        "echo" => has("-n") && arguments.iter().any(|it| it.contains('$')),
+        // The file was written for the operator's login shell.
+        "." => true,
         "ulimit" => has("-u"),
         "trap" | "eval" => arguments.iter().any(|it| {
             let code = it

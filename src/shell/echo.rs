@@ -3,7 +3,7 @@
 use shuck_ast::{Stmt, StmtSeq};
 
 use super::read::parse_strictly;
-use super::tree::{all_statements, program_name, written_arguments};
+use super::tree::{all_statements, assignments, program_name, written_arguments};
 
 /// An `echo` that prints its words as they are, in any shell.
 pub(super) const PLAIN_ECHO: &str = "echo() ( IFS=' '; printf '%s\\n' \"$*\" ); ";
@@ -23,7 +23,7 @@ pub(super) fn relies_on_echo(body: &StmtSeq, source: &str) -> bool {
 
 /// Whether `echo` prints a variable or a substitution, whose backslashes can only be data.
 pub(super) fn echoes_data(text: &str) -> bool {
-    if !text.contains("echo") || !text.contains(['$', '`']) || has_escape(text) {
+    if !text.contains("echo") || !text.contains(['$', '`']) {
         return false;
     }
     let Ok(body) = parse_strictly(text) else {
@@ -34,17 +34,25 @@ pub(super) fn echoes_data(text: &str) -> bool {
         word.contains('`')
             || expansions.any(|it| !it.starts_with(['?', '$', '#', '!']) && !it.starts_with("(("))
     };
-    !relies_on_echo(&body, text)
+    let statements = all_statements(&body);
+    let mut assigned = statements
+        .iter()
+        .flat_map(|(it, _)| assignments(it))
+        .map(|it| it.span.slice(text));
+    !assigned.any(|it| has_escape(it) && !it.contains("$("))
+        && !relies_on_echo(&body, text)
         && echoes(&body, text).any(|it| written_arguments(it, text).iter().any(is_data))
 }
 
-/// Where an `echo` without `-e` or `-E` has an escape that dash reads and bash prints.
-pub(crate) fn find_doubtful_echo(text: &str) -> Option<usize> {
+/// Whether an `echo` without `-e` or `-E` has an escape that dash reads and bash prints.
+pub(crate) fn has_doubtful_echo(text: &str) -> bool {
     if !text.contains("echo") || !has_escape(text) {
-        return None;
+        return false;
     }
-    let body = parse_strictly(text).ok()?;
-    let doubtful = echoes(&body, text).find(|it| {
+    let Ok(body) = parse_strictly(text) else {
+        return false;
+    };
+    echoes(&body, text).any(|it| {
         let arguments = written_arguments(it, text);
         let has_chosen = arguments
             .first()
@@ -60,8 +68,7 @@ pub(crate) fn find_doubtful_echo(text: &str) -> Option<usize> {
             !is_substituted && word.contains(['\'', '"']) && has_escape(&word)
         };
         !has_chosen && arguments.iter().any(is_doubtful)
-    });
-    doubtful.map(|it| it.span.start.offset())
+    })
 }
 
 /// The escapes of XSI's `echo`, and dash's own.

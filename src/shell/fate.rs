@@ -29,6 +29,8 @@ pub(crate) enum LossKind {
     GrepAnswer,
     /// A checked pipe into `grep`, in which the no of an earlier `grep` or `diff` decides.
     EarlierAnswer,
+    /// A checked pipe before `||`, which the no of an earlier `grep` starts.
+    EarlierFallback,
 }
 
 /// What becomes of a command's status.

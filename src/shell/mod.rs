@@ -37,7 +37,7 @@ pub(crate) use bash::{BASH_TEXT, needs_bash};
 pub(crate) use behind::{SSH_VALUED, WrappedCommand, behind, own_name};
 pub(crate) use clients::{ClientRule, names_client};
 pub(crate) use disruption::{Disruption, Opacity, find_disruptions, installs, opacity, upgrades};
-pub(crate) use echo::find_doubtful_echo;
+pub(crate) use echo::has_doubtful_echo;
 pub(crate) use ended::{Ended, start_instead_of_restart, starts_units};
 pub(crate) use fate::LossKind;
 pub use harmless::{CarriedOut, find_carried_out, is_harmless, is_harmless_text};
@@ -47,7 +47,8 @@ pub(crate) use looking::{is_complete, is_known_program, only_looks};
 pub(crate) use losses::{find_losses, take_warnings};
 pub(crate) use pipefail::has_lossy_pipe;
 pub(crate) use position::{
-    find_outer_variables, find_unread_variables, has_misleading_quotes, place_values, reads_program,
+    expands_unset_in_document, find_outer_variables, find_unread_variables, has_misleading_quotes,
+    place_values, reads_program,
 };
 pub use power::find_power_command;
 pub(crate) use power::{is_elsewhere, reboots_now, takes_down};

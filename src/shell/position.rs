@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use regex::Regex;
-use shuck_ast::{Command, CompoundCommand, PatternPart, Stmt, Word, WordPart, WordPartNode};
+use shuck_ast::{Command, CompoundCommand, HeredocBodyPart, PatternPart, Stmt, Word, WordPart, WordPartNode};
 
 use super::behind::{WrappedCommand, behind, logs_in, own_name};
 use super::echo::relies_on_echo;
@@ -154,6 +154,27 @@ pub(crate) fn find_outer_variables(text: &str) -> Vec<String> {
     used
 }
 
+/// Whether a here-document expands a variable that is neither set in the text nor, by its capitals, of the environment.
+pub(crate) fn expands_unset_in_document(text: &str) -> bool {
+    let Ok(body) = parse_strictly(text) else {
+        return false;
+    };
+    let statements = all_statements(&body);
+    let is_sourced = statements
+        .iter()
+        .any(|(it, _)| matches!(program_name(it, text).as_deref(), Some("." | "source" | "eval")));
+    let outer = find_outer_variables(text);
+    let mut parts = statements
+        .iter()
+        .flat_map(|(it, _)| here_documents(it))
+        .flat_map(|it| &it.body.parts);
+    !is_sourced
+        && parts.any(|part| {
+            matches!(&part.kind, HeredocBodyPart::Variable(name)
+                if name.as_str().starts_with(|it: char| it.is_ascii_lowercase()) && outer.iter().any(|it| it == name.as_str()))
+        })
+}
+
 fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> {
     let mut found = Vec::new();
     let is_cd = matches!(program_name(statement, source).as_deref(), Some("cd" | "pushd"));
@@ -185,6 +206,9 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             placement.needs_text |= is_cd && role == WordRole::Argument && !placement.is_joined;
             placement.needs_item = needs_operand && role == WordRole::Argument;
             placement.needs_one_line = takes_names && role != WordRole::Assigned;
+            placement.names_file = placement.needs_one_line
+                && role == WordRole::Argument
+                && !matches!(statement.command, Command::Compound(_));
             placement.is_echoed = is_echo && role == WordRole::Argument;
             if operands.contains(mark) {
                 placement.hazard.get_or_insert(Hazard::Arithmetic);

@@ -456,6 +456,15 @@ impl<'t> Scan<'t> {
             {
                 self.note_loss(last, LossKind::EarlierAnswer, signs[0]);
             }
+            if around.fate == Fate::Handled
+                && !is_grep(last, self.source)
+                && parts[..parts.len() - 1].iter().any(asks)
+            {
+                self.found
+                    .losses
+                    .entry(LossKind::EarlierFallback)
+                    .or_insert(signs[0]);
+            }
             let pipeline = LossyPipeline {
                 rough_start: start,
                 rough_end: last.span.end.offset(),

@@ -35,6 +35,8 @@ pub(crate) struct Placement {
     pub needs_item: bool,
     /// Whether it is the name of a file or an item of a loop, where several lines were meant to be several words.
     pub needs_one_line: bool,
+    /// Whether it is such a name, and not an item of a loop.
+    pub names_file: bool,
     /// Whether it follows `=~`, where quotes turn a regular expression into plain text.
     pub is_pattern: bool,
     /// Whether it is the whole program of a second shell.

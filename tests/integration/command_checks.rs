@@ -375,7 +375,7 @@ fn relayed_code_keeps_its_quotes_or_is_reported() {
 }
 
 #[test]
-fn wait_for_several_jobs_is_reported() {
+fn misleading_statuses_are_reported() {
     let host = Host::new("dash", Way::Run);
     for (code, is_lost) in [
         ("set -e\nfor i in 1 2; do fine & p=\"$p $!\"; done\nwait $p", true),
@@ -384,6 +384,8 @@ fn wait_for_several_jobs_is_reported() {
             true,
         ),
         ("set -e\nfine &\nwait $(jobs -p)", true),
+        ("grep x file | wc -l || echo 0", true),
+        ("{ grep x file || true; } | wc -l", false),
         ("set -e\nfine & p=$!\nwait $p", false),
     ] {
         let findings = host.findings(&format!("run {}", quoted(code)));

@@ -3,7 +3,17 @@
 use crate::local_host::{Host, Way, told};
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
-const VALUES: [(&str, &str, Option<&str>); 26] = [
+const VALUES: [(&str, &str, Option<&str>); 28] = [
+    (
+        "7 /a/my file.log",
+        r#"$v | match "{n: int} {f: path}" | get f"#,
+        None,
+    ),
+    (
+        "7 /a/file.log",
+        r#"$v | match "{n: int} {f: path}" | get f"#,
+        Some("[/a/file.log]"),
+    ),
     ("2\n10\n3", "$v | lines | sort by it down", Some("[10][3][2]")),
     ("r-9\nr-10", "$v | lines | sort\nlet w = $w0 | last", None),
     ("12G\t/var\n900M\t/home", "$v | lines | max", None),
@@ -85,7 +95,13 @@ const VALUES: [(&str, &str, Option<&str>); 26] = [
 ];
 
 /// Runbooks, and what they save. `None` if they must stop before that.
-const RUNBOOKS: [(&str, Option<&str>); 13] = [
+const RUNBOOKS: [(&str, Option<&str>); 16] = [
+    (r#"on a < require ("\"12\"" is not 12); run "save x" >"#, None),
+    (r#"on a < require ("ok\n" is not "ok"); run "save x" >"#, None),
+    (
+        r#"on a < require (none of ("ID='el'" | pairs "=") have value is "el"); run "save x" >"#,
+        None,
+    ),
     (
         r#"on a < require ("\"rocky\"" is not "rocky"); run "save x" >"#,
         None,
@@ -164,7 +180,36 @@ fn each_host_gets_its_own_local_probe() {
 }
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
-const PAIRS: [(&str, &str); 28] = [
+const PAIRS: [(&str, &str); 36] = [
+    (
+        r#"run "sed -i '/port/a\timeout=5' f""#,
+        r#"run "sed -i '/port/a\\timeout=5' f""#,
+    ),
+    (
+        r#"show (succeeds "pgrep -f worker")"#,
+        r#"show (succeeds "pgrep -f '[w]orker'")"#,
+    ),
+    (
+        r#"run "cat >f <<END\nHost \$host;\nEND""#,
+        r#"run "cat >f <<'END'\nHost \$host;\nEND""#,
+    ),
+    (
+        r#"let p = "*.gz"; run "rm -f old/$p""#,
+        r#"let p = "*.gz"; run "find old -name $p -delete""#,
+    ),
+    (
+        r#"let d = yes; run "test $d = true""#,
+        r#"let d = yes; run "test $d = yes""#,
+    ),
+    (
+        r#"let d = yes; run "DRY_RUN=$d ./clean""#,
+        r#"let d = "true"; run "DRY_RUN=$d ./clean""#,
+    ),
+    (r"show ($v | split '\t')", r#"show ($v | split "\t")"#),
+    (
+        r"show ($v matches /error\|fatal/)",
+        "show ($v matches /error|fatal/)",
+    ),
     (
         "require (none of $t have s is \"x\" and (succeeds \"true\"))",
         "require ((none of $t have s is \"x\") and (succeeds \"true\"))",
@@ -217,7 +262,7 @@ const PAIRS: [(&str, &str); 28] = [
     ),
     (
         "let w = $v | trim; run \"tee file\" input=$w",
-        "run \"tee file\" input=$v",
+        r#"run "tee file" input="$v\n""#,
     ),
     ("run \"[[ x =~ $v ]]\"", "run \"p=$v && [[ x =~ \\$p ]]\""),
     (
@@ -243,7 +288,11 @@ const PAIRS: [(&str, &str); 28] = [
     ("run \"cat\" input=\"\\033[1m\"", "run \"cat\" input=\"\\e[1m\""),
 ];
 
-const WHOLE_PAIRS: [(&str, &str); 5] = [
+const WHOLE_PAIRS: [(&str, &str); 6] = [
+    (
+        "on a < run \"cat >f <<'END'\na\\nb\nEND\" >",
+        "on a < run \"cat >f <<'END'\na\\\\nb\nEND\" >",
+    ),
     (
         "for h in [a b] < skip $h >",
         "on a < for h in [a b] < skip $h > >",

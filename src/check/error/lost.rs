@@ -208,6 +208,10 @@ impl ShellWarning {
                 "the status 1 of an earlier part of this pipe is the answer, whatever the last `grep` finds",
                 "write `{ PART || true; } |` for that part",
             ),
+            LossKind::EarlierFallback => (
+                "the status 1 of an earlier part of this pipe counts as a failure, although the last part has printed its result",
+                "write `{ PART || true; } |` for that part; if finding nothing is a failure, begin with `set -o pipefail;`",
+            ),
             LossKind::Pipe => (
                 "this pipe has only the status of its last part",
                 "begin with `set -o pipefail;` (it needs bash); if a part may fail, write `{ PART || true; } |`",

@@ -33,6 +33,15 @@ pub(in crate::check) enum Misreading {
     QuotedPattern,
     FoldedSet,
     EchoEscape,
+    EscapeInSed,
+    FindsItself,
+    UnsetInDocument,
+    EscapeInDocument,
+    QuotedWildcard,
+    ListAsJson,
+    BoolAsYes,
+    EscapeInSingleQuotes,
+    GrepAlternative,
     SharedVariable,
     FilterAsksOuterNode,
     GroupAsText,
@@ -101,7 +110,7 @@ impl Misreading {
                 "remove `or …`; it is for keys that JSON may lack",
             ),
             Self::UnendedInput => (
-                "a measured value has no final newline, and this command appends or reads whole lines",
+                "a measured value has no final newline, and this command writes a file or reads whole lines",
                 "write `input=\"$name\\n\"`; if no newline is meant, write `input=\"$name\"`",
             ),
             Self::TrimmedInput => (
@@ -171,6 +180,42 @@ impl Misreading {
             Self::EarlyValue => (
                 "a fact has the value of its last line, so this value is dropped",
                 "put the rest of the fact into an `else`",
+            ),
+            Self::FindsItself => (
+                "this search also finds the shell that runs it, because its pattern stands in that shell's command line",
+                "put a letter in brackets, as in `'[w]orker'`, or search by name with `pgrep -x`",
+            ),
+            Self::UnsetInDocument => (
+                "the shell expands a variable in this here-document that nothing has set",
+                "to keep `$name` in the file, quote the end word, as in `<<'EOF'`",
+            ),
+            Self::EscapeInDocument => (
+                "quorate reads the backslashes in this here-document before the shell does",
+                "write each backslash twice, or `copy` the file",
+            ),
+            Self::QuotedWildcard => (
+                "quorate quotes this value, so its `*` is a plain character",
+                "write the `*` in the command itself, or use `find -name $pattern`",
+            ),
+            Self::ListAsJson => (
+                "a list of the inventory is one word of JSON here",
+                "make a list of it first: `let items = $node.NAME | json`",
+            ),
+            Self::BoolAsYes => (
+                "a `bool` reaches the command as `yes` or `no`, also if it was given as `true`",
+                "compare with `yes`, or declare the parameter as `[true false]`",
+            ),
+            Self::EscapeInSingleQuotes => (
+                "in single quotes this is a backslash and a letter",
+                "use double quotes",
+            ),
+            Self::GrepAlternative => (
+                "`\\|` is a plain bar here, not `or` as in `grep`",
+                "write `|` for `or`, and `[|]` for a bar",
+            ),
+            Self::EscapeInSed => (
+                "quorate reads the backslash and the letter after it as one character, before `sed` sees them",
+                "write the backslash twice",
             ),
             Self::EchoEscape => (
                 "`echo` reads this backslash where `sh` is dash, and prints it where `sh` is bash",

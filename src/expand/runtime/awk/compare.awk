@@ -171,13 +171,9 @@ function surely_matches(a, b,    found, lines, count, at) {
 
 # Whether two texts are equal. Nobody sees a carriage return, so it must not decide.
 function equal_texts(one, two) {
-    if (one != "" && two != "" && (one "\r" == two "" || two "\r" == one "")) {
-        sub(/\r+$/, "", one)
-        return "?" @carriage_return(show_line(one))
-    }
-    if (one "" == "\"" two "\"" || two "" == "\"" one "\"")
-        return "?" @enclosing_quotes(show_line(length(one) > length(two) ? one : two))
-    if (one "" != two "" && (one " " two) ~ /^((yes|[tT]rue) (yes|[tT]rue)|(no|[fF]alse) (no|[fF]alse))$/)
+    if (one "" != two "" && bare_text(one) == bare_text(two) && one two != "\r")
+        return "?" @differs_in_wrapping(show_line(bare_text(one)))
+    if (one "" != two "" && (one " " two) ~ /^((yes|on|[tT]rue) (yes|on|[tT]rue)|(no|off|[fF]alse) (no|off|[fF]alse))$/)
         return "?" @spelled_truth(one, two)
     return yes_or_no(one "" == two "")
 }
@@ -208,6 +204,8 @@ function equal(a, b,    tag, other, count, at, found) {
     found = answer_of(a, "is", b)
     if (found != "") return found
     if (is_name_of(a, b) || is_name_of(b, a) || value_key(a) == value_key(b)) return "byes"
+    found = index("tpS", tag) ? doubt_wrapping(a, b) : index("tpS", other) ? doubt_wrapping(b, a) : ""
+    if (found != "") return found
     if ((tag == "T" && b == "L") || (other == "T" && a == "L")) return yes_or_no(!row_count(tag == "T" ? a : b))
     if (index("LT", tag) && (index("tpSn", other) || is_amount(b))) return "?" @several_for_one(show_line(show(a)))
     if (index("LT", other) && (index("tpSn", tag) || is_amount(a))) return "?" @several_for_one(show_line(show(b)))
@@ -277,4 +275,17 @@ function ordered(a, words, b,    tag, other, upwards, sure) {
 function item_lines(list,    at, text) {
     for (at = 1; at <= item_count(list); at++) text = text show(item(list, at)) "\n"
     return text
+}
+
+# A text without line ends at its end, and without quotes around it.
+function bare_text(text) {
+    sub(/[\r\n]+$/, "", text)
+    if (length(text) > 1 && (text ~ /^".*"$/ || text ~ /^\047.*\047$/)) return substr(text, 2, length(text) - 2) ""
+    return text ""
+}
+
+# Unknown if a text would equal another value without its quotes or line ends; otherwise empty.
+function doubt_wrapping(v, other,    bare) {
+    bare = bare_text(substr(v, 2))
+    return "t" bare != "t" substr(v, 2) && equal("t" bare, other) != "bno" ? "?" @differs_in_wrapping(show_line(bare)) : ""
 }

@@ -1,0 +1,55 @@
+//! Finds commands that do something else than the same text does in the operator's own shell.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+use super::error::misleading::Misreading;
+use crate::shell::{CommandText, expands_unset_in_document, has_doubtful_echo, needs_bash};
+use crate::value::{Placement, Type};
+
+/// `pgrep -f` and `ps | grep`, up to the end of their command.
+static PROCESS_SEARCH: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"\bpgrep( [^|;&\n]*)? (-[a-zA-Z]*f[a-zA-Z]*|--full)\b[^|;&\n]*|\bps( [^|;&\n]*)?\| *e?grep [^|;&\n]*")
+        .expect("it is tested")
+});
+
+/// A comparison with `true` or `false`, and a variable for another program.
+static WANTS_TRUE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r#"= *['"]?(true|false)\b|\b[A-Z][A-Z_]+=\p{Co}"#).expect("it is tested"));
+
+pub(super) fn misread_command(command: &CommandText) -> Option<Misreading> {
+    let text = command.text();
+    if has_doubtful_echo(text) && !needs_bash(text) {
+        return Some(Misreading::EchoEscape);
+    }
+    // The pattern stands in the command line of the shell that runs it. A bracket or an anchor keeps it from matching there.
+    let finds_itself =
+        |search: &str| !search.contains(['[', '^']) && !search.contains(" -x") && !search.contains(" -u");
+    if PROCESS_SEARCH.find_iter(text).any(|it| finds_itself(it.as_str())) && !text.contains("grep -v grep") {
+        return Some(Misreading::FindsItself);
+    }
+    (text.contains("<<") && expands_unset_in_document(text)).then_some(Misreading::UnsetInDocument)
+}
+
+/// `is_plain` says that the value needs no quotes, and `known` has all that it is known to be.
+pub(super) fn misread_value(
+    placement: &Placement,
+    (kind, is_plain): (&Type, bool),
+    known: &[String],
+    command: &str,
+) -> Option<Misreading> {
+    if placement.is_pattern && !is_plain {
+        return Some(Misreading::QuotedPattern);
+    }
+    if placement.needs_one_line && *kind == Type::Nodes {
+        return Some(Misreading::FoldedSet);
+    }
+    if placement.names_file && *kind != Type::Command && known.iter().any(|it| it.contains('*')) {
+        return Some(Misreading::QuotedWildcard);
+    }
+    if placement.needs_one_line && known.iter().any(|it| it.starts_with("[\"")) {
+        return Some(Misreading::ListAsJson);
+    }
+    (*kind == Type::Bool && WANTS_TRUE.is_match(command)).then_some(Misreading::BoolAsYes)
+}
