@@ -7,7 +7,7 @@ use super::error::lost::{ShellWarning, UnquotableParameter, Usage};
 use super::error::misleading::Misreading;
 use super::error::probes::ProbeWarning;
 use super::error::{CheckError, CommandError, EffectError};
-use super::program::Program;
+use super::program::{ParameterDefinition, Program};
 use crate::diagnostic::{Problems, Span};
 use crate::inventory::Inventory;
 use crate::shell::{
@@ -100,6 +100,19 @@ impl Program {
             if let Some(Err(why)) = self.placements.get(at).map(|it| it.words(value, parameter)) {
                 problems.push(UnquotableParameter { why, at: *at });
             }
+        }
+    }
+
+    /// Warns of a given list whose items seem to have spaces.
+    pub(crate) fn report_given_list(
+        &self,
+        parameter: &ParameterDefinition,
+        text: &str,
+        problems: &mut Problems,
+    ) {
+        if parameter.kind.is_list_of_texts() && has_spaced_item(text) {
+            let name = parameter.name.clone();
+            problems.push(ShellWarning::SpacedItem { name });
         }
     }
 
@@ -316,4 +329,14 @@ fn changes_only_its_shell(reading: &Reading) -> bool {
                 .is_some_and(|name| OF_THE_SHELL.contains(&name[0].as_str()))
     };
     !reading.commands.is_empty() && reading.commands.iter().all(is_idle)
+}
+
+/// Whether commas or lines separate the items of a list, and one of them has a space: `Old Reports,tmp`.
+fn has_spaced_item(text: &str) -> bool {
+    let text = text.trim();
+    let items = text
+        .strip_prefix('[')
+        .and_then(|it| it.strip_suffix(']'))
+        .unwrap_or(text);
+    items.contains([',', '\n']) && items.split([',', '\n']).any(|it| it.trim().contains(' '))
 }

@@ -6,9 +6,10 @@ use super::collect::Found;
 use super::command_findings::{Judged, Purpose, judge, judge_change, lost_in_second_shell};
 use super::error::CommandError;
 use super::error::lost::{ShellWarning, Usage};
+use super::error::misleading::Misreading;
 use super::fit::name_type;
 use super::listed_words::constant_text;
-use super::misleading_shell::{misread_command, misread_value};
+use super::misleading_shell::{has_expansion, misread_command, misread_value};
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::shell::{
@@ -432,6 +433,11 @@ impl Checker<'_, '_> {
         let (Expression::Text(template), false) = (written, self.is_built_in) else {
             return;
         };
+        if constant_text(written).is_some_and(|it| has_expansion(&it))
+            && let Some(part) = template.parts.first()
+        {
+            self.warn_misleading(Misreading::QuotedExpansion, part.span);
+        }
         let text_at = |index: usize| match template.parts.get(index).map(|it| &it.node) {
             Some(TemplatePart::Text(text)) => text.as_str(),
             _ => "",

@@ -13,7 +13,7 @@ use super::symbol_table::Found;
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{
     Block, CommandCall, Expression, GuardCall, NodeExpression, ServiceCall, SimpleWord, Statement, Tree,
-    Verb, find_all,
+    Verb, VerbCall, find_all,
 };
 
 /// Reports texts whose value nobody takes: mostly a command without its `run`.
@@ -52,8 +52,12 @@ pub(super) fn report_commas(root: &dyn Tree, findings: &mut Findings) {
     }
 }
 
-/// The same for the conditions of a verb. Its last statement is its value.
+/// The same for the conditions of a verb. Its last statement is its value, if any caller takes that.
 pub(super) fn report_idle_conditions(root: &dyn Tree, findings: &mut Findings) {
+    let in_values = find_all::<Expression>(root)
+        .into_iter()
+        .flat_map(|it| find_all::<VerbCall>(it));
+    let gives_value = HashSet::<&str>::from_iter(in_values.map(|it| it.name.node.as_str()));
     for verb in find_all::<Verb>(root) {
         let statements = find_all::<Spanned<Statement>>(&verb.body);
         let values = find_all::<Expression>(&verb.body)
@@ -63,7 +67,7 @@ pub(super) fn report_idle_conditions(root: &dyn Tree, findings: &mut Findings) {
         for written in statements
             .iter()
             .rev()
-            .skip(1)
+            .skip(usize::from(gives_value.contains(verb.name.node.as_str())))
             .filter(|it| !inside_values.contains(&it.span))
         {
             if matches!(&written.node, Statement::Value(value) if is_condition(&value.node)) {

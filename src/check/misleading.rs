@@ -13,8 +13,8 @@ use super::scope::Scope;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeName, NodeSet};
 use crate::syntax::{
-    ABSENT, ArithmeticOperator, Block, CommandCall, Expression, Fact, FilterCall, FilterForm, Mode,
-    NodeExpression, On, OnOption, Quantifier, SimpleWord, Statement, Tree, Variable, find_all,
+    ABSENT, ArithmeticOperator, Block, CommandCall, Expression, Fact, FilterCall, FilterForm, Guard, Mode,
+    NodeExpression, On, OnOption, Quantifier, SimpleWord, Simulate, Statement, Tree, Variable, find_all,
 };
 
 /// The part of `none of T have A and B` that says nothing about a row. `is_column` judges a bare name.
@@ -182,6 +182,35 @@ pub(super) fn report_outer_skips(body: &Block, findings: &mut Findings) {
     }
 }
 
+/// The commands or blocks that are a part of an expression in a script. They are measured, and are no steps.
+pub(super) fn find_inline<T: Tree>(root: &dyn Tree) -> Vec<&T> {
+    let node = root as &dyn Any;
+    let mut found = Vec::new();
+    if node.is::<Simulate>() || node.is::<Fact>() || node.is::<Guard>() {
+        return found;
+    }
+    if node.is::<Expression>() {
+        return find_all(root);
+    }
+    // The source of a `let` is a step of its own.
+    if let Some(Statement::Let { value, .. }) = node.downcast_ref() {
+        let (source, filters) = match &value.node {
+            Expression::Pipeline { source, filters } => (&source.node, &filters[..]),
+            other => (other, &[][..]),
+        };
+        if matches!(
+            source,
+            Expression::Command(_) | Expression::Locally(_) | Expression::On(_)
+        ) {
+            source.for_each_child(&mut |child| found.extend(find_inline::<T>(child)));
+            found.extend(filters.iter().flat_map(|it| find_inline::<T>(it)));
+            return found;
+        }
+    }
+    root.for_each_child(&mut |child| found.extend(find_inline::<T>(child)));
+    found
+}
+
 /// Reports what needs no types to be seen.
 pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut Findings) {
     let mut found = Vec::new();
@@ -196,6 +225,9 @@ pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut F
         };
         if let Some(last) = last.filter(|it| has_no_value(&it.node)) {
             found.push(Misreading::ValueOfLastStep.at(last.span));
+        }
+        if let Some(Statement::Command(call)) = last.map(|it| &it.node) {
+            found.extend(option(call, "output-file").map(|it| Misreading::OutputTakenAway.at(it.span)));
         }
         if matches!(&written.node, Expression::List(items) if matches!(&items[..], [item] if is_range(&item.node)))
         {
@@ -228,6 +260,26 @@ pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut F
             }
         }
     }
+    for block in find_all::<Block>(root)
+        .into_iter()
+        .chain((root as &dyn Any).downcast_ref())
+    {
+        for statement in block.iter().rev().skip(1) {
+            if let Statement::Within { body, .. } | Statement::Locally(body) = &statement.node {
+                let finally = body.iter().find(|it| matches!(it.node, Statement::Finally(_)));
+                found.extend(finally.map(|it| Misreading::LateFinally.at(it.span)));
+            }
+        }
+    }
+    for on in find_inline::<On>(root) {
+        let is_paced = |it: &&Spanned<Mode>| !on.any && it.node != Mode::InParallel;
+        found.extend(
+            on.mode
+                .as_ref()
+                .filter(is_paced)
+                .map(|it| Misreading::IgnoredMode.at(it.span)),
+        );
+    }
     for call in find_all::<CommandCall>(root) {
         let is_quoted = |it: &&str| it.starts_with('"');
         let command = hints.text_at(call.command.span).filter(is_quoted);
@@ -237,11 +289,22 @@ pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut F
         if command.is_some_and(|it| SED_TEXT.is_match(it)) {
             found.push(Misreading::EscapeInSed.at(call.command.span));
         }
+        if let (Some(_), Some(expected)) = (option(call, "output-file"), option(call, "expect")) {
+            found.push(Misreading::OutputTakenAway.at(expected.span));
+        }
+        if let (Some(_), Some(input)) = (option(call, "input-file"), option(call, "input")) {
+            found.push(Misreading::TwoInputs.at(input.span));
+        }
+        if let Some(as_root) =
+            option(call, "as-root").filter(|it| matches!(hints.text_at(it.span), Some("yes" | "true")))
+        {
+            found.push(Misreading::AsRootYes.at(as_root.span));
+        }
         let document = command.and_then(|it| it.split_once("<<")?.1.split_once('\n'));
         if document.is_some_and(|(_, body)| ESCAPE.is_match(&body.replace("\\\\", ""))) {
             found.push(Misreading::EscapeInDocument.at(call.command.span));
         }
-        let Some((_, input)) = call.named.iter().find(|(name, _)| name.node == "input") else {
+        let Some(input) = option(call, "input") else {
             continue;
         };
         let text = hints.text_at(input.span).filter(is_quoted).unwrap_or_default();
@@ -260,6 +323,9 @@ pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut F
             )
         };
         for (index, statement) in fact.body.iter().enumerate() {
+            if matches!(statement.node, Statement::On(_)) && index + 1 < fact.body.len() {
+                found.push(Misreading::UnusedOn.at(statement.span));
+            }
             if let Statement::If { body, .. } = &statement.node
                 && let Some(value) = body.last().filter(|it| gives_value(it))
                 && fact.body[index + 1..].iter().any(gives_value)
@@ -272,7 +338,7 @@ pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut F
 }
 
 static GREP_ALTERNATIVE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"[A-Za-z]{2}\\\|[A-Za-z]{2}").expect("it is tested"));
+    LazyLock::new(|| Regex::new(r"[A-Za-z]{2}\\\|[A-Za-z]{2}|\]\\\+|\\\{[0-9,]+\\\}").expect("it is tested"));
 static ESCAPE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\[nrt\n]").expect("it is tested"));
 static SED_TEXT: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\bsed .*[/0-9$] ?[aic]\\[enrt][A-Za-z]").expect("it is tested"));
@@ -280,11 +346,21 @@ static OCTAL: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\0[0-7]{2}").expe
 static GLUED_LINE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"[\w/'.-]\\\r?\n[ \t]+[\w/'$.-]").expect("it is tested"));
 
+fn option<'c>(call: &'c CommandCall, name: &str) -> Option<&'c Spanned<Expression>> {
+    let (_, value) = call.named.iter().find(|(known, _)| known.node == name)?;
+    Some(value)
+}
+
 fn has_no_value(statement: &Statement) -> bool {
-    use Statement::{Let, Require, Simple, Wait};
+    use Statement::{For, If, Let, Require, Simple, Wait};
     matches!(
         statement,
-        Let { .. } | Require { .. } | Wait { .. } | Simple(SimpleWord::Note | SimpleWord::Show, _)
+        For { .. }
+            | If { otherwise: None, .. }
+            | Let { .. }
+            | Require { .. }
+            | Wait { .. }
+            | Simple(SimpleWord::Note | SimpleWord::Show, _)
     )
 }
 

@@ -18,6 +18,10 @@ static PROCESS_SEARCH: LazyLock<Regex> = LazyLock::new(|| {
 static WANTS_TRUE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"= *['"]?(true|false)\b|\b[A-Z][A-Z_]+=\p{Co}"#).expect("it is tested"));
 
+/// `{1..VALUE}`
+static BRACED_RANGE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"\{(\p{Co}\.\.[\w\p{Co}]+|\w+\.\.\p{Co})\}").expect("it is tested"));
+
 pub(super) fn misread_command(command: &CommandText) -> Option<Misreading> {
     let text = command.text();
     if has_doubtful_echo(text) && !needs_bash(text) {
@@ -29,7 +33,19 @@ pub(super) fn misread_command(command: &CommandText) -> Option<Misreading> {
     if PROCESS_SEARCH.find_iter(text).any(|it| finds_itself(it.as_str())) && !text.contains("grep -v grep") {
         return Some(Misreading::FindsItself);
     }
+    if BRACED_RANGE.is_match(text) {
+        return Some(Misreading::ValueInRange);
+    }
     (text.contains("<<") && expands_unset_in_document(text)).then_some(Misreading::UnsetInDocument)
+}
+
+/// Whether a text looks as if a shell should complete it, as `backup-$(date +%F)` and `$HOME/backup` do.
+pub(super) fn has_expansion(text: &str) -> bool {
+    static EXPANSION: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"^[\w./-]*(\$\((date|hostname|uname|whoami|pwd)\b|\$\{?[A-Z]{3,}\}?(/|$))")
+            .expect("it is tested")
+    });
+    EXPANSION.is_match(text)
 }
 
 /// `is_plain` says that the value needs no quotes, and `known` has all that it is known to be.

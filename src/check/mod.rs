@@ -174,6 +174,19 @@ fn check_declared(
         idle::report_idle_conditions(&module.script.statements, findings);
         idle::report_commas(&module.script.statements, findings);
         misleading::report_statements(&module.script.statements, &declared.hints, findings);
+        let inline = misleading::find_inline::<crate::syntax::CommandCall>(&module.script.statements);
+        for call in inline.into_iter().filter(|it| it.acts) {
+            let at = call.command.span;
+            findings.push_overridable(error::misleading::Misreading::InlineRun.at(at));
+            if learned.commands.get(&at).is_some_and(|it| !it.impact.is_empty()) {
+                findings.push_overridable(error::EffectError::ActsWhileLooking {
+                    what: "this `run`".to_owned(),
+                    place: "an expression",
+                    at,
+                    help: "make it a statement of its own, so that the guards see it".to_owned(),
+                });
+            }
+        }
         idle::report_idle_waits(module, &declared, findings);
     }
     let input = safety::SafetyInput {

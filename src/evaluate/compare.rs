@@ -187,6 +187,13 @@ impl Context<'_> {
                 // `[$protected app]` has the items of `$protected`.
                 Ok(so_far.or(match value {
                     Value::List(_) | Value::Nodes(_) if is_single => self.contained(left, value, at)?,
+                    Value::Text(text)
+                        if is_single
+                            && text.contains('\n')
+                            && text.split('\n').any(|it| it == left.to_string()) =>
+                    {
+                        Truth::Unknown(messages::one_of_its_lines(&show_line(&left.to_string())).into())
+                    }
                     _ => self.equal(left, value),
                 }))
             }),

@@ -184,7 +184,7 @@ impl Context<'_> {
         let Some(command) = arguments.positional.first() else {
             return Ok(messages::does_not_hold(&describe(&written.node)));
         };
-        let (ask, reply) = self.answered(frame, command, &arguments.named, written.span)?;
+        let (ask, reply) = self.answered(frame, (command, false), &arguments.named, written.span)?;
         let node = name_place(&ask);
         Ok(match reply {
             Reply::Ran { status: 0, .. } => {
@@ -377,7 +377,7 @@ impl Context<'_> {
             }
             .into());
         };
-        let (ask, reply) = self.answered(frame, command, &arguments.named, written.span)?;
+        let (ask, reply) = self.answered(frame, (command, false), &arguments.named, written.span)?;
         let no = match self.named(frame, &arguments.named, "no", &Type::List(Box::new(Type::Int)))? {
             Some(Value::List(values)) => values.to_vec(),
             Some(value) => vec![value],

@@ -16,7 +16,7 @@ impl Context<'_> {
         if call.acts {
             self.measured.forget();
         }
-        let (ask, reply) = self.answered(frame, &call.command, &call.named, at)?;
+        let (ask, reply) = self.answered(frame, (&call.command, call.acts), &call.named, at)?;
         if call.acts {
             self.measured.forget();
         }
@@ -80,7 +80,7 @@ impl Context<'_> {
         error: EvaluateError,
         at: Span,
     ) -> Stop {
-        match self.answered(frame, &call.command, &call.named, at) {
+        match self.answered(frame, (&call.command, call.acts), &call.named, at) {
             Ok((ask, Reply::Ran { output, errors, .. }))
                 if !errors.trim().is_empty() || repeats_one_line(&output) =>
             {
@@ -108,7 +108,7 @@ impl Context<'_> {
     pub(super) fn answered(
         &self,
         frame: &Frame,
-        command: &Spanned<Expression>,
+        (command, acts): (&Spanned<Expression>, bool),
         named: &[(Spanned<String>, Spanned<Expression>)],
         at: Span,
     ) -> Result<(Ask, Reply), Stop> {
@@ -132,6 +132,7 @@ impl Context<'_> {
             _ => None,
         };
         let mut command = self.command(frame, command)?;
+        command.is_inline_run = acts;
         if self.measured.as_root.get() && node.is_some() {
             command.privilege = Privilege::Root;
         }

@@ -97,6 +97,11 @@ impl Expander<'_> {
                     .read
                     .push(format!("warn_unchecked {name} \"${variable}\" {}", single(&text)));
             }
+            if definition.kind.is_list_of_texts() {
+                parameters
+                    .read
+                    .push(format!("warn_of_spaced_item {name} \"${variable}\""));
+            }
             let question = self.questions.add("put_value", &format!("parse {name}"), &code);
             let one = if is_single(&definition.kind) { "yes" } else { "''" };
             parameters.read.push(format!(

@@ -184,9 +184,11 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
         let [at_start, at_end] = template.separators;
         let is_cut_before = goes_on_before(before)
             || (column.kind == Type::Duration && follows_days(before))
+            || (is_number && is_exponent(before))
             || (is_number
                 && (is_grouped(before.chars().rev(), at_start) || has_prefix(before, part.as_str())));
         let is_cut_after = goes_on_after(after)
+            || (column.kind == Type::Version && is_prerelease(after))
             || (!is_number && is_joined(after.chars()))
             || (is_number && is_grouped(after.chars(), at_end));
         // The space may be a part of the path.
@@ -237,6 +239,22 @@ fn is_in_word(template: &Template, found: &Captures<'_>, before: &str, after: &s
 /// Whether `-` or `_` joins another word.
 fn is_joined(mut outwards: impl Iterator<Item = char>) -> bool {
     matches!(outwards.next(), Some('-' | '_')) && outwards.next().is_some_and(|it| it.is_ascii_alphanumeric())
+}
+
+/// awk writes `3.5e+09`.
+fn is_exponent(before: &str) -> bool {
+    let mantissa = before
+        .strip_suffix(['+', '-'])
+        .and_then(|it| it.strip_suffix(['e', 'E']));
+    mantissa.is_some_and(|it| it.ends_with(|it: char| it.is_ascii_digit()))
+}
+
+/// `2.0.0-rc1` is older than 2.0.0. `5.14.0-427` is a build of 5.14.0.
+fn is_prerelease(after: &str) -> bool {
+    let rest = after.strip_prefix(['-', '~']).unwrap_or_default();
+    ["rc", "RC", "alpha", "beta", "pre", "dev"]
+        .iter()
+        .any(|it| rest.starts_with(it))
 }
 
 /// systemd writes `1 day 3h ago`.

@@ -341,6 +341,7 @@ impl Project {
             let Some(text) = given.get(&parameter.name) else {
                 continue;
             };
+            program.report_given_list(parameter, text, &mut problems);
             if parameter.kind == Type::Command {
                 let base = self
                     .sources

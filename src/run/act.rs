@@ -17,7 +17,7 @@ use crate::plan::{ServiceTarget, Step, describe_step};
 use crate::shell::{starts_units, take_warnings};
 use crate::syntax::{CommandCall, Expression, TemplatePart, Test};
 use crate::transport::{Input, Outcome, Purpose, Question, QuestionKind, Request, TransportError};
-use crate::value::{CommandLine, Type, Value};
+use crate::value::{CommandLine, Transfer, Type, Value};
 
 /// How long `run` and service commands may take unless told.
 pub(super) const ACT_LIMIT: Duration = Duration::from_secs(300);
@@ -257,12 +257,18 @@ impl Executor<'_> {
             act.expect = Some(regex::Regex::new(&text).map_err(wrong)?);
         }
         if let Some((_, preview)) = call.named.iter().find(|(name, _)| name.node == "preview") {
-            let preview = self.measured(context, |evaluator, frame| evaluator.command(frame, preview));
+            let preview = self.measured(context, |evaluator, frame| {
+                evaluator.apply_as_root(frame, evaluator.command(frame, preview)?, &call.named)
+            });
             act.preview = Some(preview.await?);
         }
         act.ok = self
             .measured(context, |evaluator, frame| evaluator.accepted(frame, &call.named))
             .await?;
+        if act.output_file.is_some() && act.ok != [0] {
+            let accepted = Transfer::Accepted(act.ok.clone());
+            act.command.transfer.get_or_insert(accepted.into());
+        }
         Ok(act)
     }
 
@@ -443,11 +449,11 @@ impl Executor<'_> {
                 Err(context.fail(RunFailureKind::Failed, message))
             }
             Ok(outcome) => match &act.expect {
-                Some(expected) if is_assumed && !expected.is_match(&outcome.output) => {
+                Some(expected) if is_assumed && !is_expected(expected, &outcome.output) => {
                     self.note_not_judged(format!("{} expect=/{expected}/", act.what));
                     Ok(outcome)
                 }
-                Some(expected) if !expected.is_match(&outcome.output) => {
+                Some(expected) if !is_expected(expected, &outcome.output) => {
                     let message = messages::output_differs(&act.command, &expected)
                         + &error_summary(&outcome.errors, &outcome.output);
                     Err(context.fail(RunFailureKind::Failed, message))
@@ -513,4 +519,9 @@ impl Executor<'_> {
             _ => Ok(()),
         }
     }
+}
+
+/// `$` also fits before the final newline, which the value of a command lacks.
+fn is_expected(expected: &regex::Regex, output: &str) -> bool {
+    expected.is_match(output) || output.strip_suffix('\n').is_some_and(|it| expected.is_match(it))
 }

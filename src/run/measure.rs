@@ -244,6 +244,9 @@ impl Executor<'_> {
         {
             return Reply::Silent("this run is working on that node".to_owned());
         }
+        if ask.command.is_inline_run && self.is_dry_run() {
+            return Reply::Silent("a dry run does not send a `run`".to_owned());
+        }
         // It may still answer, but nothing must rely on it; and once it is off, each probe would wait in vain.
         if let Some(node) = ask.node.as_ref().filter(|it| context.node() != Some(it))
             && self.absent().hosts().contains(node)

@@ -151,13 +151,20 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
         let options = if name == "read" {
             arguments
         } else {
-            &arguments[..arguments.len().min(1)]
+            let leading = arguments
+                .iter()
+                .take_while(|it| it.starts_with('-') && **it != "--");
+            &arguments[..leading.count()]
         };
         let is_option = |it: &&&str| it.starts_with('-') && it[1..].chars().all(char::is_alphanumeric);
         let options = Vec::from_iter(options.iter().filter(is_option).copied());
         if letters.chars().any(|letter| has_option(&options, letter)) {
             return true;
         }
+    }
+    // Only bash reads the `~` in an argument such as `if=~/disk`.
+    if arguments.iter().any(|it| is_home_assignment(it)) {
+        return true;
     }
     match name {
         "set" => has("pipefail") || has("errtrace"),
@@ -190,8 +197,7 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
                 .any(|own| it.contains(own))
                 || (!it.starts_with('"') && it.contains("\\\""))
         }),
-        // Only bash reads the `~` in an argument such as `if=~/disk`.
-        _ => BUILT_INS.contains(&name) || arguments.iter().any(|it| is_home_assignment(it)),
+        _ => BUILT_INS.contains(&name),
     }
 }
 
@@ -259,7 +265,10 @@ fn is_bash_part(part: &WordPartNode, source: &str) -> bool {
                 return true;
             }
             let mut names = text.split(|it: char| !it.is_alphanumeric() && it != '_');
-            ["**", "++", "--", "10#"].iter().any(|it| text.contains(it)) || names.any(is_bash_variable)
+            ["**", "++", "--", "10#", "16#", "$(<", "["]
+                .iter()
+                .any(|it| text.contains(it))
+                || names.any(is_bash_variable)
         }
         _ => true,
     }

@@ -177,6 +177,13 @@ impl Rewriter<'_> {
             return Some(());
         }
         let name = program_name(statement, text);
+        // bash reads the file of `$(<file)` only if nothing else stands there.
+        if name.as_deref() == Some("")
+            && site.in_subshell
+            && statement.span.slice(text).trim_start().starts_with('<')
+        {
+            return Some(());
+        }
         let is_simple = matches!(statement.command, Command::Simple(_) | Command::Decl(_));
         let is_alone = self.is_alone && !site.in_subshell;
         let is_timed = start != statement.span.start.offset();

@@ -14,7 +14,7 @@ use super::outcome::{
     waits_for_several,
 };
 use super::tree::{
-    WordRole, all_statements, children, has_option, is_block, is_pipe, program_name, substitutions,
+    WordRole, all_statements, children, flatten, has_option, is_block, is_pipe, program_name, substitutions,
     written_arguments,
 };
 
@@ -54,11 +54,12 @@ pub(super) fn follow_statuses<'t>(body: &'t StmtSeq, source: &'t str) -> Statuse
     let statements = Vec::from_iter(all_statements(body).into_iter().map(|(it, _)| it));
     let is = |it: &Stmt, name: &str| program_name(it, source).as_deref() == Some(name);
     let before_pipes = source.split('|').next().unwrap_or_default();
+    let is_program = body.first().is_some_and(is_block);
     let mut scan = Scan {
         source,
         options: Options::default(),
         refuses_semicolons: !statements.iter().any(|it| is_block(it)) && !MISLEADING_PROSE.is_match(source),
-        has_plain_pipes: body.first().is_some_and(is_block) && before_pipes.contains(';'),
+        has_plain_pipes: (is_program && before_pipes.contains(';')) || source.contains("lastpipe"),
         waits_for_all: statements
             .iter()
             .any(|it| is(it, "wait") && written_arguments(it, source).is_empty()),
@@ -583,17 +584,5 @@ impl<'t> Scan<'t> {
         if let Some(site) = self.found.sites.remove(&key) {
             self.found.sites.insert((start, key.1), site);
         }
-    }
-}
-
-/// Collects the parts of a pipeline, and the places of the signs between them.
-fn flatten<'s>(statement: &'s Stmt, parts: &mut Vec<&'s Stmt>, signs: &mut Vec<usize>) {
-    match &statement.command {
-        Command::Binary(binary) if is_pipe(binary.op) => {
-            flatten(&binary.left, parts, signs);
-            signs.push(binary.op_span.start.offset());
-            flatten(&binary.right, parts, signs);
-        }
-        _ => parts.push(statement),
     }
 }

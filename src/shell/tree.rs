@@ -300,3 +300,15 @@ pub(super) fn is_block(statement: &Stmt) -> bool {
         Command::Compound(If(_) | For(_) | ArithmeticFor(_) | While(_) | Until(_) | Case(_))
     )
 }
+
+/// Collects the parts of a pipeline, and the places of the signs between them.
+pub(super) fn flatten<'s>(statement: &'s Stmt, parts: &mut Vec<&'s Stmt>, signs: &mut Vec<usize>) {
+    match &statement.command {
+        Command::Binary(binary) if is_pipe(binary.op) => {
+            flatten(&binary.left, parts, signs);
+            signs.push(binary.op_span.start.offset());
+            flatten(&binary.right, parts, signs);
+        }
+        _ => parts.push(statement),
+    }
+}

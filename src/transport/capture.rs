@@ -51,9 +51,9 @@ impl Capture {
         self.file.is_some() || self.exact.is_some()
     }
 
-    /// Puts the file in its place, if there is one.
-    pub fn keep_file(&mut self) -> Result<(), String> {
-        self.file.take().map_or(Ok(()), OutputFile::keep)
+    /// Puts the file in its place, if there is one and this status is accepted.
+    pub fn keep_file(&mut self, status: i32) -> Result<(), String> {
+        self.file.take().map_or(Ok(()), |file| file.keep(status))
     }
 
     /// Takes what has come.
@@ -137,9 +137,9 @@ impl MarkedCapture {
         self.capture.write_into(file);
     }
 
-    /// Puts the file in its place, if there is one.
-    pub fn keep_file(&mut self) -> Result<(), String> {
-        self.capture.keep_file()
+    /// Puts the file in its place, if there is one and this status is accepted.
+    pub fn keep_file(&mut self, status: i32) -> Result<(), String> {
+        self.capture.keep_file(status)
     }
 
     /// Also passes every byte of the command on, as it comes.

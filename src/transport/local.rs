@@ -194,9 +194,7 @@ fn run_text(
     let ended = run_process(&["sh", "-c", text], input, sinks, limit, group)?;
     let [mut output, mut errors] = streams.each_ref().map(|it| lock(it));
     let mut outcome = Outcome::of(ended.status, output.text(), errors.text());
-    if outcome.status == 0 {
-        outcome.keep_file(output.keep_file());
-    }
+    outcome.keep_file(output.keep_file(ended.status));
     outcome.is_cut = output.is_cut();
     Ok((outcome, ended.is_open.contains(&true)))
 }

@@ -16,6 +16,8 @@ pub(super) struct OutputFile {
     kept: Kept,
     /// How many bytes have come.
     pub size: u64,
+    /// The statuses after which the file is kept.
+    accepted: Vec<i64>,
     /// The first thing that went wrong.
     failure: Option<io::Error>,
 }
@@ -30,7 +32,17 @@ enum Kept {
 impl OutputFile {
     /// Begins one, or a folder if a `/` ends the path, and makes the folders above it; why that fails, in words.
     pub fn create(path: &Path, command: &CommandLine) -> Result<OutputFile, String> {
-        let path = &*in_home(path);
+        let path = in_home(path);
+        let is_fetched = matches!(command.transfer.as_deref(), Some(Transfer::Mode(_)));
+        // Like a redirection, it writes through a link, and keeps a private file private.
+        let former = std::fs::canonicalize(&path)
+            .ok()
+            .filter(|it| it.is_file() && !is_fetched);
+        let former_mode = former
+            .as_ref()
+            .and_then(|it| it.metadata().ok())
+            .map(|it| it.permissions().mode());
+        let path = former.as_deref().unwrap_or(&path);
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
         let folder = folder.unwrap_or(Path::new("."));
         let begin = || {
@@ -41,7 +53,7 @@ impl OutputFile {
             // The user's own mask applies, too.
             let mode = Permissions::from_mode(match command.transfer.as_deref() {
                 Some(Transfer::Mode(mode)) => *mode,
-                _ => 0o666,
+                _ => former_mode.unwrap_or(0o666) & 0o777,
             });
             Builder::new()
                 .permissions(mode)
@@ -53,6 +65,10 @@ impl OutputFile {
             path: path.to_owned(),
             kept,
             size: 0,
+            accepted: match command.transfer.as_deref() {
+                Some(Transfer::Accepted(statuses)) => statuses.clone(),
+                _ => vec![0],
+            },
             failure: None,
         })
     }
@@ -69,8 +85,11 @@ impl OutputFile {
         }
     }
 
-    /// Puts it in its place; why that fails, in words.
-    pub fn keep(self) -> Result<(), String> {
+    /// Puts it in its place if the command has succeeded; why that fails, in words.
+    pub fn keep(self, status: i32) -> Result<(), String> {
+        if !self.accepted.contains(&status.into()) {
+            return Ok(());
+        }
         let kept = match (self.failure, self.kept) {
             (Some(error), _) => Err(error),
             (None, Kept::File(file)) => file.persist(&self.path).map(|_| ()).map_err(|error| error.error),

@@ -260,7 +260,7 @@ fn is_surely_before(one: &str, two: &str) -> bool {
         [
             r"^[0-9.,]+( ?[kKMGTP]i?B?[ \t]| (second|minute|hour|day|week|month|year))",
             r"^[^0-9]*$|^[A-Za-z][A-Za-z_-]*[0-9]*$",
-            r"(^|[^0-9])[0-9]{2}[-./][0-9]{2}[-./](19|20)[0-9]{2}([^0-9]|$)",
+            r"(^|[^0-9])([0-9]{2}[-./][0-9]{2}[-./](19|20)[0-9]{2}|[0-3][0-9][0-3][0-9]20[0-9]{2}|[0-9]{1,2}[-_ ]?(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[-_ ]?[0-9]+)([^0-9]|$)",
             r":[0-9.]+([-+][0-9]{2}:?[0-9]{2})$",
         ]
         .map(|form| Regex::new(form).expect("it is a regular expression"))

@@ -59,6 +59,8 @@ pub struct CommandLine {
     pub(crate) has_plain_echo: bool,
     /// Whether the user wrote it, and not a standard module.
     pub(crate) is_own: bool,
+    /// Whether it is a `run` inside an expression, which a dry run must not take for a probe.
+    pub(crate) is_inline_run: bool,
 }
 
 /// Which parts of a command are watched for a status that means "could not run".
@@ -71,13 +73,15 @@ pub(crate) enum StatusChecks {
     Question,
 }
 
-/// What `copy` and `fetch` ask of the file that a command reads or writes.
+/// What is asked of the file that a command reads or writes.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) enum Transfer {
     /// Only these entries of the folder are sent.
     Only(Vec<Vec<u8>>),
     /// The output file gets this mode, less the user's mask.
     Mode(u32),
+    /// The output file is also kept after these statuses.
+    Accepted(Vec<i64>),
 }
 
 /// Whether a command runs as root outside a block `as root`.
@@ -126,6 +130,7 @@ impl CommandLine {
             may_need_bash: false,
             has_plain_echo: false,
             is_own: false,
+            is_inline_run: false,
         }
     }
 

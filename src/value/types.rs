@@ -83,6 +83,10 @@ impl Column {
 }
 
 impl Type {
+    pub(crate) fn is_list_of_texts(&self) -> bool {
+        matches!(self, Type::List(item) if matches!(**item, Type::String | Type::Path))
+    }
+
     /// The names of the first release's plain types, as scripts write them.
     pub const NAMES: [(&'static str, Type); 14] = [
         ("string", Type::String),

@@ -1,9 +1,22 @@
 //! Text that seems to say one thing: it does that, or stops, or `check` warns.
 
+use std::fs;
+use std::os::unix::fs::{PermissionsExt, symlink};
+
 use crate::local_host::{Host, Way, told};
+use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
-const VALUES: [(&str, &str, Option<&str>); 28] = [
+const VALUES: [(&str, &str, Option<&str>); 33] = [
+    ("3.5e+09 bytes", r#"$v | match "{n: int} bytes" | get n"#, None),
+    ("app 2.0.0-rc1", r#"$v | match "app {v: version}" | get v"#, None),
+    ("dump-31Dec2025.sql\ndump-02Jan2026.sql", "$v | lines | min", None),
+    ("db-31122025.tgz\ndb-02012026.tgz", "$v | lines | min", None),
+    (
+        "db-20251231.tgz\ndb-20260102.tgz",
+        "$v | lines | min",
+        Some("[db-20251231.tgz]"),
+    ),
     (
         "7 /a/my file.log",
         r#"$v | match "{n: int} {f: path}" | get f"#,
@@ -95,7 +108,19 @@ const VALUES: [(&str, &str, Option<&str>); 28] = [
 ];
 
 /// Runbooks, and what they save. `None` if they must stop before that.
-const RUNBOOKS: [(&str, Option<&str>); 16] = [
+const RUNBOOKS: [(&str, Option<&str>); 19] = [
+    (
+        r#"on a < let l = probe "printf 'a\\nb'"; require ($node not in [$l]); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < probe "echo degraded" expect="healthy"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < probe "echo ok" expect=/^ok$/; run "save x" >"#,
+        Some("[x]"),
+    ),
     (r#"on a < require ("\"12\"" is not 12); run "save x" >"#, None),
     (r#"on a < require ("ok\n" is not "ok"); run "save x" >"#, None),
     (
@@ -167,6 +192,87 @@ fn what_is_read_is_right_or_stops_the_step() {
 }
 
 #[test]
+fn output_file_is_kept_after_an_accepted_status() {
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        host.write("target", "old");
+        fs::set_permissions(host.file("target"), fs::Permissions::from_mode(0o600)).expect("it is ours");
+        symlink("target", host.file("link")).expect("the folder is writable");
+        assert!(!host.run(r#"run "fails" output-file=link"#).status.success());
+        assert_eq!(fs::read_to_string(host.file("target")).expect("it stays"), "old");
+        assert!(
+            host.run(r#"run "fails" ok=[0 3] output-file=link"#)
+                .status
+                .success()
+        );
+        let mode = host
+            .file("target")
+            .metadata()
+            .expect("it is there")
+            .permissions()
+            .mode();
+        assert_eq!(
+            (host.take("target").as_deref(), mode & 0o777),
+            (Some("word\n"), 0o600),
+            "{:?}",
+            host.way
+        );
+    }
+}
+
+#[test]
+fn given_list_is_not_cut_inside_an_item_in_silence() {
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        for (given, is_doubtful) in [
+            ("d=a b", false),
+            ("d=a, b", false),
+            ("d=a b,c", true),
+            ("d=a b\nc", true),
+        ] {
+            let ran = host.run_with("param d: path... = [x]", r#"run "save $d""#, &[given]);
+            let warns = ["check::misleading", "warning:"]
+                .iter()
+                .any(|it| told(&ran).contains(it));
+            assert_eq!(
+                (ran.status.success(), warns),
+                (true, is_doubtful),
+                "{:?} {given}: {}",
+                host.way,
+                told(&ran)
+            );
+        }
+    }
+}
+
+#[test]
+fn verb_that_ends_with_an_unused_condition_is_reported() {
+    let host = Host::new("dash", Way::Run);
+    let findings = |call: &str| host.findings_of_whole(&format!("verb well < succeeds \"true\" >\n{call}"));
+    assert_eq!(findings("on a < well >"), ["idle_condition"]);
+    assert_eq!(findings("let all = on a < well >\nshow $all"), [""; 0]);
+}
+
+#[test]
+fn run_inside_an_expression_passes_no_dry_run_and_no_guard() {
+    let host = Host::new("dash", Way::Run);
+    host.write("it.runbook", r#"on a < note (run "save x") >"#);
+    let ran = host.finish(program(), &["run", "it.runbook", "--dry-run"]);
+    assert_eq!(
+        (ran.status.success(), host.take("saved")),
+        (false, None),
+        "{}",
+        told(&ran)
+    );
+    let service = r#"service kv < on web; command "systemctl $action kv"; may lose 1 node >"#;
+    let findings = host.findings_of_whole(&format!(
+        "{service}\non web in parallel < note (run \"systemctl restart kv\") >"
+    ));
+    assert!(
+        findings.contains(&"acts_while_looking".to_owned()),
+        "{findings:?}"
+    );
+}
+
+#[test]
 fn each_host_gets_its_own_local_probe() {
     let host = Host::new("dash", Way::Run);
     let runbook = "on web in parallel < let id = locally < probe \"cat /proc/sys/kernel/random/uuid\" >; run \"save $id\" >";
@@ -180,7 +286,42 @@ fn each_host_gets_its_own_local_probe() {
 }
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
-const PAIRS: [(&str, &str); 36] = [
+const PAIRS: [(&str, &str); 47] = [
+    (
+        r#"let n = $t | count; run "rm -f log.{$n..9}""#,
+        r#"let n = $t | count; run "rm -f log.{$n,9}""#,
+    ),
+    (r#"run "id" as-root=yes"#, r#"run "id" as-root=no"#),
+    (r#"run "cat" input="a" input-file=f"#, r#"run "cat" input-file=f"#),
+    (r#"run "id" output-file=f expect=/^$/"#, r#"run "id" expect=/^$/"#),
+    (
+        r#"let r = on any web < probe "id" output-file=f >; show $r"#,
+        r#"on any web < probe "id" output-file=f >"#,
+    ),
+    (
+        r#"let r = on web < for d in [x y] < probe "df $d" > >; show $r"#,
+        r#"let r = on web < [x y] | each (probe "df $it") >; show $r"#,
+    ),
+    (
+        r#"within 1h < finally < run "id" >; run "id" >; run "id""#,
+        r#"finally < run "id" >; within 1h < run "id" >; run "id""#,
+    ),
+    (
+        r#"show (on web serially < probe "id" >)"#,
+        r#"let r = on web serially < probe "id" >; show $r"#,
+    ),
+    (
+        r#"let o = (run "date"); show $o"#,
+        r#"let o = run "date" | lines; show $o"#,
+    ),
+    (
+        r#"show ([x y] | each (run "touch $it"))"#,
+        r#"for f in [x y] < run "touch $f" >"#,
+    ),
+    (
+        r#"let d = "bk-\$(date +%F)"; run "mkdir $d""#,
+        r#"let d = probe "date +%F"; run "mkdir bk-$d""#,
+    ),
     (
         r#"run "sed -i '/port/a\timeout=5' f""#,
         r#"run "sed -i '/port/a\\timeout=5' f""#,
@@ -288,7 +429,11 @@ const PAIRS: [(&str, &str); 36] = [
     ("run \"cat\" input=\"\\033[1m\"", "run \"cat\" input=\"\\e[1m\""),
 ];
 
-const WHOLE_PAIRS: [(&str, &str); 6] = [
+const WHOLE_PAIRS: [(&str, &str); 7] = [
+    (
+        "fact f: string < on web < probe \"id\" >; \"y\" >\non a < show f >",
+        "fact f: string < on any web < probe \"id\" > >\non a < show f >",
+    ),
     (
         "on a < run \"cat >f <<'END'\na\\nb\nEND\" >",
         "on a < run \"cat >f <<'END'\na\\\\nb\nEND\" >",

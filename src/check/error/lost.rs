@@ -54,6 +54,9 @@ pub(in crate::check) enum ShellWarning {
         #[label("read as shell code")]
         at: Span,
     },
+    #[error("{}", crate::messages::spaced_item(.name))]
+    #[diagnostic(code(check::misleading), severity(Warning))]
+    SpacedItem { name: String },
     #[error("the list `${name}` touches other text, so the step fails unless it has exactly one item")]
     #[diagnostic(
         code(check::joined_list),

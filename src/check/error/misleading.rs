@@ -33,6 +33,15 @@ pub(in crate::check) enum Misreading {
     QuotedPattern,
     FoldedSet,
     EchoEscape,
+    ValueInRange,
+    OutputTakenAway,
+    TwoInputs,
+    AsRootYes,
+    UnusedOn,
+    LateFinally,
+    IgnoredMode,
+    InlineRun,
+    QuotedExpansion,
     EscapeInSed,
     FindsItself,
     UnsetInDocument,
@@ -154,7 +163,7 @@ impl Misreading {
                 "put the rest of the loop's block into an `if`",
             ),
             Self::ValueOfLastStep => (
-                "the value of this block is that of its last step, and this step measures nothing",
+                "the value of this block is that of its last step, and this step gives none, or drops some",
                 "name the value with `let`, and end the block with `$name`",
             ),
             Self::RangeInList => (
@@ -210,12 +219,48 @@ impl Misreading {
                 "use double quotes",
             ),
             Self::GrepAlternative => (
-                "`\\|` is a plain bar here, not `or` as in `grep`",
-                "write `|` for `or`, and `[|]` for a bar",
+                "`\\|`, `\\+` and `\\{` are plain characters here, as in `grep -E`",
+                "remove the backslash; for the character itself, write `[|]` or `[+]`",
             ),
             Self::EscapeInSed => (
                 "quorate reads the backslash and the letter after it as one character, before `sed` sees them",
                 "write the backslash twice",
+            ),
+            Self::QuotedExpansion => (
+                "no shell expands this text, because quorate quotes every value",
+                "measure it first, as in `let day = probe \"date +%F\"`, or write it in the command itself",
+            ),
+            Self::InlineRun => (
+                "inside an expression, `run` is sent like a probe: the plan omits it, a resume may repeat it, and equal commands run once",
+                "write `let output = run \"…\"` first, without parentheses; for each item of a list, use `for`",
+            ),
+            Self::OutputTakenAway => (
+                "`output-file=` takes the output away, so this sees none of it",
+                "measure the output with `let`, and save it in a step of its own",
+            ),
+            Self::TwoInputs => (
+                "a command has one standard input, and `input-file=` takes it",
+                "remove one of the two",
+            ),
+            Self::AsRootYes => (
+                "`as-root=yes` does not make a command run as root",
+                "write `on NODES, as root`; `as-root=no` exempts a command there",
+            ),
+            Self::UnusedOn => (
+                "in a fact, a failure on a node only makes its row unknown, and nothing uses these rows",
+                "name them with `let`, and test them",
+            ),
+            Self::LateFinally => (
+                "this `finally` runs at the end of the enclosing block, after the steps that follow",
+                "to run it here, move its block into a verb; to run it there, move it above its block",
+            ),
+            Self::IgnoredMode => (
+                "inside an expression, `on` asks all nodes at once",
+                "write `let name = on …` first, without parentheses",
+            ),
+            Self::ValueInRange => (
+                "bash does not expand a range that has a value in it",
+                "loop over `(probe \"seq 1 $n\" | lines)`",
             ),
             Self::EchoEscape => (
                 "`echo` reads this backslash where `sh` is dash, and prints it where `sh` is bash",

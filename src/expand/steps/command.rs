@@ -199,14 +199,23 @@ impl Expander<'_> {
                     }
                 },
                 "expect" => {
-                    if let Expression::Regex(pattern) = &written.node {
-                        let portable = self.pattern(pattern, written.span)?;
-                        settings.push(format!(
-                            "expect={} expect_words={}",
-                            single(&portable),
-                            single(pattern)
-                        ));
-                    }
+                    let value = match &written.node {
+                        Expression::Regex(pattern) => Some(Value::text(pattern.as_str())),
+                        _ => self.constant(&context.scope, written),
+                    };
+                    let Some(Value::Regex(pattern) | Value::Text(pattern)) = value else {
+                        return Err(ExpandError::Pattern {
+                            pattern: describe(&written.node),
+                            why: "it is known only at run time".to_owned(),
+                            at: written.span,
+                        });
+                    };
+                    let portable = self.pattern(&pattern, written.span)?;
+                    settings.push(format!(
+                        "expect={} expect_words={}",
+                        single(&portable),
+                        single(&pattern)
+                    ));
                 }
                 "input" => settings.push(self.input(context, written, before)?),
                 "input-file" => {
@@ -214,9 +223,18 @@ impl Expander<'_> {
                     before.extend(word.before);
                     before.push(vec![format!("read_file {}", word.text)]);
                 }
-                "as-root" if describe(&written.node) != "yes" => {
-                    before.push(vec!["as_login".to_owned()]);
-                }
+                "as-root" => match describe(&written.node).as_str() {
+                    "yes" => {}
+                    "no" => before.push(vec!["as_login".to_owned()]),
+                    _ => {
+                        let word = self.said_word(context, written)?;
+                        before.extend(word.before);
+                        before.push(vec![format!(
+                            "case {} in yes | [Tt]rue) ;; *) as_login ;; esac",
+                            word.text
+                        )]);
+                    }
+                },
                 option @ ("output-file" | "origin" | "mode") => {
                     let function = match option {
                         "origin" => "claim_output",

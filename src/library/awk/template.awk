@@ -74,6 +74,10 @@ function read_field_value(piece,    text, v) {
         return "?" @part_of_longer(show_line(text))
     if (piece == piece_count && piece_kind[piece] == "choice" && substr(match_text, field_end[piece], 2) ~ /^[-_][A-Za-z0-9]/)
         return "?" @part_of_longer(show_line(text))
+    if (piece == 1 && index("ifds%rv", field_kind[piece]) && letters_before(field_start[piece], 3) ~ /[0-9][eE][-+]$/)
+        return "?" @part_of_longer(show_line(text))
+    if (piece == piece_count && field_kind[piece] == "v" && substr(match_text, field_end[piece], 6) ~ /^[-~](rc|RC|alpha|beta|pre|dev)/)
+        return "?" @part_of_longer(show_line(text))
     # The space may be a part of the path.
     if (piece == piece_count && field_kind[piece] == "p" && substr(match_text, field_end[piece], 200) ~ /^[ \t\r]*[^ \t\r\n]/)
         return "?" @part_of_longer(show_line(text))

@@ -72,9 +72,7 @@ impl Reply {
             if !self.is_complete && !self.is_relayed {
                 outcome.errors.push_str(LEFT_OPEN);
             }
-            if status == 0 {
-                outcome.keep_file(self.output.keep_file());
-            }
+            outcome.keep_file(self.output.keep_file(status));
             return Ok(outcome);
         }
         if !self.is_complete {

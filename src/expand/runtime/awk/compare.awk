@@ -130,10 +130,17 @@ function is_in(a, b,    tag, found, count, at) {
     if (tag != "L") return "!f" show(b) " is not a list"
     found = "bno"
     count = item_count(b)
-    # A list in the list counts with its items.
-    for (at = 1; at <= count; at++)
-        found = either(found, a !~ /^[LN]/ && item(b, at) ~ /^[LN]/ ? is_in(a, item(b, at)) : equal(a, item(b, at)))
+    for (at = 1; at <= count; at++) found = either(found, is_item(a, item(b, at)))
     return found
+}
+
+# Compares a value with an item of a list. A list in the list counts with its items.
+function is_item(a, v) {
+    if (a ~ /^[LN]/) return equal(a, v)
+    if (v ~ /^[LN]/) return is_in(a, v)
+    if (v ~ /^t/ && index(v, "\n") && !index(show(a), "\n") && index("\n" substr(v, 2) "\n", "\n" show(a) "\n"))
+        return "?" @one_of_its_lines(show_line(show(a)))
+    return equal(a, v)
 }
 
 # a not in b

@@ -152,6 +152,7 @@ function is_surely_before(one, two,    at, first, second) {
     if (!first && second && at > 1 && substr(one, at - 1, 1) ~ /[0-9]/) return 1
     if (!first || !second) return is_plain_name(one) && is_plain_name(two)
     if ((" " one " ") ~ "[^0-9][0-9][0-9][-./][0-9][0-9][-./](19|20)[0-9][0-9][^0-9]") return 0
+    if ((" " one " ") ~ "[^0-9]([0-3][0-9][0-3][0-9]20[0-9][0-9][^0-9]|[0-9][0-9]?[-_ ]?(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[-_ ]?[0-9])") return 0
     return first <= second && !compare_texts(zone_of(one), zone_of(two))
 }
 

@@ -187,7 +187,7 @@ keep_file() {
     case $output_file in
     */*) mkdir -p "${output_file%/*}" 2>>"$answer.err" ;;
     esac
-    if [ "$outcome" = 0 ]; then put_output 2>>"$answer.err" || outcome=1; fi
+    case " $ok " in *" $outcome "*) put_output 2>>"$answer.err" || outcome=1 ok=0 ;; esac
     : >"$answer.out"
 }
 
@@ -197,6 +197,11 @@ put_output() {
     */) tar -xof "$answer.out" --no-same-permissions -C "$output_file" ;;
     *)
         if [ -d "$output_file" ]; then echo "$output_file: Is a directory" >&2 && return 1; fi
+        # Like a redirection, it writes through a link, and keeps a private file private.
+        if [ "$output_mode" = 666 ] && [ -f "$output_file" ]; then
+            output_file=$(readlink -f "$output_file") &&
+                output_mode=$(stat -c %a "$output_file" 2>/dev/null || stat -f %Lp "$output_file") || return 1
+        fi
         chmod "$(printf %o "$(((0$output_mode & 0777 | 0400) & ~0$(umask)))")" "$answer.out" &&
             mv -f "$answer.out" "$output_file"
         ;;
@@ -252,7 +257,7 @@ judge_outcome() {
         return 1
         ;;
     esac
-    if [ -n "$expect" ] && ! PATTERN=$expect awk 'BEGIN { RS = "\001" } { text = text $0 } END { exit text !~ ENVIRON["PATTERN"] }' "$answer.out"; then
+    if [ -n "$expect" ] && ! PATTERN=$expect awk 'BEGIN { RS = "\001" } { text = text $0 } END { bare = text; sub(/\n$/, "", bare); exit text !~ ENVIRON["PATTERN"] && bare !~ ENVIRON["PATTERN"] }' "$answer.out"; then
         last_words
         halt failed "@output_differs($2, $expect_words)$said"
         return 1
