@@ -154,7 +154,11 @@ impl Checker<'_, '_> {
             }
         }
         let two = self.infer(right);
-        if is_text(&one) && two == Type::Nodes && matches!(right.node, Expression::Name(_)) {
+        if (is_text(&one) || one == Type::Any)
+            && two == Type::Nodes
+            && matches!(operator.node, O::Is | O::IsNot)
+            && matches!(right.node, Expression::Name(_))
+        {
             self.warn_misleading(Misreading::GroupAsText, right.span);
         }
         self.findings.push_value(warn_of_order(

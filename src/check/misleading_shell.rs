@@ -64,6 +64,10 @@ pub(super) fn misread_value(
     if placement.names_file && *kind != Type::Command && known.iter().any(|it| it.contains('*')) {
         return Some(Misreading::QuotedWildcard);
     }
+    let removes = command.split_whitespace().any(|it| it == "rm");
+    if removes && placement.names_file && placement.needs_text && known.iter().any(String::is_empty) {
+        return Some(Misreading::EmptyInRemoval);
+    }
     if placement.needs_one_line && known.iter().any(|it| it.starts_with("[\"")) {
         return Some(Misreading::ListAsJson);
     }

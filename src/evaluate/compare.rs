@@ -342,6 +342,11 @@ fn matches_expression(left: &Value, right: &Value, doubts_anchors: bool, at: Spa
     if compiled.is_match(&text) {
         return Ok(Truth::Yes);
     }
+    if let Value::Bool(holds) = left
+        && compiled.is_match(&holds.to_string())
+    {
+        return Ok(Truth::Unknown(messages::spelled_truth(&text, holds).into()));
+    }
     let is_explicit = expression.contains("\\A") || expression.contains("\\z");
     let text = if let Value::List(_) = left {
         left.flat_texts().join("\n")

@@ -79,6 +79,13 @@ fn is_ruler(line: &str) -> bool {
     (line.contains("--") || line.contains("==")) && line.chars().all(|it| "-=+| \t\r".contains(it))
 }
 
+/// psql ends a table with `(2 rows)`.
+fn is_row_count(line: &str) -> bool {
+    let rest = line.strip_prefix('(').unwrap_or_default();
+    let unit = rest.trim_start_matches(|it: char| it.is_ascii_digit());
+    unit.len() < rest.len() && [" row)", " rows)"].contains(&unit)
+}
+
 /// Whether a capitalised word, one blank and a word in lower case end the line.
 fn ends_with_phrase(headers: &str) -> bool {
     let mut words = headers.trim_end().rsplit(' ');
@@ -150,6 +157,7 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
     }
     let columns = Arc::new(columns);
     let rows: Vec<Row> = lines
+        .filter(|line| *line != headers && !is_row_count(line))
         .map(|line| Row {
             columns: columns.clone(),
             cells: layout.read_row(line),

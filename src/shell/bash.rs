@@ -8,6 +8,7 @@ use shuck_ast::{
     ParameterOp, Redirect, RedirectKind, Stmt, Word, WordPart, WordPartNode,
 };
 
+use super::echo::needs_echo_of_bash;
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::tree::{
@@ -81,7 +82,7 @@ pub(crate) fn needs_bash(text: &str) -> bool {
         return false;
     };
     let statements = all_statements(&body);
-    statements.iter().any(|(it, _)| is_bash_statement(it, text))
+    statements.iter().any(|(it, _)| is_bash_statement(it, text)) || needs_echo_of_bash(&body, text)
 }
 
 /// A command that bash runs. A host without bash gives it to `sh`, and says so.
@@ -178,8 +179,6 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
         "kill" => arguments
             .iter()
             .any(|it| it.trim_start_matches('-').starts_with("SIG")),
-        // dash would read the backslashes in the variable.
-        "echo" => has("-n") && arguments.iter().any(|it| it.contains('$')),
         // The file was written for the operator's login shell.
         "." => true,
         "ulimit" => has("-u"),

@@ -21,7 +21,26 @@ pub(super) fn relies_on_echo(body: &StmtSeq, source: &str) -> bool {
     })
 }
 
-/// Whether `echo` prints a variable or a substitution, whose backslashes can only be data.
+/// Whether an `echo` prints a variable or a substitution.
+fn prints_expansion(body: &StmtSeq, source: &str) -> bool {
+    let is_expansion = |word: &&str| {
+        let is_number = |it: &str| it.starts_with(['?', '$', '#', '!']) || it.starts_with("((");
+        word.contains('`') || !word.split('$').skip(1).all(is_number)
+    };
+    echoes(body, source).any(|it| written_arguments(it, source).iter().any(is_expansion))
+}
+
+/// Whether the text gives a variable a written escape, which may be meant for `echo`.
+fn assigns_escape(body: &StmtSeq, source: &str) -> bool {
+    let statements = all_statements(body);
+    let mut assigned = statements
+        .iter()
+        .flat_map(|(it, _)| assignments(it))
+        .map(|it| it.span.slice(source));
+    assigned.any(|it| has_escape(it) && !it.contains("$("))
+}
+
+/// Whether `echo` prints an expansion whose backslashes can only be data, and `PLAIN_ECHO` can replace it.
 pub(super) fn echoes_data(text: &str) -> bool {
     if !text.contains("echo") || !text.contains(['$', '`']) {
         return false;
@@ -29,19 +48,14 @@ pub(super) fn echoes_data(text: &str) -> bool {
     let Ok(body) = parse_strictly(text) else {
         return false;
     };
-    let is_data = |word: &&str| {
-        let mut expansions = word.split('$').skip(1);
-        word.contains('`')
-            || expansions.any(|it| !it.starts_with(['?', '$', '#', '!']) && !it.starts_with("(("))
-    };
-    let statements = all_statements(&body);
-    let mut assigned = statements
-        .iter()
-        .flat_map(|(it, _)| assignments(it))
-        .map(|it| it.span.slice(text));
-    !assigned.any(|it| has_escape(it) && !it.contains("$("))
-        && !relies_on_echo(&body, text)
-        && echoes(&body, text).any(|it| written_arguments(it, text).iter().any(is_data))
+    prints_expansion(&body, text) && !assigns_escape(&body, text) && !relies_on_echo(&body, text)
+}
+
+/// The same where an `echo -n` rules `PLAIN_ECHO` out.
+pub(super) fn needs_echo_of_bash(body: &StmtSeq, source: &str) -> bool {
+    echoes(body, source).any(|it| written_arguments(it, source).first() == Some(&"-n"))
+        && prints_expansion(body, source)
+        && !has_doubtful_echo(source)
 }
 
 /// Whether an `echo` without `-e` or `-E` has an escape that dash reads and bash prints.
@@ -52,23 +66,18 @@ pub(crate) fn has_doubtful_echo(text: &str) -> bool {
     let Ok(body) = parse_strictly(text) else {
         return false;
     };
-    echoes(&body, text).any(|it| {
+    let is_doubtful = |word: &&str| {
+        let is_substituted = word.contains("$(") || word.contains('`');
+        !is_substituted && word.contains(['\'', '"']) && has_escape(word)
+    };
+    let has_own_escape = echoes(&body, text).any(|it| {
         let arguments = written_arguments(it, text);
         let has_chosen = arguments
             .first()
             .is_some_and(|it| it.starts_with('-') && it.contains(['e', 'E']));
-        let is_doubtful = |word: &&str| {
-            let is_substituted = word.contains("$(") || word.contains('`');
-            // Between double quotes, the shell has already made one backslash of two.
-            let word = if word.starts_with('"') {
-                word.replace("\\\\", "\\")
-            } else {
-                (*word).to_owned()
-            };
-            !is_substituted && word.contains(['\'', '"']) && has_escape(&word)
-        };
         !has_chosen && arguments.iter().any(is_doubtful)
-    })
+    });
+    has_own_escape || (assigns_escape(&body, text) && prints_expansion(&body, text))
 }
 
 /// The escapes of XSI's `echo`, and dash's own.

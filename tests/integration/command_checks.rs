@@ -315,6 +315,7 @@ fn checks_leave_working_tests_alone() {
         "save x && ! grep -qs x missing",
         "x=$(cat escaped) && echo \"$x\" >out && cmp escaped out && save x",
         "echo 41 >n && set +e && test $(( $(<n) + 1 )) = 42 && test \"$(<n)\" = 41 && save x",
+        "x=$(cat escaped) && echo \"$x\" >out && echo -n >>out && cmp escaped out && save x",
         "echo a >one.log && : >one.l* && test ! -s one.log && save x",
         "trap '[[ a ]] && save x' EXIT",
         ": >new && [ new -nt missing ] && [ -a new ] && save x",

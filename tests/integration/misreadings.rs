@@ -7,7 +7,12 @@ use crate::local_host::{Host, Way, told};
 use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
-const VALUES: [(&str, &str, Option<&str>); 33] = [
+const VALUES: [(&str, &str, Option<&str>); 34] = [
+    (
+        "name  state\na     up\nname  state\n(1 row)",
+        "$v | columns | get name",
+        Some("[a]"),
+    ),
     ("3.5e+09 bytes", r#"$v | match "{n: int} bytes" | get n"#, None),
     ("app 2.0.0-rc1", r#"$v | match "app {v: version}" | get v"#, None),
     ("dump-31Dec2025.sql\ndump-02Jan2026.sql", "$v | lines | min", None),
@@ -108,7 +113,15 @@ const VALUES: [(&str, &str, Option<&str>); 33] = [
 ];
 
 /// Runbooks, and what they save. `None` if they must stop before that.
-const RUNBOOKS: [(&str, Option<&str>); 19] = [
+const RUNBOOKS: [(&str, Option<&str>); 21] = [
+    (
+        r#"on a < let j = '{"on": true}' | json; require (not ($j.on matches /true/)); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"let t = on a < probe "echo 'x '" >; on a < for r in $t < run "save ${r.value}" > >"#,
+        Some("[x ]"),
+    ),
     (
         r#"on a < let l = probe "printf 'a\\nb'"; require ($node not in [$l]); run "save x" >"#,
         None,
@@ -286,7 +299,15 @@ fn each_host_gets_its_own_local_probe() {
 }
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
-const PAIRS: [(&str, &str); 47] = [
+const PAIRS: [(&str, &str); 49] = [
+    (
+        r#"show ($t | where role is web)"#,
+        r#"show ($t | where role is "web")"#,
+    ),
+    (
+        r#"run "p='a\\bc' && echo \"\$p\"""#,
+        r#"run "p='a\\bc' && echo -E \"\$p\"""#,
+    ),
     (
         r#"let n = $t | count; run "rm -f log.{$n..9}""#,
         r#"let n = $t | count; run "rm -f log.{$n,9}""#,
@@ -429,7 +450,11 @@ const PAIRS: [(&str, &str); 47] = [
     ("run \"cat\" input=\"\\033[1m\"", "run \"cat\" input=\"\\e[1m\""),
 ];
 
-const WHOLE_PAIRS: [(&str, &str); 7] = [
+const WHOLE_PAIRS: [(&str, &str); 8] = [
+    (
+        "param v: string = \"\"\non a < run \"rm -r old/$v\" >",
+        "param v: string\non a < run \"rm -r old/$v\" >",
+    ),
     (
         "fact f: string < on web < probe \"id\" >; \"y\" >\non a < show f >",
         "fact f: string < on any web < probe \"id\" > >\non a < show f >",

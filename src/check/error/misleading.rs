@@ -33,6 +33,7 @@ pub(in crate::check) enum Misreading {
     QuotedPattern,
     FoldedSet,
     EchoEscape,
+    EmptyInRemoval,
     ValueInRange,
     OutputTakenAway,
     TwoInputs,
@@ -261,6 +262,10 @@ impl Misreading {
             Self::ValueInRange => (
                 "bash does not expand a range that has a value in it",
                 "loop over `(probe \"seq 1 $n\" | lines)`",
+            ),
+            Self::EmptyInRemoval => (
+                "this value is empty by default, and `rm` then gets a whole folder",
+                "remove the default, so that the value must be given",
             ),
             Self::EchoEscape => (
                 "`echo` reads this backslash where `sh` is dash, and prints it where `sh` is bash",

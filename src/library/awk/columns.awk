@@ -1,5 +1,5 @@
 # Parses a table with a header line. The lowercased headers become the column names.
-function filter_columns(value, mark, as, wide, or_none,    text, lines, count, at, names, width, header, place, table, row, begins) {
+function filter_columns(value, mark, as, wide, or_none,    text, lines, count, at, names, width, header, place, table, row, begins, headers) {
     if (failed(value)) return value
     if (failed(mark)) return mark
     if (failed(as)) return as
@@ -15,6 +15,7 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     for (at = 1; at <= count && trim(lines[at]) == ""; at++);
     width = at <= count ? split_words(lines[at], names) : 0
     header = name_columns(names, width)
+    headers = lines[at] ""
     begins = width && has_mixed_gaps(lines[at]) ? match(lines[at], /[^ \t\r]+[ \t\r]*$/) - 1 : 0
     find_words(lines[at], header_start, header_end)
     header_tabs = count_tabs(lines[at])
@@ -29,7 +30,8 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     for (at++; at <= count && trim(lines[at]) == ""; at++);
     if (at <= count && lines[at] ~ /--|==/ && lines[at] ~ /^[-=+| \t\r]*$/) at++
     for (; at <= count; at++) {
-        if (trim(lines[at]) == "") continue
+        # psql ends a table with `(2 rows)`.
+        if (trim(lines[at]) == "" || lines[at] "" == headers || lines[at] ~ /^[(][0-9]+ rows?[)]$/) continue
         row = read_row(lines[at], width, mark, place, begins)
         table = table "\036" row
     }

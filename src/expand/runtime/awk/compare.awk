@@ -155,11 +155,13 @@ function outside(is_inside, a, b,    shared) {
 }
 
 # a matches b
-function matches(a, b) {
+function matches(a, b,    word) {
     if (not_compared(a, b) != "") return not_compared(a, b)
     if (unsure(a) != "") return "?" unsure(a)
     if (!index("xt", substr(b, 1, 1))) return "!f" @is_not(show(b), @regular_expression())
-    return yes_or_no(show(a) ~ awk_pattern(b))
+    if (show(a) ~ awk_pattern(b)) return "byes"
+    word = a == "byes" ? "true" : "false"
+    return a ~ /^b/ && word ~ awk_pattern(b) ? "?" @spelled_truth(show(a), word) : "bno"
 }
 
 # a matches b in a user's text. An operator who knows grep may mean each line by ^; unknown if that matters.

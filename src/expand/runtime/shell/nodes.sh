@@ -412,7 +412,7 @@ end_any() {
 gather_values() {
     gathered=''
     for name in $1; do
-        if [ -e "$ended/value.$name" ] && read -r line <"$ended/value.$name"; then
+        if [ -e "$ended/value.$name" ] && IFS= read -r line <"$ended/value.$name"; then
             gathered="$gathered$name $line$newline"
         fi
     done

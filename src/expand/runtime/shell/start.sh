@@ -137,7 +137,7 @@ fail_for_cleanups() {
 # one word, and its name followed by `=`.
 read_parameter() {
     # As for `--set`, `@FILE` is the text of that file.
-    case $2 in @?*) if [ -f "${2#@}" ]; then set -- "$1" "$(cat "${2#@}")" "$3" "$4" "$5"; fi ;; esac
+    case $2 in @?*) if [ -f "${2#@}" ]; then set -- "$1" "$(sed "\$s/$(printf '\r')\$//" "${2#@}")" "$3" "$4" "$5"; fi ;; esac
     if ! ask_about "$2" || ! evaluate "$3"; then
         printf '%s\n' "parameter ${5%=}: $trouble" >&2
         exit 2
