@@ -43,11 +43,14 @@ impl Checker<'_, '_> {
         let appends = cat_writes(">>")
             || (words.contains(&"tee") && words.iter().any(|it| ["-a", "--append"].contains(it)));
         let provenance = self.provenance(variable);
+        let is_ended = self
+            .known_words(variable)
+            .is_some_and(|all| all.iter().all(|it| it.ends_with('\n')));
         let writes = cat_writes(">") || words.contains(&"tee");
         if writes && origin(input, &self.scope) == Some(Origin::Trimmed) {
             self.warn_misleading(Misreading::TrimmedInput, input.span);
         } else if (writes && provenance == Provenance::Measured)
-            || (provenance != Provenance::Written && (appends || words.contains(&"read")))
+            || (!is_ended && (appends || words.contains(&"read")))
         {
             self.warn_misleading(Misreading::UnendedInput, input.span);
         }

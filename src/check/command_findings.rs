@@ -321,12 +321,17 @@ fn changes_only_its_shell(reading: &Reading) -> bool {
     const OF_THE_SHELL: [&str; 8] = [
         "alias", "cd", "export", "pushd", "set", "ulimit", "umask", "unset",
     ];
-    let is_idle = |it: &Simple| {
-        it.writes.is_empty()
-            && it
-                .words
-                .first()
-                .is_some_and(|name| OF_THE_SHELL.contains(&name[0].as_str()))
+    // Any other file may be a program that is run for its effect.
+    let is_settings = |file: &str| {
+        ["env", "rc", "profile", "activate"]
+            .iter()
+            .any(|it| file.trim_end_matches(".sh").ends_with(it))
+    };
+    let is_idle = |it: &Simple| match &it.words[..] {
+        _ if !it.writes.is_empty() => false,
+        [name, file] if [".", "source"].contains(&name[0].as_str()) => is_settings(&file[0]),
+        [name, ..] => OF_THE_SHELL.contains(&name[0].as_str()),
+        [] => false,
     };
     !reading.commands.is_empty() && reading.commands.iter().all(is_idle)
 }

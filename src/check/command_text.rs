@@ -347,9 +347,12 @@ impl Checker<'_, '_> {
         let is_meant = provenance == Provenance::Written && placement.hazard == Some(Hazard::SecondShell);
         if let Some(hazard) = placement.hazard.as_ref().filter(|_| !is_plain) {
             let (place, help) = hazard.describe();
-            let consequence = match is_meant {
-                true => "As it is, that shell splits and expands it",
-                false => "As it is, the step fails if the value needs quotes",
+            let default = self.scope.get(&name).and_then(|it| it.default.as_deref());
+            let passes = *hazard == Hazard::SecondShell && default.is_some_and(|it| quote(it) != it);
+            let consequence = if is_meant || passes {
+                "As it is, that shell splits and expands it"
+            } else {
+                "As it is, the step fails if the value needs quotes"
             };
             let name = name.clone();
             self.findings.push_overridable(ShellWarning::UnquotableValue {

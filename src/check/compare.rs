@@ -161,6 +161,11 @@ impl Checker<'_, '_> {
         {
             self.warn_misleading(Misreading::GroupAsText, right.span);
         }
+        if let (Type::Node, Expression::Variable(variable), O::Is | O::IsNot) =
+            (&one, &right.node, operator.node)
+        {
+            self.note_exclusion(variable);
+        }
         self.findings.push_value(warn_of_order(
             [(left, &one), (right, &two)],
             operator.node,

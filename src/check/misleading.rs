@@ -14,7 +14,8 @@ use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeName, NodeSet};
 use crate::syntax::{
     ABSENT, ArithmeticOperator, Block, CommandCall, Expression, Fact, FilterCall, FilterForm, Guard, Mode,
-    NodeExpression, On, OnOption, Quantifier, SimpleWord, Simulate, Statement, Tree, Variable, find_all,
+    NodeExpression, On, OnOption, Quantifier, SimpleWord, Simulate, Statement, TemplatePart, Tree, Variable,
+    find_all,
 };
 
 /// The part of `none of T have A and B` that says nothing about a row. `is_column` judges a bare name.
@@ -84,6 +85,33 @@ pub(super) fn names_value(pattern: &str, scope: &Scope) -> bool {
         let name = rest.split(|it: char| !it.is_alphanumeric() && it != '_').next();
         !pattern[..at].ends_with('\\') && name.is_some_and(|it| it == "node" || scope.get(it).is_some())
     })
+}
+
+/// A template that ends with a version, for a command whose versions go on after a `-`.
+pub(super) fn find_cut_version(
+    source: &Spanned<Expression>,
+    filters: &[Spanned<FilterCall>],
+) -> Option<Span> {
+    let has_builds = |text: &str| {
+        ["uname", "dpkg", "rpm ", "vmlinuz"]
+            .iter()
+            .any(|it| text.contains(it))
+    };
+    let parts = find_all::<TemplatePart>(source);
+    if !parts
+        .iter()
+        .any(|it| matches!(it, TemplatePart::Text(text) if has_builds(text)))
+    {
+        return None;
+    }
+    let filter = filters.iter().find(|it| it.node.name.node == "match")?;
+    let FilterForm::Plain(arguments) = &filter.node.form else {
+        return None;
+    };
+    let template = arguments.positional.first()?;
+    constant_text(&template.node)?
+        .ends_with("version}")
+        .then_some(template.span)
 }
 
 pub(super) fn report_filters(filters: &[Spanned<FilterCall>], findings: &mut Findings) {

@@ -27,9 +27,19 @@ pub(super) fn misread_command(command: &CommandText) -> Option<Misreading> {
     if has_doubtful_echo(text) && !needs_bash(text) {
         return Some(Misreading::EchoEscape);
     }
-    // The pattern stands in the command line of the shell that runs it. A bracket or an anchor keeps it from matching there.
-    let finds_itself =
-        |search: &str| !search.contains(['[', '^']) && !search.contains(" -x") && !search.contains(" -u");
+    // The whole text is the command line of the shell that runs it.
+    let finds_itself = |search: &str| {
+        let mut words = search
+            .split_whitespace()
+            .filter(|it| !it.starts_with('-') && !it.contains('>'));
+        let last = words.next_back().unwrap_or_default();
+        let is_narrowed = ["^", " -x", " -u"].iter().any(|it| search.contains(it));
+        let name = search
+            .split_whitespace()
+            .find(|it| it.contains('['))
+            .unwrap_or(last);
+        !is_narrowed && text.contains(&name.trim_matches(['\'', '"', ')']).replace(['[', ']'], ""))
+    };
     if PROCESS_SEARCH.find_iter(text).any(|it| finds_itself(it.as_str())) && !text.contains("grep -v grep") {
         return Some(Misreading::FindsItself);
     }

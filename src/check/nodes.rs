@@ -1,4 +1,4 @@
-use super::checker::{Checker, Definition, RowNames};
+use super::checker::{Body, Checker, Definition, RowNames};
 use super::collect::Found;
 use super::error::misleading::Misreading;
 use super::error::{NameError, NodeError, TypeError};
@@ -6,7 +6,7 @@ use super::fit::{fits, name_type};
 use super::misleading::{report_on, uses_row};
 use super::number_origin::Origin;
 use super::numbers::origin;
-use super::scope::Provenance;
+use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeSet};
 use crate::library::{CLUSTERS, Shipped};
@@ -93,6 +93,19 @@ impl Checker<'_, '_> {
             && !on.mode.as_ref().is_some_and(|it| it.node == Mode::InParallel)
         {
             self.warn_misleading(Misreading::LostOrder, on.nodes.span);
+        }
+    }
+
+    /// Warns of a loop over a parameter that has lost the order in which it was given.
+    pub(super) fn judge_turns(&mut self, list: &Spanned<Expression>) {
+        if let Expression::Variable(variable) = &list.node
+            && self.place.body == Body::Script
+            && self
+                .scope
+                .get(&variable.name.node)
+                .is_some_and(|it| it.role == Role::Parameter && it.kind == Type::Nodes)
+        {
+            self.warn_misleading(Misreading::ParameterOrder, list.span);
         }
     }
 
@@ -247,7 +260,12 @@ impl Checker<'_, '_> {
             self.inventory.named_set(name)
         };
         let read = match self.inventory.read_set(text, &groups) {
-            Ok(read) => read.nodes,
+            Ok(read) => {
+                if !read.strangers.is_within(&read.nodes) {
+                    self.warn_misleading(Misreading::UnknownExclusion, at);
+                }
+                read.nodes
+            }
             Err(error) => {
                 self.findings.push(NodeError::BadNodes {
                     why: error.to_string(),

@@ -1,9 +1,10 @@
 use super::checker::Checker;
+use super::error::misleading::Misreading;
 use super::error::{NameError, TypeError};
 use super::fit::name_type;
 use super::hints::READ_NUMBER;
 use super::listed_words::constant_text;
-use super::misleading::report_filters;
+use super::misleading::{find_cut_version, report_filters};
 use super::numbers::find_order;
 use crate::diagnostic::Spanned;
 use crate::library::{FilterArguments, ParameterKind, filter_names, find_filter};
@@ -26,6 +27,9 @@ impl Checker<'_, '_> {
             return;
         }
         report_filters(filters, self.findings);
+        if let Some(at) = find_cut_version(source, filters) {
+            self.warn_misleading(Misreading::CutVersion, at);
+        }
         for (index, filter) in filters.iter().enumerate() {
             match &filter.node.form {
                 FilterForm::Each(value) => self.refuse_rows(&value.node),

@@ -70,7 +70,7 @@ pub struct Program {
     pub(crate) picking_sorts: BTreeSet<Span>,
     /// The values in texts that may not be a whole row, which would be written as `name value`.
     pub(crate) rowless: BTreeSet<Span>,
-    /// The measured texts that are subtracted from nodes. An empty one would leave out nobody.
+    /// The measured texts that name a node to leave out. An empty one would leave out nobody.
     pub(crate) exclusions: BTreeSet<Span>,
     /// Where a parameter names a file for `rm` and its like.
     pub(super) file_parameters: Vec<(String, Span)>,

@@ -143,7 +143,10 @@ impl Checker<'_, '_> {
                 self.usage.accepts_no = outer;
                 self.branches(body, otherwise.as_ref());
             }
-            Statement::For { name, list, body } => self.for_loop(name, list, body, at),
+            Statement::For { name, list, body } => {
+                self.judge_turns(list);
+                self.for_loop(name, list, body, at);
+            }
             Statement::Require { test, otherwise } => {
                 self.test(test);
                 otherwise.iter().for_each(|text| self.text(text, "the message"));

@@ -146,6 +146,11 @@ impl Context<'_> {
                 return Truth::Unknown(messages::differs_in_wrapping(&show_line(bare)).into());
             }
         }
+        if let (Value::Bool(holds), other) | (other, Value::Bool(holds)) = (left, right)
+            && is_foreign_truth(&other.to_string(), *holds)
+        {
+            return Truth::Unknown(messages::foreign_truth(&other.to_string().trim()).into());
+        }
         let is_single = |it: &Value| text_of(it).is_some() || is_amount(it) || matches!(it, Value::Node(_));
         for (one, other) in [(left, right), (right, left)] {
             match (one, other) {
@@ -245,6 +250,16 @@ pub(super) fn truth_of(text: &str) -> Option<bool> {
         "no" | "false" | "False" | "off" => Some(false),
         _ => None,
     }
+}
+
+/// Whether a text is how psql, mysql or a file in /proc writes this truth.
+fn is_foreign_truth(text: &str, holds: bool) -> bool {
+    let words = if holds {
+        ["1", "t", "y", "on", "yes", "true"]
+    } else {
+        ["0", "f", "n", "off", "no", "false"]
+    };
+    words.iter().any(|it| text.trim().eq_ignore_ascii_case(it))
 }
 
 fn unknown_of(value: &Value) -> Option<Arc<str>> {

@@ -183,7 +183,7 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
         let is_number = !matches!(column.kind, Type::Bool | Type::Choice(_));
         let [at_start, at_end] = template.separators;
         let is_cut_before = goes_on_before(before)
-            || (column.kind == Type::Duration && follows_days(before))
+            || (column.kind == Type::Duration && follows_larger_unit(before))
             || (is_number && is_exponent(before))
             || (is_number
                 && (is_grouped(before.chars().rev(), at_start) || has_prefix(before, part.as_str())));
@@ -257,13 +257,18 @@ fn is_prerelease(after: &str) -> bool {
         .any(|it| rest.starts_with(it))
 }
 
-/// systemd writes `1 day 3h ago`.
-fn follows_days(before: &str) -> bool {
+/// systemd writes `1 day 3h ago` and `4min 12s ago`.
+fn follows_larger_unit(before: &str) -> bool {
     let word = before.strip_suffix(' ').unwrap_or_default();
-    let word = word.strip_suffix('s').unwrap_or(word);
-    [" day", " week", " month", " year"]
-        .iter()
-        .any(|it| word.ends_with(it))
+    let after_digits = |unit: &&str| {
+        word.strip_suffix(unit)
+            .is_some_and(|it| it.ends_with(|it: char| it.is_ascii_digit()))
+    };
+    let singular = word.strip_suffix('s').unwrap_or(word);
+    ["d", "h", "m", "min"].iter().any(after_digits)
+        || [" day", " week", " month", " year"]
+            .iter()
+            .any(|it| singular.ends_with(it))
 }
 
 /// Whether the letters beside a number carry it on, as in `1,234` and `00:45`.

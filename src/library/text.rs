@@ -24,7 +24,15 @@ pub(super) static LINES: Filter = Filter {
         (r#""" | lines | count"#, "0"),
     ],
     apply: Apply::Pure(|value, _| match as_text(value) {
-        Value::Text(text) => Ok(Value::list(text.lines().map(Value::text).collect())),
+        Value::Text(text) => {
+            // A probe has lost its final newline, but not the carriage return before it.
+            let ended = if text.ends_with('\r') {
+                format!("{text}\n").into()
+            } else {
+                text
+            };
+            Ok(Value::list(ended.lines().map(Value::text).collect()))
+        }
         other => refuse("lines", "text", other),
     }),
     shell: AWK,

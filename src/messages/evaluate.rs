@@ -26,6 +26,7 @@ messages! {
     no_rows_to_judge() = "the table has no rows; if that is as good as a yes, add `or none`, and otherwise test its `count` first";
     spaced_item(name) = "`{name}` is also split at its spaces; for items with spaces, declare a `string` and use `| lines`";
     one_of_its_lines(text) = "`{text}` is only one line of an item of the list; make a list of that item with `| lines`";
+    foreign_truth(text) = "`{text}` may mean the same as `yes` or `no`; compare it with a text, as in `is \"{text}\"`";
     spelled_truth(one, two) = "`{one}` and `{two}` are different texts, but the same truth; compare with `yes` or `no`, without quotes";
     one_unit() = "a valid calculation: the numbers must have the same unit";
     declared_command() = "a command; declare it `command`, not `string`";

@@ -102,7 +102,10 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
         }
         Command::Decl(declared) => {
             let mut options = words(statement).into_iter().map(|(_, it)| it.span.slice(source));
+            // In dash, `local name` keeps the outer value.
             matches!(declared.variant.as_str(), "declare" | "typeset")
+                || (declared.variant.as_str() == "local"
+                    && assignments(statement).len() < declared.operands.len())
                 || options.any(|it| ["-a", "-A", "-f", "-i", "-n", "-r"].contains(&it))
         }
         Command::Binary(binary) => binary.op == BinaryOp::PipeAll,
@@ -132,7 +135,10 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
     let mut documents = here_documents(statement).flat_map(|it| &it.body.parts);
     is_own_syntax
         || assignments(statement).iter().any(|it| {
-            it.append || it.target.subscript.is_some() || matches!(it.value, AssignmentValue::Compound(_))
+            it.target.name.as_str() == "GLOBIGNORE"
+                || it.append
+                || it.target.subscript.is_some()
+                || matches!(it.value, AssignmentValue::Compound(_))
         })
         || statement.redirects.iter().any(|it| is_bash_redirect(it, source))
         || words(statement)

@@ -7,7 +7,13 @@ use crate::local_host::{Host, Way, told};
 use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
-const VALUES: [(&str, &str, Option<&str>); 34] = [
+const VALUES: &[(&str, &str, Option<&str>)] = &[
+    ("a\r\nb\r\n", "$v | lines", Some("[a][b]")),
+    (
+        "since 4min 12s ago",
+        r#"$v | match "{d: duration} ago" | get d"#,
+        None,
+    ),
     (
         "name  state\na     up\nname  state\n(1 row)",
         "$v | columns | get name",
@@ -113,7 +119,23 @@ const VALUES: [(&str, &str, Option<&str>); 34] = [
 ];
 
 /// Runbooks, and what they save. `None` if they must stop before that.
-const RUNBOOKS: [(&str, Option<&str>); 21] = [
+const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < let l = probe "true"; if $node is $l < skip "leader" >; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < require (none of ('[{"ready": 0}]' | json) have ready is no); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < if (probe "echo t") is yes < note "replica" > else < run "save x" > >"#,
+        None,
+    ),
+    (
+        r#"on a < if (probe "echo f") is yes < note "replica" > else < run "save x" > >"#,
+        Some("[x]"),
+    ),
     (
         r#"on a < let j = '{"on": true}' | json; require (not ($j.on matches /true/)); run "save x" >"#,
         None,
@@ -186,13 +208,15 @@ const RUNBOOKS: [(&str, Option<&str>); 21] = [
 fn what_is_read_is_right_or_stops_the_step() {
     let mut wrong = Vec::new();
     for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        let values = VALUES.map(|(output, value, saved)| {
+        let values = VALUES.iter().map(|&(output, value, saved)| {
             let name = if value.contains("let w") { "w0" } else { "w" };
             let block = format!("let v = probe \"cat value\"\nlet {name} = {value}\nrun \"save $w\"");
             (output, format!("locally <\n{block}\n>"), saved)
         });
-        let runbooks = RUNBOOKS.map(|(runbook, saved)| ("", runbook.to_owned(), saved));
-        for (output, runbook, saved) in values.into_iter().chain(runbooks) {
+        let runbooks = RUNBOOKS
+            .iter()
+            .map(|&(runbook, saved)| ("", runbook.to_owned(), saved));
+        for (output, runbook, saved) in values.chain(runbooks) {
             host.write("value", output);
             let ran = host.run_whole(&runbook, &[]);
             let codes: &[i32] = if saved.is_some() { &[0] } else { &[1, 4] };
@@ -299,7 +323,23 @@ fn each_host_gets_its_own_local_probe() {
 }
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
-const PAIRS: [(&str, &str); 49] = [
+const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"on "web:!bb" serially < run "id" >"#,
+        r#"on "web:!b" serially < run "id" >"#,
+    ),
+    (
+        r#"show (probe "uname -r" | match "{v: version}")"#,
+        r#"show (probe "uname -r" | match "{v: version}-{b: int}")"#,
+    ),
+    (
+        r#"let l = [x y] | join "\n"; run "read a" input=$l"#,
+        r#"let l = "x\n"; run "read a" input=$l"#,
+    ),
+    (
+        r#"run "pgrep -f '[w]orker' || worker""#,
+        r#"run "pgrep -x worker || worker""#,
+    ),
     (
         r#"show ($t | where role is web)"#,
         r#"show ($t | where role is "web")"#,
@@ -450,7 +490,11 @@ const PAIRS: [(&str, &str); 49] = [
     ("run \"cat\" input=\"\\033[1m\"", "run \"cat\" input=\"\\e[1m\""),
 ];
 
-const WHOLE_PAIRS: [(&str, &str); 8] = [
+const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        "param o: nodes\nfor h in $o < on $h < run \"id\" > >",
+        "param o: node...\nfor h in $o < on $h < run \"id\" > >",
+    ),
     (
         "param v: string = \"\"\non a < run \"rm -r old/$v\" >",
         "param v: string\non a < run \"rm -r old/$v\" >",
@@ -490,9 +534,11 @@ fn check_warns_of_the_misleading_spelling_alone() {
     let host = Host::new("dash", Way::Run);
     let inside =
         |text: &str| format!("on a <\nlet v = probe \"id\"\nlet t = $v | columns\nshow $t\n{text}\n>");
-    let pairs = PAIRS.map(|(wrong, right)| (inside(wrong), inside(right)));
-    let whole = WHOLE_PAIRS.map(|(wrong, right)| (wrong.to_owned(), right.to_owned()));
-    let mut all = Vec::from_iter(pairs.into_iter().chain(whole));
+    let pairs = PAIRS.iter().map(|&(wrong, right)| (inside(wrong), inside(right)));
+    let whole = WHOLE_PAIRS
+        .iter()
+        .map(|&(wrong, right)| (wrong.to_owned(), right.to_owned()));
+    let mut all = Vec::from_iter(pairs.chain(whole));
     all.retain(|(wrong, right)| {
         host.findings_of_whole(wrong) != ["misleading"] || !host.findings_of_whole(right).is_empty()
     });

@@ -33,6 +33,9 @@ pub(in crate::check) enum Misreading {
     QuotedPattern,
     FoldedSet,
     EchoEscape,
+    UnknownExclusion,
+    ParameterOrder,
+    CutVersion,
     EmptyInRemoval,
     ValueInRange,
     OutputTakenAway,
@@ -120,7 +123,7 @@ impl Misreading {
                 "remove `or …`; it is for keys that JSON may lack",
             ),
             Self::UnendedInput => (
-                "a measured value has no final newline, and this command writes a file or reads whole lines",
+                "this value has no final newline, and this command writes a file or reads whole lines",
                 "write `input=\"$name\\n\"`; if no newline is meant, write `input=\"$name\"`",
             ),
             Self::TrimmedInput => (
@@ -193,7 +196,7 @@ impl Misreading {
             ),
             Self::FindsItself => (
                 "this search also finds the shell that runs it, because its pattern stands in that shell's command line",
-                "put a letter in brackets, as in `'[w]orker'`, or search by name with `pgrep -x`",
+                "put a letter in brackets, as in `'[w]orker'`, and use that name nowhere else in the command; or search by name with `pgrep -x`",
             ),
             Self::UnsetInDocument => (
                 "the shell expands a variable in this here-document that nothing has set",
@@ -266,6 +269,18 @@ impl Misreading {
             Self::EmptyInRemoval => (
                 "this value is empty by default, and `rm` then gets a whole folder",
                 "remove the default, so that the value must be given",
+            ),
+            Self::UnknownExclusion => (
+                "this set leaves out a name that the inventory does not have",
+                "correct the name, or remove it",
+            ),
+            Self::ParameterOrder => (
+                "a parameter of type `nodes` is in the order of the names, not in the given one",
+                "to keep the given order, declare it as `node...`; otherwise write `on each NAME of … serially`",
+            ),
+            Self::CutVersion => (
+                "a `version` ends before a `-`, so builds such as 6.1.0-13 and 6.1.0-18 are equal",
+                "read the build too, as in `{v: version}-{build: int}`; to ignore it, end the template with `-`",
             ),
             Self::EchoEscape => (
                 "`echo` reads this backslash where `sh` is dash, and prints it where `sh` is bash",

@@ -4,7 +4,8 @@ function filter_lines(value, or_none,    lines, count, at, list) {
     value = as_text(value)
     if (value !~ /^t/) return not_taken("lines", "text", value)
     list = "L"
-    count = text_lines(substr(value, 2), lines)
+    # A probe has lost its final newline, but not the carriage return before it.
+    count = text_lines(substr(value, 2) (value ~ /\r$/ ? "\n" : ""), lines)
     for (at = 1; at <= count; at++) list = list_add(list, "t" lines[at])
     return list
 }

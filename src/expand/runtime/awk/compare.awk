@@ -215,6 +215,8 @@ function equal(a, b,    tag, other, count, at, found) {
     if (is_name_of(a, b) || is_name_of(b, a) || value_key(a) == value_key(b)) return "byes"
     found = index("tpS", tag) ? doubt_wrapping(a, b) : index("tpS", other) ? doubt_wrapping(b, a) : ""
     if (found != "") return found
+    if (tag == "b" && is_foreign_truth(b, a)) return "?" @foreign_truth(trim(show(b)))
+    if (other == "b" && is_foreign_truth(a, b)) return "?" @foreign_truth(trim(show(a)))
     if ((tag == "T" && b == "L") || (other == "T" && a == "L")) return yes_or_no(!row_count(tag == "T" ? a : b))
     if (index("LT", tag) && (index("tpSn", other) || is_amount(b))) return "?" @several_for_one(show_line(show(a)))
     if (index("LT", other) && (index("tpSn", tag) || is_amount(a))) return "?" @several_for_one(show_line(show(b)))
@@ -278,6 +280,11 @@ function ordered(a, words, b,    tag, other, upwards, sure) {
     }
     sure = answer_of(a, words, b)
     return sure != "" ? sure : "!f" @is_not("comparing " show(a) " with " show(b), @ordered_pair())
+}
+
+# Whether a value is how psql, mysql or a file in /proc writes yes or no.
+function is_foreign_truth(v, wanted) {
+    return tolower(trim(show(v))) ~ (wanted == "byes" ? "^(1|t|y|on|yes|true)$" : "^(0|f|n|off|no|false)$")
 }
 
 # The items of a list, one on each line.
