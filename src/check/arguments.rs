@@ -43,15 +43,13 @@ impl Checker<'_, '_> {
         let appends = cat_writes(">>")
             || (words.contains(&"tee") && words.iter().any(|it| ["-a", "--append"].contains(it)));
         let provenance = self.provenance(variable);
-        let is_ended = self
-            .known_words(variable)
-            .is_some_and(|all| all.iter().all(|it| it.ends_with('\n')));
+        let known = self.known_words(variable).unwrap_or_default();
+        let is_ended = !known.is_empty() && known.iter().all(|it| it.ends_with('\n'));
+        let has_lines = provenance == Provenance::Measured || known.iter().any(|it| it.contains('\n'));
         let writes = cat_writes(">") || words.contains(&"tee");
         if writes && origin(input, &self.scope) == Some(Origin::Trimmed) {
             self.warn_misleading(Misreading::TrimmedInput, input.span);
-        } else if (writes && provenance == Provenance::Measured)
-            || (!is_ended && (appends || words.contains(&"read")))
-        {
+        } else if !is_ended && ((writes && has_lines) || appends || words.contains(&"read")) {
             self.warn_misleading(Misreading::UnendedInput, input.span);
         }
     }

@@ -212,6 +212,13 @@ pub(super) fn judge(
         {
             warnings.push(ShellWarning::accepted_in_pipe(sign(at)));
         }
+        // Under `not`, a failure with status 1 anywhere in the pipe would let the runbook go on.
+        if let Some(at) = losses
+            .checked_pipe
+            .filter(|_| usage.is_test && usage.accepts_no && warnings.is_empty())
+        {
+            warnings.push(ShellWarning::lost(LossKind::EarlierAnswer, false, sign(at)));
+        }
         if losses.checks_do_not_fit {
             warnings.push(ShellWarning::unchecked(whole));
         }
@@ -343,5 +350,5 @@ fn has_spaced_item(text: &str) -> bool {
         .strip_prefix('[')
         .and_then(|it| it.strip_suffix(']'))
         .unwrap_or(text);
-    items.contains([',', '\n']) && items.split([',', '\n']).any(|it| it.trim().contains(' '))
+    items.contains([',', '\n', '"', '\'']) && items.split([',', '\n']).any(|it| it.trim().contains(' '))
 }

@@ -363,8 +363,12 @@ impl Checker<'_, '_> {
                 at,
             });
         }
-        if let Some(misreading) = misread_value(&placement, (kind, is_plain), &self.texts_of(variable), text)
-        {
+        if let Some(misreading) = misread_value(
+            &placement,
+            (kind, is_plain, words.is_some()),
+            &self.texts_of(variable),
+            text,
+        ) {
             self.warn_misleading(misreading, at);
         }
         if placement.is_program || placement.hazard.is_some() {

@@ -1,11 +1,12 @@
-//! Finds text that is valid, and probably means something else than its author thinks.
+//! Finds text that is valid, and probably means something other than its author thinks.
 
 use std::any::Any;
+use std::collections::HashSet;
 use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::error::misleading::Misreading;
+use super::error::misleading::{Misleading, Misreading};
 use super::findings::Findings;
 use super::hints::Hints;
 use super::listed_words::constant_text;
@@ -184,7 +185,7 @@ pub(super) fn report_on(on: &On, set: Option<&NodeSet>, inventory: &Inventory, f
             }
         }
         (Mode::Serially | Mode::InBatches(_), _)
-            if !listed_nodes(&on.nodes.node, inventory).is_none_or(|it| it.is_sorted()) =>
+            if listed_nodes(&on.nodes.node, inventory).is_some_and(|it| !it.is_sorted()) =>
         {
             findings.push_overridable(Misreading::LostOrder.at(on.nodes.span));
         }
@@ -210,7 +211,7 @@ pub(super) fn report_outer_skips(body: &Block, findings: &mut Findings) {
     }
 }
 
-/// The commands or blocks that are a part of an expression in a script. They are measured, and are no steps.
+/// The commands or blocks inside the expressions of a script. They are evaluated, not run as steps.
 pub(super) fn find_inline<T: Tree>(root: &dyn Tree) -> Vec<&T> {
     let node = root as &dyn Any;
     let mut found = Vec::new();
@@ -239,9 +240,21 @@ pub(super) fn find_inline<T: Tree>(root: &dyn Tree) -> Vec<&T> {
     found
 }
 
-/// Reports what needs no types to be seen.
+/// Reports what shows in the text alone, without types.
 pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut Findings) {
     let mut found = Vec::new();
+    find_in_expressions(root, &mut found);
+    find_in_waits(root, hints, &mut found);
+    find_in_blocks(root, &mut found);
+    find_in_calls(root, hints, &mut found);
+    find_in_facts(root, &mut found);
+    find_repeated_probes(root, hints, &mut found);
+    for warning in found {
+        findings.push_overridable(warning);
+    }
+}
+
+fn find_in_expressions(root: &dyn Tree, found: &mut Vec<Misleading>) {
     for written in find_all::<Spanned<Expression>>(root) {
         if matches!(&written.node, Expression::Regex(pattern) if GREP_ALTERNATIVE.is_match(pattern)) {
             found.push(Misreading::GrepAlternative.at(written.span));
@@ -262,6 +275,18 @@ pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut F
             found.push(Misreading::RangeInList.at(written.span));
         }
     }
+    for on in find_inline::<On>(root) {
+        let is_paced = |it: &&Spanned<Mode>| !on.any && it.node != Mode::InParallel;
+        found.extend(
+            on.mode
+                .as_ref()
+                .filter(is_paced)
+                .map(|it| Misreading::IgnoredMode.at(it.span)),
+        );
+    }
+}
+
+fn find_in_waits(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
     for statement in find_all::<Spanned<Statement>>(root) {
         if let Statement::Wait {
             test,
@@ -288,6 +313,9 @@ pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut F
             }
         }
     }
+}
+
+fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
     for block in find_all::<Block>(root)
         .into_iter()
         .chain((root as &dyn Any).downcast_ref())
@@ -299,15 +327,9 @@ pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut F
             }
         }
     }
-    for on in find_inline::<On>(root) {
-        let is_paced = |it: &&Spanned<Mode>| !on.any && it.node != Mode::InParallel;
-        found.extend(
-            on.mode
-                .as_ref()
-                .filter(is_paced)
-                .map(|it| Misreading::IgnoredMode.at(it.span)),
-        );
-    }
+}
+
+fn find_in_calls(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
     for call in find_all::<CommandCall>(root) {
         let is_quoted = |it: &&str| it.starts_with('"');
         let command = hints.text_at(call.command.span).filter(is_quoted);
@@ -343,6 +365,39 @@ pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut F
             found.push(Misreading::OctalEscape.at(input.span));
         }
     }
+}
+
+/// One evaluation sends equal probes once: in a fact, in a guard, and in a row.
+fn find_repeated_probes(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
+    let facts = find_all::<Fact>(root).into_iter().map(|it| &it.body);
+    let bodies = facts.chain(find_all::<Guard>(root).into_iter().map(|it| &it.body));
+    let mut evaluations: Vec<Vec<&Spanned<Expression>>> = Vec::new();
+    for body in bodies {
+        let values = body.iter().filter_map(|it| match &it.node {
+            Statement::Let { value, .. } => Some(&**value),
+            _ => None,
+        });
+        evaluations.push(values.collect());
+    }
+    for expression in find_all::<Expression>(root) {
+        if let Expression::Row(cells) = expression {
+            evaluations.push(cells.iter().map(|(_, cell)| cell).collect());
+        }
+    }
+    for values in evaluations {
+        let mut seen = HashSet::new();
+        let measured = values
+            .into_iter()
+            .filter(|it| !find_all::<CommandCall>(*it).is_empty());
+        for value in measured {
+            if hints.text_at(value.span).is_some_and(|text| !seen.insert(text)) {
+                found.push(Misreading::RepeatedProbe.at(value.span));
+            }
+        }
+    }
+}
+
+fn find_in_facts(root: &dyn Tree, found: &mut Vec<Misleading>) {
     for fact in find_all::<Fact>(root) {
         let gives_value = |it: &Spanned<Statement>| {
             matches!(
@@ -362,15 +417,19 @@ pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut F
             }
         }
     }
-    found.into_iter().for_each(|it| findings.push_overridable(it));
 }
 
+/// `a\|b`, `[a]\+` and `\{3\}`, as basic `grep` writes them.
 static GREP_ALTERNATIVE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"[A-Za-z]{2}\\\|[A-Za-z]{2}|\]\\\+|\\\{[0-9,]+\\\}").expect("it is tested"));
+/// An escape that quorate reads, as it is written.
 static ESCAPE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\[nrt\n]").expect("it is tested"));
+/// `sed '/port/a\timeout'`, whose `\t` is not meant as a tab.
 static SED_TEXT: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\bsed .*[/0-9$] ?[aic]\\[enrt][A-Za-z]").expect("it is tested"));
+/// `\033`
 static OCTAL: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\0[0-7]{2}").expect("it is tested"));
+/// A `\` that touches a word, before an indented line.
 static GLUED_LINE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"[\w/'.-]\\\r?\n[ \t]+[\w/'$.-]").expect("it is tested"));
 

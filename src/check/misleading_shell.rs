@@ -1,11 +1,11 @@
-//! Finds commands that do something else than the same text does in the operator's own shell.
+//! Finds commands that behave differently from the same text in the operator's own shell.
 
 use std::sync::LazyLock;
 
 use regex::Regex;
 
 use super::error::misleading::Misreading;
-use crate::shell::{CommandText, expands_unset_in_document, has_doubtful_echo, needs_bash};
+use crate::shell::{CommandText, expands_unset_in_document, has_doubtful_echo, has_escape, needs_bash};
 use crate::value::{Placement, Type};
 
 /// `pgrep -f` and `ps | grep`, up to the end of their command.
@@ -61,14 +61,20 @@ pub(super) fn has_expansion(text: &str) -> bool {
 /// `is_plain` says that the value needs no quotes, and `known` has all that it is known to be.
 pub(super) fn misread_value(
     placement: &Placement,
-    (kind, is_plain): (&Type, bool),
+    (kind, is_plain, is_written): (&Type, bool, bool),
     known: &[String],
     command: &str,
 ) -> Option<Misreading> {
+    if placement.is_echoed && is_written && known.iter().any(|it| has_escape(it)) {
+        return Some(Misreading::EchoEscape);
+    }
     if placement.is_pattern && !is_plain {
         return Some(Misreading::QuotedPattern);
     }
-    if placement.needs_one_line && *kind == Type::Nodes {
+    let reads_sets = ["clush", "pdsh", "nodeset", "cluset", "quorate", "scontrol"]
+        .iter()
+        .any(|it| command.contains(it));
+    if *kind == Type::Nodes && (placement.needs_one_line || !reads_sets) {
         return Some(Misreading::FoldedSet);
     }
     if placement.names_file && *kind != Type::Command && known.iter().any(|it| it.contains('*')) {

@@ -8,7 +8,7 @@ use super::number_origin::Origin;
 use super::scope::Scope;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
-use crate::syntax::{ArithmeticOperator, CompareOperator, Expression, FilterCall, Literal};
+use crate::syntax::{ArithmeticOperator, CompareOperator, Expression, FilterCall, Literal, find_all};
 use crate::value::Type;
 
 /// Finds a node's variable that has other digits than the inventory writes.
@@ -90,15 +90,25 @@ pub(super) fn warn_of_product(
     let is_percentage = [left, right]
         .iter()
         .any(|it| matches!(it.node, Expression::Literal(Literal::Int(100))));
-    let is_quotient = |mut side: &Spanned<Expression>| {
-        while let Expression::Group(inner) = &side.node {
-            side = inner;
-        }
-        (is_percentage || matches!(side.node, Expression::Arithmetic { .. }))
-            && origin(side, scope) == Some(Origin::Quotient)
+    let is_quotient = |side: &Spanned<Expression>| {
+        find_all::<Spanned<Expression>>(side)
+            .into_iter()
+            .chain([side])
+            .any(|part| {
+                let is_named = matches!(part.node, Expression::Variable(_));
+                (is_percentage || (!is_named && part.span == ungrouped(side).span))
+                    && origin(part, scope) == Some(Origin::Quotient)
+            })
     };
     let quotient = [left, right].into_iter().find(|side| is_quotient(side))?;
     Some(ValueFinding::EarlyDivision { at: quotient.span })
+}
+
+fn ungrouped(mut written: &Spanned<Expression>) -> &Spanned<Expression> {
+    while let Expression::Group(inner) = &written.node {
+        written = inner;
+    }
+    written
 }
 
 /// Finds a comparison of a fraction with a rounded quotient, and an order that may have two readings.

@@ -79,6 +79,7 @@ impl Checker<'_, '_> {
                     );
                 }
                 let item = self.infer(value);
+                self.place_in_path(&value.node);
                 self.rows.pop();
                 self.scope.close(mark);
                 match item {

@@ -6,7 +6,7 @@ use crate::diagnostic::Span;
 use crate::library::{read_regex, show_line};
 use crate::messages;
 use crate::syntax::CompareOperator;
-use crate::value::{Reading, Truth, Type, Value, readings, text_of, two_readings};
+use crate::value::{Reading, Truth, Type, Value, bare_text, readings, text_of, two_readings};
 
 use CompareOperator::{AtLeast, AtMost, In, Is, IsNot, LessThan, Matches, MoreThan, NotIn};
 
@@ -220,15 +220,8 @@ impl Context<'_> {
     }
 }
 
-/// A text without line ends at its end, and without quotes around it. Nobody means these to decide a comparison.
-pub(super) fn bare_text(text: &str) -> &str {
-    let text = text.trim_end_matches(['\r', '\n']);
-    let inside = |quote: char| text.strip_prefix(quote)?.strip_suffix(quote);
-    inside('"').or_else(|| inside('\'')).unwrap_or(text)
-}
-
 fn equal_texts(left: &str, right: &str) -> Truth {
-    // An empty line of a protocol with CRLF is no empty text.
+    // A blank CRLF line still differs from an empty text.
     let is_return = |one: &str, two: &str| one == "\r" && two.is_empty();
     if left != right
         && bare_text(left) == bare_text(right)

@@ -51,7 +51,7 @@ impl<'w> Sieve<'w> {
             (Some(Value::Text(cell)), CompareOperator::Is, Value::Text(text))
                 if super::compare::truth_of(text).is_none() =>
             {
-                super::compare::bare_text(cell) != super::compare::bare_text(text)
+                crate::value::bare_text(cell) != crate::value::bare_text(text)
             }
             (Some(cell), operator, value) => {
                 context.compare_at(cell, operator, value, self.polarity, self.at) == Ok(Truth::No)

@@ -28,7 +28,7 @@ impl TextIndexes {
         let at = indexes.iter().position(|(known, _)| Arc::ptr_eq(known, list));
         if at.is_none() {
             let texts = list.iter().map(|value| match value {
-                Value::Text(text) if super::compare::bare_text(text) == &**text => Some(text.clone()),
+                Value::Text(text) if crate::value::bare_text(text) == &**text => Some(text.clone()),
                 _ => None,
             });
             indexes.truncate(MOST_KEPT - 1);

@@ -265,7 +265,7 @@ fn follows_larger_unit(before: &str) -> bool {
             .is_some_and(|it| it.ends_with(|it: char| it.is_ascii_digit()))
     };
     let singular = word.strip_suffix('s').unwrap_or(word);
-    ["d", "h", "m", "min"].iter().any(after_digits)
+    ["w", "d", "h", "m", "min"].iter().any(after_digits)
         || [" day", " week", " month", " year"]
             .iter()
             .any(|it| singular.ends_with(it))

@@ -8,7 +8,6 @@ use shuck_ast::{
     ParameterOp, Redirect, RedirectKind, Stmt, Word, WordPart, WordPartNode,
 };
 
-use super::echo::needs_echo_of_bash;
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::tree::{
@@ -82,7 +81,7 @@ pub(crate) fn needs_bash(text: &str) -> bool {
         return false;
     };
     let statements = all_statements(&body);
-    statements.iter().any(|(it, _)| is_bash_statement(it, text)) || needs_echo_of_bash(&body, text)
+    statements.iter().any(|(it, _)| is_bash_statement(it, text))
 }
 
 /// A command that bash runs. A host without bash gives it to `sh`, and says so.

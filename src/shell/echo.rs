@@ -8,6 +8,10 @@ use super::tree::{all_statements, assignments, program_name, written_arguments};
 /// An `echo` that prints its words as they are, in any shell.
 pub(super) const PLAIN_ECHO: &str = "echo() ( IFS=' '; printf '%s\\n' \"$*\" ); ";
 
+/// An `echo` with the options of bash, for dash. A function such as `log() { echo "$@"; }` may pass them on.
+pub(super) const BASH_ECHO: &str = "[ -n \"${BASH-}\" ] || echo() ( IFS=' '; _qf='%s\\n'; case ${1-} in \
+    -n) _qf=%s; shift ;; -e) _qf='%b\\n'; shift ;; -ne | -en) _qf=%b; shift ;; esac; printf \"$_qf\" \"$*\" ); ";
+
 fn echoes<'t>(body: &'t StmtSeq, source: &'t str) -> impl Iterator<Item = &'t Stmt> {
     let statements = all_statements(body).into_iter().map(|(it, _)| it);
     statements.filter(move |it| program_name(it, source).as_deref() == Some("echo"))
@@ -40,22 +44,12 @@ fn assigns_escape(body: &StmtSeq, source: &str) -> bool {
     assigned.any(|it| has_escape(it) && !it.contains("$("))
 }
 
-/// Whether `echo` prints an expansion whose backslashes can only be data, and `PLAIN_ECHO` can replace it.
+/// Whether `echo` prints an expansion whose backslashes can only be data.
 pub(super) fn echoes_data(text: &str) -> bool {
     if !text.contains("echo") || !text.contains(['$', '`']) {
         return false;
     }
-    let Ok(body) = parse_strictly(text) else {
-        return false;
-    };
-    prints_expansion(&body, text) && !assigns_escape(&body, text) && !relies_on_echo(&body, text)
-}
-
-/// The same where an `echo -n` rules `PLAIN_ECHO` out.
-pub(super) fn needs_echo_of_bash(body: &StmtSeq, source: &str) -> bool {
-    echoes(body, source).any(|it| written_arguments(it, source).first() == Some(&"-n"))
-        && prints_expansion(body, source)
-        && !has_doubtful_echo(source)
+    parse_strictly(text).is_ok_and(|body| prints_expansion(&body, text)) && !has_doubtful_echo(text)
 }
 
 /// Whether an `echo` without `-e` or `-E` has an escape that dash reads and bash prints.
@@ -81,7 +75,7 @@ pub(crate) fn has_doubtful_echo(text: &str) -> bool {
 }
 
 /// The escapes of XSI's `echo`, and dash's own.
-fn has_escape(text: &str) -> bool {
+pub(crate) fn has_escape(text: &str) -> bool {
     let mut pairs = text.as_bytes().windows(2);
     pairs.any(|it| it[0] == b'\\' && b"abcefnrtv\\01234567".contains(&it[1]))
 }

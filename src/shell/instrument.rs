@@ -10,7 +10,7 @@ use std::ops::Range;
 use shuck_ast::{Command, CompoundCommand, Stmt};
 
 use super::bash::{in_bash, needs_bash};
-use super::echo::{PLAIN_ECHO, echoes_data};
+use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
 use super::fate::{Fate, LossKind, Site};
 use super::outcome::{
     compares_numbers, is_bash_test, looks_for_program, may_fail, may_fail_in_pipe, numeric_operands,
@@ -37,8 +37,11 @@ struct Hoisted {
 /// The text with its checks. `text` is the command itself, or what sudoers have made of it.
 pub(crate) fn checked_text<'t>(command: &CommandLine, text: &'t str) -> Cow<'t, str> {
     let checked = with_checks(command, text);
-    if command.has_plain_echo || (command.status_checks != StatusChecks::None && echoes_data(text)) {
+    if command.has_plain_echo {
         return Cow::Owned(format!("{PLAIN_ECHO}{checked}"));
+    }
+    if command.status_checks != StatusChecks::None && echoes_data(text) {
+        return Cow::Owned(format!("{BASH_ECHO}{checked}"));
     }
     checked
 }

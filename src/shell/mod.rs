@@ -37,7 +37,7 @@ pub(crate) use bash::{BASH_TEXT, needs_bash};
 pub(crate) use behind::{SSH_VALUED, WrappedCommand, behind, own_name};
 pub(crate) use clients::{ClientRule, names_client};
 pub(crate) use disruption::{Disruption, Opacity, find_disruptions, installs, opacity, upgrades};
-pub(crate) use echo::has_doubtful_echo;
+pub(crate) use echo::{has_doubtful_echo, has_escape};
 pub(crate) use ended::{Ended, start_instead_of_restart, starts_units};
 pub(crate) use fate::LossKind;
 pub use harmless::{CarriedOut, find_carried_out, is_harmless, is_harmless_text};

@@ -6,6 +6,7 @@ use shuck_ast::{
     BinaryOp, BuiltinCommand, Command, CompoundCommand, ConditionalExpr, Redirect, RedirectKind, Stmt,
 };
 
+use super::behind::{WrappedCommand, behind, own_name};
 use super::tree::{WordRole, has_option, program_name, range, substitutions, written_arguments};
 
 /// Commands that do not fail, or whose failure changes nothing for the next one.
@@ -57,14 +58,11 @@ pub(super) fn tells_trouble_from_no(statement: &Stmt, source: &str) -> bool {
         .redirects
         .iter()
         .any(|it| it.fd == Some(2) || it.kind == RedirectKind::OutputBoth);
-    if is_grep(statement, source) {
-        return !hides_errors && !has_option(&written_arguments(statement, source), 's');
+    match wrapped_program(statement, source).as_deref() {
+        _ if hides_errors => false,
+        Some("grep" | "egrep" | "fgrep" | "zgrep") => !has_option(&written_arguments(statement, source), 's'),
+        name => matches!(name, Some("cmp" | "diff" | "pgrep")),
     }
-    !hides_errors
-        && matches!(
-            program_name(statement, source).as_deref(),
-            Some("cmp" | "diff" | "pgrep")
-        )
 }
 
 /// `[[ ]]` or `(( ))`
@@ -275,4 +273,20 @@ pub(super) fn opened_file<'s>(redirect: &Redirect, source: &'s str) -> Option<(&
     let file = redirect.word_target()?.span.slice(source);
     let is_device = file.trim_start_matches(['"', '\'']).starts_with("/dev/");
     (!is_device && !file.starts_with(['<', '>'])).then_some((file, writes))
+}
+
+/// The program that does the work, behind `sudo`, `nice`, `timeout` and their like.
+pub(super) fn wrapped_program(statement: &Stmt, source: &str) -> Option<String> {
+    let name = program_name(statement, source)?;
+    let arguments = written_arguments(statement, source)
+        .into_iter()
+        .map(str::to_owned);
+    let mut words = Vec::from_iter(std::iter::once(name).chain(arguments).map(|it| vec![it]));
+    while let Some(WrappedCommand::Words(inner)) = behind(&words).into_iter().next() {
+        if inner.is_empty() || inner.len() >= words.len() {
+            break;
+        }
+        words = inner;
+    }
+    Some(own_name(&words[0][0]).to_owned())
 }

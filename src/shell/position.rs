@@ -6,9 +6,9 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{Command, CompoundCommand, HeredocBodyPart, PatternPart, Stmt, Word, WordPart, WordPartNode};
 
-use super::behind::{WrappedCommand, behind, logs_in, own_name};
+use super::behind::{WrappedCommand, behind, logs_in};
 use super::echo::relies_on_echo;
-use super::outcome::numeric_operands;
+use super::outcome::{numeric_operands, wrapped_program};
 use super::read::{parse_strictly, read_command};
 use super::tree::{
     WordRole, all_statements, assignments, children, here_documents, patterns, program_name, words,
@@ -179,20 +179,15 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
     let mut found = Vec::new();
     let is_cd = matches!(program_name(statement, source).as_deref(), Some("cd" | "pushd"));
     let is_echo = program_name(statement, source).as_deref() == Some("echo");
-    let needs_operand = matches!(
-        program_name(statement, source).as_deref(),
-        Some("[" | "test" | "find")
-    );
+    let program = wrapped_program(statement, source).unwrap_or_default();
+    let needs_operand = ["[", "test", "find"].contains(&program.as_str());
+    let tests_text = written_arguments(statement, source)
+        .iter()
+        .any(|it| ["-z", "=", "==", "!="].contains(it))
+        || (needs_operand && written_arguments(statement, source).contains(&"-n"));
     // These say nothing if several lines arrive as one name.
     let takes_names = matches!(statement.command, Command::Compound(CompoundCommand::For(_)))
-        || (words(statement)
-            .iter()
-            .map(|(_, it)| it.span.slice(source))
-            .find(|it| *it != "sudo"))
-        .is_some_and(|it| matches!(own_name(it), "rm" | "mkdir" | "touch" | "[" | "test"))
-            && !written_arguments(statement, source)
-                .iter()
-                .any(|it| ["-n", "-z", "=", "==", "!="].contains(it));
+        || (["rm", "mkdir", "touch", "truncate", "[", "test"].contains(&program.as_str()) && !tests_text);
     let mut operands = String::new();
     if let Command::Compound(CompoundCommand::Conditional(test)) = &statement.command {
         let places = numeric_operands(&test.expression, source);
@@ -315,10 +310,7 @@ fn place_in_word(word: &Word, source: &str) -> Vec<(char, Placement)> {
         let placement = Placement {
             hazard: is_quoted.then_some(Hazard::Quotes),
             is_joined: letters.len() > 1,
-            needs_text: neighbours
-                .iter()
-                .flatten()
-                .any(|it| matches!(it, ('/', _) | ('*', false))),
+            needs_text: neighbours.iter().flatten().any(|it| matches!(it, ('/' | '*', _))),
             may_become_syntax: is_descriptor || letters[..index].contains(&('{', false)),
             ..Placement::default()
         };

@@ -451,9 +451,13 @@ impl<'t> Scan<'t> {
         }
         if let (true, Some(last)) = (is_checked, parts.last()) {
             let asks = |it: &&Stmt| is_test(it, self.source);
+            // Python ends with 1 when `head` closes its pipe.
+            let has_head = parts
+                .iter()
+                .any(|it| program_name(it, self.source).as_deref() == Some("head"));
             if around.fate == Fate::Final
                 && is_grep(last, self.source)
-                && parts[..parts.len() - 1].iter().any(asks)
+                && (parts[..parts.len() - 1].iter().any(asks) || has_head)
             {
                 self.note_loss(last, LossKind::EarlierAnswer, signs[0]);
             }

@@ -19,7 +19,9 @@ mod value;
 pub(crate) use decimal::Decimal;
 pub(crate) use masking::masked_facts;
 pub use order::compare_values;
-pub(crate) use order::{Reading, Unordered, is_time_of_day, readings, sort_readings, text_of, two_readings};
+pub(crate) use order::{
+    Reading, Unordered, bare_text, is_time_of_day, readings, sort_readings, text_of, two_readings,
+};
 pub(crate) use placement::{Hazard, Placement};
 pub(crate) use quote::{CommandKind, Privilege, StatusChecks, Transfer, name_command};
 pub use quote::{CommandLine, as_root_anywhere, as_root_text, quote, with_environment};

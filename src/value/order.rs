@@ -136,6 +136,13 @@ pub(crate) fn text_of(value: &Value) -> Option<&Arc<str>> {
     }
 }
 
+/// A text without trailing line ends and enclosing quotes, which should not decide a comparison.
+pub(crate) fn bare_text(text: &str) -> &str {
+    let text = text.trim_end_matches(['\r', '\n']);
+    let inside = |quote: char| text.strip_prefix(quote)?.strip_suffix(quote);
+    inside('"').or_else(|| inside('\'')).unwrap_or(text)
+}
+
 fn key(value: &Value, scale: Scale) -> Option<Key> {
     if let Some(text) = text_of(value) {
         let kind = match scale {

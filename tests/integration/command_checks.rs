@@ -379,6 +379,8 @@ fn relayed_code_keeps_its_quotes_or_is_reported() {
 #[test]
 fn misleading_statuses_are_reported() {
     let host = Host::new("dash", Way::Run);
+    let guard = host.findings(r#"require (not (succeeds "df -P gone | awk 'END { exit 0 }'"))"#);
+    assert_eq!(guard, ["lost_status"]);
     for (code, is_lost) in [
         ("set -e\nfor i in 1 2; do fine & p=\"$p $!\"; done\nwait $p", true),
         (

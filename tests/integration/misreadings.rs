@@ -121,6 +121,26 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < let l = probe "seq 2"; run "nice timeout 9 rm -f $l && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let l = probe "true" | lines; run "nice find $l -name none && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let l = probe "echo && echo a" | lines | each "old/$it"; run "save $l" >"#,
+        None,
+    ),
+    (
+        r#"on a < require (succeeds "! timeout 9 grep -q x missing"); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "log() { echo \"\$@\" >>saved; }\nlog -n '[x]' || exit" >"#,
+        Some("[x]"),
+    ),
+    (
         r#"on a < let l = probe "true"; if $node is $l < skip "leader" >; run "save x" >"#,
         None,
     ),
@@ -324,6 +344,22 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"show (row a=(probe "date") b=(probe "date"))"#,
+        r#"show (row a=(probe "date") b=(probe "id"))"#,
+    ),
+    (
+        r#"let l = "x\ny"; run "cat >f" input=$l"#,
+        r#"let l = "x"; run "cat >f" input=$l"#,
+    ),
+    (
+        r#"let u = 'CORP\tom'; run "echo $u >f""#,
+        r#"let u = 'CORP\tom'; run "echo -E $u >f""#,
+    ),
+    (
+        r#"let s = web; run "join-all $s""#,
+        r#"let s = web; run "clush -w $s id""#,
+    ),
     (
         r#"on "web:!bb" serially < run "id" >"#,
         r#"on "web:!b" serially < run "id" >"#,

@@ -1,4 +1,4 @@
-//! Warnings about commands that may do something else than they seem to. Each of them can work, so none is an error.
+//! Warnings about commands that may do something other than they seem to. Each of them can work, so none is an error.
 
 use miette::Diagnostic;
 use thiserror::Error;
@@ -208,8 +208,8 @@ impl ShellWarning {
                 "end it with `{} +`, or pipe the names into `xargs`; if it may fail, add `|| true`",
             ),
             LossKind::EarlierAnswer => (
-                "the status 1 of an earlier part of this pipe is the answer, whatever the last `grep` finds",
-                "write `{ PART || true; } |` for that part",
+                "the status 1 of an earlier part of this pipe is the answer, whatever the last part finds",
+                "measure that part first with `probe`; if it may fail, write `{ PART || true; } |`",
             ),
             LossKind::EarlierFallback => (
                 "the status 1 of an earlier part of this pipe counts as a failure, although the last part has printed its result",

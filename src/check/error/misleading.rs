@@ -1,4 +1,4 @@
-//! Text that is valid, and probably means something else than its author thinks.
+//! Text that is valid, and probably means something other than its author thinks.
 
 use miette::Diagnostic;
 use thiserror::Error;
@@ -33,6 +33,7 @@ pub(in crate::check) enum Misreading {
     QuotedPattern,
     FoldedSet,
     EchoEscape,
+    RepeatedProbe,
     UnknownExclusion,
     ParameterOrder,
     CutVersion,
@@ -140,7 +141,7 @@ impl Misreading {
             ),
             Self::FoldedSet => (
                 "a set of nodes is one word here, such as `db[1-2]`",
-                "for a word each, make a list of it: `$name | each $it`",
+                "for a word each, make a list of it: `$name | each $it`; for the one word, name it first: `let set = \"$name\"`",
             ),
             Self::SharedVariable => (
                 "this is the cluster's value, although a node has another of its own",
@@ -281,6 +282,10 @@ impl Misreading {
             Self::CutVersion => (
                 "a `version` ends before a `-`, so builds such as 6.1.0-13 and 6.1.0-18 are equal",
                 "read the build too, as in `{v: version}-{build: int}`; to ignore it, end the template with `-`",
+            ),
+            Self::RepeatedProbe => (
+                "a fact, guard or row sends equal probes once, so this one gets the earlier answer",
+                "measure twice in a verb or an `on` block, with a `let` for each",
             ),
             Self::EchoEscape => (
                 "`echo` reads this backslash where `sh` is dash, and prints it where `sh` is bash",

@@ -198,26 +198,21 @@ impl Expander<'_> {
         for (index, part) in template.parts.iter().enumerate() {
             let piece = match &part.node {
                 TemplatePart::Text(text) => awk_string(&format!("t{text}")),
-                TemplatePart::Variable(variable)
-                    if add == "text_add"
-                        && (template.has_dot_after(index)
-                            || self.plan.program.rowless.contains(&part.span))
-                        && !self.plan.program.placements.contains_key(&part.span) =>
-                {
-                    format!(
-                        "no_row({}, {})",
-                        self.variable(scope, variable)?,
-                        awk_string(&variable.name.node)
-                    )
-                }
-                TemplatePart::Variable(variable) if self.plan.program.placements.contains_key(&part.span) => {
-                    let code = self.variable(scope, variable)?;
-                    match self.plan.program.placements[&part.span].default.as_deref() {
-                        Some("") => code,
-                        _ => format!("in_path({code}, {})", awk_string(&variable.name.node)),
+                TemplatePart::Variable(variable) => {
+                    let (program, name) = (&self.plan.program, awk_string(&variable.name.node));
+                    let refuses_row = add == "text_add"
+                        && (template.has_dot_after(index) || program.rowless.contains(&part.span));
+                    let placement = program.placements.get(&part.span);
+                    let needs_text = placement.is_some_and(|it| it.default.as_deref() != Some(""));
+                    let mut code = self.variable(scope, variable)?;
+                    if refuses_row {
+                        code = format!("no_row({code}, {name})");
                     }
+                    if needs_text {
+                        code = format!("in_path({code}, {name})");
+                    }
+                    code
                 }
-                TemplatePart::Variable(variable) => self.variable(scope, variable)?,
             };
             code = match (code.as_str(), &part.node) {
                 ("\"t\"", TemplatePart::Text(_)) => piece,

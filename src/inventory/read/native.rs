@@ -354,7 +354,7 @@ impl<'a> File<'a> {
         match value.get_ref() {
             DeValue::String(text) => Ok(text.to_string()),
             DeValue::Boolean(yes) => Ok(if *yes { "yes" } else { "no" }.to_owned()),
-            DeValue::Integer(_) | DeValue::Float(_) => Ok(self.text[value.span()].to_owned()),
+            DeValue::Integer(_) | DeValue::Float(_) => Ok(self.text[value.span()].replace('_', "")),
             _ => Err(self.wrong_value(value, what, "text, a number, true or false")),
         }
     }

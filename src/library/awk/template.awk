@@ -81,7 +81,7 @@ function read_field_value(piece,    text, v) {
     # The space may be a part of the path.
     if (piece == piece_count && field_kind[piece] == "p" && substr(match_text, field_end[piece], 200) ~ /^[ \t\r]*[^ \t\r\n]/)
         return "?" @part_of_longer(show_line(text))
-    if (piece == 1 && field_kind[piece] == "d" && letters_before(field_start[piece], 9) ~ /( (day|week|month|year)s?|[0-9](d|h|m|min)) $/)
+    if (piece == 1 && field_kind[piece] == "d" && letters_before(field_start[piece], 9) ~ /( (day|week|month|year)s?|[0-9](w|d|h|m|min)) $/)
         return "?" @part_of_longer(show_line(text))
     if (index("ifds%rv", field_kind[piece]) && is_part_of_number(piece, text)) return "?" @part_of_longer(show_line(text))
     v = read_value(trim(text), field_kind[piece])

@@ -293,7 +293,7 @@ function item_lines(list,    at, text) {
     return text
 }
 
-# A text without line ends at its end, and without quotes around it.
+# A text without trailing line ends and enclosing quotes.
 function bare_text(text) {
     sub(/[\r\n]+$/, "", text)
     if (length(text) > 1 && (text ~ /^".*"$/ || text ~ /^\047.*\047$/)) return substr(text, 2, length(text) - 2) ""

@@ -6,7 +6,7 @@ end_settings() {
     stays_login='' # with become
     observer='' # if begin_observed
     input_file='' # if read_file
-    output_file='' output_mode=666 # if write_file
+    output_file='' output_mode=0666 # if write_file
 }
 
 # Runs a command on a node and checks the result: `ssh NODE [sudo] [--] COMMAND`. `sudo` is only a label; $as_root
@@ -181,7 +181,7 @@ claim_output() {
     printf '%s\n' "$1" "$2" >>"$work/fetched"
 }
 
-# Saves the output to $output_file if the command succeeded.
+# Saves the output to $output_file if the command's status is accepted.
 keep_file() {
     [ -n "$output_file" ] || return 0
     case $output_file in
@@ -198,7 +198,7 @@ put_output() {
     *)
         if [ -d "$output_file" ]; then echo "$output_file: Is a directory" >&2 && return 1; fi
         # Like a redirection, it writes through a link, and keeps a private file private.
-        if [ "$output_mode" = 666 ] && [ -f "$output_file" ]; then
+        if [ "$output_mode" = 0666 ] && [ -f "$output_file" ]; then
             output_file=$(readlink -f "$output_file") &&
                 output_mode=$(stat -c %a "$output_file" 2>/dev/null || stat -f %Lp "$output_file") || return 1
         fi

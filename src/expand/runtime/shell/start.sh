@@ -151,7 +151,7 @@ read_parameter() {
 # Warns if the list in the parameter NAME has a TEXT like `Old Reports,tmp`.
 warn_of_spaced_item() {
     case $2 in @?*) if [ -f "${2#@}" ]; then set -- "$1" "$(cat "${2#@}")"; fi ;; esac
-    case $2 in *,* | *"$newline"*) ;; *) return 0 ;; esac
+    case $2 in *[,\"\']* | *"$newline"*) ;; *) return 0 ;; esac
     if printf '%s\n' "$2" | grep -q '[^[ ,]  *[^] ,]'; then say "warning: @spaced_item($1)" >&2; fi
 }
 
