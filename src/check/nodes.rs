@@ -134,7 +134,7 @@ impl Checker<'_, '_> {
         }
     }
 
-    /// Whether a bare name may be of the row or node in hand.
+    /// Whether a bare name could be a column of the current row, or a variable of the current node.
     pub(super) fn is_column(&self, name: &str) -> bool {
         let is_other =
             self.declared.facts.get(&self.module, name).is_some() || self.inventory.group(name).is_some();
