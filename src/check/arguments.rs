@@ -16,7 +16,7 @@ use super::scope::Provenance;
 use crate::diagnostic::{Span, Spanned, nearest};
 use crate::messages;
 use crate::syntax::CommandCall;
-use crate::syntax::{Arguments, Expression, GuardCall, KEYWORDS, TAKE_OUT, VerbCall};
+use crate::syntax::{Arguments, Expression, GuardCall, KEYWORDS, TAKE_OUT, Template, TemplatePart, VerbCall};
 use crate::value::Type;
 
 /// What else a call may be given by name, beside its parameters.
@@ -29,9 +29,22 @@ impl Checker<'_, '_> {
             return;
         };
         self.refuse_rows(&input.node);
-        let (Expression::Variable(variable), Expression::Text(command)) = (&input.node, &call.command.node)
-        else {
+        let Expression::Text(command) = &call.command.node else {
             return;
+        };
+        let variable = match &input.node {
+            Expression::Variable(variable) => variable,
+            // In `"$cert$key"`, the last line of one value runs into the first of the next.
+            Expression::Text(Template { parts, .. }) => match &parts[..] {
+                [first, second, ..] if matches!(second.node, TemplatePart::Variable(_)) => {
+                    match &first.node {
+                        TemplatePart::Variable(variable) => variable,
+                        TemplatePart::Text(_) => return,
+                    }
+                }
+                _ => return,
+            },
+            _ => return,
         };
         let command = self.shell_text(command);
         let words = Vec::from_iter(command.text().split_whitespace());
@@ -45,8 +58,14 @@ impl Checker<'_, '_> {
         let provenance = self.provenance(variable);
         let known = self.known_words(variable).unwrap_or_default();
         let is_ended = !known.is_empty() && known.iter().all(|it| it.ends_with('\n'));
-        let has_lines = provenance == Provenance::Measured || known.iter().any(|it| it.contains('\n'));
-        let writes = cat_writes(">") || words.contains(&"tee");
+        let is_text = self
+            .scope
+            .get(&variable.name.node)
+            .is_some_and(|it| it.kind == Type::String);
+        let has_lines = provenance == Provenance::Measured
+            || (is_text && known.is_empty())
+            || known.iter().any(|it| it.contains('\n'));
+        let writes = cat_writes(">") || words.contains(&"tee") || words.contains(&"/dev/stdin");
         if writes && origin(input, &self.scope) == Some(Origin::Trimmed) {
             self.warn_misleading(Misreading::TrimmedInput, input.span);
         } else if !is_ended && ((writes && has_lines) || appends || words.contains(&"read")) {
@@ -63,6 +82,13 @@ impl Checker<'_, '_> {
         at: Span,
     ) {
         let mut given: Vec<&str> = Vec::new();
+        for value in arguments
+            .positional
+            .iter()
+            .chain(arguments.named.iter().map(|(_, it)| it))
+        {
+            self.pass_on_order(value);
+        }
         for (name, value) in &arguments.named {
             let Some(parameter) = parameters.iter().find(|it| it.name == name.node) else {
                 self.infer(value);

@@ -140,6 +140,8 @@ pub(super) struct Learned {
     pub(super) placements: BTreeMap<Span, crate::value::Placement>,
     pub(super) placed_parameters: Vec<(String, Span)>,
     pub(super) picking_sorts: BTreeSet<Span>,
+    pub(super) passed_sorts: BTreeSet<Span>,
+    pub(super) picks_from_any_sort: bool,
     pub(super) rowless: BTreeSet<Span>,
     pub(super) exclusions: BTreeSet<Span>,
     pub(super) file_parameters: Vec<(String, Span)>,

@@ -343,12 +343,13 @@ fn changes_only_its_shell(reading: &Reading) -> bool {
     !reading.commands.is_empty() && reading.commands.iter().all(is_idle)
 }
 
-/// Whether commas or lines separate the items of a list, and one of them has a space: `Old Reports,tmp`.
+/// Whether a list has quotes, or an item with a space between its commas or on a line: `Old Reports,tmp`.
 fn has_spaced_item(text: &str) -> bool {
     let text = text.trim();
     let items = text
         .strip_prefix('[')
         .and_then(|it| it.strip_suffix(']'))
         .unwrap_or(text);
-    items.contains([',', '\n', '"', '\'']) && items.split([',', '\n']).any(|it| it.trim().contains(' '))
+    items.contains(['"', '\''])
+        || (items.contains([',', '\n']) && items.split([',', '\n']).any(|it| it.trim().contains(' ')))
 }

@@ -9,7 +9,7 @@ use super::error::lost::{ShellWarning, Usage};
 use super::error::misleading::Misreading;
 use super::fit::name_type;
 use super::listed_words::constant_text;
-use super::misleading_shell::{has_expansion, misread_command, misread_value};
+use super::misleading_shell::{misread_command, misread_value};
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::shell::{
@@ -17,7 +17,7 @@ use crate::shell::{
     reads_program,
 };
 use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable};
-use crate::value::{Hazard, Placement, Type, quote};
+use crate::value::{Echo, Hazard, Placement, Type, quote};
 
 impl Checker<'_, '_> {
     /// `run` or `probe`: its command, its named arguments, its place. One that is no statement gives a value.
@@ -267,7 +267,15 @@ impl Checker<'_, '_> {
             for (variable, kind, at) in values {
                 let placement = placements.iter().find(|(known, _)| *known == at);
                 if let Some((_, placement)) = placement {
-                    self.place_value((variable, &kind, at), placement.clone(), text.text());
+                    let mut placement = placement.clone();
+                    placement.needs_text |= self.touches_folder(template, at, placement.names_file);
+                    if purpose == Purpose::Act
+                        && placement.may_widen
+                        && self.may_be_empty_list(variable, &kind)
+                    {
+                        self.warn_misleading(Misreading::VanishingList, at);
+                    }
+                    self.place_value((variable, &kind, at), placement, text.text());
                 }
             }
         }
@@ -409,9 +417,12 @@ impl Checker<'_, '_> {
         placement.needs_text |= placement.needs_item && matches!(kind, Type::List(_));
         placement.is_joined &= matches!(kind, Type::List(_) | Type::Any);
         placement.needs_text &= provenance == Provenance::Measured && (is_text || *kind == Type::Nodes);
-        placement.needs_one_line &=
-            provenance == Provenance::Measured && matches!(kind, Type::String | Type::Any);
-        placement.is_echoed &= is_text && provenance != Provenance::Written;
+        let is_output = provenance == Provenance::Measured && matches!(kind, Type::String | Type::Any);
+        placement.needs_one_line &= is_output;
+        placement.needs_bare_line &= is_output;
+        if !is_text || provenance == Provenance::Written {
+            placement.echo = Echo::Own;
+        }
         placement.may_become_syntax &= *kind != Type::Command;
         self.keep_placement(variable, at, placement);
     }
@@ -435,36 +446,8 @@ impl Checker<'_, '_> {
         }
     }
 
-    /// The same for a text that may be a path, such as `let old = "releases/$oldest"`.
-    pub(super) fn place_in_path(&mut self, written: &Expression) {
-        let (Expression::Text(template), false) = (written, self.is_built_in) else {
-            return;
-        };
-        if constant_text(written).is_some_and(|it| has_expansion(&it))
-            && let Some(part) = template.parts.first()
-        {
-            self.warn_misleading(Misreading::QuotedExpansion, part.span);
-        }
-        let text_at = |index: usize| match template.parts.get(index).map(|it| &it.node) {
-            Some(TemplatePart::Text(text)) => text.as_str(),
-            _ => "",
-        };
-        for (index, part) in template.parts.iter().enumerate() {
-            if let TemplatePart::Variable(variable) = &part.node
-                && (text_at(index.wrapping_sub(1)).ends_with('/') || text_at(index + 1).starts_with('/'))
-                && self.provenance(variable) == Provenance::Measured
-            {
-                let placement = Placement {
-                    needs_text: true,
-                    ..Placement::default()
-                };
-                self.keep_placement(variable, part.span, placement);
-            }
-        }
-    }
-
-    fn keep_placement(&mut self, variable: &Variable, at: Span, mut placement: Placement) {
-        if !placement.has_rule() && !placement.is_echoed {
+    pub(super) fn keep_placement(&mut self, variable: &Variable, at: Span, mut placement: Placement) {
+        if !placement.has_rule() && placement.echo == Echo::Own {
             return;
         }
         if let Some(binding) = self

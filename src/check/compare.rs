@@ -22,6 +22,8 @@ impl Checker<'_, '_> {
         self.findings
             .push_value(find_date(left, operator, right, &mut self.scope.origins));
         let (one, two) = (self.infer(left), self.infer(right));
+        self.pass_on_order(left);
+        self.pass_on_order(right);
         let is_number = |kind: &Type| matches!(kind, Type::Int | Type::Number);
         let is_whole = |kind: &Type| matches!(kind, Type::Int | Type::Any);
         // Of two sizes or durations, the quotient is a whole number, too.

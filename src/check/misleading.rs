@@ -94,7 +94,7 @@ pub(super) fn find_cut_version(
     filters: &[Spanned<FilterCall>],
 ) -> Option<Span> {
     let has_builds = |text: &str| {
-        ["uname", "dpkg", "rpm ", "vmlinuz"]
+        ["uname", "dpkg", "rpm ", "vmlinuz", "java "]
             .iter()
             .any(|it| text.contains(it))
     };
@@ -266,6 +266,21 @@ fn find_in_expressions(root: &dyn Tree, found: &mut Vec<Misleading>) {
         };
         if let Some(last) = last.filter(|it| has_no_value(&it.node)) {
             found.push(Misreading::ValueOfLastStep.at(last.span));
+        }
+        if let Expression::On(on) = &written.node {
+            let mut own = Vec::new();
+            collect_own(&on.body, &mut own);
+            let skip = own
+                .iter()
+                .find(|it| matches!(it.node, Statement::Simple(SimpleWord::Skip, _)));
+            if let Some(skip) = skip
+                && !on.any
+                && !find_all::<FilterCall>(root)
+                    .iter()
+                    .any(|it| it.name.node == "known")
+            {
+                found.push(Misreading::SkippedRow.at(skip.span));
+            }
         }
         if let Some(Statement::Command(call)) = last.map(|it| &it.node) {
             found.extend(option(call, "output-file").map(|it| Misreading::OutputTakenAway.at(it.span)));

@@ -6,7 +6,7 @@ use regex::Regex;
 
 use super::error::misleading::Misreading;
 use crate::shell::{CommandText, expands_unset_in_document, has_doubtful_echo, has_escape, needs_bash};
-use crate::value::{Placement, Type};
+use crate::value::{Echo, Placement, Type};
 
 /// `pgrep -f` and `ps | grep`, up to the end of their command.
 static PROCESS_SEARCH: LazyLock<Regex> = LazyLock::new(|| {
@@ -65,7 +65,7 @@ pub(super) fn misread_value(
     known: &[String],
     command: &str,
 ) -> Option<Misreading> {
-    if placement.is_echoed && is_written && known.iter().any(|it| has_escape(it)) {
+    if placement.echo == Echo::Plain && is_written && known.iter().any(|it| has_escape(it)) {
         return Some(Misreading::EchoEscape);
     }
     if placement.is_pattern && !is_plain {
@@ -87,5 +87,6 @@ pub(super) fn misread_value(
     if placement.needs_one_line && known.iter().any(|it| it.starts_with("[\"")) {
         return Some(Misreading::ListAsJson);
     }
-    (*kind == Type::Bool && WANTS_TRUE.is_match(command)).then_some(Misreading::BoolAsYes)
+    let is_truth = *kind == Type::Bool || (!is_written && known.iter().any(|it| it == "yes" || it == "no"));
+    (is_truth && WANTS_TRUE.is_match(command)).then_some(Misreading::BoolAsYes)
 }

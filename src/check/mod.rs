@@ -250,6 +250,10 @@ fn make_program(
     for (entry, (kind, _)) in declared.constants.entries.iter_mut().zip(learned.constants) {
         entry.item.kind = kind;
     }
+    let mut picking_sorts = learned.picking_sorts;
+    if learned.picks_from_any_sort {
+        picking_sorts.extend(learned.passed_sorts);
+    }
     let models = declared.models.into_iter().map(|entry| entry.item);
     Program {
         title: declared.title,
@@ -273,7 +277,7 @@ fn make_program(
         placements: learned.placements,
         path_parameters: learned.path_parameters,
         placed_parameters: learned.placed_parameters,
-        picking_sorts: learned.picking_sorts,
+        picking_sorts,
         rowless: learned.rowless,
         exclusions: learned.exclusions,
         file_parameters: learned.file_parameters,

@@ -1,6 +1,7 @@
 use super::checker::{Checker, Definition, RowNames};
 use super::collect::Found;
 use super::error::{CommandError, NameError};
+use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::OUTSIDE_LIMIT;
 use crate::messages;
@@ -187,6 +188,17 @@ impl Checker<'_, '_> {
         self.fill_asked(&format!("fact `{}`", name.node), &fact.parameters, &given, at);
         self.call(Definition::Fact(index), name.span);
         fact.kind.clone()
+    }
+
+    /// Whether a value is a measured list that the runbook has not counted.
+    pub(super) fn may_be_empty_list(&self, variable: &Variable, kind: &Type) -> bool {
+        let name = &variable.name.node;
+        matches!(kind, Type::List(_))
+            && self
+                .scope
+                .get(name)
+                .is_some_and(|it| it.role == Role::Value && it.provenance == Provenance::Measured)
+            && !self.scope.counted.contains(name)
     }
 
     /// All that a value is known to be, also as a variable of each node.

@@ -39,6 +39,15 @@ pub(super) fn remember(name: &Spanned<String>, value: &Spanned<Expression>, scop
     }
 }
 
+/// Lets a `row` pass on a quotient. The latest row with a column of that name counts.
+pub(super) fn remember_column(name: &str, cell: &Spanned<Expression>, scope: &mut Scope) {
+    if origin(cell, scope) == Some(Origin::Quotient) {
+        scope.quotient_columns.insert(name.to_owned());
+    } else {
+        scope.quotient_columns.remove(name);
+    }
+}
+
 pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Origin> {
     let at = match &written.node {
         Expression::Group(inner) => return origin(inner, scope),
@@ -52,6 +61,15 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
         }
         Expression::Pipeline { source, filters } => {
             return find_order(source, filters, scope).map(Origin::Ordered);
+        }
+        Expression::Name(name) if scope.quotient_columns.contains(name) => return Some(Origin::Quotient),
+        Expression::Variable(variable)
+            if variable
+                .fields
+                .last()
+                .is_some_and(|it| scope.quotient_columns.contains(&it.node)) =>
+        {
+            return Some(Origin::Quotient);
         }
         Expression::Arithmetic { operator, .. } => operator.span,
         Expression::Variable(variable) if variable.fields.is_empty() => scope.get(&variable.name.node)?.span,

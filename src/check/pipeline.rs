@@ -5,7 +5,9 @@ use super::fit::name_type;
 use super::hints::READ_NUMBER;
 use super::listed_words::constant_text;
 use super::misleading::{find_cut_version, report_filters};
-use super::numbers::find_order;
+use super::number_origin::Origin;
+use super::numbers::{find_order, origin};
+use super::scope::Provenance;
 use crate::diagnostic::Spanned;
 use crate::library::{FilterArguments, ParameterKind, filter_names, find_filter};
 use crate::syntax::{Arguments, Expression, FilterCall, FilterForm};
@@ -21,12 +23,24 @@ impl Checker<'_, '_> {
         kind
     }
 
+    /// Notes a sorted list that goes where the checker cannot follow it, such as out of a block.
+    pub(super) fn pass_on_order(&mut self, value: &Spanned<Expression>) {
+        if let (Some(Origin::Ordered(sort)), false) = (origin(value, &self.scope), self.is_built_in) {
+            self.learned.passed_sorts.insert(sort);
+        }
+    }
+
     /// Looks at the filters of a runbook as a whole. The standard modules only need every run to pick the same item.
     pub(super) fn judge_pipeline(&mut self, source: &Spanned<Expression>, filters: &[Spanned<FilterCall>]) {
         if self.is_built_in {
             return;
         }
         report_filters(filters, self.findings);
+        if let Expression::Variable(list) = &source.node
+            && filters.iter().any(|it| it.node.name.node == "count")
+        {
+            self.scope.counted.insert(list.name.node.clone());
+        }
         if let Some(at) = find_cut_version(source, filters) {
             self.warn_misleading(Misreading::CutVersion, at);
         }
@@ -36,6 +50,21 @@ impl Checker<'_, '_> {
                 _ if matches!(filter.node.name.node.as_str(), "first" | "last") => {
                     let sort = find_order(source, &filters[..index], &self.scope);
                     self.learned.picking_sorts.extend(sort);
+                    self.learned.picks_from_any_sort |=
+                        sort.is_none() && !matches!(source.node, Expression::Command(_));
+                }
+                FilterForm::Plain(arguments) if index == 0 && filter.node.name.node == "join" => {
+                    let is_path = arguments
+                        .positional
+                        .iter()
+                        .any(|it| constant_text(&it.node).as_deref() == Some("/"));
+                    let Expression::List(items) = &source.node else {
+                        continue;
+                    };
+                    let is_measured = |it: &&Spanned<Expression>| matches!(&it.node, Expression::Variable(it) if self.provenance(it) == Provenance::Measured);
+                    if let Some(item) = items.iter().find(is_measured).filter(|_| is_path) {
+                        self.warn_misleading(Misreading::EmptyInJoinedPath, item.span);
+                    }
                 }
                 _ => {}
             }
@@ -79,7 +108,7 @@ impl Checker<'_, '_> {
                     );
                 }
                 let item = self.infer(value);
-                self.place_in_path(&value.node);
+                self.warn_of_expansion(&value.node);
                 self.rows.pop();
                 self.scope.close(mark);
                 match item {

@@ -1,4 +1,4 @@
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use crate::diagnostic::Span;
@@ -57,6 +57,10 @@ pub(super) struct Scope {
     loops: usize,
     /// What is known of numbers beyond their types, by the place of an operator or of a name.
     pub(super) origins: HashMap<Span, super::number_origin::Origin>,
+    /// The columns of a `row` that hold a division without its remainder.
+    pub(super) quotient_columns: HashSet<String>,
+    /// The lists that the runbook has counted, and so may know to be empty.
+    pub(super) counted: HashSet<String>,
 }
 
 impl Scope {

@@ -88,15 +88,17 @@ impl Checker<'_, '_> {
             Statement::Simple(SimpleWord::Note | SimpleWord::Fail | SimpleWord::Skip, text) => {
                 self.text(text, "the message");
             }
-            Statement::Simple(SimpleWord::Show, value)
-            | Statement::Steady(value)
-            | Statement::Value(value) => {
+            Statement::Simple(SimpleWord::Show, value) | Statement::Steady(value) => {
                 self.infer(value);
+            }
+            Statement::Value(value) => {
+                self.infer(value);
+                self.pass_on_order(value);
             }
             Statement::Let { name, value } => {
                 let kind = self.infer(value);
                 let words = self.words_of(value);
-                self.place_in_path(&value.node);
+                self.warn_of_expansion(&value.node);
                 self.bind_value(name, (kind, words), Role::Value, value);
                 self.scope.know(&name.node, constant_text(&value.node));
                 super::numbers::remember(name, value, &mut self.scope);

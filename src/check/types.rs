@@ -5,9 +5,11 @@ use super::error::{CommandError, TypeError};
 use super::findings::list_names;
 use super::fit::{fits, name_type, show_type};
 use super::listed_words::constant_text;
+use super::misleading_shell::has_expansion;
+use super::scope::Provenance;
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{Arguments, Block, Expression, On, Quoting, Statement, Template, TemplatePart};
-use crate::value::{Column, Type, Value};
+use crate::value::{Column, Placement, Type, Value};
 
 impl Checker<'_, '_> {
     /// The type of an expression; what is wrong in it is reported.
@@ -17,6 +19,7 @@ impl Checker<'_, '_> {
             Expression::Literal(literal) => literal.value().kind(),
             Expression::Text(template) => {
                 self.template(template);
+                self.place_in_path(template);
                 Type::String
             }
             Expression::Word(_) => Type::String,
@@ -35,6 +38,7 @@ impl Checker<'_, '_> {
                 let mut columns = Vec::new();
                 for (name, cell) in cells {
                     columns.push(Column::new(name.node.to_lowercase(), self.infer(cell)));
+                    super::numbers::remember_column(&name.node, cell, &mut self.scope);
                 }
                 Type::Row(columns)
             }
@@ -140,9 +144,10 @@ impl Checker<'_, '_> {
             (Expression::Word(_) | Expression::Text(_), _) => {
                 if let Expression::Text(template) = &written.node {
                     self.template(template);
-                }
-                if *wanted != Type::Secret {
-                    self.place_in_path(&written.node);
+                    if *wanted != Type::Secret {
+                        self.place_in_path(template);
+                        self.warn_of_expansion(&written.node);
+                    }
                 }
                 if let Some(text) = constant_text(&written.node) {
                     self.read_constant(&text, wanted, what, at);
@@ -312,6 +317,61 @@ impl Checker<'_, '_> {
         }
     }
 
+    /// Any text may be a path, such as `"releases/$oldest"`, in which a measured value must not be empty.
+    fn place_in_path(&mut self, template: &Template) {
+        for part in &template.parts {
+            if let TemplatePart::Variable(variable) = &part.node
+                && !self.is_built_in
+                && self.provenance(variable) == Provenance::Measured
+                && self.touches_folder(template, part.span, false)
+            {
+                let placement = Placement {
+                    needs_text: true,
+                    ..Placement::default()
+                };
+                self.keep_placement(variable, part.span, placement);
+            }
+        }
+    }
+
+    /// Whether the part at `at` touches a `/` or `*`, which may also be the end of another value. In the name of a file,
+    /// any other text may end so.
+    pub(super) fn touches_folder(&self, template: &Template, at: Span, names_file: bool) -> bool {
+        let Some(index) = template.parts.iter().position(|it| it.span == at) else {
+            return false;
+        };
+        let touches = |index: usize, edge: fn(&str) -> Option<char>| {
+            let texts = match template.parts.get(index).map(|it| &it.node) {
+                None => return false,
+                Some(TemplatePart::Text(text)) => vec![text.clone()],
+                Some(TemplatePart::Variable(variable)) => {
+                    let texts = self.texts_of(variable);
+                    let is_path = self
+                        .scope
+                        .get(&variable.name.node)
+                        .is_some_and(|it| it.kind == Type::Path);
+                    if is_path || (names_file && texts.is_empty()) {
+                        return true;
+                    }
+                    texts
+                }
+            };
+            texts.iter().any(|text| matches!(edge(text), Some('/' | '*')))
+        };
+        touches(index.wrapping_sub(1), |it| it.chars().next_back())
+            || touches(index + 1, |it| it.chars().next())
+    }
+
+    /// Warns of a text such as `"backup-$(date +%F)"`, which no shell will expand.
+    pub(super) fn warn_of_expansion(&mut self, written: &Expression) {
+        if let (Expression::Text(template), false) = (written, self.is_built_in)
+            && constant_text(written).is_some_and(|it| has_expansion(&it))
+            && let Some(part) = template.parts.first()
+        {
+            self.warn_misleading(Misreading::QuotedExpansion, part.span);
+        }
+    }
+
     fn list(&mut self, items: &[Spanned<Expression>]) -> Type {
         let mut kind: Option<Type> = None;
         for item in items {
@@ -399,7 +459,11 @@ impl Checker<'_, '_> {
         for (index, statement) in body.iter().enumerate() {
             let is_last = index + 1 == body.len();
             kind = match &statement.node {
-                Statement::Value(value) => self.infer(value),
+                Statement::Value(value) => {
+                    let kind = self.infer(value);
+                    self.pass_on_order(value);
+                    kind
+                }
                 Statement::Command(call) if is_last => {
                     let is_statement = !self.place.body.only_looks();
                     self.command_call(call, statement.span, is_statement);

@@ -145,6 +145,12 @@ impl Context<'_> {
             {
                 return Truth::Unknown(messages::differs_in_wrapping(&show_line(bare)).into());
             }
+            if let Some(text) = text_of(text).map(|it| it.trim())
+                && is_amount(other)
+                && without_unit(text).is_some_and(|it| Some(it) == without_unit(&other.to_string()))
+            {
+                return Truth::Unknown(messages::unreadable(&show_line(text), other).into());
+            }
         }
         if let (Value::Bool(holds), other) | (other, Value::Bool(holds)) = (left, right)
             && is_foreign_truth(&other.to_string(), *holds)
@@ -234,6 +240,15 @@ fn equal_texts(left: &str, right: &str) -> Truth {
         return Truth::Unknown(messages::spelled_truth(&left, &right).into());
     }
     Truth::from(left == right)
+}
+
+/// The number in `90%`, `v1.28.3` or `1GiB`.
+fn without_unit(text: &str) -> Option<&str> {
+    let text = text.strip_prefix('v').unwrap_or(text);
+    let number = text.trim_end_matches(|it: char| it.is_ascii_alphabetic() || it == '%' || it == ' ');
+    number
+        .starts_with(|it: char| it.is_ascii_digit())
+        .then_some(number)
 }
 
 /// An inventory's `true` is the text `yes`.

@@ -3,7 +3,7 @@ use crate::diagnostic::{Span, Spanned};
 use crate::inventory::NodeSet;
 use crate::shell::has_lossy_pipe;
 use crate::syntax::{Expression, Quoting, Template, TemplatePart};
-use crate::value::{CommandLine, Privilege, Secret, StatusChecks, Type, Value};
+use crate::value::{CommandLine, Echo, Privilege, Secret, StatusChecks, Type, Value};
 
 impl Context<'_> {
     /// The text of a template, its values put in as they print.
@@ -112,7 +112,7 @@ impl Context<'_> {
     /// As [`Context::evaluate`]; also when a value is unknown or a secret.
     pub fn command_line(&self, frame: &Frame, template: &Template) -> Result<CommandLine, Stop> {
         let (mut text, mut has_given_pipe, mut has_given_command) = (String::new(), false, false);
-        let mut has_plain_echo = false;
+        let mut echo = Echo::Own;
         for part in &template.parts {
             match &part.node {
                 TemplatePart::Text(piece) => text.push_str(piece),
@@ -139,8 +139,11 @@ impl Context<'_> {
                         let why = crate::messages::not_unicode(&variable.name.node);
                         return Err(EvaluateError::Said { why, at: part.span }.into());
                     }
-                    has_plain_echo |= placement.is_some_and(|it| it.is_echoed)
-                        && (words.starts_with('-') || value.to_string().contains('\\'));
+                    if let Some(placement) = placement
+                        && (words.starts_with('-') || value.to_string().contains('\\'))
+                    {
+                        echo = echo.max(placement.echo);
+                    }
                     has_given_command |=
                         matches!(value, Value::Command(_)) && frame.scope.get(&variable.name.node).is_some();
                     has_given_pipe |= matches!(value, Value::Command(_)) && self.checks_pipes(&words);
@@ -160,7 +163,9 @@ impl Context<'_> {
             false => self.own_command(trimmed),
         };
         command.checks_pipes |= has_given_pipe;
-        command.has_plain_echo = has_plain_echo && !self.inventory.is_simulated;
+        if !self.inventory.is_simulated {
+            command.echo = echo;
+        }
         command.may_need_bash |= has_given_command && !self.inventory.is_simulated;
         Ok(command.with_privilege(self.privilege(frame, at, Some(template))))
     }

@@ -123,6 +123,7 @@ pub(super) fn placed(
         (placement.hazard == Some(Hazard::Arithmetic), 'a'),
         (placement.follows_name, 'n'),
         (placement.needs_one_line, 'l'),
+        (placement.needs_bare_line, 'b'),
         (is_requoted, 'q'),
     ];
     let rules = String::from_iter(

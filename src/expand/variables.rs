@@ -74,7 +74,7 @@ impl Expander<'_> {
             ]);
             let end = if input.ends_with_newline { "$newline" } else { "" };
             read.extend([
-                format!("read_secret {name}= \"${file}\" {argument}"),
+                format!("read_secret {name}= \"${file}\" {argument} bare"),
                 format!("inventory_secret_{number}=$secret{end}"),
                 format!("keep_inventory_secret {number} \"$inventory_secret_{number}\" {name}="),
             ]);

@@ -2,7 +2,7 @@ use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 use std::sync::Arc;
 
-use super::error::{show_line, show_lines};
+use super::error::{is_message, show_line, show_lines};
 use super::{
     Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
 };
@@ -163,7 +163,7 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
             cells: layout.read_row(line),
         })
         .collect();
-    if rows.is_empty() && !arguments.or_none {
+    if rows.is_empty() && (!arguments.or_none || is_message(&text)) {
         return Err(FilterError::NothingFound {
             filter: NAME,
             what: if layout.width == 0 {

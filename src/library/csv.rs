@@ -3,7 +3,7 @@ use std::sync::Arc;
 use ::csv::{ReaderBuilder, StringRecord};
 
 use super::columns::name_columns;
-use super::error::show_lines;
+use super::error::{is_message, show_lines};
 use super::{
     Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
 };
@@ -97,7 +97,7 @@ fn read_csv(value: Value, arguments: &FilterArguments) -> Result<Value, FilterEr
         },
     };
     let rows: Vec<Row> = records.iter().enumerate().skip(1).map(read_row).collect();
-    if rows.is_empty() && !arguments.or_none {
+    if rows.is_empty() && (!arguments.or_none || is_message(text)) {
         let what = match width {
             0 => "no header line",
             _ => "no rows below the header",

@@ -142,6 +142,11 @@ pub(super) fn accept_none(
     }
 }
 
+/// Whether a text without rows is a message, such as `Error: connection refused`, and not a header.
+pub(super) fn is_message(text: &str) -> bool {
+    text.contains(": ")
+}
+
 /// How to search among the lines that are about something, where others stand beside them.
 pub(super) fn keep_lines_first(filter: &str) -> String {
     messages::keep_lines_first(&filter)

@@ -5,6 +5,7 @@
 //! A filter never turns what could not be measured into something sure: an unknown input
 //! gives an unknown result.
 
+mod boundaries;
 mod columns;
 mod contents;
 mod csv;

@@ -5,6 +5,10 @@ use std::sync::Arc;
 
 use regex::{Captures, Regex};
 
+use super::boundaries::{
+    follows_larger_unit, goes_on_after, goes_on_before, has_prefix, is_exponent, is_grouped, is_joined,
+    is_next_key, is_prerelease,
+};
 use super::error::{accept_none, keep_lines_first, show_line};
 use super::{
     Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
@@ -180,6 +184,9 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
             return Value::unknown(format!("there is no `{}` in the match", column.name));
         };
         let (before, after) = (&text[..part.start()], &text[part.end()..]);
+        if is_next_key(before, &text[part.start()..]) {
+            return Value::unknown(messages::next_key(&column.name));
+        }
         let is_number = !matches!(column.kind, Type::Bool | Type::Choice(_));
         let [at_start, at_end] = template.separators;
         let is_cut_before = goes_on_before(before)
@@ -191,6 +198,12 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
             || (column.kind == Type::Version && is_prerelease(after))
             || (!is_number && is_joined(after.chars()))
             || (is_number && is_grouped(after.chars(), at_end));
+        // `0,52,` may be a fraction, whatever the template says of commas.
+        let has_decimal_comma = index == last
+            && column.kind == Type::Number
+            && !part.as_str().contains('.')
+            && after.starts_with(',')
+            && is_grouped(after.chars(), None);
         // The space may be a part of the path.
         let is_path_cut = index == last
             && column.kind == Type::Path
@@ -202,6 +215,7 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
                 .trim_matches([' ', '\t', '\r'])
                 .is_empty();
         let is_cut = is_path_cut
+            || has_decimal_comma
             || (index == 1 && template.has_open_start && is_cut_before)
             || (index == last && template.has_open_end && is_cut_after);
         if is_cut {
@@ -234,77 +248,6 @@ fn is_in_word(template: &Template, found: &Captures<'_>, before: &str, after: &s
     let ends_with_word = tail.ends_with(is_letter) && tail.trim_end_matches(is_letter).ends_with([' ', '\t']);
     (head.starts_with(is_letter) && (before.ends_with(is_letter) || is_joined(before.chars().rev())))
         || (follows_text && ends_with_word && after.starts_with(is_letter))
-}
-
-/// Whether `-` or `_` joins another word.
-fn is_joined(mut outwards: impl Iterator<Item = char>) -> bool {
-    matches!(outwards.next(), Some('-' | '_')) && outwards.next().is_some_and(|it| it.is_ascii_alphanumeric())
-}
-
-/// awk writes `3.5e+09`.
-fn is_exponent(before: &str) -> bool {
-    let mantissa = before
-        .strip_suffix(['+', '-'])
-        .and_then(|it| it.strip_suffix(['e', 'E']));
-    mantissa.is_some_and(|it| it.ends_with(|it: char| it.is_ascii_digit()))
-}
-
-/// `2.0.0-rc1` is older than 2.0.0. `5.14.0-427` is a build of 5.14.0.
-fn is_prerelease(after: &str) -> bool {
-    let rest = after.strip_prefix(['-', '~']).unwrap_or_default();
-    ["rc", "RC", "alpha", "beta", "pre", "dev"]
-        .iter()
-        .any(|it| rest.starts_with(it))
-}
-
-/// systemd writes `1 day 3h ago` and `4min 12s ago`.
-fn follows_larger_unit(before: &str) -> bool {
-    let word = before.strip_suffix(' ').unwrap_or_default();
-    let after_digits = |unit: &&str| {
-        word.strip_suffix(unit)
-            .is_some_and(|it| it.ends_with(|it: char| it.is_ascii_digit()))
-    };
-    let singular = word.strip_suffix('s').unwrap_or(word);
-    ["w", "d", "h", "m", "min"].iter().any(after_digits)
-        || [" day", " week", " month", " year"]
-            .iter()
-            .any(|it| singular.ends_with(it))
-}
-
-/// Whether the letters beside a number carry it on, as in `1,234` and `00:45`.
-fn is_grouped(mut outwards: impl Iterator<Item = char>, separator: Option<char>) -> bool {
-    let next = outwards.next();
-    matches!(next, Some(',' | ':'))
-        && next != separator
-        && outwards.next().is_some_and(|it| it.is_ascii_digit())
-}
-
-/// Whether a point or a sign before a number belongs to it, as in `.5` and `-5GB`, but not in `disk-5GB` or `...5`.
-fn has_prefix(before: &str, number: &str) -> bool {
-    let mut letters = before.chars().rev();
-    let Some(mark @ ('.' | '-')) = letters.next() else {
-        return false;
-    };
-    let is_joint = |it: char| it == mark || it.is_ascii_alphanumeric() || !it.is_ascii();
-    !number.starts_with('-') && !letters.next().is_some_and(is_joint)
-}
-
-fn goes_on_before(text: &str) -> bool {
-    let mut letters = text.chars().rev();
-    match letters.next() {
-        Some('.') => letters.next().is_some_and(|letter| letter.is_ascii_digit()),
-        Some(letter) => letter.is_alphanumeric(),
-        None => false,
-    }
-}
-
-fn goes_on_after(text: &str) -> bool {
-    let mut letters = text.chars();
-    match letters.next() {
-        Some('.') => letters.next().is_some_and(|letter| letter.is_ascii_digit()),
-        Some(letter) => letter.is_alphanumeric() || letter == '%',
-        None => false,
-    }
 }
 
 /// A part of a written template.
@@ -363,7 +306,14 @@ fn compile_template(written: &str) -> Result<Template, String> {
                     return Err(messages::joined_fields(&field.name));
                 }
                 let is_last = index + 1 == parts.len();
-                pattern.push_str(&format!("({})", field_pattern(field.kind.as_ref(), is_last)));
+                // A line with a fraction in place of a whole number gives an unknown cell, and is not skipped.
+                let takes_fraction = field.kind == Some(Type::Int)
+                    && matches!(parts.get(index + 1), Some(Part::Text(next)) if !next.starts_with('.'));
+                let fraction = if takes_fraction { r"(?:\.[0-9]+)?" } else { "" };
+                pattern.push_str(&format!(
+                    "({}{fraction})",
+                    field_pattern(field.kind.as_ref(), is_last)
+                ));
                 let kind = field.kind.clone().unwrap_or(Type::String);
                 columns.push(Column::new(field.name.clone(), kind));
             }
@@ -380,7 +330,9 @@ fn compile_template(written: &str) -> Result<Template, String> {
         _ => false,
     };
     let separator = |place: Option<usize>| match parts.get(place?)? {
-        Part::Text(text @ ("," | ":")) => text.chars().next(),
+        // `{min: int}:{sec: int}` must not take the start of `02:05:30`, so a colon between fields does not count.
+        Part::Text(",") => Some(','),
+        Part::Text(":") if parts.len() == 2 => Some(':'),
         _ => None,
     };
     let template = Template {

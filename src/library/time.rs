@@ -37,6 +37,11 @@ pub(super) static TIMESTAMP: Filter = Filter {
 static SECONDS: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^([0-9]{1,11})(?:\.[0-9]+)?$").expect("it is a regular expression"));
 
+/// `261228`, `20261228` and `2026122803` are dates, not times in 1970 or 2034.
+static COMPACT_DATE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"^(.{6}|.{8}|20..(0[1-9]|1[0-2])[0-3].[0-2].)$").expect("it is a regular expression")
+});
+
 /// Narrower than what jiff parses, so that the awk form can accept exactly the same.
 static DATE_AND_TIME: LazyLock<Regex> = LazyLock::new(|| {
     let date = "([0-9]{4})-([0-9]{2})-([0-9]{2})";
@@ -47,11 +52,10 @@ static DATE_AND_TIME: LazyLock<Regex> = LazyLock::new(|| {
 
 fn read_timestamp(text: &str) -> Option<i64> {
     if let Some(found) = SECONDS.captures(text) {
-        // `261228` and `20261228` are dates, not times in 1970.
-        return found[1]
-            .parse()
-            .ok()
-            .filter(|_| ![6, 8].contains(&found[1].len()));
+        if COMPACT_DATE.is_match(&found[1]) {
+            return None;
+        }
+        return found[1].parse().ok();
     }
     let found = DATE_AND_TIME.captures(text)?;
     let part = |at: usize| found.get(at).map(|part| part.as_str());

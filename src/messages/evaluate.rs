@@ -14,7 +14,7 @@ messages! {
     regular_expression() = "a regular expression";
     ordered_pair() = "possible";
     unreadable(text, other) = "`{text}` cannot be compared with {other}, so it does not count as different";
-    differs_in_wrapping(text) = "only quotes around `{text}`, or a line end after it, make the difference; remove them with `| trim` or `match`";
+    differs_in_wrapping(text) = "only quotes, blanks or line ends around `{text}` make the difference; remove them with `| trim` or `match`";
     matches_a_line(pattern) = "/{pattern}/ matches one line of the text, but `^` and `$` mean the ends of all of it; to test each line, write `| lines | where it matches …`, and for the whole text `\\A` and `\\z`";
     not_unicode(name) = "`${name}` was read from output that is not UTF-8 or has a NUL, so it would not arrive unchanged; use the output within one command";
     not_words(name) = "`${name}` is a row or a table, and no text; name one of its fields inside the braces";
@@ -24,7 +24,7 @@ messages! {
     partly_in(some) = "only {some} of these nodes are in the set; to demand that none is, write `((… & …) | count) is 0`, and otherwise `not (… in …)`";
     empty_as_node(what) = "{what} is an empty text, which names no node; if it may be empty, make a list of it with `| lines`";
     no_rows_to_judge() = "the table has no rows; if that is as good as a yes, add `or none`, and otherwise test its `count` first";
-    spaced_item(name) = "`{name}` is also split at its spaces; for items with spaces, declare a `string` and use `| lines`";
+    spaced_item(name) = "`{name}` is also split at its spaces, and quotes stay in its items; for items with spaces, declare a `string` and use `| lines`";
     one_of_its_lines(text) = "`{text}` is only one line of an item of the list; make a list of that item with `| lines`";
     foreign_truth(text) = "`{text}` may mean the same as `yes` or `no`; compare it with a text, as in `is \"{text}\"`";
     spelled_truth(one, two) = "`{one}` and `{two}` are different texts, but the same truth; compare with `yes` or `no`, without quotes";
@@ -56,6 +56,7 @@ messages! {
     more_failures(first, second, count) = "{first}\n    {second}\n    the query also failed on {count} of the other nodes";
     list_touches_text(name, count) = "the list `${name}` has {count} items, and touches other text in the command; use `each` to give that text to every item, or `join` to make one word";
     empty_in_path(name) = "`${name}` is empty, so the command would mean another file or a whole folder; test for that first with `if`";
+    ended_line(name) = "`${name}` ends with a line end, which the command would get as a part of the word; remove it with `| trim`";
     lines_as_one_word(name) = "`${name}` has several lines, which the command would get as one name; make a list of it with `| lines`";
     not_text_here(name, place, help) = "the value of `${name}` would not stay text {place}; {help}";
     its_output() = "its output was";

@@ -48,6 +48,7 @@ messages! {
     not_timestamp(text) = "`{text}` is neither a timestamp with a time zone, such as 2024-05-01T12:00:00Z, nor a number of seconds since 1970";
     nothing_like(template) = "no text that fits the pattern `{template}`";
     no_line_with(separator) = "no line that contains `{separator}`";
+    next_key(name) = "`{name}` has no value on its line, and the next line begins with another key; read such lines with `pairs \":\"`";
     part_of_longer(text) = "`{text}` matches only part of a longer word";
     unexpected_line(line) = "the line `{line}` does not have the expected form";
     strict_is_yes_or_no() = "takes strict=yes or strict=no";

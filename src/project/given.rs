@@ -105,6 +105,8 @@ fn value_in(text: &str, kind: &Type) -> String {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let lines = || end_lines_with_feeds(text).replace("\r\n", "\n");
     match kind {
+        // Several lines are a file, such as a key, which its program cannot read without the last line end.
+        Type::Secret if text.trim_end().contains('\n') && !text.ends_with("\n\n") => text.to_owned(),
         // Their blanks and inner line ends are data.
         Type::String | Type::Any | Type::Secret | Type::Path | Type::Regex => {
             let text = text.strip_suffix('\n').unwrap_or(text);

@@ -2,6 +2,9 @@
 //!
 //! dash refuses some of bash's syntax, and reads the rest as something else: `a &> file` runs `a` in the background.
 
+use std::sync::LazyLock;
+
+use regex::Regex;
 use shuck_ast::{
     AssignmentValue, BinaryOp, BourneParameterExpansion, BraceExpansionKind, BraceQuoteContext,
     BraceSyntaxKind, CaseTerminator, Command, CompoundCommand, HeredocBodyPart, ParameterExpansion,
@@ -11,7 +14,7 @@ use shuck_ast::{
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::tree::{
-    all_statements, assignments, has_option, here_documents, operand, program_name, words, written_arguments,
+    all_statements, assignments, here_documents, operand, program_name, words, written_arguments,
 };
 use super::{WARNING_MARK, is_mark};
 use crate::value::quote;
@@ -35,15 +38,22 @@ const BUILT_INS: [&str; 12] = [
     "source",
 ];
 
-/// Commands that every shell has, and the letters of the options that only bash gives them.
-const OPTIONS: [(&str, &str); 7] = [
-    ("echo", "eE"),
-    ("read", "adnNstu"),
-    ("printf", "v"),
-    ("set", "E"),
-    ("type", "afpPt"),
-    ("wait", "n"),
-    ("exec", "acl"),
+/// The commands of every shell, and the letters of the options that mean the same in dash and bash. Any other goes to bash.
+const PORTABLE_OPTIONS: [(&str, &str); 14] = [
+    ("cd", "LP"),
+    ("command", "pvV"),
+    ("exec", ""),
+    ("hash", "r"),
+    ("jobs", "l"),
+    ("printf", ""),
+    ("pwd", "LP"),
+    ("read", "rp"),
+    ("set", "aCefnouvx"),
+    ("trap", ""),
+    ("type", ""),
+    ("umask", "S"),
+    ("unset", "fv"),
+    ("wait", ""),
 ];
 
 /// Variables that only bash sets, beside those that begin with `BASH`.
@@ -152,27 +162,30 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
 
 fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
     let has = |word: &str| arguments.contains(&word);
-    if let Some((_, letters)) = OPTIONS.iter().find(|(known, _)| *known == name) {
-        // Only `read` is given an option after the value of another.
-        let options = if name == "read" {
-            arguments
-        } else {
-            let leading = arguments
-                .iter()
-                .take_while(|it| it.starts_with('-') && **it != "--");
-            &arguments[..leading.count()]
-        };
-        let is_option = |it: &&&str| it.starts_with('-') && it[1..].chars().all(char::is_alphanumeric);
-        let options = Vec::from_iter(options.iter().filter(is_option).copied());
-        if letters.chars().any(|letter| has_option(&options, letter)) {
-            return true;
-        }
+    let leading = arguments
+        .iter()
+        .take_while(|it| it.starts_with('-') && **it != "--");
+    let (leading, operands) = arguments.split_at(leading.count());
+    // Only `read` is given an option after the value of another.
+    let options = if name == "read" { arguments } else { leading };
+    let options = options.iter().filter_map(|it| it.strip_prefix('-'));
+    let letters = String::from_iter(options.filter(|it| it.chars().all(char::is_alphanumeric)));
+    if let Some((_, portable)) = PORTABLE_OPTIONS.iter().find(|(known, _)| *known == name)
+        && letters.chars().any(|letter| !portable.contains(letter))
+    {
+        return true;
     }
     // Only bash reads the `~` in an argument such as `if=~/disk`.
     if arguments.iter().any(|it| is_home_assignment(it)) {
         return true;
     }
     match name {
+        "echo" => letters.contains(['e', 'E']) || letters.matches('n').count() > 1,
+        // dash looks up only the first name.
+        "command" if letters.contains(['v', 'V']) => operands.len() > 1,
+        "command" => operands
+            .split_first()
+            .is_some_and(|(name, rest)| *name == "echo" || is_bash_call(name, rest)),
         "set" => has("pipefail") || has("errtrace"),
         "test" | "[" => {
             // dash takes a missing file for neither older nor newer.
@@ -184,9 +197,8 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
         "kill" => arguments
             .iter()
             .any(|it| it.trim_start_matches('-').starts_with("SIG")),
-        // The file was written for the operator's login shell.
-        "." => true,
-        "ulimit" => has("-u"),
+        // The file was written for the operator's login shell. dash's limits have other letters and units.
+        "." | "ulimit" => true,
         "trap" | "eval" => arguments.iter().any(|it| {
             let code = it
                 .strip_prefix(['\'', '"'])
@@ -195,14 +207,29 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
                 || it.starts_with("SIG")
                 || needs_bash(code.unwrap_or(it))
         }),
-        "printf" => arguments.first().is_some_and(|it| {
-            ["%q", "%(", "\\x", "\\u", "\\e"]
-                .iter()
-                .any(|own| it.contains(own))
-                || (!it.starts_with('"') && it.contains("\\\""))
-        }),
+        "printf" => {
+            let mut words = operands.iter().skip_while(|it| **it == "--");
+            let format = words.next().unwrap_or(&"");
+            !is_portable_format(format) || (format.contains("%b") && !words.all(|it| is_portable_format(it)))
+        }
         _ => BUILT_INS.contains(&name),
     }
+}
+
+/// Whether a word has only the escapes and conversions that POSIX gives `printf`.
+fn is_portable_format(word: &str) -> bool {
+    static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
+        [
+            r#"\\([$`"\\])"#,
+            r"^([^\\%]|\\[\\abfnrtv0-7]|%[-+ #0-9.*\p{Co}]*[%bcdeEfgGiosuxX])*$",
+        ]
+        .map(|it| Regex::new(it).expect("it is tested"))
+    });
+    let [quoted_escape, portable] = &*PATTERNS;
+    if word.starts_with('"') {
+        return portable.is_match(&quoted_escape.replace_all(word, "$1"));
+    }
+    portable.is_match(word)
 }
 
 fn is_home_assignment(word: &str) -> bool {
@@ -256,13 +283,16 @@ fn is_bash_part(part: &WordPartNode, source: &str) -> bool {
                 && program_name(&body[0], source).as_deref() == Some("")
                 && body[0].redirects.iter().any(|it| it.kind == RedirectKind::Input)
         }
-        WordPart::Literal(_) | WordPart::Length(_) => false,
-        WordPart::ZshQualifiedGlob(_) => false,
+        WordPart::Literal(_) | WordPart::ZshQualifiedGlob(_) => false,
         WordPart::SingleQuoted { dollar, .. } => *dollar,
-        WordPart::DoubleQuoted { parts, .. } => parts.iter().any(|part| is_bash_part(part, source)),
+        WordPart::DoubleQuoted { parts, dollar } => {
+            *dollar || parts.iter().any(|part| is_bash_part(part, source))
+        }
         WordPart::Variable(name) => is_bash_variable(name.as_str()),
         WordPart::Parameter(parameter) => is_bash_parameter(parameter, source),
-        WordPart::ParameterExpansion { operator, .. } => is_bash_operator(operator),
+        WordPart::ParameterExpansion {
+            reference, operator, ..
+        } => !is_portable_operation(reference.name.as_str(), operator),
         WordPart::ArithmeticExpansion { expression, .. } => {
             let text = expression.slice(source);
             if part.span.slice(source).starts_with("$[") {
@@ -280,12 +310,14 @@ fn is_bash_part(part: &WordPartNode, source: &str) -> bool {
 
 fn is_bash_parameter(parameter: &ParameterExpansion, source: &str) -> bool {
     let (reference, is_posix) = match parameter.bourne() {
-        Some(
-            BourneParameterExpansion::Access { reference } | BourneParameterExpansion::Length { reference },
-        ) => (reference, true),
+        Some(BourneParameterExpansion::Access { reference }) => (reference, true),
         Some(BourneParameterExpansion::Operation {
             reference, operator, ..
-        }) => (reference, !is_bash_operator(operator)),
+        }) => (
+            reference,
+            is_portable_operation(reference.name.as_str(), operator),
+        ),
+        // Even a length differs, because dash counts bytes.
         _ => return true,
     };
     !is_posix
@@ -295,12 +327,19 @@ fn is_bash_parameter(parameter: &ParameterExpansion, source: &str) -> bool {
         || operand(parameter).is_some_and(|it| it.parts.iter().any(|part| is_bash_part(part, source)))
 }
 
-fn is_bash_operator(operator: &ParameterOp) -> bool {
-    use ParameterOp::{LowerAll, LowerFirst, ReplaceAll, ReplaceFirst, UpperAll, UpperFirst};
-    matches!(
-        operator,
-        ReplaceFirst { .. } | ReplaceAll { .. } | UpperFirst | UpperAll | LowerFirst | LowerAll
-    )
+/// bash cuts each argument in `${@%.log}`, and dash cuts them as one text.
+fn is_portable_operation(name: &str, operator: &ParameterOp) -> bool {
+    match operator {
+        ParameterOp::UseDefault
+        | ParameterOp::AssignDefault
+        | ParameterOp::UseReplacement
+        | ParameterOp::Error => true,
+        ParameterOp::RemovePrefixShort { .. }
+        | ParameterOp::RemovePrefixLong { .. }
+        | ParameterOp::RemoveSuffixShort { .. }
+        | ParameterOp::RemoveSuffixLong { .. } => !matches!(name, "@" | "*"),
+        _ => false,
+    }
 }
 
 fn is_bash_variable(name: &str) -> bool {

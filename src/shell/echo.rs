@@ -25,6 +25,11 @@ pub(super) fn relies_on_echo(body: &StmtSeq, source: &str) -> bool {
     })
 }
 
+/// Whether a text has an `echo`, and none whose written escapes depend on the shell.
+pub(super) fn has_sure_echo(body: &StmtSeq, source: &str) -> bool {
+    echoes(body, source).next().is_some() && !has_doubtful_echo(source)
+}
+
 /// Whether an `echo` prints a variable or a substitution.
 fn prints_expansion(body: &StmtSeq, source: &str) -> bool {
     let is_expansion = |word: &&str| {
@@ -62,7 +67,7 @@ pub(crate) fn has_doubtful_echo(text: &str) -> bool {
     };
     let is_doubtful = |word: &&str| {
         let is_substituted = word.contains("$(") || word.contains('`');
-        !is_substituted && word.contains(['\'', '"']) && has_escape(word)
+        !is_substituted && (word.contains(['\'', '"']) || word.contains("\\\\")) && has_escape(word)
     };
     let has_own_escape = echoes(&body, text).any(|it| {
         let arguments = written_arguments(it, text);

@@ -57,6 +57,8 @@ pub(super) struct LossyPipeline {
     pub signs: Vec<usize>,
     pub rough_end: usize,
     pub ends_with_block: bool,
+    /// The fate of its status, if its last part only answers a question.
+    pub answer: Option<Fate>,
 }
 
 /// A simple command, or a block with a redirection.

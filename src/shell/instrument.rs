@@ -16,13 +16,13 @@ use super::outcome::{
     compares_numbers, is_bash_test, looks_for_program, may_fail, may_fail_in_pipe, numeric_operands,
     opened_file, tells_trouble_from_no,
 };
-use super::pipefail::{Wrapping, is_one_command, pipe_checks};
+use super::pipefail::{Wrapping, doubts_answer, is_one_command, pipe_checks};
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::status::follow_statuses;
 use super::tree::{WordRole, assignments, program_name, range, substitutions, words};
 use super::{WARNING_MARK, is_mark};
-use crate::value::{CommandLine, StatusChecks, quote};
+use crate::value::{CommandLine, Echo, StatusChecks, quote};
 
 /// With the quotes for ssh and sudo, a longer text might pass Linux's limit where the command alone does not.
 const LONGEST_CHECKED: usize = 48 << 10;
@@ -37,10 +37,10 @@ struct Hoisted {
 /// The text with its checks. `text` is the command itself, or what sudoers have made of it.
 pub(crate) fn checked_text<'t>(command: &CommandLine, text: &'t str) -> Cow<'t, str> {
     let checked = with_checks(command, text);
-    if command.has_plain_echo {
+    if command.echo == Echo::Plain {
         return Cow::Owned(format!("{PLAIN_ECHO}{checked}"));
     }
-    if command.status_checks != StatusChecks::None && echoes_data(text) {
+    if command.echo == Echo::Bash || (command.status_checks != StatusChecks::None && echoes_data(text)) {
         return Cow::Owned(format!("{BASH_ECHO}{checked}"));
     }
     checked
@@ -107,7 +107,8 @@ pub(super) fn instrument(text: &str, checks_pipes: bool, checks: StatusChecks) -
         tests_files: false,
     };
     if checks_pipes {
-        rewriter.wrappings = pipe_checks(text, statuses.pipelines.values())?;
+        rewriter.wrappings = pipe_checks(text, statuses.pipelines.values(), checks)?;
+        rewriter.needs_signal = statuses.pipelines.values().any(|it| doubts_answer(it, checks));
     }
     let pipes = rewriter.wrappings.len();
     if checks != StatusChecks::None {
@@ -118,7 +119,7 @@ pub(super) fn instrument(text: &str, checks_pipes: bool, checks: StatusChecks) -
     if rewriter.wrappings.is_empty() {
         return Some(Cow::Borrowed(text));
     }
-    let prelude = if rewriter.wrappings.len() > pipes {
+    let prelude = if rewriter.wrappings.len() > pipes || rewriter.needs_signal {
         rewriter.prelude()
     } else {
         String::new()

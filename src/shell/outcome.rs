@@ -1,7 +1,9 @@
 //! What the status of a single statement can be, and what it means.
 
 use std::ops::Range;
+use std::sync::LazyLock;
 
+use regex::Regex;
 use shuck_ast::{
     BinaryOp, BuiltinCommand, Command, CompoundCommand, ConditionalExpr, Redirect, RedirectKind, Stmt,
 };
@@ -89,8 +91,13 @@ pub(super) fn numeric_operands(test: &ConditionalExpr, source: &str) -> Vec<Rang
     }
 }
 
-/// Whether a `wait` is given several jobs. It has the status of the last one.
+/// Whether a `wait` stands for several jobs. It has the status of the last one.
 pub(super) fn waits_for_several(statement: &Stmt, source: &str) -> bool {
+    // Between two jobs, or a job and the end of its loop, nothing has kept `$!`.
+    static FORGOTTEN_JOB: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"\bdo\b[^!]*[^&>|]&\s([^!]*[;\n])?\s*done\b|[^&>|]&\s[^!]*[^&>|!]&\s")
+            .expect("it is tested")
+    });
     if program_name(statement, source).as_deref() != Some("wait") {
         return false;
     }
@@ -98,6 +105,9 @@ pub(super) fn waits_for_several(statement: &Stmt, source: &str) -> bool {
     let [jobs] = arguments[..] else {
         return !arguments.is_empty();
     };
+    if jobs.contains("$!") {
+        return FORGOTTEN_JOB.is_match(&source[..statement.span.start.offset()]);
+    }
     let name = jobs.trim_matches(['$', '{', '}']);
     let additions = [
         "+=".to_owned(),
@@ -192,6 +202,28 @@ pub(super) fn is_grep(statement: &Stmt, source: &str) -> bool {
         program_name(statement, source).as_deref(),
         Some("grep" | "egrep" | "fgrep")
     )
+}
+
+/// Whether a statement is run for its status alone, such as `grep -q`.
+pub(super) fn only_answers(statement: &Stmt, source: &str) -> bool {
+    let arguments = written_arguments(statement, source);
+    let discards_output = statement.redirects.iter().any(|it| {
+        it.fd.is_none_or(|fd| fd == 1)
+            && it
+                .word_target()
+                .is_some_and(|word| word.span.slice(source) == "/dev/null")
+    });
+    match program_name(statement, source).as_deref() {
+        Some("grep" | "egrep" | "fgrep") => {
+            discards_output || has_option(&arguments, 'q') || arguments.contains(&"--quiet")
+        }
+        Some("cmp" | "test" | "[") => true,
+        Some("jq") => has_option(&arguments, 'e'),
+        Some("awk") => arguments
+            .iter()
+            .any(|it| it.contains("exit") && !it.contains("print")),
+        _ => false,
+    }
 }
 
 /// Whether a statement asks a question, so that a failure is its answer.

@@ -5,9 +5,10 @@
 
 use std::ops::Range;
 
-use super::fate::LossyPipeline;
+use super::fate::{Fate, LossyPipeline};
 use super::read::parse_strictly;
 use super::status::follow_statuses;
+use crate::value::StatusChecks;
 
 /// The status of a program that SIGPIPE has ended.
 const PIPE_CLOSED: u8 = 141;
@@ -32,6 +33,7 @@ pub(crate) fn has_lossy_pipe(text: &str) -> bool {
 pub(super) fn pipe_checks<'p>(
     text: &str,
     pipelines: impl Iterator<Item = &'p LossyPipeline>,
+    checks: StatusChecks,
 ) -> Option<Vec<Wrapping>> {
     let mut wrappings = Vec::new();
     for pipeline in pipelines {
@@ -49,16 +51,39 @@ pub(super) fn pipe_checks<'p>(
             // A daemon that the part starts must not keep the descriptors open.
             let mut after = format!(" ) {statuses}>&- {output}>&-; exit ) ");
             if number == count {
+                let (note_answer, doubt) = doubt_of_answer(pipeline, checks, count);
                 after += &format!(
-                    ">&{output} ) | ( n=0 f=0 l={count}; while IFS=' ' read -r i s; do n=$((n+1)); \
+                    ">&{output} ) | ( n=0 f=0 l={count}; while IFS=' ' read -r i s; do n=$((n+1)); {note_answer}\
                      [ $s = 0 ] || [ $s = {PIPE_CLOSED} -a $i != {count} ] || [ $i -gt $l ] || l=$i f=$s; done; \
-                     [ $n = {count} ] || f=1; exit $f ); }} {output}>&1 "
+                     [ $n = {count} ] || f=1; {doubt}exit $f ); }} {output}>&1 "
                 );
             }
             wrappings.push(Wrapping { at, before, after });
         }
     }
     Some(wrappings)
+}
+
+/// Whether the text stops if the last part says yes and an earlier one fails. Python, for one, ends with 1 when `head`
+/// closes its pipe, and that would pass for a no.
+pub(super) fn doubts_answer(pipeline: &LossyPipeline, checks: StatusChecks) -> bool {
+    match pipeline.answer {
+        None | Some(Fate::Ignored | Fate::Dropped | Fate::Lost(..)) => false,
+        Some(Fate::Final) => checks == StatusChecks::Question,
+        Some(Fate::Tested | Fate::Handled) => checks != StatusChecks::None,
+    }
+}
+
+/// The code that keeps the status of the last part, and the code that stops the text.
+fn doubt_of_answer(pipeline: &LossyPipeline, checks: StatusChecks, count: usize) -> (String, &'static str) {
+    if !doubts_answer(pipeline, checks) {
+        return (String::new(), "");
+    }
+    (
+        format!("[ $i != {count} ] || _qa=$s; "),
+        "[ $f = 0 -o \"${_qa-}\" != 0 ] || { echo \"part $l of a pipe ended with $f, although its last part said yes; \
+         if that part may fail, write { PART || true; }\" >&2; kill -s USR2 $$; }; ",
+    )
 }
 
 pub(super) fn is_one_command(part: &str) -> bool {

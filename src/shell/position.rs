@@ -7,7 +7,7 @@ use regex::Regex;
 use shuck_ast::{Command, CompoundCommand, HeredocBodyPart, PatternPart, Stmt, Word, WordPart, WordPartNode};
 
 use super::behind::{WrappedCommand, behind, logs_in};
-use super::echo::relies_on_echo;
+use super::echo::{has_sure_echo, relies_on_echo};
 use super::outcome::{numeric_operands, wrapped_program};
 use super::read::{parse_strictly, read_command};
 use super::tree::{
@@ -16,7 +16,7 @@ use super::tree::{
 };
 use super::{CommandText, UNKNOWN, is_mark};
 use crate::diagnostic::Span;
-use crate::value::{Hazard, Placement};
+use crate::value::{Echo, Hazard, Placement};
 
 /// The placement of each value of a text, by where the value is written. Empty if no shell can read the text.
 pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
@@ -31,6 +31,12 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
     let mut found: BTreeMap<char, Placement> = BTreeMap::new();
     let statements = all_statements(&body);
     let relies_on_echo = relies_on_echo(&body, source);
+    // A value also reaches `echo` through a variable of the shell.
+    let other_echo = if has_sure_echo(&body, source) {
+        Echo::Bash
+    } else {
+        Echo::Own
+    };
     let reading = read_command(&text.without_values());
     let mut reread = reading.reread_values;
     let relays = Vec::from_iter(statements.iter().filter_map(|(it, _)| relay_name(it, source)));
@@ -46,7 +52,9 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
             );
         }
         for (mark, mut placement) in place_in_statement(statement, source) {
-            placement.is_echoed &= !relies_on_echo;
+            if placement.echo != Echo::Plain || relies_on_echo {
+                placement.echo = other_echo;
+            }
             if in_backticks {
                 placement.hazard.get_or_insert(Hazard::Backticks);
             }
@@ -201,10 +209,17 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             placement.needs_text |= is_cd && role == WordRole::Argument && !placement.is_joined;
             placement.needs_item = needs_operand && role == WordRole::Argument;
             placement.needs_one_line = takes_names && role != WordRole::Assigned;
+            placement.needs_bare_line = !is_echo && program != "printf" && role != WordRole::Assigned;
             placement.names_file = placement.needs_one_line
                 && role == WordRole::Argument
                 && !matches!(statement.command, Command::Compound(_));
-            placement.is_echoed = is_echo && role == WordRole::Argument;
+            if is_echo && role == WordRole::Argument {
+                placement.echo = Echo::Plain;
+            }
+            placement.may_widen = !takes_names
+                && !is_echo
+                && !["printf", "kill", "cp", "mv", "chown", "chmod", "systemctl"].contains(&program.as_str())
+                && written_arguments(statement, source).last() == Some(&mark.to_string().as_str());
             if operands.contains(mark) {
                 placement.hazard.get_or_insert(Hazard::Arithmetic);
             }

@@ -10,8 +10,8 @@ use shuck_ast::{
 
 use super::fate::{Fate, LossKind, LossyPipeline, Site, Statuses};
 use super::outcome::{
-    ends_badly, is_bash_test, is_grep, is_test, may_fail, may_fail_in_pipe, runs_for_each_file, set_option,
-    waits_for_several,
+    ends_badly, is_bash_test, is_grep, is_test, may_fail, may_fail_in_pipe, only_answers, runs_for_each_file,
+    set_option, waits_for_several,
 };
 use super::tree::{
     WordRole, all_statements, children, flatten, has_option, is_block, is_pipe, program_name, substitutions,
@@ -451,17 +451,13 @@ impl<'t> Scan<'t> {
         }
         if let (true, Some(last)) = (is_checked, parts.last()) {
             let asks = |it: &&Stmt| is_test(it, self.source);
-            // Python ends with 1 when `head` closes its pipe.
-            let has_head = parts
-                .iter()
-                .any(|it| program_name(it, self.source).as_deref() == Some("head"));
             if around.fate == Fate::Final
                 && is_grep(last, self.source)
-                && (parts[..parts.len() - 1].iter().any(asks) || has_head)
+                && (parts[..parts.len() - 1].iter().any(asks) || !only_answers(last, self.source))
             {
                 self.note_loss(last, LossKind::EarlierAnswer, signs[0]);
             }
-            if around.fate == Fate::Handled
+            if matches!(around.fate, Fate::Handled | Fate::Tested)
                 && !is_grep(last, self.source)
                 && parts[..parts.len() - 1].iter().any(asks)
             {
@@ -474,6 +470,7 @@ impl<'t> Scan<'t> {
                 rough_start: start,
                 rough_end: last.span.end.offset(),
                 ends_with_block: matches!(last.command, Command::Compound(_)),
+                answer: only_answers(last, self.source).then_some(around.fate),
                 signs,
             };
             self.found.pipelines.insert(pipeline.signs[0], pipeline);

@@ -136,9 +136,13 @@ pub(crate) fn text_of(value: &Value) -> Option<&Arc<str>> {
     }
 }
 
-/// A text without trailing line ends and enclosing quotes, which should not decide a comparison.
+/// A text without the blanks, line ends and quotes around it, which should not decide a comparison.
 pub(crate) fn bare_text(text: &str) -> &str {
-    let text = text.trim_end_matches(['\r', '\n']);
+    let mut text = text.trim_end_matches(['\r', '\n']);
+    // A blank line still differs from an empty one.
+    if !text.trim_ascii().is_empty() {
+        text = text.trim_ascii();
+    }
     let inside = |quote: char| text.strip_prefix(quote)?.strip_suffix(quote);
     inside('"').or_else(|| inside('\'')).unwrap_or(text)
 }
@@ -148,6 +152,8 @@ fn key(value: &Value, scale: Scale) -> Option<Key> {
         let kind = match scale {
             Scale::Letters => return Some(Key::Letters(text.clone())),
             Scale::Node => return None,
+            // The WAL file `0000000100000000000000E9` has no exponent.
+            Scale::Number if text.starts_with("00") && text.contains(['e', 'E']) => return None,
             Scale::Number => Type::Number,
             Scale::Version => Type::Version,
             Scale::Percent => Type::Percent,
@@ -193,6 +199,9 @@ pub(crate) fn two_readings(scale: Scale, one: &Value, two: &Value) -> String {
     }
 }
 
+static SHORT_DATE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"^[0-3][0-9]\.[01][0-9]\.[0-9]{2}$").expect("it is a regular expression"));
+
 /// The readings by which two or more values are sorted. With `picks_one`, only an end of the order is wanted.
 pub(crate) fn sort_readings(values: &[&Value], picks_one: bool) -> Result<Vec<Reading>, Unordered> {
     let texts = Vec::from_iter(
@@ -205,6 +214,12 @@ pub(crate) fn sort_readings(values: &[&Value], picks_one: bool) -> Result<Vec<Re
         && texts.iter().all(|it| is_local_date(it))
     {
         return Err(Unordered::Unknown(messages::no_sure_order(&texts[0], other)));
+    }
+    // `31.12.24` may be a version or a date.
+    if texts.iter().all(|it| SHORT_DATE.is_match(it))
+        && let Some((one, two)) = misleading_end(&texts)
+    {
+        return Err(Unordered::Unknown(messages::no_sure_order(&one, &two)));
     }
     let found = readings(values);
     match found.first() {
@@ -239,9 +254,7 @@ fn misleading_pair(mut texts: Vec<&str>, picks_one: bool) -> Option<(&str, &str)
     }
     texts.sort_unstable();
     // `sort` keeps names in the order of their letters, but nobody takes `release-9` for the last of ten.
-    let (first, end) = (texts[0], texts[texts.len() - 1]);
-    let mut pairs = texts.iter().flat_map(|text| [(first, *text), (*text, end)]);
-    if picks_one && let Some(pair) = pairs.find(|(one, two)| !is_surely_before(one, two)) {
+    if picks_one && let Some(pair) = misleading_end(&texts) {
         return Some(pair);
     }
     let (mut name, mut last) = (None, None::<(&str, String)>);
@@ -261,18 +274,41 @@ fn misleading_pair(mut texts: Vec<&str>, picks_one: bool) -> Option<(&str, &str)
     last.map(|(amount, _)| amount).zip(name).filter(|_| picks_one)
 }
 
+/// The first or last text and another, if their letters may mislead about their order.
+fn misleading_end<'t>(texts: &[&'t str]) -> Option<(&'t str, &'t str)> {
+    let (first, end) = (*texts.iter().min()?, *texts.iter().max()?);
+    let mut sorted = texts.to_vec();
+    sorted.sort_unstable();
+    let mut pairs = sorted.into_iter().flat_map(|text| [(first, text), (text, end)]);
+    pairs.find(|(one, two)| !is_surely_before(one, two))
+}
+
+/// Whether two texts first differ in a number that may be a day or a month, and a later number has the other order.
+fn may_end_with_year(one: &str, two: &str, same: usize) -> bool {
+    static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
+        ["[0-9]{4}", "^[0-3][0-9][^0-9:]"].map(|it| Regex::new(it).expect("it is a regular expression"))
+    });
+    let [year, day] = &*PATTERNS;
+    let before = one[..same].trim_end_matches(|it: char| it.is_ascii_digit());
+    let (one, two) = (&one[before.len()..], &two[before.len()..]);
+    let mut later = digit_groups(one).into_iter().zip(digit_groups(two));
+    !year.is_match(before) && day.is_match(one) && day.is_match(two) && later.any(|(one, two)| one > two)
+}
+
 /// Whether the letters of two texts, which are in their order, say the same as any number or date in them.
 fn is_surely_before(one: &str, two: &str) -> bool {
-    static FORMS: LazyLock<[Regex; 4]> = LazyLock::new(|| {
+    static FORMS: LazyLock<[Regex; 6]> = LazyLock::new(|| {
         [
             r"^[0-9.,]+( ?[kKMGTP]i?B?[ \t]| (second|minute|hour|day|week|month|year))",
             r"^[^0-9]*$|^[A-Za-z][A-Za-z_-]*[0-9]*$",
             r"(^|[^0-9])([0-9]{2}[-./][0-9]{2}[-./](19|20)[0-9]{2}|[0-3][0-9][0-3][0-9]20[0-9]{2}|[0-9]{1,2}[-_ ]?(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[-_ ]?[0-9]+)([^0-9]|$)",
             r":[0-9.]+([-+][0-9]{2}:?[0-9]{2})$",
+            r"(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[a-z]*[-_]?[0-9]",
+            r"^ *-[0-9]|:[0-9]{2} ?[AaPp][Mm]",
         ]
         .map(|form| Regex::new(form).expect("it is a regular expression"))
     });
-    let [unit, name, local_date, zone] = &*FORMS;
+    let [unit, name, local_date, zone, month, unordered] = &*FORMS;
     let unit = |text| unit.captures(text).map(|it| it[1].to_owned());
     let same = one
         .bytes()
@@ -288,10 +324,12 @@ fn is_surely_before(one: &str, two: &str) -> bool {
     let zone = |text| zone.captures(text).map(|it| it[1].to_owned());
     match (digits(one), digits(two)) {
         _ if one == two => true,
-        _ if unit(one) != unit(two) => false,
+        _ if unit(one) != unit(two) || unordered.is_match(one) || unordered.is_match(two) => false,
         // The number in `app-1.tgz` ends before that in `app-10.tgz`.
         (0, 1..) if same > 0 && one.as_bytes()[same - 1].is_ascii_digit() => true,
+        (0, _) | (_, 0) if month.is_match(one) && month.is_match(two) => false,
         (0, _) | (_, 0) => name.is_match(one) && name.is_match(two),
+        _ if may_end_with_year(one, two, same) => false,
         (first, second) => first <= second && !local_date.is_match(one) && zone(one) == zone(two),
     }
 }

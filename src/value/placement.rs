@@ -1,6 +1,6 @@
 //! What a value must be like to stay text at its place in a command. `placed_words` in awk does the same.
 
-use super::{Type, Value, quote};
+use super::{Echo, Type, Value, quote};
 use crate::messages;
 
 /// A place in a command where quotes do not protect a value.
@@ -33,16 +33,20 @@ pub(crate) struct Placement {
     pub follows_name: bool,
     /// Whether the command means something else without this word, as `find` and `test` do.
     pub needs_item: bool,
+    /// Whether it is the last argument of a program that may take no argument to mean everything.
+    pub may_widen: bool,
     /// Whether it is the name of a file or an item of a loop, where several lines were meant to be several words.
     pub needs_one_line: bool,
-    /// Whether it is such a name, and not an item of a loop.
+    /// Whether a line end after a single line would be taken for a part of the word.
+    pub needs_bare_line: bool,
+    /// Whether it is the name of a file, and not an item of a loop.
     pub names_file: bool,
     /// Whether it follows `=~`, where quotes turn a regular expression into plain text.
     pub is_pattern: bool,
     /// Whether it is the whole program of a second shell.
     pub is_program: bool,
-    /// Whether `echo` prints it, which in dash reads backslashes.
-    pub is_echoed: bool,
+    /// The `echo` that would print it unchanged.
+    pub echo: Echo,
     /// A default that the author has written, and so has meant for this place.
     pub default: Option<String>,
 }
@@ -81,6 +85,7 @@ impl Placement {
             || self.is_joined
             || self.needs_text
             || self.needs_one_line
+            || self.needs_bare_line
             || self.may_become_syntax
             || self.follows_name
     }
@@ -100,6 +105,9 @@ impl Placement {
         }
         if self.needs_text && items.concat().is_empty() && self.default.as_deref() != Some("") {
             return Err(messages::empty_in_path(&name));
+        }
+        if self.needs_bare_line && !matches!(value, Value::List(_)) && is_ended_line(&items.concat()) {
+            return Err(messages::ended_line(&name));
         }
         if self.needs_one_line && !matches!(value, Value::List(_)) && items.concat().contains('\n') {
             return Err(messages::lines_as_one_word(&name));
@@ -135,6 +143,12 @@ impl Placement {
         }
         Ok(words.join(" "))
     }
+}
+
+/// Whether a text is one line with line ends after it. A shell's `$( )` would have dropped them.
+fn is_ended_line(text: &str) -> bool {
+    let line = text.trim_end_matches(['\r', '\n']);
+    !line.is_empty() && line.len() < text.len() && !line.contains('\n')
 }
 
 fn is_name_letter(letter: char) -> bool {

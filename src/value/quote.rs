@@ -55,12 +55,24 @@ pub struct CommandLine {
     pub(crate) status_checks: StatusChecks,
     /// Whether it goes to bash if it has bash's syntax. The standard modules write for `sh`.
     pub(crate) may_need_bash: bool,
-    /// Whether `echo` gets a value that it might take for an escape or an option.
-    pub(crate) has_plain_echo: bool,
+    /// The `echo` that its values need.
+    pub(crate) echo: Echo,
     /// Whether the user wrote it, and not a standard module.
     pub(crate) is_own: bool,
     /// Whether it is a `run` inside an expression, which a dry run must not take for a probe.
     pub(crate) is_inline_run: bool,
+}
+
+/// Which `echo` a command gets. That of dash reads the backslashes of a value.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) enum Echo {
+    /// The shell's own.
+    #[default]
+    Own,
+    /// One that prints backslashes, and takes the options of bash.
+    Bash,
+    /// One that takes no options either.
+    Plain,
 }
 
 /// Which parts of a command are watched for a status that means "could not run".
@@ -128,7 +140,7 @@ impl CommandLine {
             checks_pipes: false,
             status_checks: StatusChecks::None,
             may_need_bash: false,
-            has_plain_echo: false,
+            echo: Echo::Own,
             is_own: false,
             is_inline_run: false,
         }

@@ -535,6 +535,12 @@ fn working_script_does_what_its_shell_does() {
     ];
     let bash = [
         "fails &>/dev/null || save failed",
+        "if command -v missing fine >/dev/null; then save yes; else save no; fi",
+        "set -- a.log b.log\nsave ${#@} \"${@%.log}\"",
+        "ulimit -f 8 && grep 'file size' /proc/self/limits >saved",
+        "save $\"hi\"",
+        "printf %b '\\x41' >saved",
+        "printf \"{\\\\\\\"a\" >saved",
         "save {a,b}{1..2}",
         "set -euo pipefail\nfails | cat || save failed",
         "x=abc\n[[ $x == a* ]] && save ${x/b/-} ${x:1} ${x^^}",
@@ -578,6 +584,8 @@ fn check_reports_what_is_lost_or_idle() {
     let host = Host::new("dash", Way::Run);
     let cases = [
         ("a\nb", "lost_status"),
+        ("set -e\nfor x in 1 2; do a $x & done\nwait $!", "lost_status"),
+        ("set -e\na & b & wait $!", "lost_status"),
         ("set -e\na\nb", ""),
         ("set +e\na\nb; c", ""),
         ("a &&\nb || true\nc", ""),
@@ -596,6 +604,7 @@ fn check_reports_what_is_lost_or_idle() {
         ("for x in 1 2; do a; done", "lost_status"),
         ("for x in 1 2; do a || exit; done", ""),
         ("a & wait", "lost_status"),
+        ("if n=$(grep x file | wc -l)\nthen a\nfi", "lost_status"),
         ("a & wait $!", ""),
         ("a & p=$! && b & wait $p $!", "lost_status"),
         ("cat <<END | sudo sh\na\nb\nEND", "lost_status"),

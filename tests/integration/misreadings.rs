@@ -9,6 +9,69 @@ use crate::support::program;
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
     ("a\r\nb\r\n", "$v | lines", Some("[a][b]")),
+    ("r1\n\n", "$v", None),
+    ("Error: connection refused", "$v | columns or none | count", None),
+    ("Error: connection refused", "$v | csv or none | count", None),
+    ("NAME STATE", "$v | columns or none | count", Some("[0]")),
+    (
+        "load 0,52, 0,58",
+        r#"$v | match "load {n: number}," | get n"#,
+        None,
+    ),
+    ("Host: \n  User: repl", r#"$v | match "Host: {h}" | get h"#, None),
+    (
+        "Host: \n  db1",
+        r#"$v | match "Host: {h}" | get h"#,
+        Some("[db1]"),
+    ),
+    ("11:00 AM\n01:00 PM", "$v | lines | max", None),
+    ("-5C\n-3C", "$v | lines | max", None),
+    ("r1\r\n", "$v", None),
+    ("r1\n\n", "$v | trim", Some("[r1]")),
+    ("", r#""$v*.log""#, None),
+    ("", r#"["dir/$v"]"#, None),
+    ("", r#"row p="dir/$v" | get p"#, None),
+    ("", r#""name$v""#, Some("[name]")),
+    ("http://a/b", r#"$v | split "/" | join "/""#, Some("[http://a/b]")),
+    (
+        "2.0.0-SNAPSHOT",
+        r#"$v | match "{v: version}" | first | get v"#,
+        None,
+    ),
+    ("app 2.0.0.dev3", r#"$v | match "app {v: version}" | get v"#, None),
+    ("app 2.0.0-M1", r#"$v | match "app {v: version}" | get v"#, None),
+    (
+        "app 10.5.12-MariaDB",
+        r#"$v | match "app {v: version}" | get v"#,
+        Some("[10.5.12]"),
+    ),
+    ("02:05:30", r#"$v | match "{m: int}:{s: int}" | get s"#, None),
+    (
+        "lag 1 s\nlag 9.5 s",
+        r#"$v | match "lag {n: int} s" | get n"#,
+        None,
+    ),
+    (
+        "lag 1 s\nlag 9 s",
+        r#"$v | match "lag {n: int} s" | get n"#,
+        Some("[1][9]"),
+    ),
+    ("31.12.24\n01.01.25", "$v | lines | min", None),
+    ("20.10.17\n20.10.21", "$v | lines | min", Some("[20.10.17]")),
+    ("db-12-2024\ndb-01-2025", "$v | lines | min", None),
+    ("db-12-2024\ndb-01-2024", "$v | lines | min", Some("[db-01-2024]")),
+    (
+        "db-2024-11-30\ndb-2024-12-01",
+        "$v | lines | min",
+        Some("[db-2024-11-30]"),
+    ),
+    ("db-Dec-2024\ndb-Nov-2024", "$v | lines | min", None),
+    (
+        "0000000100000000000000E9\n000000010000000000000100",
+        "$v | lines | min",
+        Some("[0000000100000000000000E9]"),
+    ),
+    ("2026122803", "$v | timestamp", None),
     (
         "since 4min 12s ago",
         r#"$v | match "{d: duration} ago" | get d"#,
@@ -120,6 +183,66 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < let v = probe 'printf %s "[a\tb]"'; run "y=$v && echo \"\$y\" >saved" >"#,
+        Some("[a\\tb]\n"),
+    ),
+    (
+        r#"on a < let v = probe 'printf %s "[a\tb]"'; run "echo -n $v >saved" >"#,
+        Some("[a\\tb]"),
+    ),
+    (
+        r#"on a < let v = probe 'printf %s "[a\tb]"'; run "command echo $v >saved" >"#,
+        Some("[a\\tb]\n"),
+    ),
+    (
+        r#"let s = on any web < probe "seq -f r-%g 9 10" | lines | sort >; on a < let l = $s | last; run "save $l" >"#,
+        None,
+    ),
+    (
+        r#"on a < if (probe "echo 90%") is 90 < run "save yes" > else < run "save no" > >"#,
+        None,
+    ),
+    (
+        r#"on a < if (probe "echo v1.28.3") is 1.28.3 < run "save yes" > else < run "save no" > >"#,
+        None,
+    ),
+    (
+        r#"on a < if (probe "echo 1GiB") is 1GB < run "save yes" > else < run "save no" > >"#,
+        None,
+    ),
+    (
+        r#"on a < if (probe "echo 91%") is 90 < run "save yes" > else < run "save no" > >"#,
+        Some("[no]"),
+    ),
+    (
+        r#"on a < let base = "old/"; let l = probe "true"; run "save $base$l" >"#,
+        None,
+    ),
+    (
+        r#"on a < let name = "old"; let l = probe "true"; run "save $name$l" >"#,
+        Some("[old]"),
+    ),
+    (
+        r#"on a < let t = probe "echo ' t'"; require ($t is not "t"); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < if (succeeds "sh -c 'echo x; exit 1' | cat | grep -q x") < run "save x" > >"#,
+        None,
+    ),
+    (
+        r#"on a < run "set -e\nif fails | cat | grep -q word\nthen save yes\nelse save no\nfi" >"#,
+        None,
+    ),
+    (
+        r#"on a < if (succeeds "false | cat | grep -q x") < run "save yes" > else < run "save no" > >"#,
+        Some("[no]"),
+    ),
+    (
+        r#"on a < run "set -e\nif fine | cat | grep -q word\nthen save yes\nelse save no\nfi" >"#,
+        Some("[yes]"),
+    ),
     (
         r#"on a < let l = probe "seq 2"; run "nice timeout 9 rm -f $l && save x" >"#,
         None,
@@ -284,6 +407,7 @@ fn given_list_is_not_cut_inside_an_item_in_silence() {
             ("d=a, b", false),
             ("d=a b,c", true),
             ("d=a b\nc", true),
+            (r#"d=["a","b"]"#, true),
         ] {
             let ran = host.run_with("param d: path... = [x]", r#"run "save $d""#, &[given]);
             let warns = ["check::misleading", "warning:"]
@@ -293,6 +417,31 @@ fn given_list_is_not_cut_inside_an_item_in_silence() {
                 (ran.status.success(), warns),
                 (true, is_doubtful),
                 "{:?} {given}: {}",
+                host.way,
+                told(&ran)
+            );
+        }
+    }
+}
+
+#[test]
+fn secret_of_several_lines_keeps_its_last_line_end() {
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        for (file, sent) in [
+            ("word\n", "word"),
+            ("BEGIN\nEND\n", "BEGIN\nEND\n"),
+            ("BEGIN\nEND", "BEGIN\nEND"),
+        ] {
+            host.write("key", file);
+            let ran = host.run_with(
+                "param key: secret",
+                r#"run "cat >saved" input=$key"#,
+                &["key=@key"],
+            );
+            assert_eq!(
+                host.take("saved").as_deref(),
+                Some(sent),
+                "{:?}: {}",
                 host.way,
                 told(&ran)
             );
@@ -344,6 +493,17 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (r#"show ([old $v] | join "/")"#, r#"show "old/$v""#),
+    (
+        r#"let l = $v | lines; run "yum -y update $l""#,
+        r#"let l = $v | lines; if ($l | count) more than 0 < run "yum -y update $l" >"#,
+    ),
+    (
+        r#"let l = $v | lines; run "git clean -fdq $l && id""#,
+        r#"let l = $v | lines; run "rm -f $l && id""#,
+    ),
+    (r#"run "cat >f" input="$v$v""#, r#"run "cat >f" input="$v\n$v\n""#),
+    (r#"run "echo CORP\\\\tom >f""#, r#"run "echo -E CORP\\\\tom >f""#),
     (
         r#"show (row a=(probe "date") b=(probe "date"))"#,
         r#"show (row a=(probe "date") b=(probe "id"))"#,
@@ -527,6 +687,10 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"let t = on web < if $node is "b" < skip "x" >; probe "id" >; show $t"#,
+        r#"let t = on web < if $node is "b" < skip "x" >; probe "id" >; show ($t | known)"#,
+    ),
     (
         "param o: nodes\nfor h in $o < on $h < run \"id\" > >",
         "param o: node...\nfor h in $o < on $h < run \"id\" > >",

@@ -157,6 +157,10 @@ fn check_reports_doubtful_numbers() {
             "let share = 9 / 10\nshow $share less than 0.8",
             Some("whole_quotient"),
         ),
+        (
+            "show [(9)] | each (row p=($it / 10)) | where p less than 0.8",
+            Some("whole_quotient"),
+        ),
         ("show 9 * 1.0 / 10 less than 0.8", None),
         (
             "on a < show (probe \"uname\") at least 2.9 >",

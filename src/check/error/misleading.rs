@@ -69,6 +69,9 @@ pub(in crate::check) enum Misreading {
     GluedLine,
     LostIndentation,
     EarlyValue,
+    EmptyInJoinedPath,
+    VanishingList,
+    SkippedRow,
 }
 
 impl Misreading {
@@ -194,6 +197,18 @@ impl Misreading {
             Self::EarlyValue => (
                 "a fact has the value of its last line, so this value is dropped",
                 "put the rest of the fact into an `else`",
+            ),
+            Self::EmptyInJoinedPath => (
+                "if this value is empty, the joined path names its parent folder",
+                "write the path as text, as in `\"releases/$name\"`, which is unknown if the value is empty",
+            ),
+            Self::VanishingList => (
+                "if this measured list is empty, the command runs without it, and may then apply to everything",
+                "test it first: `if ($name | count) more than 0 < … >`",
+            ),
+            Self::SkippedRow => (
+                "a skipped node keeps its row in the table of this `on`, with an unknown value",
+                "drop those rows with `| known`",
             ),
             Self::FindsItself => (
                 "this search also finds the shell that runs it, because its pattern stands in that shell's command line",

@@ -203,7 +203,8 @@ impl Expander<'_> {
                     let refuses_row = add == "text_add"
                         && (template.has_dot_after(index) || program.rowless.contains(&part.span));
                     let placement = program.placements.get(&part.span);
-                    let needs_text = placement.is_some_and(|it| it.default.as_deref() != Some(""));
+                    let needs_text =
+                        add == "text_add" && placement.is_some_and(|it| it.default.as_deref() != Some(""));
                     let mut code = self.variable(scope, variable)?;
                     if refuses_row {
                         code = format!("no_row({code}, {name})");

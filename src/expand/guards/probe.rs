@@ -92,13 +92,13 @@ impl Expander<'_> {
             true => (text.to_owned(), false),
             false => {
                 let mut command = self.own_command(text);
-                let mut placements = template
+                let placements = template
                     .parts
                     .iter()
                     .filter_map(|it| self.plan.program.placements.get(&it.span));
-                command.has_plain_echo = form != Form::Embedded
-                    && !self.plan.inventory.is_simulated
-                    && placements.any(|it| it.is_echoed);
+                if form != Form::Embedded && !self.plan.inventory.is_simulated {
+                    command.echo = placements.map(|it| it.echo).max().unwrap_or_default();
+                }
                 form.of(command)
             }
         })

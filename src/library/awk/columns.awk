@@ -35,7 +35,7 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
         row = read_row(lines[at], width, mark, place, begins)
         table = table "\036" row
     }
-    if (row_count(table) || or_none) return table
+    if (row_count(table) || (or_none && !index(value, ": "))) return table
     return "!f" @finds("columns", ("no " (width ? "rows below the header" : "header line")))
 }
 

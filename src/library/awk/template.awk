@@ -70,13 +70,18 @@ function next_start(at,    found) {
 # The value of a matched field, converted to its type.
 function read_field_value(piece,    text, v) {
     text = substr(match_text, field_start[piece], field_end[piece] - field_start[piece])
+    if (letters_before(field_start[piece], 200) ~ /:[ \t\r]*\n[ \t]*$/ && substr(match_text, field_start[piece], 200) " " ~ /^[^ \t\r\n]*:[ \t\r\n]/)
+        return "?" @next_key(field_name[piece])
     if ((piece == 1 && is_number_kind(field_kind[piece]) && goes_on_before(field_start[piece])) || (piece == piece_count && is_number_kind(field_kind[piece]) && goes_on_after(field_end[piece])))
         return "?" @part_of_longer(show_line(text))
     if (piece == piece_count && piece_kind[piece] == "choice" && substr(match_text, field_end[piece], 2) ~ /^[-_][A-Za-z0-9]/)
         return "?" @part_of_longer(show_line(text))
     if (piece == 1 && index("ifds%rv", field_kind[piece]) && letters_before(field_start[piece], 3) ~ /[0-9][eE][-+]$/)
         return "?" @part_of_longer(show_line(text))
-    if (piece == piece_count && field_kind[piece] == "v" && substr(match_text, field_end[piece], 6) ~ /^[-~](rc|RC|alpha|beta|pre|dev)/)
+    if (piece == piece_count && field_kind[piece] == "v" && tolower(substr(match_text, field_end[piece], 40)) " " ~ /^(~|[-._](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+[^0-9a-z]))/)
+        return "?" @part_of_longer(show_line(text))
+    # 0,52, may be a fraction, whatever the template says of commas.
+    if (piece >= piece_count - 1 && field_kind[piece] == "f" && text !~ /[.]/ && substr(match_text, field_end[piece], 2) ~ /^,[0-9]/)
         return "?" @part_of_longer(show_line(text))
     # The space may be a part of the path.
     if (piece == piece_count && field_kind[piece] == "p" && substr(match_text, field_end[piece], 200) ~ /^[ \t\r]*[^ \t\r\n]/)
@@ -98,9 +103,9 @@ function is_part_of_number(piece, text,    at, before, after) {
     return text !~ /^-/ && before ~ /[-.]$/ && before !~ /^([A-Za-z0-9\200-\377].|--|[.][.])$/
 }
 
-# Whether a piece is just this mark, with a field or the end of the template beyond it.
+# Whether a piece is just this mark, with a field or the end of the template beyond it. A colon between fields does not count.
 function is_separator(piece, mark, beyond) {
-    if (piece < 1 || piece > piece_count || piece_kind[piece] != "=" || piece_text[piece] != mark) return 0
+    if ((mark == ":" && piece_count > 2) || piece < 1 || piece > piece_count || piece_kind[piece] != "=" || piece_text[piece] != mark) return 0
     return beyond < 1 || beyond > piece_count || beyond in field_name
 }
 
@@ -268,6 +273,8 @@ function match_pieces(piece, at,    kind, end, least, rest, ends, count, next_en
     rest = substr(match_text, at, run_end(at, "[-+0-9.:%eEKMGTPB]") - at)
     if (kind == "s") found = match(rest, /^[0-9]+(\.[0-9]+)?[KMGTP]?B/)
     else if (kind == "%") found = match(rest, /^-?[0-9]+(\.[0-9]+)?%/)
+    else if (kind == "i" && piece < piece_count && !(piece_kind[piece + 1] == "=" && piece_text[piece + 1] ~ /^[.]/))
+        found = match(rest, /^-?[0-9]+(\.[0-9]+)?/)
     else if (kind == "i") found = match(rest, /^-?[0-9]+/)
     else if (kind == "f") found = match(rest, /^-?([0-9]+(\.[0-9]+)?|\.[0-9]+)([eE][-+]?[0-9]+)?/)
     else if (kind == "r") found = match(rest, /^[0-9]+:[0-9]+/)
@@ -284,7 +291,7 @@ function match_pieces(piece, at,    kind, end, least, rest, ends, count, next_en
 # Tries the ends of a piece from the last to the first; a version or a number ends with a digit.
 function match_down(piece, at, least, end,    found) {
     for (; end >= least; end--) {
-        if (piece_kind[piece] ~ /^[vf]$/ && substr(match_text, end - 1, 1) !~ /[0-9]/) continue
+        if (piece_kind[piece] ~ /^[vfi]$/ && substr(match_text, end - 1, 1) !~ /[0-9]/) continue
         found = match_pieces(piece + 1, end)
         if (found) return match_ends(piece, at, end, found)
     }

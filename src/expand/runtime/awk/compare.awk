@@ -293,15 +293,26 @@ function item_lines(list,    at, text) {
     return text
 }
 
-# A text without trailing line ends and enclosing quotes.
+# A text without the blanks, line ends and quotes around it. A blank line still differs from an empty one.
 function bare_text(text) {
     sub(/[\r\n]+$/, "", text)
+    if (text ~ /[^ \t\r\n\f]/) gsub(/^[ \t\r\n\f]+|[ \t\r\n\f]+$/, "", text)
     if (length(text) > 1 && (text ~ /^".*"$/ || text ~ /^\047.*\047$/)) return substr(text, 2, length(text) - 2) ""
     return text ""
 }
 
-# Unknown if a text would equal another value without its quotes or line ends; otherwise empty.
+# Unknown if a text would equal another value without what is around it, or without its unit; otherwise empty.
 function doubt_wrapping(v, other,    bare) {
     bare = bare_text(substr(v, 2))
-    return "t" bare != "t" substr(v, 2) && equal("t" bare, other) != "bno" ? "?" @differs_in_wrapping(show_line(bare)) : ""
+    if ("t" bare != "t" substr(v, 2) && equal("t" bare, other) != "bno") return "?" @differs_in_wrapping(show_line(bare))
+    bare = trim(substr(v, 2))
+    if (!is_amount(other) || without_unit(bare) == "" || without_unit(bare) != without_unit(show(other))) return ""
+    return "?" @unreadable(show_line(bare), show(other))
+}
+
+# "t" and the number in 90%, v1.28.3 or 1GiB; empty without one.
+function without_unit(text) {
+    sub(/^v/, "", text)
+    sub(/[A-Za-z% ]+$/, "", text)
+    return text ~ /^[0-9]/ ? "t" text : ""
 }

@@ -45,6 +45,8 @@ function scale_key(v, scale,    tag) {
     if (index("tpS", tag)) {
         if (scale == "t") return "t" substr(v, 2)
         if (scale == "n") return ""
+        # The WAL file 0000000100000000000000E9 has no exponent.
+        if (scale == "f" && v ~ /^.00.*[eE]/) return ""
         # Programs pad their numbers.
         v = read_amount(trim(substr(v, 2)), scale == ":" ? "r" : scale)
         if (v == "" || failed(v)) return ""
@@ -83,10 +85,14 @@ function two_readings(scales, a, b) {
 }
 
 # The scales by which a filter sorts two or more values; else an error or an unknown value.
-function sort_readings(name, values, count, keys, picks_one,    scales, at, first) {
+function sort_readings(name, values, count, keys, picks_one,    scales, at, first, dates, found) {
     for (at = 1; at <= count && is_local_date(values[at]); at++)
         if (first == "" && compare_texts(trim(substr(values[at], 2)), trim(substr(values[1], 2)))) first = trim(substr(values[at], 2))
     if (at > count && first != "") return "?" @no_sure_order(trim(substr(values[1], 2)), first)
+    # 31.12.24 may be a version or a date.
+    for (at = 1; at <= count && (values[at] !~ /^[tpS]/ || trim(substr(values[at], 2)) ~ /^[0-3][0-9][.][01][0-9][.][0-9][0-9]$/); at++)
+        if (values[at] ~ /^[tpS]/) dates[++found] = "t" trim(substr(values[at], 2))
+    if (at > count && found && (first = misleading_end(dates, found)) != "") return first
     scales = readings(values, count, keys)
     if (scales == "t") return letter_scale(values, count, picks_one)
     if (scales != "") return scales
@@ -146,14 +152,36 @@ function leading_unit(text) {
 function is_surely_before(one, two,    at, first, second) {
     if (!compare_texts(one, two)) return 1
     if (leading_unit(one) != leading_unit(two)) return 0
+    if (("\n" one "\n" two) ~ /\n *-[0-9]|:[0-9][0-9] ?[AaPp][Mm]/) return 0
     for (at = 1; !compare_texts(substr(one, at, 1), substr(two, at, 1)); at++);
     first = match(substr(one, at), /^[0-9]+/) ? RLENGTH : 0
     second = match(substr(two, at), /^[0-9]+/) ? RLENGTH : 0
     if (!first && second && at > 1 && substr(one, at - 1, 1) ~ /[0-9]/) return 1
-    if (!first || !second) return is_plain_name(one) && is_plain_name(two)
+    if (!first || !second) return is_plain_name(one) && is_plain_name(two) && !(has_month(one) && has_month(two))
+    if (may_end_with_year(one, two, at)) return 0
     if ((" " one " ") ~ "[^0-9][0-9][0-9][-./][0-9][0-9][-./](19|20)[0-9][0-9][^0-9]") return 0
     if ((" " one " ") ~ "[^0-9]([0-3][0-9][0-3][0-9]20[0-9][0-9][^0-9]|[0-9][0-9]?[-_ ]?(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[-_ ]?[0-9])") return 0
     return first <= second && !compare_texts(zone_of(one), zone_of(two))
+}
+
+# Whether a text has the name of a month before a number.
+function has_month(text) {
+    return text ~ /(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[a-z]*[-_]?[0-9]/
+}
+
+# Whether two texts first differ in a number that may be a day or a month, and a later number has the other order.
+function may_end_with_year(one, two, at,    ones, twos, count, most) {
+    while (at > 1 && substr(one, at - 1, 1) ~ /[0-9]/) at--
+    if (substr(one, 1, at - 1) ~ /[0-9][0-9][0-9][0-9]/) return 0
+    one = substr(one, at)
+    two = substr(two, at)
+    if (one !~ /^[0-3][0-9][^0-9:]/ || two !~ /^[0-3][0-9][^0-9:]/) return 0
+    gsub(/[^0-9]+/, " ", one)
+    gsub(/[^0-9]+/, " ", two)
+    count = split(one, ones, " ")
+    most = split(two, twos, " ")
+    for (at = 1; at <= count && at <= most; at++) if (compare_digits(bare_digits(ones[at] ""), bare_digits(twos[at] "")) > 0) return 1
+    return 0
 }
 
 # Whether a text has no digits, or is one word that ends with them.

@@ -25,8 +25,9 @@ function word_list(v,    tag, count, at, words) {
 }
 
 # A value as words of a command, if it may stand at its place. `rules` has j if it touches other text, t if it may not be
-# empty, s if it could become syntax, a in arithmetic, n after a name, and q if the whole command is in quotes. `place` names a place that quotes do not
-# protect; `special` is a value that is allowed there after a +, or refused after a -.
+# empty, l if it must be one line, b if that line may not end with a line end, s if it could become syntax, a in arithmetic,
+# n after a name, and q if the whole command is in quotes. `place` names a place that quotes do not protect; `special` is a
+# value that is allowed there after a +, or refused after a -.
 function placed_words(v, name, rules, place, help, special,    list, count, at, text, word, words) {
     v = known_words(v, name)
     if (failed(v)) return v
@@ -35,6 +36,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
     count = item_count(list)
     if (index(rules, "j") && count != 1) return "!f" @list_touches_text(name, count)
     if (index(rules, "t") && show(v) == "") return "!f" @empty_in_path(name)
+    if (index(rules, "b") && v !~ /^L/ && show(v) ~ /^[^\n]*[^\r\n][\r\n]+$/) return "!f" @ended_line(name)
     if (index(rules, "l") && v !~ /^L/ && index(show(v), "\n")) return "!f" @lines_as_one_word(name)
     for (at = 1; at <= count; at++) {
         text = show(item(list, at)) ""

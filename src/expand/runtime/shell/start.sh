@@ -152,11 +152,11 @@ read_parameter() {
 warn_of_spaced_item() {
     case $2 in @?*) if [ -f "${2#@}" ]; then set -- "$1" "$(cat "${2#@}")"; fi ;; esac
     case $2 in *[,\"\']* | *"$newline"*) ;; *) return 0 ;; esac
-    if printf '%s\n' "$2" | grep -q '[^[ ,]  *[^] ,]'; then say "warning: @spaced_item($1)" >&2; fi
+    if printf '%s\n' "$2" | grep -q -e '[^[ ,]  *[^] ,]' -e "[\"']"; then say "warning: @spaced_item($1)" >&2; fi
 }
 
 # Reads a secret into $secret. Arguments: its name followed by `=`, its file, and the script argument that names the
-# file. Without a file, prompts with echo off.
+# file. A fourth makes it drop the last line end even of several lines. Without a file, prompts with echo off.
 read_secret() {
     if [ -n "$2" ]; then
         if ! secret=$([ ! -d "$2" ] && decode_text <"$2" && printf .); then
@@ -164,8 +164,12 @@ read_secret() {
             exit 2
         fi
         secret=${secret%.}
-        secret=${secret%"$newline"}
-        secret=${secret%"$(printf '\r')"}
+        # Several lines are a file, such as a key, which its program cannot read without the last line end.
+        case $secret in
+        *"$newline$newline") secret=${secret%"$newline"} ;;
+        *"$newline"*[![:space:]]*) [ -z "${4-}" ] || secret=${secret%"$newline"} ;;
+        *) secret=${secret%"$newline"} && secret=${secret%"$(printf '\r')"} ;;
+        esac
     elif [ -t 3 ]; then
         printf '%s (secret): ' "${1%=}" >&2
         trap 'stty echo <&3; exit 130' INT TERM HUP

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use toml::de::DeTable;
+use toml::de::{DeTable, DeValue};
 
 use super::{File, span};
 use crate::inventory::InventoryError;
@@ -31,7 +31,11 @@ impl<'a> File<'a> {
                     at: Some(span(key.span())),
                 });
             }
-            let value = self.scalar_of(value, &format!("`{name}`"))?;
+            let value = match value.get_ref() {
+                // Other programs read it, and do not know `yes`.
+                DeValue::Boolean(holds) => holds.to_string(),
+                _ => self.scalar_of(value, &format!("`{name}`"))?,
+            };
             environment.insert(name.to_owned(), value);
         }
         Ok(environment)

@@ -1,0 +1,86 @@
+//! Tells from the text around a match whether it is only a piece of a longer value.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+/// Whether `-` or `_` joins another word.
+pub(super) fn is_joined(mut outwards: impl Iterator<Item = char>) -> bool {
+    matches!(outwards.next(), Some('-' | '_')) && outwards.next().is_some_and(|it| it.is_ascii_alphanumeric())
+}
+
+/// awk writes `3.5e+09`.
+pub(super) fn is_exponent(before: &str) -> bool {
+    let mantissa = before
+        .strip_suffix(['+', '-'])
+        .and_then(|it| it.strip_suffix(['e', 'E']));
+    mantissa.is_some_and(|it| it.ends_with(|it: char| it.is_ascii_digit()))
+}
+
+/// `2.0.0-rc1` is older than 2.0.0. `5.14.0-427` is a build of 5.14.0.
+pub(super) fn is_prerelease(after: &str) -> bool {
+    static MARK: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"^(~|(?i)[-._](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+($|[^0-9a-z])))")
+            .expect("it is tested")
+    });
+    MARK.is_match(after)
+}
+
+/// systemd writes `1 day 3h ago` and `4min 12s ago`.
+pub(super) fn follows_larger_unit(before: &str) -> bool {
+    let word = before.strip_suffix(' ').unwrap_or_default();
+    let after_digits = |unit: &&str| {
+        word.strip_suffix(unit)
+            .is_some_and(|it| it.ends_with(|it: char| it.is_ascii_digit()))
+    };
+    let singular = word.strip_suffix('s').unwrap_or(word);
+    ["w", "d", "h", "m", "min"].iter().any(after_digits)
+        || [" day", " week", " month", " year"]
+            .iter()
+            .any(|it| singular.ends_with(it))
+}
+
+/// Whether the letters beside a number carry it on, as in `1,234` and `00:45`.
+pub(super) fn is_grouped(mut outwards: impl Iterator<Item = char>, separator: Option<char>) -> bool {
+    let next = outwards.next();
+    matches!(next, Some(',' | ':'))
+        && next != separator
+        && outwards.next().is_some_and(|it| it.is_ascii_digit())
+}
+
+/// Whether a point or a sign before a number belongs to it, as in `.5` and `-5GB`, but not in `disk-5GB` or `...5`.
+pub(super) fn has_prefix(before: &str, number: &str) -> bool {
+    let mut letters = before.chars().rev();
+    let Some(mark @ ('.' | '-')) = letters.next() else {
+        return false;
+    };
+    let is_joint = |it: char| it == mark || it.is_ascii_alphanumeric() || !it.is_ascii();
+    !number.starts_with('-') && !letters.next().is_some_and(is_joint)
+}
+
+pub(super) fn goes_on_before(text: &str) -> bool {
+    let mut letters = text.chars().rev();
+    match letters.next() {
+        Some('.') => letters.next().is_some_and(|letter| letter.is_ascii_digit()),
+        Some(letter) => letter.is_alphanumeric(),
+        None => false,
+    }
+}
+
+pub(super) fn goes_on_after(text: &str) -> bool {
+    let mut letters = text.chars();
+    match letters.next() {
+        Some('.') => letters.next().is_some_and(|letter| letter.is_ascii_digit()),
+        Some(letter) => letter.is_alphanumeric() || letter == '%',
+        None => false,
+    }
+}
+
+/// Whether the value after `Key: ` is empty, so that the match has run on to the key of the next line.
+pub(super) fn is_next_key(before: &str, rest: &str) -> bool {
+    let Some(line) = before.trim_end_matches([' ', '\t']).strip_suffix('\n') else {
+        return false;
+    };
+    let word = rest.split([' ', '\t', '\r', '\n']).next().unwrap_or_default();
+    line.trim_end_matches([' ', '\t', '\r']).ends_with(':') && word.ends_with(':')
+}
