@@ -32,20 +32,6 @@ impl Checker<'_, '_> {
         let Expression::Text(command) = &call.command.node else {
             return;
         };
-        let variable = match &input.node {
-            Expression::Variable(variable) => variable,
-            // In `"$cert$key"`, the last line of one value runs into the first of the next.
-            Expression::Text(Template { parts, .. }) => match &parts[..] {
-                [first, second, ..] if matches!(second.node, TemplatePart::Variable(_)) => {
-                    match &first.node {
-                        TemplatePart::Variable(variable) => variable,
-                        TemplatePart::Text(_) => return,
-                    }
-                }
-                _ => return,
-            },
-            _ => return,
-        };
         let command = self.shell_text(command);
         let words = Vec::from_iter(command.text().split_whitespace());
         let cat_writes = |sign: &str| {
@@ -55,22 +41,50 @@ impl Checker<'_, '_> {
         };
         let appends = cat_writes(">>")
             || (words.contains(&"tee") && words.iter().any(|it| ["-a", "--append"].contains(it)));
-        let provenance = self.provenance(variable);
+        let Some(has_lines) = self.judge_unended(&input.node) else {
+            return;
+        };
+        let writes = cat_writes(">") || words.contains(&"tee") || words.contains(&"/dev/stdin");
+        if writes && origin(input, &self.scope) == Some(Origin::Trimmed) {
+            self.warn_misleading(Misreading::TrimmedInput, input.span);
+        } else if (writes && has_lines) || appends || words.contains(&"read") {
+            self.warn_misleading(Misreading::UnendedInput, input.span);
+        }
+    }
+
+    /// Whether a value without a final newline may have several lines. `None` if it has one, or the author has chosen.
+    fn judge_unended(&self, input: &Expression) -> Option<bool> {
+        let variable = match input {
+            Expression::Variable(variable) => variable,
+            // In `"$cert$key"`, the last line of one value also runs into the first of the next.
+            Expression::Text(Template { parts, .. }) => {
+                let mut values = parts.iter().map(|part| match &part.node {
+                    TemplatePart::Variable(variable) => Some(variable),
+                    TemplatePart::Text(_) => None,
+                });
+                values.next()?.filter(|_| values.all(|it| it.is_some()))?
+            }
+            Expression::Group(inner) => {
+                let Expression::Pipeline { filters, .. } = &inner.node else {
+                    return None;
+                };
+                return (filters.last()?.node.name.node == "join").then_some(true);
+            }
+            _ => return None,
+        };
         let known = self.known_words(variable).unwrap_or_default();
-        let is_ended = !known.is_empty() && known.iter().all(|it| it.ends_with('\n'));
+        if !known.is_empty() && known.iter().all(|it| it.ends_with('\n')) {
+            return None;
+        }
         let is_text = self
             .scope
             .get(&variable.name.node)
             .is_some_and(|it| it.kind == Type::String);
-        let has_lines = provenance == Provenance::Measured
-            || (is_text && known.is_empty())
-            || known.iter().any(|it| it.contains('\n'));
-        let writes = cat_writes(">") || words.contains(&"tee") || words.contains(&"/dev/stdin");
-        if writes && origin(input, &self.scope) == Some(Origin::Trimmed) {
-            self.warn_misleading(Misreading::TrimmedInput, input.span);
-        } else if !is_ended && ((writes && has_lines) || appends || words.contains(&"read")) {
-            self.warn_misleading(Misreading::UnendedInput, input.span);
-        }
+        Some(
+            self.provenance(variable) == Provenance::Measured
+                || (is_text && known.is_empty())
+                || known.iter().any(|it| it.contains('\n')),
+        )
     }
 
     /// Holds what a call gives against what is declared: missing, too many, unknown, of the wrong type.

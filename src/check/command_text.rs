@@ -268,7 +268,7 @@ impl Checker<'_, '_> {
                 let placement = placements.iter().find(|(known, _)| *known == at);
                 if let Some((_, placement)) = placement {
                     let mut placement = placement.clone();
-                    placement.needs_text |= self.touches_folder(template, at, placement.names_file);
+                    placement.touches_value = template.values_beside(at) != [None, None];
                     if purpose == Purpose::Act
                         && placement.may_widen
                         && self.may_be_empty_list(variable, &kind)
@@ -417,13 +417,16 @@ impl Checker<'_, '_> {
         placement.needs_text |= placement.needs_item && matches!(kind, Type::List(_));
         placement.is_joined &= matches!(kind, Type::List(_) | Type::Any);
         placement.needs_text &= provenance == Provenance::Measured && (is_text || *kind == Type::Nodes);
-        let is_output = provenance == Provenance::Measured && matches!(kind, Type::String | Type::Any);
-        placement.needs_one_line &= is_output;
-        placement.needs_bare_line &= is_output;
+        placement.needs_one_line &=
+            provenance == Provenance::Measured && matches!(kind, Type::String | Type::Any);
+        placement.needs_bare_line &= provenance == Provenance::Measured && is_text;
+        placement.touches_value &= provenance == Provenance::Measured && is_text;
+        placement.may_be_evaluated &= provenance != Provenance::Written && is_text;
         if !is_text || provenance == Provenance::Written {
             placement.echo = Echo::Own;
         }
         placement.may_become_syntax &= *kind != Type::Command;
+        placement.is_statement &= *kind == Type::Command && placement.hazard.is_none();
         self.keep_placement(variable, at, placement);
     }
 

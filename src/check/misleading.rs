@@ -376,7 +376,11 @@ fn find_in_calls(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
         if loses_nesting(text) {
             found.push(Misreading::LostIndentation.at(input.span));
         }
-        if OCTAL.is_match(&text.replace("\\\\", "")) {
+        let unescaped = text.replace("\\\\", "");
+        if unescaped.contains("\\\n") || hints.find_escaped_quote(input.span).is_some() {
+            found.push(Misreading::EscapeInDocument.at(input.span));
+        }
+        if OCTAL.is_match(&unescaped) {
             found.push(Misreading::OctalEscape.at(input.span));
         }
     }

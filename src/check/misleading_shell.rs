@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::error::misleading::Misreading;
-use crate::shell::{CommandText, expands_unset_in_document, has_doubtful_echo, has_escape, needs_bash};
+use crate::shell::{CommandText, expands_unset_in_document, has_doubtful_echo, has_escape};
 use crate::value::{Echo, Placement, Type};
 
 /// `pgrep -f` and `ps | grep`, up to the end of their command.
@@ -24,7 +24,7 @@ static BRACED_RANGE: LazyLock<Regex> =
 
 pub(super) fn misread_command(command: &CommandText) -> Option<Misreading> {
     let text = command.text();
-    if has_doubtful_echo(text) && !needs_bash(text) {
+    if has_doubtful_echo(text) && !text.starts_with("#!") {
         return Some(Misreading::EchoEscape);
     }
     // The whole text is the command line of the shell that runs it.

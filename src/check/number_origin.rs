@@ -15,6 +15,8 @@ pub(super) enum Origin {
     Mode,
     /// A list whose order the filter at this place has chosen.
     Ordered(Span),
+    /// A value of a block, fact or sum, which may have been sorted there.
+    Passed,
     /// A text whose lines have lost their indentation.
     Trimmed,
 }

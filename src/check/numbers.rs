@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use super::error::values::ValueFinding;
 use super::fit::is_numeric;
 use super::number_origin::Origin;
-use super::scope::Scope;
+use super::scope::{Role, Scope};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
 use crate::syntax::{ArithmeticOperator, CompareOperator, Expression, FilterCall, Literal, find_all};
@@ -36,6 +36,26 @@ pub(super) fn warn_of_spelling(
 pub(super) fn remember(name: &Spanned<String>, value: &Spanned<Expression>, scope: &mut Scope) {
     if let Some(origin) = origin(value, scope) {
         scope.origins.insert(name.span, origin);
+    } else if may_bring_order(value, scope) {
+        scope.origins.insert(name.span, Origin::Passed);
+    }
+}
+
+/// Whether a value may be a list that was sorted elsewhere.
+pub(super) fn may_bring_order(written: &Spanned<Expression>, scope: &Scope) -> bool {
+    match &written.node {
+        Expression::Command(_) | Expression::Text(_) | Expression::List(_) | Expression::Literal(_) => false,
+        Expression::Group(inner) => may_bring_order(inner, scope),
+        Expression::Pipeline { source, filters } => {
+            let reads_text = |it: &Spanned<FilterCall>| {
+                ["lines", "split", "match", "columns", "json", "csv"].contains(&it.node.name.node.as_str())
+            };
+            !filters.iter().any(reads_text) && may_bring_order(source, scope)
+        }
+        Expression::Variable(variable) => scope
+            .get(&variable.name.node)
+            .is_none_or(|it| it.role != Role::Value || scope.origins.get(&it.span) == Some(&Origin::Passed)),
+        _ => true,
     }
 }
 

@@ -6,7 +6,7 @@ use super::hints::READ_NUMBER;
 use super::listed_words::constant_text;
 use super::misleading::{find_cut_version, report_filters};
 use super::number_origin::Origin;
-use super::numbers::{find_order, origin};
+use super::numbers::{find_order, may_bring_order, origin};
 use super::scope::Provenance;
 use crate::diagnostic::Spanned;
 use crate::library::{FilterArguments, ParameterKind, filter_names, find_filter};
@@ -51,7 +51,7 @@ impl Checker<'_, '_> {
                     let sort = find_order(source, &filters[..index], &self.scope);
                     self.learned.picking_sorts.extend(sort);
                     self.learned.picks_from_any_sort |=
-                        sort.is_none() && !matches!(source.node, Expression::Command(_));
+                        sort.is_none() && may_bring_order(source, &self.scope);
                 }
                 FilterForm::Plain(arguments) if index == 0 && filter.node.name.node == "join" => {
                     let is_path = arguments
@@ -108,7 +108,7 @@ impl Checker<'_, '_> {
                     );
                 }
                 let item = self.infer(value);
-                self.warn_of_expansion(&value.node);
+                self.place_in_path(&value.node);
                 self.rows.pop();
                 self.scope.close(mark);
                 match item {

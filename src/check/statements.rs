@@ -98,7 +98,7 @@ impl Checker<'_, '_> {
             Statement::Let { name, value } => {
                 let kind = self.infer(value);
                 let words = self.words_of(value);
-                self.warn_of_expansion(&value.node);
+                self.place_in_path(&value.node);
                 self.bind_value(name, (kind, words), Role::Value, value);
                 self.scope.know(&name.node, constant_text(&value.node));
                 super::numbers::remember(name, value, &mut self.scope);

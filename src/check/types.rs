@@ -19,7 +19,6 @@ impl Checker<'_, '_> {
             Expression::Literal(literal) => literal.value().kind(),
             Expression::Text(template) => {
                 self.template(template);
-                self.place_in_path(template);
                 Type::String
             }
             Expression::Word(_) => Type::String,
@@ -38,6 +37,7 @@ impl Checker<'_, '_> {
                 let mut columns = Vec::new();
                 for (name, cell) in cells {
                     columns.push(Column::new(name.node.to_lowercase(), self.infer(cell)));
+                    self.place_in_path(&cell.node);
                     super::numbers::remember_column(&name.node, cell, &mut self.scope);
                 }
                 Type::Row(columns)
@@ -144,10 +144,9 @@ impl Checker<'_, '_> {
             (Expression::Word(_) | Expression::Text(_), _) => {
                 if let Expression::Text(template) = &written.node {
                     self.template(template);
-                    if *wanted != Type::Secret {
-                        self.place_in_path(template);
-                        self.warn_of_expansion(&written.node);
-                    }
+                }
+                if *wanted != Type::Secret {
+                    self.place_in_path(&written.node);
                 }
                 if let Some(text) = constant_text(&written.node) {
                     self.read_constant(&text, wanted, what, at);
@@ -317,16 +316,31 @@ impl Checker<'_, '_> {
         }
     }
 
-    /// Any text may be a path, such as `"releases/$oldest"`, in which a measured value must not be empty.
-    fn place_in_path(&mut self, template: &Template) {
-        for part in &template.parts {
+    /// A text that is kept or passed on may be a path, such as `"releases/$oldest"`. No shell will expand it.
+    pub(super) fn place_in_path(&mut self, written: &Expression) {
+        let (Expression::Text(template), false) = (written, self.is_built_in) else {
+            return;
+        };
+        if constant_text(written).is_some_and(|it| has_expansion(&it))
+            && let Some(part) = template.parts.first()
+        {
+            self.warn_misleading(Misreading::QuotedExpansion, part.span);
+        }
+        let text_at = |index: usize| match template.parts.get(index).map(|it| &it.node) {
+            Some(TemplatePart::Text(text)) => text.as_str(),
+            _ => "",
+        };
+        let is_word = !(0..template.parts.len()).any(|index| text_at(index).contains(char::is_whitespace));
+        let signs: &[char] = if is_word { &['/', '*'] } else { &['/'] };
+        for (index, part) in template.parts.iter().enumerate() {
             if let TemplatePart::Variable(variable) = &part.node
-                && !self.is_built_in
                 && self.provenance(variable) == Provenance::Measured
-                && self.touches_folder(template, part.span, false)
             {
+                let (before, after) = (text_at(index.wrapping_sub(1)), text_at(index + 1));
                 let placement = Placement {
-                    needs_text: true,
+                    needs_text: before.ends_with(signs) || after.starts_with(signs),
+                    touches_value: template.values_beside(part.span) != [None, None],
+                    needs_bare_line: is_word && !(before.is_empty() && after.is_empty()),
                     ..Placement::default()
                 };
                 self.keep_placement(variable, part.span, placement);
@@ -334,47 +348,10 @@ impl Checker<'_, '_> {
         }
     }
 
-    /// Whether the part at `at` touches a `/` or `*`, which may also be the end of another value. In the name of a file,
-    /// any other text may end so.
-    pub(super) fn touches_folder(&self, template: &Template, at: Span, names_file: bool) -> bool {
-        let Some(index) = template.parts.iter().position(|it| it.span == at) else {
-            return false;
-        };
-        let touches = |index: usize, edge: fn(&str) -> Option<char>| {
-            let texts = match template.parts.get(index).map(|it| &it.node) {
-                None => return false,
-                Some(TemplatePart::Text(text)) => vec![text.clone()],
-                Some(TemplatePart::Variable(variable)) => {
-                    let texts = self.texts_of(variable);
-                    let is_path = self
-                        .scope
-                        .get(&variable.name.node)
-                        .is_some_and(|it| it.kind == Type::Path);
-                    if is_path || (names_file && texts.is_empty()) {
-                        return true;
-                    }
-                    texts
-                }
-            };
-            texts.iter().any(|text| matches!(edge(text), Some('/' | '*')))
-        };
-        touches(index.wrapping_sub(1), |it| it.chars().next_back())
-            || touches(index + 1, |it| it.chars().next())
-    }
-
-    /// Warns of a text such as `"backup-$(date +%F)"`, which no shell will expand.
-    pub(super) fn warn_of_expansion(&mut self, written: &Expression) {
-        if let (Expression::Text(template), false) = (written, self.is_built_in)
-            && constant_text(written).is_some_and(|it| has_expansion(&it))
-            && let Some(part) = template.parts.first()
-        {
-            self.warn_misleading(Misreading::QuotedExpansion, part.span);
-        }
-    }
-
     fn list(&mut self, items: &[Spanned<Expression>]) -> Type {
         let mut kind: Option<Type> = None;
         for item in items {
+            self.place_in_path(&item.node);
             let item = match self.infer(item) {
                 Type::List(inner) => *inner,
                 other => other,
@@ -461,6 +438,7 @@ impl Checker<'_, '_> {
             kind = match &statement.node {
                 Statement::Value(value) => {
                     let kind = self.infer(value);
+                    self.place_in_path(&value.node);
                     self.pass_on_order(value);
                     kind
                 }

@@ -188,6 +188,7 @@ impl Context<'_> {
         if let (Value::Text(text), Value::List(values)) = (left, right)
             && bare_text(text) == &**text
             && truth_of(text).is_none()
+            && !text.contains(char::REPLACEMENT_CHARACTER)
             && let Some(is_there) = self.measured.find_text(values, text)
         {
             return Ok(Truth::from(is_there));
@@ -236,6 +237,9 @@ fn equal_texts(left: &str, right: &str) -> Truth {
     {
         return Truth::Unknown(messages::differs_in_wrapping(&show_line(bare_text(left))).into());
     }
+    if left == right && left.contains(char::REPLACEMENT_CHARACTER) {
+        return Truth::Unknown(messages::lost_bytes(&show_line(left)).into());
+    }
     if left != right && truth_of(left).is_some() && truth_of(left) == truth_of(right) {
         return Truth::Unknown(messages::spelled_truth(&left, &right).into());
     }
@@ -245,7 +249,7 @@ fn equal_texts(left: &str, right: &str) -> Truth {
 /// The number in `90%`, `v1.28.3` or `1GiB`.
 fn without_unit(text: &str) -> Option<&str> {
     let text = text.strip_prefix('v').unwrap_or(text);
-    let number = text.trim_end_matches(|it: char| it.is_ascii_alphabetic() || it == '%' || it == ' ');
+    let number = text.trim_end_matches(|it: char| "% kKMGTPiBms".contains(it));
     number
         .starts_with(|it: char| it.is_ascii_digit())
         .then_some(number)

@@ -66,12 +66,23 @@ impl Context<'_> {
                 return self.secret_value(frame, template);
             }
             if let Some(placement) = self.program.placements.get(&part.span)
-                && let Err(why) = placement.words(&value, &variable.name.node)
+                && let Err(why) = placement
+                    .beside(self.neighbours(frame, template, part.span)?)
+                    .words(&value, &variable.name.node)
             {
                 return Ok(Value::unknown(why));
             }
         }
         self.text(frame, template).map(Value::text)
+    }
+
+    /// The texts of the values right before and after a part; empty where there is none.
+    fn neighbours(&self, frame: &Frame, template: &Template, at: Span) -> Result<[String; 2], Stop> {
+        let [before, after] = template.values_beside(at).map(|variable| match variable {
+            Some(variable) => self.variable(frame, variable, at).map(|it| it.to_string()),
+            None => Ok(String::new()),
+        });
+        Ok([before?, after?])
     }
 
     /// A text with a secret in it is a secret as a whole.
@@ -125,6 +136,7 @@ impl Context<'_> {
                     let placement = self.program.placements.get(&part.span);
                     let words = match placement {
                         Some(placement) => placement
+                            .beside(self.neighbours(frame, template, part.span)?)
                             .words(&value, &variable.name.node)
                             .map_err(|why| EvaluateError::Said { why, at: part.span })?,
                         None => command_words(&value),

@@ -124,6 +124,8 @@ pub(super) fn placed(
         (placement.follows_name, 'n'),
         (placement.needs_one_line, 'l'),
         (placement.needs_bare_line, 'b'),
+        (placement.may_be_evaluated, 'e'),
+        (placement.is_statement, 'g'),
         (is_requoted, 'q'),
     ];
     let rules = String::from_iter(

@@ -445,7 +445,11 @@ fn without_port(text: &str) -> &str {
 
 /// The first part of a full host name; addresses and bare names have none.
 fn short_name(text: &str) -> Option<&str> {
-    let (name, _) = text.split_once('.')?;
+    let (name, domain) = text.split_once('.')?;
+    // A list of hosts, or a message about one, is no host name.
+    if domain.contains([' ', '\t', '\n', ',']) {
+        return None;
+    }
     (!name.is_empty() && !name.bytes().all(|byte| byte.is_ascii_digit())).then_some(name)
 }
 

@@ -20,7 +20,7 @@ pub(super) fn is_exponent(before: &str) -> bool {
 /// `2.0.0-rc1` is older than 2.0.0. `5.14.0-427` is a build of 5.14.0.
 pub(super) fn is_prerelease(after: &str) -> bool {
     static MARK: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"^(~|(?i)[-._](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+($|[^0-9a-z])))")
+        Regex::new(r"^((?i)[-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+($|[^0-9a-z])))")
             .expect("it is tested")
     });
     MARK.is_match(after)
@@ -77,10 +77,14 @@ pub(super) fn goes_on_after(text: &str) -> bool {
 }
 
 /// Whether the value after `Key: ` is empty, so that the match has run on to the key of the next line.
-pub(super) fn is_next_key(before: &str, rest: &str) -> bool {
-    let Some(line) = before.trim_end_matches([' ', '\t']).strip_suffix('\n') else {
-        return false;
-    };
-    let word = rest.split([' ', '\t', '\r', '\n']).next().unwrap_or_default();
-    line.trim_end_matches([' ', '\t', '\r']).ends_with(':') && word.ends_with(':')
+pub(super) fn is_next_key(matched: &str, rest: &str) -> bool {
+    static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
+        [
+            r"[:=][ \t\r]*\n[ \t]*$",
+            r"^[A-Za-z][-A-Za-z0-9_. ]*(:| =)([ \t\r\n]|$)",
+        ]
+        .map(|it| Regex::new(it).expect("it is tested"))
+    });
+    let [empty_value, key] = &*PATTERNS;
+    empty_value.is_match(matched) && key.is_match(rest)
 }

@@ -1,3 +1,4 @@
+use std::cmp::Ordering;
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 use std::sync::Arc;
@@ -150,7 +151,8 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
                 .trim_end_matches(|it: char| !it.is_ascii_whitespace());
             before_last.len()
         }),
-        ends_with_phrase: has_mixed_gaps(headers) && ends_with_phrase(headers),
+        ends_with_phrase: (has_mixed_gaps(headers) && ends_with_phrase(headers))
+            || headers.trim_end().ends_with("Mounted on"),
     };
     if let Some(name) = mark_name {
         columns.push(Column::new(name.to_lowercase(), Type::Bool));
@@ -208,7 +210,7 @@ impl Layout<'_> {
         let mut cells = match self.wide {
             _ if self.is_shifted(line, words.len()) => None,
             Some(place) => self.read_wide(&words, place),
-            None if self.ends_with_phrase => self.read_phrase(&words),
+            None if self.ends_with_phrase => self.read_phrase(line, &words),
             None if self.is_last_there(line, words.len()) => None,
             None => self.read_plain(&words),
         }
@@ -255,6 +257,31 @@ impl Layout<'_> {
             Some(place) => (place, cells.saturating_sub(self.width)),
             None => (self.width, 0),
         };
+        if let (Some(next), Some(first)) = (headers.get(place + 1), words.get(place))
+            && first.start == headers[place].start
+        {
+            // The next cell begins inside the wide one, or is its last word.
+            let is_misplaced = |(index, pair): (usize, &[Range<usize>])| {
+                let is_apart = pair[1].start > pair[0].end + 1;
+                match index.cmp(&surplus) {
+                    Ordering::Less => is_apart && pair[1].start == next.start,
+                    Ordering::Equal => !is_apart && pair[1].end < next.start,
+                    Ordering::Greater => false,
+                }
+            };
+            if words[place..].windows(2).enumerate().any(is_misplaced) {
+                return true;
+            }
+        }
+        // The cell before the wide one has several words, too.
+        if let (Some(own), Some(first)) = (headers.get(place), words.get(place))
+            && first.end < own.start
+            && words[place..]
+                .windows(2)
+                .any(|it| it[1].start == own.start && it[1].start > it[0].end + 1)
+        {
+            return true;
+        }
         let counted = self.width - usize::from(self.ends_with_phrase);
         headers[..counted].iter().enumerate().any(|(index, own)| {
             let Some(word) = words.get(if index > place { index + surplus } else { index }) else {
@@ -266,10 +293,14 @@ impl Layout<'_> {
     }
 
     /// The rest of the line belongs to the last but one header.
-    fn read_phrase(&self, words: &[&str]) -> Option<Vec<Value>> {
+    fn read_phrase(&self, line: &str, words: &[&str]) -> Option<Vec<Value>> {
         let (first, rest) = words.split_at_checked(self.width - 2)?;
         let mut cells = Vec::from_iter(first.iter().map(|word| Value::text(*word)));
-        cells.push(Value::text(rest.join(" ")));
+        let mut before = line.trim_end();
+        for word in rest.iter().rev() {
+            before = before.trim_end().strip_suffix(word)?;
+        }
+        cells.push(Value::text(line[before.len()..].trim_end()));
         cells.push(Value::unknown(messages::empty_last_cell()));
         (!rest.is_empty()).then_some(cells)
     }

@@ -144,7 +144,7 @@ pub(super) fn accept_none(
 
 /// Whether a text without rows is a message, such as `Error: connection refused`, and not a header.
 pub(super) fn is_message(text: &str) -> bool {
-    text.contains(": ")
+    text.contains(": ") || text.contains(":\t")
 }
 
 /// How to search among the lines that are about something, where others stand beside them.

@@ -184,7 +184,8 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
             return Value::unknown(format!("there is no `{}` in the match", column.name));
         };
         let (before, after) = (&text[..part.start()], &text[part.end()..]);
-        if is_next_key(before, &text[part.start()..]) {
+        let all = found.get(0).map_or(part.range(), |it| it.range());
+        if all.end == part.end() && is_next_key(&before[all.start..], &text[part.start()..]) {
             return Value::unknown(messages::next_key(&column.name));
         }
         let is_number = !matches!(column.kind, Type::Bool | Type::Choice(_));
@@ -199,7 +200,7 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
             || (!is_number && is_joined(after.chars()))
             || (is_number && is_grouped(after.chars(), at_end));
         // `0,52,` may be a fraction, whatever the template says of commas.
-        let has_decimal_comma = index == last
+        let has_decimal_comma = all.end == part.end() + 1
             && column.kind == Type::Number
             && !part.as_str().contains('.')
             && after.starts_with(',')
@@ -207,7 +208,7 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
         // The space may be a part of the path.
         let is_path_cut = index == last
             && column.kind == Type::Path
-            && found.get(0).is_some_and(|all| all.end() == part.end())
+            && all.end == part.end()
             && !after
                 .split('\n')
                 .next()
@@ -308,8 +309,12 @@ fn compile_template(written: &str) -> Result<Template, String> {
                 let is_last = index + 1 == parts.len();
                 // A line with a fraction in place of a whole number gives an unknown cell, and is not skipped.
                 let takes_fraction = field.kind == Some(Type::Int)
-                    && matches!(parts.get(index + 1), Some(Part::Text(next)) if !next.starts_with('.'));
-                let fraction = if takes_fraction { r"(?:\.[0-9]+)?" } else { "" };
+                    && matches!(parts.get(index + 1), Some(Part::Text(next)) if !next.starts_with(['.', ',']));
+                let fraction = if takes_fraction {
+                    r"(?:[.,][0-9]+)*(?:[eE][-+]?[0-9]+)?"
+                } else {
+                    ""
+                };
                 pattern.push_str(&format!(
                     "({}{fraction})",
                     field_pattern(field.kind.as_ref(), is_last)

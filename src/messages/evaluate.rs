@@ -56,7 +56,9 @@ messages! {
     more_failures(first, second, count) = "{first}\n    {second}\n    the query also failed on {count} of the other nodes";
     list_touches_text(name, count) = "the list `${name}` has {count} items, and touches other text in the command; use `each` to give that text to every item, or `join` to make one word";
     empty_in_path(name) = "`${name}` is empty, so the command would mean another file or a whole folder; test for that first with `if`";
-    ended_line(name) = "`${name}` ends with a line end, which the command would get as a part of the word; remove it with `| trim`";
+    evaluated_value(name) = "`${name}` has a substitution in brackets, which bash would run if this command took the value for a number or a name; pass it as `input=`";
+    lost_bytes(text) = "`{text}` is not UTF-8, so the two texts may differ in the bytes that were replaced; compare them with `cmp` or by a checksum";
+    ended_line(name) = "`${name}` has a stray line end, which the command would get as a part of the word; remove it with `| trim`";
     lines_as_one_word(name) = "`${name}` has several lines, which the command would get as one name; make a list of it with `| lines`";
     not_text_here(name, place, help) = "the value of `${name}` would not stay text {place}; {help}";
     its_output() = "its output was";

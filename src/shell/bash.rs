@@ -107,7 +107,9 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
     let is_own_syntax = match &statement.command {
         Command::Simple(simple) => {
             let name = program_name(statement, source).filter(|it| it == simple.name.span.slice(source));
-            name.is_some_and(|name| is_bash_call(&name, &written_arguments(statement, source)))
+            // In dash, an assignment before `eval` lasts.
+            (name.as_deref() == Some("eval") && !assignments(statement).is_empty())
+                || name.is_some_and(|name| is_bash_call(&name, &written_arguments(statement, source)))
         }
         Command::Decl(declared) => {
             let mut options = words(statement).into_iter().map(|(_, it)| it.span.slice(source));
@@ -197,8 +199,10 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
         "kill" => arguments
             .iter()
             .any(|it| it.trim_start_matches('-').starts_with("SIG")),
-        // The file was written for the operator's login shell. dash's limits have other letters and units.
-        "." | "ulimit" => true,
+        // The file was written for the operator's login shell.
+        "." => true,
+        // dash counts files in blocks of 512 bytes, and has other letters for the rest.
+        "ulimit" => !letters.ends_with(['n', 's', 'v', 't', 'l']),
         "trap" | "eval" => arguments.iter().any(|it| {
             let code = it
                 .strip_prefix(['\'', '"'])
@@ -220,7 +224,7 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
 fn is_portable_format(word: &str) -> bool {
     static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
         [
-            r#"\\([$`"\\])"#,
+            r#"\\([$`"\\])|\$\([^)]*\)|\$\{[^}]*\}"#,
             r"^([^\\%]|\\[\\abfnrtv0-7]|%[-+ #0-9.*\p{Co}]*[%bcdeEfgGiosuxX])*$",
         ]
         .map(|it| Regex::new(it).expect("it is tested"))
@@ -263,6 +267,7 @@ fn is_bash_word(word: &Word, source: &str) -> bool {
     }) || word.parts.iter().any(|part| is_bash_part(part, source))
         // To dash, `[^a]` is one of `^` and `a`, and `.*` includes `..`.
         || unquoted_text(word, source).contains("[^")
+        || ["~+", "~-"].iter().any(|it| word.span.slice(source).starts_with(it))
         || unquoted_text(word, source).split('/').any(|it| it == ".*")
 }
 

@@ -36,7 +36,12 @@ fn prints_expansion(body: &StmtSeq, source: &str) -> bool {
         let is_number = |it: &str| it.starts_with(['?', '$', '#', '!']) || it.starts_with("((");
         word.contains('`') || !word.split('$').skip(1).all(is_number)
     };
+    let is_code = |word: &&str| word.contains("echo ") && is_expansion(word);
+    let mut traps = all_statements(body)
+        .into_iter()
+        .filter(|(it, _)| program_name(it, source).as_deref() == Some("trap"));
     echoes(body, source).any(|it| written_arguments(it, source).iter().any(is_expansion))
+        || traps.any(|(it, _)| written_arguments(it, source).iter().any(is_code))
 }
 
 /// Whether the text gives a variable a written escape, which may be meant for `echo`.
@@ -69,14 +74,22 @@ pub(crate) fn has_doubtful_echo(text: &str) -> bool {
         let is_substituted = word.contains("$(") || word.contains('`');
         !is_substituted && (word.contains(['\'', '"']) || word.contains("\\\\")) && has_escape(word)
     };
-    let has_own_escape = echoes(&body, text).any(|it| {
-        let arguments = written_arguments(it, text);
-        let has_chosen = arguments
+    let mut undecided = Vec::from_iter(echoes(&body, text).map(|it| written_arguments(it, text)));
+    undecided.retain(|arguments| {
+        !arguments
             .first()
-            .is_some_and(|it| it.starts_with('-') && it.contains(['e', 'E']));
-        !has_chosen && arguments.iter().any(is_doubtful)
+            .is_some_and(|it| it.starts_with('-') && it.contains(['e', 'E']))
     });
-    has_own_escape || (assigns_escape(&body, text) && prints_expansion(&body, text))
+    let has_own_escape = undecided.iter().flatten().any(is_doubtful);
+    let evaluates_escape = all_statements(&body).iter().any(|(it, _)| {
+        let code = written_arguments(it, text).concat();
+        matches!(program_name(it, text).as_deref(), Some("eval" | "trap"))
+            && code.contains("echo")
+            && has_escape(&code)
+    });
+    has_own_escape
+        || evaluates_escape
+        || (!undecided.is_empty() && assigns_escape(&body, text) && prints_expansion(&body, text))
 }
 
 /// The escapes of XSI's `echo`, and dash's own.

@@ -204,7 +204,7 @@ pub(super) fn is_grep(statement: &Stmt, source: &str) -> bool {
     )
 }
 
-/// Whether a statement is run for its status alone, such as `grep -q`.
+/// Whether a statement is run for its status alone, and says no to an empty input. jq 1.6, for one, says yes.
 pub(super) fn only_answers(statement: &Stmt, source: &str) -> bool {
     let arguments = written_arguments(statement, source);
     let discards_output = statement.redirects.iter().any(|it| {
@@ -213,16 +213,16 @@ pub(super) fn only_answers(statement: &Stmt, source: &str) -> bool {
                 .word_target()
                 .is_some_and(|word| word.span.slice(source) == "/dev/null")
     });
-    match program_name(statement, source).as_deref() {
+    match wrapped_program(statement, source).as_deref() {
         Some("grep" | "egrep" | "fgrep") => {
-            discards_output || has_option(&arguments, 'q') || arguments.contains(&"--quiet")
+            discards_output
+                || has_option(&arguments, 'q')
+                || arguments.iter().any(|it| ["--quiet", "--silent"].contains(it))
         }
-        Some("cmp" | "test" | "[") => true,
-        Some("jq") => has_option(&arguments, 'e'),
         Some("awk") => arguments
             .iter()
-            .any(|it| it.contains("exit") && !it.contains("print")),
-        _ => false,
+            .any(|it| it.contains("END") && it.contains("exit !")),
+        name => name == Some("cmp"),
     }
 }
 

@@ -51,11 +51,11 @@ pub(super) fn pipe_checks<'p>(
             // A daemon that the part starts must not keep the descriptors open.
             let mut after = format!(" ) {statuses}>&- {output}>&-; exit ) ");
             if number == count {
-                let (note_answer, doubt) = doubt_of_answer(pipeline, checks, count);
+                let [note_answer, doubt, stop] = doubt_of_answer(pipeline, checks, count);
                 after += &format!(
                     ">&{output} ) | ( n=0 f=0 l={count}; while IFS=' ' read -r i s; do n=$((n+1)); {note_answer}\
                      [ $s = 0 ] || [ $s = {PIPE_CLOSED} -a $i != {count} ] || [ $i -gt $l ] || l=$i f=$s; done; \
-                     [ $n = {count} ] || f=1; {doubt}exit $f ); }} {output}>&1 "
+                     [ $n = {count} ] || f=1; {doubt}exit $f ); {stop}}} {output}>&1 "
                 );
             }
             wrappings.push(Wrapping { at, before, after });
@@ -68,22 +68,24 @@ pub(super) fn pipe_checks<'p>(
 /// closes its pipe, and that would pass for a no.
 pub(super) fn doubts_answer(pipeline: &LossyPipeline, checks: StatusChecks) -> bool {
     match pipeline.answer {
-        None | Some(Fate::Ignored | Fate::Dropped | Fate::Lost(..)) => false,
         Some(Fate::Final) => checks == StatusChecks::Question,
-        Some(Fate::Tested | Fate::Handled) => checks != StatusChecks::None,
+        Some(Fate::Tested) => checks != StatusChecks::None,
+        _ => false,
     }
 }
 
-/// The code that keeps the status of the last part, and the code that stops the text.
-fn doubt_of_answer(pipeline: &LossyPipeline, checks: StatusChecks, count: usize) -> (String, &'static str) {
+/// The code that keeps the status of the last part, that signals the doubt, and that ends a subshell around the pipe.
+fn doubt_of_answer(pipeline: &LossyPipeline, checks: StatusChecks, count: usize) -> [String; 3] {
     if !doubts_answer(pipeline, checks) {
-        return (String::new(), "");
+        return Default::default();
     }
-    (
+    [
         format!("[ $i != {count} ] || _qa=$s; "),
         "[ $f = 0 -o \"${_qa-}\" != 0 ] || { echo \"part $l of a pipe ended with $f, although its last part said yes; \
-         if that part may fail, write { PART || true; }\" >&2; kill -s USR2 $$; }; ",
-    )
+         if that part may fail, write { PART || true; }\" >&2; kill -s USR2 $$; f=127; }; "
+            .to_owned(),
+        "_qs=$?; [ $_qs != 127 ] || exit 127; (exit $_qs); ".to_owned(),
+    ]
 }
 
 pub(super) fn is_one_command(part: &str) -> bool {

@@ -18,6 +18,14 @@ use super::{CommandText, UNKNOWN, is_mark};
 use crate::diagnostic::Span;
 use crate::value::{Echo, Hazard, Placement};
 
+/// What makes bash read a text as arithmetic, or as the name of a variable.
+static EVALUATION: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(
+        r"\(\(|\[\[|\$\[|\[ +-v|\b(let|declare|typeset|local|read|unset|printf +-v|test +-v) |\$\{\w+[:\[]",
+    )
+    .expect("it is tested")
+});
+
 /// The placement of each value of a text, by where the value is written. Empty if no shell can read the text.
 pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
     let source = text.text();
@@ -40,10 +48,14 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
     let reading = read_command(&text.without_values());
     let mut reread = reading.reread_values;
     let relays = Vec::from_iter(statements.iter().filter_map(|(it, _)| relay_name(it, source)));
+    let has_eval = statements
+        .iter()
+        .any(|(it, _)| program_name(it, source).as_deref() == Some("eval"));
     let mut arithmetic = String::new();
     for (statement, in_backticks) in statements {
         arithmetic += &arithmetic_text(statement, source);
-        if program_name(statement, source).is_some_and(|name| relays.contains(&name.as_str())) {
+        let is_relay = |name: String| relays.contains(&name.as_str()) || (name == "set" && has_eval);
+        if program_name(statement, source).is_some_and(is_relay) {
             reread.extend(
                 written_arguments(statement, source)
                     .concat()
@@ -61,6 +73,7 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
             found.entry(mark).or_insert(placement);
         }
     }
+    let evaluates_text = EVALUATION.is_match(source);
     let placed = marks.into_iter().map(|(mark, offset, at)| {
         // What the tree does not show as a word is none.
         let mut placement = found.remove(&mark).unwrap_or_else(|| {
@@ -80,6 +93,8 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         if reread.contains(&mark) {
             placement.hazard.get_or_insert(Hazard::SecondShell);
         }
+        placement.needs_text |= placement.follows_name && placement.names_file;
+        placement.may_be_evaluated = evaluates_text;
         placement.is_pattern = before.trim_end().ends_with(" =~");
         placement.is_program = reading.whole_programs.contains(&mark);
         (at, placement)
@@ -205,6 +220,13 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
         for (mark, mut placement) in place_in_word(word, source) {
             placement.is_joined |= matches!(role, WordRole::Assigned | WordRole::Target);
             placement.may_become_syntax |= role == WordRole::Name;
+            // After a `<<`, the line break before the closing brace would begin the document.
+            placement.is_statement = role == WordRole::Name
+                && !placement.is_joined
+                && written_arguments(statement, source).is_empty()
+                && assignments(statement).is_empty()
+                && source.trim() != mark.to_string()
+                && !source.contains("<<");
             // `cd ''` succeeds, and stays where it is.
             placement.needs_text |= is_cd && role == WordRole::Argument && !placement.is_joined;
             placement.needs_item = needs_operand && role == WordRole::Argument;

@@ -283,16 +283,24 @@ fn misleading_end<'t>(texts: &[&'t str]) -> Option<(&'t str, &'t str)> {
     pairs.find(|(one, two)| !is_surely_before(one, two))
 }
 
-/// Whether two texts first differ in a number that may be a day or a month, and a later number has the other order.
+/// Whether two texts differ in a date that may end with its year, and a later number has the other order.
 fn may_end_with_year(one: &str, two: &str, same: usize) -> bool {
-    static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
-        ["[0-9]{4}", "^[0-3][0-9][^0-9:]"].map(|it| Regex::new(it).expect("it is a regular expression"))
+    static PATTERNS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
+        [
+            "[0-9]{4}",
+            "(^|[^0-9.])[0-3][0-9][-./_][0-3][0-9][-./_][0-9]{2}($|[^0-9])",
+            "^[0-9]{1,2}[-./_]20[0-9]{2}",
+        ]
+        .map(|it| Regex::new(it).expect("it is a regular expression"))
     });
-    let [year, day] = &*PATTERNS;
+    let [year, short_date, month_and_year] = &*PATTERNS;
     let before = one[..same].trim_end_matches(|it: char| it.is_ascii_digit());
-    let (one, two) = (&one[before.len()..], &two[before.len()..]);
-    let mut later = digit_groups(one).into_iter().zip(digit_groups(two));
-    !year.is_match(before) && day.is_match(one) && day.is_match(two) && later.any(|(one, two)| one > two)
+    let is_date = |text: &str| {
+        (short_date.is_match(text) && !year.is_match(text))
+            || (month_and_year.is_match(&text[before.len()..]) && !year.is_match(before))
+    };
+    let mut groups = digit_groups(one).into_iter().zip(digit_groups(two));
+    is_date(one) && is_date(two) && groups.any(|(one, two)| one > two)
 }
 
 /// Whether the letters of two texts, which are in their order, say the same as any number or date in them.
@@ -303,7 +311,7 @@ fn is_surely_before(one: &str, two: &str) -> bool {
             r"^[^0-9]*$|^[A-Za-z][A-Za-z_-]*[0-9]*$",
             r"(^|[^0-9])([0-9]{2}[-./][0-9]{2}[-./](19|20)[0-9]{2}|[0-3][0-9][0-3][0-9]20[0-9]{2}|[0-9]{1,2}[-_ ]?(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[-_ ]?[0-9]+)([^0-9]|$)",
             r":[0-9.]+([-+][0-9]{2}:?[0-9]{2})$",
-            r"(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[a-z]*[-_]?[0-9]",
+            r"(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[a-z]*[-_]?[0-9]|(?i)(^|[^a-z])(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)($|[^a-z])",
             r"^ *-[0-9]|:[0-9]{2} ?[AaPp][Mm]",
         ]
         .map(|form| Regex::new(form).expect("it is a regular expression"))

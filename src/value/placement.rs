@@ -1,5 +1,9 @@
 //! What a value must be like to stay text at its place in a command. `placed_words` in awk does the same.
 
+use std::sync::LazyLock;
+
+use regex::Regex;
+
 use super::{Echo, Type, Value, quote};
 use crate::messages;
 
@@ -27,6 +31,10 @@ pub(crate) struct Placement {
     pub is_joined: bool,
     /// Whether an empty value would name a whole folder.
     pub needs_text: bool,
+    /// Whether it touches another value, which may end with the `/` of that folder.
+    pub touches_value: bool,
+    /// Whether bash may evaluate it through a variable or an argument. It would run the substitution in `a[$(…)]`.
+    pub may_be_evaluated: bool,
     /// Whether the shell would take `A=1` for an assignment here, digits for a descriptor, or `a,b` for a list in braces.
     pub may_become_syntax: bool,
     /// Whether it follows a variable of the shell, whose name it would lengthen.
@@ -37,12 +45,14 @@ pub(crate) struct Placement {
     pub may_widen: bool,
     /// Whether it is the name of a file or an item of a loop, where several lines were meant to be several words.
     pub needs_one_line: bool,
-    /// Whether a line end after a single line would be taken for a part of the word.
+    /// Whether a line end around a single line would be taken for a part of the word.
     pub needs_bare_line: bool,
     /// Whether it is the name of a file, and not an item of a loop.
     pub names_file: bool,
     /// Whether it follows `=~`, where quotes turn a regular expression into plain text.
     pub is_pattern: bool,
+    /// Whether it is a whole statement among others, so that a `command` with several parts needs braces.
+    pub is_statement: bool,
     /// Whether it is the whole program of a second shell.
     pub is_program: bool,
     /// The `echo` that would print it unchanged.
@@ -86,14 +96,34 @@ impl Placement {
             || self.needs_text
             || self.needs_one_line
             || self.needs_bare_line
+            || self.touches_value
+            || self.is_statement
+            || self.may_be_evaluated
             || self.may_become_syntax
             || self.follows_name
+    }
+
+    /// The same place, between the texts of the values that it touches.
+    pub(crate) fn beside(&self, [before, after]: [String; 2]) -> Placement {
+        let touches_folder = before.ends_with(['/', '*']) || after.starts_with(['/', '*']);
+        Placement {
+            needs_text: self.needs_text || (self.touches_value && touches_folder),
+            ..self.clone()
+        }
     }
 
     /// The value as words of a command, or why it cannot stand here.
     pub(crate) fn words(&self, value: &Value, name: &str) -> Result<String, String> {
         let items = match value {
-            Value::Command(_) => return Ok(value.command_words()),
+            Value::Command(_) => {
+                let text = value.command_words();
+                let has_parts = text.contains("&&") || text.contains("||") || text.contains([';', '#', '\n']);
+                return Ok(if self.is_statement && has_parts {
+                    format!("{{ {text}\n}}")
+                } else {
+                    text
+                });
+            }
             Value::List(_) => value.flat_texts(),
             other if self.hazard == Some(Hazard::Arithmetic) && other.kind() == Type::Int => {
                 vec![other.plain().to_string()]
@@ -106,8 +136,11 @@ impl Placement {
         if self.needs_text && items.concat().is_empty() && self.default.as_deref() != Some("") {
             return Err(messages::empty_in_path(&name));
         }
-        if self.needs_bare_line && !matches!(value, Value::List(_)) && is_ended_line(&items.concat()) {
+        if self.needs_bare_line && items.iter().any(|it| has_stray_line_end(it)) {
             return Err(messages::ended_line(&name));
+        }
+        if self.may_be_evaluated && items.iter().any(|it| has_active_subscript(it)) {
+            return Err(messages::evaluated_value(&name));
         }
         if self.needs_one_line && !matches!(value, Value::List(_)) && items.concat().contains('\n') {
             return Err(messages::lines_as_one_word(&name));
@@ -145,10 +178,16 @@ impl Placement {
     }
 }
 
-/// Whether a text is one line with line ends after it. A shell's `$( )` would have dropped them.
-fn is_ended_line(text: &str) -> bool {
-    let line = text.trim_end_matches(['\r', '\n']);
+/// Whether a text is one line with line ends around it.
+fn has_stray_line_end(text: &str) -> bool {
+    let line = text.trim_matches(['\r', '\n']);
     !line.is_empty() && line.len() < text.len() && !line.contains('\n')
+}
+
+fn has_active_subscript(text: &str) -> bool {
+    static SUBSCRIPT: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"[A-Za-z0-9_]\[[^\]]*(\$[({]|`)").expect("it is tested"));
+    SUBSCRIPT.is_match(text)
 }
 
 fn is_name_letter(letter: char) -> bool {

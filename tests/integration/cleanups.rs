@@ -317,6 +317,42 @@ fn copy_is_restored_with_the_block_of_its_node() {
 }
 
 #[test]
+fn restore_does_not_follow_a_switched_link() {
+    let copies = [
+        (r#""new/f" to "@/app/current/f""#, true),
+        (r#""new/" to "@/app/current""#, true),
+        (r#""new" to "@/app/current/../current/""#, true),
+        // A link inside the target is not resolved beforehand, so its restore fails.
+        (r#""outer/" to "@/app""#, false),
+    ];
+    for form in FORMS {
+        for (copy, is_restored) in copies {
+            let steps = format!("copy {copy}; run \"ln -sfn r2 @/app/current\"; run \"false\"");
+            let place = Place::new(&format!("on a < try < {steps} > else < note \"caught\" > >"));
+            for (name, text) in [
+                ("new/f", "new"),
+                ("outer/current/f", "new"),
+                ("app/r1/f", "one"),
+                ("app/r2/f", "two"),
+                ("app/r2/new/f", "two"),
+            ] {
+                place.write(name, text);
+            }
+            std::os::unix::fs::symlink("r1", place.0.path().join("app/current"))
+                .expect("the folder is writable");
+            let (code, told) = place.carry_out(form);
+            let found = ["app/r1/f", "app/r1/new/f", "app/r2/f", "app/r2/new/f"].map(|it| place.read(it));
+            let first = if is_restored { "one" } else { "new" };
+            assert_eq!(
+                (code == 0, found),
+                (is_restored, [first, "", "two", "two"].map(String::from)),
+                "{form:?} {copy}: {told}"
+            );
+        }
+    }
+}
+
+#[test]
 fn caught_failure_restores_only_the_copies_inside_it() {
     let steps = "for name in [two] < COPY >; try < for name in [one] < COPY >; run \"false\" >";
     for form in FORMS {

@@ -10,6 +10,62 @@ use crate::support::program;
 const VALUES: &[(&str, &str, Option<&str>)] = &[
     ("a\r\nb\r\n", "$v | lines", Some("[a][b]")),
     ("r1\n\n", "$v", None),
+    (
+        " Id   Name     State\n 1    my vm    shut off",
+        "$v | columns wide=State | get state",
+        None,
+    ),
+    ("\nr1", "$v", None),
+    ("r1\r\n", r#""$v.conf""#, None),
+    ("a r1\r\n", r#"$v | split " ""#, None),
+    (
+        "Queues:\n  mail: 3\n  web: 5",
+        r#"$v | match "{name}: {n: int}" | get name"#,
+        Some("[mail][web]"),
+    ),
+    (
+        "Host = \n  Last Error = 5",
+        r#"$v | match "Host = {h}" | get h"#,
+        None,
+    ),
+    (
+        "lag 1 s\nlag 1,200 s",
+        r#"$v | match "lag {n: int} s" | get n"#,
+        None,
+    ),
+    (
+        "app 1.2.3~deb12u1",
+        r#"$v | match "app {v: version}" | get v"#,
+        Some("[1.2.3]"),
+    ),
+    (
+        "app-1.10.5.tgz\napp-1.11.0.tgz",
+        "$v | lines | max",
+        Some("[app-1.11.0.tgz]"),
+    ),
+    ("db-9-2025\ndb-1-2026", "$v | lines | max", None),
+    ("dump-dec\ndump-nov", "$v | lines | max", None),
+    ("1a\n1\n2", "$v | lines | where it is 1", Some("[1]")),
+    (
+        "NAME  STATUS             PORTS\nweb   Up 2 h (healthy)   80/tcp",
+        "$v | columns wide=STATUS | get status",
+        Some("[Up 2 h (healthy)]"),
+    ),
+    (
+        "NAME  STATUS             PORTS\nweb   Up 2 h (sick)",
+        "$v | columns wide=STATUS | get status",
+        None,
+    ),
+    (
+        "NAME  STATUS             PORTS\nweb   Up 2 h             80/tcp, 443/tcp",
+        "$v | columns wide=STATUS | get status",
+        None,
+    ),
+    (
+        "Use% Mounted on\n 95% /\n  5% /srv/app  data",
+        "$v | columns | get mounted",
+        Some("[/][/srv/app  data]"),
+    ),
     ("Error: connection refused", "$v | columns or none | count", None),
     ("Error: connection refused", "$v | csv or none | count", None),
     ("NAME STATE", "$v | columns or none | count", Some("[0]")),
@@ -183,6 +239,66 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < require ((probe "echo a.example && echo b.example") is $node); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < require ((probe "echo a.example:80") is $node); run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        "param a: command = \"false || save x\"\non a < run \"test -e missing && $a\" >",
+        None,
+    ),
+    (
+        "param a: command = \"save a # why\"\non a < run \"$a && save b\" >",
+        Some("[a][b]"),
+    ),
+    (
+        "verb logged(a: command) < run \"$a >saved\" >\non a < logged \"echo 1 && echo 2\" >",
+        Some("1\n2\n"),
+    ),
+    (
+        "verb logged(a: command) < run \"$a | cat && save x\" >\non a < logged \"false && true\" >",
+        None,
+    ),
+    (
+        r#"on a < let d = probe "echo d/"; let s = probe "true"; let p = "$d$s"; run "save $p" >"#,
+        None,
+    ),
+    (
+        r#"on a < let d = probe "echo d/"; let s = probe "true"; run "save $d$s" >"#,
+        None,
+    ),
+    (
+        r#"on a < let d = probe "echo d"; let s = probe "true"; run "touch $d$s && save $d$s" >"#,
+        Some("[d]"),
+    ),
+    (
+        r#"on a < let old = probe "true"; run "cat >saved" input="$old*/5 job" >"#,
+        Some("*/5 job"),
+    ),
+    (
+        r#"on a < let v = probe "echo 'a[\$(save x)]'"; run "n=$v && [[ \$n -gt 1 ]] || true" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "echo 'a; save x'"; run "set -- $v && eval echo \$1" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "set -e\nseq 1 | while read n\ndo if fails | cat | grep -q word\nthen save yes\nelse save no\nfi\ndone" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "false | awk '/x/ {exit 1}' || save fallback" >"#,
+        Some("[fallback]"),
+    ),
+    (
+        r#"let s = on any web < probe "seq -f r-%g 9 10" | lines | sort >; on a < let f = probe "id" | lines; let g = $f | first; show $g; run "save $s" >"#,
+        Some("[r-10][r-9]"),
+    ),
     (
         r#"on a < let v = probe 'printf %s "[a\tb]"'; run "y=$v && echo \"\$y\" >saved" >"#,
         Some("[a\\tb]\n"),
@@ -450,6 +566,19 @@ fn secret_of_several_lines_keeps_its_last_line_end() {
 }
 
 #[test]
+fn script_refuses_to_split_at_a_nul() {
+    for (way, saved) in [(Way::Run, Some("[a][b]")), (Way::Script, None)] {
+        let host = Host::new("dash", way);
+        host.write("value", "a\0b");
+        let ran = host.run(r#"let l = probe "cat value" | split "\0"; run "save $l""#);
+        assert_eq!(
+            (ran.status.success(), host.take("saved").as_deref()),
+            (saved.is_some(), saved)
+        );
+    }
+}
+
+#[test]
 fn verb_that_ends_with_an_unused_condition_is_reported() {
     let host = Host::new("dash", Way::Run);
     let findings = |call: &str| host.findings_of_whole(&format!("verb well < succeeds \"true\" >\n{call}"));
@@ -493,6 +622,15 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"run "cat >f" input=($v | lines | join "\n")"#,
+        r#"let l = $v | lines | join "\n"; run "cat >f" input="$l\n""#,
+    ),
+    (r#"run "cat >f" input="$v""#, r#"run "cat >f" input=($v)"#),
+    (
+        "run \"cat >f\" input=\"a \\\nb\\n\"",
+        "run \"cat >f\" input=\"a \\\\\nb\\n\"",
+    ),
     (r#"show ([old $v] | join "/")"#, r#"show "old/$v""#),
     (
         r#"let l = $v | lines; run "yum -y update $l""#,

@@ -128,7 +128,7 @@ impl Misreading {
             ),
             Self::UnendedInput => (
                 "this value has no final newline, and this command writes a file or reads whole lines",
-                "write `input=\"$name\\n\"`; if no newline is meant, write `input=\"$name\"`",
+                "write `input=\"$name\\n\"`; if no newline is meant, write `input=($name)`",
             ),
             Self::TrimmedInput => (
                 "`trim` has removed the indentation of each line, and this command writes the text to a file",
@@ -219,7 +219,7 @@ impl Misreading {
                 "to keep `$name` in the file, quote the end word, as in `<<'EOF'`",
             ),
             Self::EscapeInDocument => (
-                "quorate reads the backslashes in this here-document before the shell does",
+                "quorate reads the backslashes in this document before its program does",
                 "write each backslash twice, or `copy` the file",
             ),
             Self::QuotedWildcard => (

@@ -203,9 +203,16 @@ impl Expander<'_> {
                     let refuses_row = add == "text_add"
                         && (template.has_dot_after(index) || program.rowless.contains(&part.span));
                     let placement = program.placements.get(&part.span);
-                    let needs_text =
-                        add == "text_add" && placement.is_some_and(|it| it.default.as_deref() != Some(""));
-                    let mut code = self.variable(scope, variable)?;
+                    let needs_text = add == "text_add"
+                        && placement.is_some_and(|it| it.needs_text && it.default.as_deref() != Some(""));
+                    let needs_bare_line = add == "text_add" && placement.is_some_and(|it| it.needs_bare_line);
+                    let mut code = match add {
+                        "text_add" => self.variable_in(scope, template, variable, part.span)?,
+                        _ => self.variable(scope, variable)?,
+                    };
+                    if needs_bare_line {
+                        code = format!("bare_line({code}, {name})");
+                    }
                     if refuses_row {
                         code = format!("no_row({code}, {name})");
                     }
@@ -302,6 +309,25 @@ impl Expander<'_> {
             code = format!("as_exclusion({code}, {})", awk_string(&format!("`${name}`")));
         }
         Ok(code)
+    }
+
+    /// The same for the part of a template at `at`. It is unknown if it is empty beside the `/` of another value.
+    pub fn variable_in(&mut self, scope: &Scope, template: &Template, variable: &Variable, at: Span) -> Code {
+        let code = self.variable(scope, variable)?;
+        let placement = self.plan.program.placements.get(&at);
+        if !placement.is_some_and(|it| it.touches_value && it.default.as_deref() != Some("")) {
+            return Ok(code);
+        }
+        let [before, after] = template.values_beside(at).map(|neighbour| match neighbour {
+            Some(neighbour) => self.variable(scope, neighbour),
+            None => Ok(awk_string("t")),
+        });
+        Ok(format!(
+            "between_values({}, {code}, {}, {})",
+            before?,
+            after?,
+            awk_string(&variable.name.node)
+        ))
     }
 
     fn constant_of_module(&mut self, scope: &Scope, name: &str, at: Span) -> Code {

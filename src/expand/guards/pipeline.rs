@@ -3,6 +3,7 @@ use super::expression::{Code, Scope};
 use super::function::{Function, uses};
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
+use crate::expand::ExpandError;
 use crate::expand::expander::Expander;
 use crate::syntax::{Arguments, Expression, FilterCall, FilterForm, Written};
 
@@ -62,6 +63,17 @@ impl Expander<'_> {
             };
             let argument = match given {
                 None => "\"\"".to_owned(),
+                Some(word)
+                    if self
+                        .constant(scope, word)
+                        .is_some_and(|it| it.to_string().contains('\0')) =>
+                {
+                    return Err(ExpandError::CannotBeSaid {
+                        what: "a NUL in a filter".into(),
+                        help: "pipe the output through `tr '\\\\0' '\\\\n'`, and read it with `lines`".into(),
+                        at: word.span,
+                    });
+                }
                 // A bare name among a filter's arguments is a column's name or a word.
                 Some(word) => match &word.node {
                     Expression::Name(name) => awk_string(&format!("t{name}")),

@@ -51,7 +51,12 @@ impl Expander<'_> {
                     is_requoted,
                 } => {
                     let placement = self.plan.program.placements.get(&part.span);
-                    let value = placed(self.variable(scope, variable)?, variable, placement, is_requoted);
+                    let value = placed(
+                        self.variable_in(scope, template, variable, part.span)?,
+                        variable,
+                        placement,
+                        is_requoted,
+                    );
                     format!(
                         "command_add({code}, {value}, {})",
                         awk_string(&variable.name.node)

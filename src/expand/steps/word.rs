@@ -6,6 +6,7 @@ use crate::expand::checked::{Form, Sent, placed};
 use crate::expand::codegen_context::{CodegenContext, Target};
 use crate::expand::expander::Expander;
 use crate::expand::guards::encode::awk_string;
+use crate::expand::guards::expression::Scope;
 use crate::expand::guards::function::Function;
 use crate::messages;
 use crate::plan::describe_test;
@@ -188,14 +189,19 @@ impl Expander<'_> {
                 && variable.fields.is_empty()
                 && context.target == Target::Hand
                 && placement.is_none();
-            let name = match found.iter().find(|(known, _)| *known == written) {
+            let touches_value = placement.is_some_and(|it| it.touches_value);
+            let name = match found
+                .iter()
+                .find(|(known, _)| *known == written && !touches_value)
+            {
                 _ if is_node => "node".to_owned(),
                 Some((_, name)) => name.clone(),
                 None => {
                     let (steps, name) = match is_usual {
                         true => self.variable_word(context, variable)?,
-                        false => self.asked_word(context, variable, |code| {
-                            placed(code, variable, placement, is_requoted)
+                        false => self.asked_word(context, variable, |it, scope| {
+                            let code = it.variable_in(scope, template, variable, at)?;
+                            Ok(placed(code, variable, placement, is_requoted))
                         })?,
                     };
                     before.extend(steps);
@@ -233,7 +239,7 @@ impl Expander<'_> {
             };
             return Ok((before, known.name.clone()));
         }
-        self.asked_word(context, variable, |code| code)
+        self.asked_word(context, variable, |it, scope| it.variable(scope, variable))
     }
 
     /// The same by a question; `place` makes code for the value at its place.
@@ -241,7 +247,7 @@ impl Expander<'_> {
         &mut self,
         context: &CodegenContext,
         variable: &Variable,
-        place: impl FnOnce(String) -> String,
+        code: impl FnOnce(&mut Self, &Scope) -> Result<String, ExpandError>,
     ) -> Result<(Vec<Vec<String>>, String), ExpandError> {
         let name = &variable.name.node;
         let fields: String = variable
@@ -251,7 +257,7 @@ impl Expander<'_> {
             .collect();
         let about = format!("{name}{fields}");
         let question = self.ask(context, "put_words", &about, |it, _, context| {
-            let code = place(it.variable(&context.scope, variable)?);
+            let code = code(it, &context.scope)?;
             Ok(format!("{code}, {}", awk_string(name)))
         })?;
         let word = self.names.take(&about);

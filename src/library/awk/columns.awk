@@ -19,7 +19,7 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     begins = width && has_mixed_gaps(lines[at]) ? match(lines[at], /[^ \t\r]+[ \t\r]*$/) - 1 : 0
     find_words(lines[at], header_start, header_end)
     header_tabs = count_tabs(lines[at])
-    ends_with_phrase = begins && lines[at] ~ /(^| )[A-Z][a-z]+ [a-z]+[ \t\r]*$/
+    ends_with_phrase = (begins && lines[at] ~ /(^| )[A-Z][a-z]+ [a-z]+[ \t\r]*$/) || lines[at] ~ /Mounted on[ \t\r]*$/
     if (is_textual(wide)) {
         place = find_column(header, argument_text(wide))
         if (!place && width) return no_column("columns", argument_text(wide))
@@ -35,7 +35,7 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
         row = read_row(lines[at], width, mark, place, begins)
         table = table "\036" row
     }
-    if (row_count(table) || (or_none && !index(value, ": "))) return table
+    if (row_count(table) || (or_none && value !~ /:[ \t]/)) return table
     return "!f" @finds("columns", ("no " (width ? "rows below the header" : "header line")))
 }
 
@@ -66,6 +66,17 @@ function count_tabs(line) {
 function is_shifted(line, cells, width, place,    starts, ends, marks, at, word, other) {
     if (count_tabs(line) != header_tabs || (!header_tabs && !index(trim(line), "  ") && header_start[1] == 100002)) return 0
     marks = find_words(line, starts, ends) - cells
+    # The next cell begins inside the wide one, or is its last word.
+    if (place && place < width && place <= cells && starts[marks + place] == header_start[place]) {
+        other = place + 1 + (cells > width ? cells - width : 0)
+        for (at = place + 1; at <= other && at <= cells; at++) {
+            word = marks + at
+            if (starts[word] > ends[word - 1] + 1 ? at < other && starts[word] == header_start[place + 1] : at == other && ends[word] < header_start[place + 1]) return 1
+        }
+    }
+    # The cell before the wide one has several words, too.
+    for (at = place + 1; place && at <= cells && ends[marks + place] < header_start[place]; at++)
+        if (starts[marks + at] == header_start[place] && starts[marks + at] > ends[marks + at - 1] + 1) return 1
     for (at = 1; at <= width - ends_with_phrase && at <= cells; at++) {
         word = marks + at + (place && at > place && cells > width ? cells - width : 0)
         if (ends[word] >= header_start[at] && starts[word] <= header_end[at]) continue
@@ -109,7 +120,9 @@ function read_row(line, width, mark, place, begins,    words, count, at, marked,
         why = "?" (count == width || (place && count > width) ? @shifted_row(show_line(trim(line))) : uneven(line, count, width, place, begins))
     else if (!place && ends_with_phrase && count + 1 >= width) {
         # The rest of the line belongs to the last but one header.
-        words[width + first - 2] = join_words(words, width + first - 2, count + first - 1)
+        v = trim(line)
+        for (at = 1; at < width + first - 2; at++) v = trim(substr(v, index(v, words[at]) + length(words[at])))
+        words[width + first - 2] = v
         count = width - 1
     } else if (place ? last < place : count != width && (count + 1 != width || width < 2 || is_last_there(line, begins)))
         why = "?" uneven(line, count, width, place, begins)

@@ -70,7 +70,7 @@ function next_start(at,    found) {
 # The value of a matched field, converted to its type.
 function read_field_value(piece,    text, v) {
     text = substr(match_text, field_start[piece], field_end[piece] - field_start[piece])
-    if (letters_before(field_start[piece], 200) ~ /:[ \t\r]*\n[ \t]*$/ && substr(match_text, field_start[piece], 200) " " ~ /^[^ \t\r\n]*:[ \t\r\n]/)
+    if (piece == piece_count && piece > 2 && piece_text[piece - 2] ~ /[:=]$/ && piece_kind[piece - 2] == "=" && letters_before(field_start[piece], 200) ~ /[:=][ \t\r]*\n[ \t]*$/ && substr(match_text, field_start[piece], 200) " " ~ /^[A-Za-z][-A-Za-z0-9_. ]*(:| =)[ \t\r\n]/)
         return "?" @next_key(field_name[piece])
     if ((piece == 1 && is_number_kind(field_kind[piece]) && goes_on_before(field_start[piece])) || (piece == piece_count && is_number_kind(field_kind[piece]) && goes_on_after(field_end[piece])))
         return "?" @part_of_longer(show_line(text))
@@ -78,10 +78,10 @@ function read_field_value(piece,    text, v) {
         return "?" @part_of_longer(show_line(text))
     if (piece == 1 && index("ifds%rv", field_kind[piece]) && letters_before(field_start[piece], 3) ~ /[0-9][eE][-+]$/)
         return "?" @part_of_longer(show_line(text))
-    if (piece == piece_count && field_kind[piece] == "v" && tolower(substr(match_text, field_end[piece], 40)) " " ~ /^(~|[-._](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+[^0-9a-z]))/)
+    if (piece == piece_count && field_kind[piece] == "v" && tolower(substr(match_text, field_end[piece], 40)) " " ~ /^([-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+[^0-9a-z]))/)
         return "?" @part_of_longer(show_line(text))
     # 0,52, may be a fraction, whatever the template says of commas.
-    if (piece >= piece_count - 1 && field_kind[piece] == "f" && text !~ /[.]/ && substr(match_text, field_end[piece], 2) ~ /^,[0-9]/)
+    if (piece == piece_count - 1 && piece_text[piece_count] == "," && field_kind[piece] == "f" && text !~ /[.]/ && substr(match_text, field_end[piece], 2) ~ /^,[0-9]/)
         return "?" @part_of_longer(show_line(text))
     # The space may be a part of the path.
     if (piece == piece_count && field_kind[piece] == "p" && substr(match_text, field_end[piece], 200) ~ /^[ \t\r]*[^ \t\r\n]/)
@@ -270,11 +270,11 @@ function match_pieces(piece, at,    kind, end, least, rest, ends, count, next_en
         }
         return 0
     }
-    rest = substr(match_text, at, run_end(at, "[-+0-9.:%eEKMGTPB]") - at)
+    rest = substr(match_text, at, run_end(at, "[-+0-9.,:%eEKMGTPB]") - at)
     if (kind == "s") found = match(rest, /^[0-9]+(\.[0-9]+)?[KMGTP]?B/)
     else if (kind == "%") found = match(rest, /^-?[0-9]+(\.[0-9]+)?%/)
-    else if (kind == "i" && piece < piece_count && !(piece_kind[piece + 1] == "=" && piece_text[piece + 1] ~ /^[.]/))
-        found = match(rest, /^-?[0-9]+(\.[0-9]+)?/)
+    else if (kind == "i" && piece < piece_count && !(piece_kind[piece + 1] == "=" && piece_text[piece + 1] ~ /^[.,]/))
+        found = match(rest, /^-?[0-9]+([.,][0-9]+)*([eE][-+]?[0-9]+)?/)
     else if (kind == "i") found = match(rest, /^-?[0-9]+/)
     else if (kind == "f") found = match(rest, /^-?([0-9]+(\.[0-9]+)?|\.[0-9]+)([eE][-+]?[0-9]+)?/)
     else if (kind == "r") found = match(rest, /^[0-9]+:[0-9]+/)

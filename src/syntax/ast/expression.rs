@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use super::{Block, On};
-use crate::diagnostic::Spanned;
+use crate::diagnostic::{Span, Spanned};
 use crate::value::Version;
 
 /// A boxed expression and its place.
@@ -133,6 +133,17 @@ pub struct Template {
 }
 
 impl Template {
+    /// The values right before and after the part at `at`.
+    pub(crate) fn values_beside(&self, at: Span) -> [Option<&Variable>; 2] {
+        let Some(index) = self.parts.iter().position(|it| it.span == at) else {
+            return [None, None];
+        };
+        [index.wrapping_sub(1), index + 1].map(|index| match &self.parts.get(index)?.node {
+            TemplatePart::Variable(variable) => Some(variable),
+            TemplatePart::Text(_) => None,
+        })
+    }
+
     /// Whether what follows a part looks like the name of a field, as in `"$row.name"`.
     pub(crate) fn has_dot_after(&self, index: usize) -> bool {
         let Some(TemplatePart::Text(next)) = self.parts.get(index + 1).map(|it| &it.node) else {

@@ -167,7 +167,7 @@ function matches(a, b,    word) {
 # a matches b in a user's text. An operator who knows grep may mean each line by ^; unknown if that matters.
 function surely_matches(a, b,    found, lines, count, at) {
     found = matches(a, b)
-    if (found == "bno" && show(a) ~ /[\200-\377]/ && written_pattern(b) ~ /\\w|(^|[^\\[])[.]([^*+]|$)|[(][?]i/)
+    if (found == "bno" && show(a) ~ /[\200-\377]/ && written_pattern(b) ~ /\\[wsd]|(^|[^\\[])[.]([^*+]|$)|[(][?]i/)
         return "?awk reads /" written_pattern(b) "/ bytewise, and this text goes beyond ASCII; use `quorate run`"
     if (found != "bno" || index(written_pattern(b), "\\A") || index(written_pattern(b), "\\z")) return found
     count = split(a ~ /^L/ ? item_lines(flat_list("L", a)) : show(a), lines, "\n")
@@ -313,6 +313,6 @@ function doubt_wrapping(v, other,    bare) {
 # "t" and the number in 90%, v1.28.3 or 1GiB; empty without one.
 function without_unit(text) {
     sub(/^v/, "", text)
-    sub(/[A-Za-z% ]+$/, "", text)
+    sub(/[% kKMGTPiBms]+$/, "", text)
     return text ~ /^[0-9]/ ? "t" text : ""
 }

@@ -217,7 +217,7 @@ function find_node(text,    host, short_name) {
     if (text in node_index) return node_index[text]
     host = without_port(text)
     if (host in node_index) return node_index[host]
-    if (!index(host, ".")) return ""
+    if (!index(host, ".") || host ~ /[.].*[ \t\n,]/) return ""
     # Command output may use node1.example.com for the inventory name node1.
     short_name = substr(host, 1, index(host, ".") - 1)
     if (short_name ~ /^[0-9]*$/ || !(short_name in node_whole)) return ""

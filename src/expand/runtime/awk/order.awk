@@ -164,18 +164,22 @@ function is_surely_before(one, two,    at, first, second) {
     return first <= second && !compare_texts(zone_of(one), zone_of(two))
 }
 
-# Whether a text has the name of a month before a number.
+# Whether a text has the name of a month.
 function has_month(text) {
-    return text ~ /(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[a-z]*[-_]?[0-9]/
+    return text ~ /(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[a-z]*[-_]?[0-9]/ ||
+        " " tolower(text) " " ~ /[^a-z](jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[^a-z]/
 }
 
-# Whether two texts first differ in a number that may be a day or a month, and a later number has the other order.
+# Whether a text has a date like 31.12.24, or one like 12-2024 at a place.
+function has_year_last(text, at) {
+    if (text !~ /[0-9][0-9][0-9][0-9]/) return (" " text " ") ~ "[^0-9.][0-3][0-9][-./_][0-3][0-9][-./_][0-9][0-9][^0-9]"
+    return substr(text, 1, at - 1) !~ /[0-9][0-9][0-9][0-9]/ && substr(text, at) ~ "^[0-9][0-9]?[-./_]20[0-9][0-9]"
+}
+
+# Whether two texts differ in a date that may end with its year, and a later number has the other order.
 function may_end_with_year(one, two, at,    ones, twos, count, most) {
     while (at > 1 && substr(one, at - 1, 1) ~ /[0-9]/) at--
-    if (substr(one, 1, at - 1) ~ /[0-9][0-9][0-9][0-9]/) return 0
-    one = substr(one, at)
-    two = substr(two, at)
-    if (one !~ /^[0-3][0-9][^0-9:]/ || two !~ /^[0-3][0-9][^0-9:]/) return 0
+    if (!has_year_last(one, at) || !has_year_last(two, at)) return 0
     gsub(/[^0-9]+/, " ", one)
     gsub(/[^0-9]+/, " ", two)
     count = split(one, ones, " ")

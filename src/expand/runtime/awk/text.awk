@@ -25,21 +25,25 @@ function word_list(v,    tag, count, at, words) {
 }
 
 # A value as words of a command, if it may stand at its place. `rules` has j if it touches other text, t if it may not be
-# empty, l if it must be one line, b if that line may not end with a line end, s if it could become syntax, a in arithmetic,
-# n after a name, and q if the whole command is in quotes. `place` names a place that quotes do not protect; `special` is a
+# empty, l if it must be one line, b if no line end may stand around it, s if it could become syntax, a in arithmetic,
+# e if bash may evaluate it, g if it is a statement among others, n after a name, and q if the whole command is in quotes. `place` names a place that quotes do not protect; `special` is a
 # value that is allowed there after a +, or refused after a -.
 function placed_words(v, name, rules, place, help, special,    list, count, at, text, word, words) {
     v = known_words(v, name)
     if (failed(v)) return v
-    if (substr(v, 1, 1) == "c") return "c" (index(rules, "q") ? quote(show(v)) : show(v))
+    if (substr(v, 1, 1) == "c") {
+        text = index(rules, "g") && show(v) ~ /&&|[|][|]|[;#\n]/ ? "{ " show(v) "\n}" : show(v)
+        return "c" (index(rules, "q") ? quote(text) : text)
+    }
     list = substr(v, 1, 1) == "L" ? v : list_add("L", v)
     count = item_count(list)
     if (index(rules, "j") && count != 1) return "!f" @list_touches_text(name, count)
     if (index(rules, "t") && show(v) == "") return "!f" @empty_in_path(name)
-    if (index(rules, "b") && v !~ /^L/ && show(v) ~ /^[^\n]*[^\r\n][\r\n]+$/) return "!f" @ended_line(name)
     if (index(rules, "l") && v !~ /^L/ && index(show(v), "\n")) return "!f" @lines_as_one_word(name)
     for (at = 1; at <= count; at++) {
         text = show(item(list, at)) ""
+        if (index(rules, "b") && has_stray_line_end(text)) return "!f" @ended_line(name)
+        if (index(rules, "e") && text ~ /[A-Za-z0-9_]\[[^]]*(\$[({]|`)/) return "!f" @evaluated_value(name)
         if (index(rules, "a") && item(list, at) ~ /^i/) text = read_whole(text) ""
         word = quote(text) ""
         if (index(rules, "a") && text !~ "^-?(0[0-7]?|[1-9][0-9]*)([-+/](0[0-7]?|[1-9][0-9]*))*$") word = "''"
@@ -76,6 +80,21 @@ function flat_list(flat, list,    at) {
 # A part of a text that may be a path. It is unknown if it is empty.
 function in_path(v, name) {
     return !failed(v) && unsure(v) == "" && show(v) == "" ? "?" @empty_in_path(name) : v
+}
+
+# The same for a part between two values, if one of them touches it with a / or *.
+function between_values(before, v, after, name) {
+    return show(before) ~ /[*\/]$/ || show(after) ~ /^[*\/]/ ? in_path(v, name) : v
+}
+
+# Whether a text is one line with line ends around it.
+function has_stray_line_end(text) {
+    return text ~ /^[\r\n]|[\r\n]$/ && text ~ /^[\r\n]*[^\r\n]([^\n]*[^\r\n])?[\r\n]*$/
+}
+
+# A part of a word. It is unknown if it has a stray line end.
+function bare_line(v, name) {
+    return v ~ /^t/ && has_stray_line_end(substr(v, 2)) ? "?" @ended_line(name) : v
 }
 
 # A text that names nodes to leave out. It is unknown if it is empty.
