@@ -418,7 +418,7 @@ impl Checker<'_, '_> {
         placement.is_joined &= matches!(kind, Type::List(_) | Type::Any);
         placement.needs_text &= provenance == Provenance::Measured && (is_text || *kind == Type::Nodes);
         placement.needs_one_line &=
-            provenance == Provenance::Measured && matches!(kind, Type::String | Type::Any);
+            provenance == Provenance::Measured && matches!(kind, Type::String | Type::Path | Type::Any);
         placement.needs_bare_line &= provenance == Provenance::Measured && is_text;
         placement.touches_value &= provenance == Provenance::Measured && is_text;
         placement.may_be_evaluated &= provenance != Provenance::Written && is_text;

@@ -301,6 +301,7 @@ impl Checker<'_, '_> {
             self.wrong_type("the value after `of`", "a table", &kind, table.span, None);
         }
         self.condition(condition);
+        self.judge_row_names(condition);
         if let Some(at) = find_absorbed(&quantifier.node, condition, &|name| self.is_column(name)) {
             self.warn_misleading(Misreading::AbsorbedCondition, at);
         }

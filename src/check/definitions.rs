@@ -3,6 +3,7 @@ use std::collections::{HashMap, HashSet};
 use super::checker::{Body, Checker, Definition, Extent, Learned, NodeInHand, RowNames, StatementContext};
 use super::collect::{Declared, Found};
 use super::command_findings::Purpose;
+use super::error::misleading::Misreading;
 use super::error::{EffectError, NameError, NodeError};
 use super::findings::{Findings, list_names};
 use super::fit::fits;
@@ -94,6 +95,11 @@ impl Checker<'_, '_> {
                 let help = Some("split it into rows: `| columns`, `| match \"…\"`".to_owned());
                 self.wrong_type("the value of this fact", "a table", &kind, last.span, help);
             }
+            if let (Some(last), Type::String, Type::List(_)) =
+                (entry.item.body.last(), &kind, &entry.item.kind)
+            {
+                self.warn_misleading(Misreading::TextAsList, last.span);
+            }
             self.close(mark);
         }
     }
@@ -111,6 +117,7 @@ impl Checker<'_, '_> {
             let mark = self.scope.mark();
             self.bind_parameters(&entry.item.parameters);
             self.block(&entry.item.body);
+            self.judge_holds(&entry.item.body);
             self.close(mark);
         }
     }

@@ -1,11 +1,15 @@
 use super::checker::{Checker, Definition, RowNames};
 use super::collect::Found;
+use super::error::misleading::Misreading;
 use super::error::{CommandError, NameError};
+use super::misleading::uses_row;
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::OUTSIDE_LIMIT;
 use crate::messages;
-use crate::syntax::{Arguments, Expression, Template, TemplatePart, Variable};
+use crate::syntax::{
+    Arguments, Expression, GuardCall, Statement, Template, TemplatePart, Tree, Variable, find_all,
+};
 use crate::value::{Column, Type};
 
 impl Checker<'_, '_> {
@@ -188,6 +192,47 @@ impl Checker<'_, '_> {
         self.fill_asked(&format!("fact `{}`", name.node), &fact.parameters, &given, at);
         self.call(Definition::Fact(index), name.span);
         fact.kind.clone()
+    }
+
+    /// Warns of a `holds` that drops the `steady` values of its guard, where a `holding` may need them.
+    pub(super) fn judge_holds(&mut self, root: &dyn Tree) {
+        for expression in find_all::<Expression>(root) {
+            if let Expression::Holds(call) = expression
+                && self.has_steady(&self.module, &call.name.node, &mut Vec::new())
+            {
+                self.warn_misleading(Misreading::LostSteady, call.name.span);
+            }
+        }
+    }
+
+    fn has_steady(&self, module: &str, guard: &str, seen: &mut Vec<usize>) -> bool {
+        let Found::One(index) = self.declared.guards.find(module, guard) else {
+            return false;
+        };
+        if seen.contains(&index) {
+            return false;
+        }
+        seen.push(index);
+        let guard = &self.declared.guards.entries[index].item;
+        find_all::<Statement>(&guard.body)
+            .iter()
+            .any(|it| matches!(it, Statement::Steady(_)))
+            || find_all::<GuardCall>(&guard.body)
+                .iter()
+                .any(|it| self.has_steady(&guard.module, &it.name.node, seen))
+    }
+
+    /// Warns of a condition on rows of JSON whose only names are also those of facts or groups.
+    pub(super) fn judge_row_names(&mut self, condition: &Spanned<Expression>) {
+        let has_name = find_all::<Expression>(condition)
+            .iter()
+            .any(|it| matches!(it, Expression::Name(_)));
+        if matches!(self.rows.last(), Some(RowNames::Open))
+            && has_name
+            && !uses_row(condition, &|name| self.is_column(name))
+        {
+            self.warn_misleading(Misreading::FactAsColumn, condition.span);
+        }
     }
 
     /// Whether a value is a measured list that the runbook has not counted.

@@ -92,6 +92,7 @@ impl Checker<'_, '_> {
                     );
                 }
                 self.condition(condition);
+                self.judge_row_names(condition);
                 if kind == Type::Nodes {
                     self.judge_node_filter(condition);
                 }

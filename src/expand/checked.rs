@@ -126,6 +126,7 @@ pub(super) fn placed(
         (placement.needs_bare_line, 'b'),
         (placement.may_be_evaluated, 'e'),
         (placement.is_statement, 'g'),
+        (placement.stands_among_operators, 'o'),
         (is_requoted, 'q'),
     ];
     let rules = String::from_iter(

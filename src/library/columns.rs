@@ -81,7 +81,7 @@ fn is_ruler(line: &str) -> bool {
 }
 
 /// psql ends a table with `(2 rows)`.
-fn is_row_count(line: &str) -> bool {
+pub(super) fn is_row_count(line: &str) -> bool {
     let rest = line.strip_prefix('(').unwrap_or_default();
     let unit = rest.trim_start_matches(|it: char| it.is_ascii_digit());
     unit.len() < rest.len() && [" row)", " rows)"].contains(&unit)

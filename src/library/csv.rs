@@ -2,7 +2,7 @@ use std::sync::Arc;
 
 use ::csv::{ReaderBuilder, StringRecord};
 
-use super::columns::name_columns;
+use super::columns::{is_row_count, name_columns};
 use super::error::{is_message, show_lines};
 use super::{
     Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
@@ -96,6 +96,11 @@ fn read_csv(value: Value, arguments: &FilterArguments) -> Result<Value, FilterEr
             count => vec![Value::unknown(messages::uneven_csv_row(&number, &count, &width)); columns.len()],
         },
     };
+    let has_footer = records.len() > 1
+        && records
+            .last()
+            .is_some_and(|it| it.len() == 1 && is_row_count(&it[0]));
+    let records = &records[..records.len() - usize::from(has_footer)];
     let rows: Vec<Row> = records.iter().enumerate().skip(1).map(read_row).collect();
     if rows.is_empty() && (!arguments.or_none || is_message(text)) {
         let what = match width {

@@ -39,12 +39,11 @@ const BUILT_INS: [&str; 12] = [
 ];
 
 /// The commands of every shell, and the letters of the options that mean the same in dash and bash. Any other goes to bash.
-const PORTABLE_OPTIONS: [(&str, &str); 14] = [
+const PORTABLE_OPTIONS: [(&str, &str); 13] = [
     ("cd", "LP"),
     ("command", "pvV"),
     ("exec", ""),
     ("hash", "r"),
-    ("jobs", "l"),
     ("printf", ""),
     ("pwd", "LP"),
     ("read", "rp"),
@@ -80,7 +79,8 @@ const VARIABLES: [&str; 18] = [
 
 /// Whether a command uses anything that bash has and a POSIX shell lacks.
 pub(crate) fn needs_bash(text: &str) -> bool {
-    if let Some(words) = plain_words(text) {
+    // Only the parser knows whether a `.*` is in quotes.
+    if let Some(words) = plain_words(text).filter(|_| !text.contains(".*")) {
         return is_bash_call(&words[0], &Vec::from_iter(words[1..].iter().map(String::as_str)));
     }
     let first_line = text.lines().next().unwrap_or_default();
@@ -131,7 +131,10 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
         Command::Compound(CompoundCommand::Case(case)) => {
             let mut patterns = case.cases.iter().flat_map(|it| &it.patterns);
             case.cases.iter().any(|it| it.terminator != CaseTerminator::Break)
-                || patterns.any(|it| it.span.slice(source).contains("[^"))
+                || patterns.any(|it| {
+                    it.span.slice(source).contains("[^")
+                        || (source.contains("[^") && it.span.slice(source).starts_with('$'))
+                })
         }
         Command::Compound(compound) => matches!(
             compound,
@@ -201,6 +204,8 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
             .any(|it| it.trim_start_matches('-').starts_with("SIG")),
         // The file was written for the operator's login shell.
         "." => true,
+        // In a pipe or a substitution, dash has no jobs.
+        "jobs" => true,
         // dash counts files in blocks of 512 bytes, and has other letters for the rest.
         "ulimit" => !letters.ends_with(['n', 's', 'v', 't', 'l']),
         "trap" | "eval" => arguments.iter().any(|it| {
@@ -214,7 +219,10 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
         "printf" => {
             let mut words = operands.iter().skip_while(|it| **it == "--");
             let format = words.next().unwrap_or(&"");
-            !is_portable_format(format) || (format.contains("%b") && !words.all(|it| is_portable_format(it)))
+            let is_computed = !format.starts_with('\'') && format.replace("$(", "").contains('$');
+            is_computed
+                || !is_portable_format(format)
+                || (format.contains("%b") && !words.all(|it| is_portable_format(it)))
         }
         _ => BUILT_INS.contains(&name),
     }
@@ -327,6 +335,8 @@ fn is_bash_parameter(parameter: &ParameterExpansion, source: &str) -> bool {
     };
     !is_posix
         || parameter.raw_body.slice(source).contains("[^")
+        // To dash, `?` is one byte.
+        || ["%?", "#?"].iter().any(|it| parameter.raw_body.slice(source).contains(it))
         || reference.subscript.is_some()
         || is_bash_variable(reference.name.as_str())
         || operand(parameter).is_some_and(|it| it.parts.iter().any(|part| is_bash_part(part, source)))

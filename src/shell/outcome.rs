@@ -9,7 +9,9 @@ use shuck_ast::{
 };
 
 use super::behind::{WrappedCommand, behind, own_name};
-use super::tree::{WordRole, has_option, program_name, range, substitutions, written_arguments};
+use super::tree::{
+    WordRole, has_option, hidden_substitutions, program_name, range, substitutions, written_arguments,
+};
 
 /// Commands that do not fail, or whose failure changes nothing for the next one.
 const HARMLESS: [&str; 15] = [
@@ -156,6 +158,19 @@ pub(super) fn may_fail(statement: &Stmt, source: &str) -> bool {
         Command::Compound(compound) => matches!(compound, CompoundCommand::Conditional(_)),
         _ => false,
     }
+}
+
+/// The first substitution of a statement that may fail, and whose status quorate cannot follow.
+pub(super) fn find_unfollowed(statement: &Stmt, source: &str) -> Option<usize> {
+    let is_certain = |at: &usize| {
+        let code = source[*at..].trim_start_matches(['$', '(', '`']);
+        let code = code.split([')', '`']).next().unwrap_or_default();
+        let words = Vec::from_iter(code.split_whitespace());
+        code.contains("||") || words.is_empty() || (!code.contains('|') && is_certain(words[0], &words[1..]))
+    };
+    hidden_substitutions(statement, source)
+        .into_iter()
+        .find(|at| !is_certain(at))
 }
 
 fn is_certain(name: &str, arguments: &[&str]) -> bool {

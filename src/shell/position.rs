@@ -11,8 +11,8 @@ use super::echo::{has_sure_echo, relies_on_echo};
 use super::outcome::{numeric_operands, wrapped_program};
 use super::read::{parse_strictly, read_command};
 use super::tree::{
-    WordRole, all_statements, assignments, children, here_documents, patterns, program_name, words,
-    written_arguments,
+    WordRole, all_statements, arithmetic_head, assignments, children, here_documents, patterns, program_name,
+    words, written_arguments,
 };
 use super::{CommandText, UNKNOWN, is_mark};
 use crate::diagnostic::Span;
@@ -96,6 +96,10 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         placement.needs_text |= placement.follows_name && placement.names_file;
         placement.may_be_evaluated = evaluates_text;
         placement.is_pattern = before.trim_end().ends_with(" =~");
+        let is_open = |opening: &str, closing: &str| before.rfind(opening) > before.rfind(closing);
+        placement.stands_among_operators = (is_open("${", "}") || is_open("[[ ", " ]]"))
+            && placement.hazard.is_none()
+            && !placement.is_pattern;
         placement.is_program = reading.whole_programs.contains(&mark);
         (at, placement)
     });
@@ -318,14 +322,8 @@ fn arithmetic_text(statement: &Stmt, source: &str) -> String {
             }
         }
     }
-    let mut text = match &statement.command {
-        Command::Compound(CompoundCommand::Arithmetic(it)) => it.span.slice(source).to_owned(),
-        Command::Compound(CompoundCommand::ArithmeticFor(it)) => {
-            let head = it.left_paren_span.start.offset()..it.right_paren_span.end.offset();
-            source.get(head).unwrap_or_default().to_owned()
-        }
-        _ => String::new(),
-    };
+    let head = arithmetic_head(statement).and_then(|at| source.get(at));
+    let mut text = head.unwrap_or_default().to_owned();
     words(statement)
         .iter()
         .for_each(|(_, word)| collect(&word.parts, source, &mut text));

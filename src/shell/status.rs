@@ -10,8 +10,8 @@ use shuck_ast::{
 
 use super::fate::{Fate, LossKind, LossyPipeline, Site, Statuses};
 use super::outcome::{
-    ends_badly, is_bash_test, is_grep, is_test, may_fail, may_fail_in_pipe, only_answers, runs_for_each_file,
-    set_option, waits_for_several,
+    ends_badly, find_unfollowed, is_bash_test, is_grep, is_test, may_fail, may_fail_in_pipe, only_answers,
+    runs_for_each_file, set_option, waits_for_several,
 };
 use super::tree::{
     WordRole, all_statements, children, flatten, has_option, is_block, is_pipe, program_name, substitutions,
@@ -334,6 +334,11 @@ impl<'t> Scan<'t> {
 
     /// An assignment has the status of its last substitution. Any other statement has its own.
     fn substitutions(&mut self, statement: &'t Stmt, around: Surroundings, is_assignment: bool) {
+        if let Some(at) = find_unfollowed(statement, self.source)
+            && let Fate::Lost(kind, at) = around.with(self.lost(LossKind::Substitution, at)).fate
+        {
+            self.found.losses.entry(kind).or_insert(at);
+        }
         let all = substitutions(statement);
         let last = all.iter().rposition(|(role, _)| *role == WordRole::Assigned);
         let is_command = matches!(statement.command, Command::Simple(_));
@@ -451,6 +456,8 @@ impl<'t> Scan<'t> {
         }
         if let (true, Some(last)) = (is_checked, parts.last()) {
             let asks = |it: &&Stmt| is_test(it, self.source);
+            // Python ends with 1 when `head` closes its pipe.
+            let is_head = program_name(last, self.source).as_deref() == Some("head");
             if around.fate == Fate::Final
                 && is_grep(last, self.source)
                 && (parts[..parts.len() - 1].iter().any(asks) || !only_answers(last, self.source))
@@ -459,7 +466,7 @@ impl<'t> Scan<'t> {
             }
             if matches!(around.fate, Fate::Handled | Fate::Tested)
                 && !is_grep(last, self.source)
-                && parts[..parts.len() - 1].iter().any(asks)
+                && (parts[..parts.len() - 1].iter().any(asks) || (around.fate == Fate::Tested && is_head))
             {
                 self.found
                     .losses

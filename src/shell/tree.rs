@@ -203,6 +203,44 @@ pub(super) fn substitutions(statement: &Stmt) -> Vec<(WordRole, Substitution<'_>
     all
 }
 
+/// Where a statement has a substitution that `substitutions` cannot show, as in `(( ))` or `${name/a/$(b)}`.
+pub(super) fn hidden_substitutions(statement: &Stmt, source: &str) -> Vec<usize> {
+    fn collect(parts: &[WordPartNode], places: &mut Vec<Range<usize>>) {
+        for part in parts {
+            match &part.kind {
+                WordPart::Literal(_) | WordPart::SingleQuoted { .. } => {}
+                WordPart::DoubleQuoted { parts, .. } => collect(parts, places),
+                _ => places.push(range(part.span)),
+            }
+        }
+    }
+    let mut places = Vec::from_iter(arithmetic_head(statement));
+    for (_, word) in words(statement) {
+        collect(&word.parts, &mut places);
+    }
+    let shown = substitutions(statement);
+    let mut found = Vec::new();
+    for place in places {
+        let text = source.get(place.clone()).unwrap_or_default();
+        let openings = text.match_indices("$(").chain(text.match_indices('`'));
+        let own = openings.filter(|(at, _)| !text[*at..].starts_with("$(("));
+        found.extend(own.map(|(at, _)| place.start + at));
+    }
+    found.retain(|at| !shown.iter().any(|(_, it)| it.at.contains(at)));
+    found
+}
+
+/// Where `(( ))`, or the head of a `for (( ))`, stands.
+pub(super) fn arithmetic_head(statement: &Stmt) -> Option<Range<usize>> {
+    match &statement.command {
+        Command::Compound(CompoundCommand::Arithmetic(it)) => Some(range(it.span)),
+        Command::Compound(CompoundCommand::ArithmeticFor(it)) => {
+            Some(it.left_paren_span.start.offset()..it.right_paren_span.end.offset())
+        }
+        _ => None,
+    }
+}
+
 fn in_parts<'t>(
     parts: &'t [WordPartNode],
     (is_bare, is_eager): (bool, bool),

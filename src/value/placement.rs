@@ -37,6 +37,8 @@ pub(crate) struct Placement {
     pub may_be_evaluated: bool,
     /// Whether the shell would take `A=1` for an assignment here, digits for a descriptor, or `a,b` for a list in braces.
     pub may_become_syntax: bool,
+    /// Whether it stands in `${ }` or `[[ ]]`, where a `/`, a `%` or a leading sign is an operator unless it is in quotes.
+    pub stands_among_operators: bool,
     /// Whether it follows a variable of the shell, whose name it would lengthen.
     pub follows_name: bool,
     /// Whether the command means something else without this word, as `find` and `test` do.
@@ -98,6 +100,7 @@ impl Placement {
             || self.needs_bare_line
             || self.touches_value
             || self.is_statement
+            || self.stands_among_operators
             || self.may_be_evaluated
             || self.may_become_syntax
             || self.follows_name
@@ -159,6 +162,14 @@ impl Placement {
             }
         }
         let mut words = Vec::from_iter(items.iter().map(|it| quote(it).into_owned()));
+        for word in words
+            .iter_mut()
+            .filter(|it| self.stands_among_operators && !it.starts_with('\''))
+        {
+            if word.contains(['/', '%']) || !word.starts_with(is_name_letter) {
+                *word = format!("'{word}'");
+            }
+        }
         if let Some(first) = words
             .first_mut()
             .filter(|it| self.may_become_syntax && !it.starts_with('\''))

@@ -353,6 +353,25 @@ fn restore_does_not_follow_a_switched_link() {
 }
 
 #[test]
+fn restore_keeps_what_others_put_into_a_new_folder() {
+    for form in FORMS {
+        let place =
+            Place::new(r#"on a < copy "new/" to "@/app"; run "mv @/app/db @/app/data/"; run "false" >"#);
+        for name in ["new/data/a b", "new/data/more/c", "new/other/d", "app/db"] {
+            place.write(name, "text");
+        }
+        let (code, told) = place.carry_out(form);
+        let is_there = ["data/db", "data/a b", "data/more", "other"]
+            .map(|it| place.0.path().join("app").join(it).exists());
+        assert_eq!(
+            (code, is_there),
+            (1, [true, false, false, false]),
+            "{form:?}: {told}"
+        );
+    }
+}
+
+#[test]
 fn caught_failure_restores_only_the_copies_inside_it() {
     let steps = "for name in [two] < COPY >; try < for name in [one] < COPY >; run \"false\" >";
     for form in FORMS {

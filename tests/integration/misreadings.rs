@@ -10,6 +10,7 @@ use crate::support::program;
 const VALUES: &[(&str, &str, Option<&str>)] = &[
     ("a\r\nb\r\n", "$v | lines", Some("[a][b]")),
     ("r1\n\n", "$v", None),
+    ("name,lag\nr1,0\n(1 row)", "$v | csv | count", Some("[1]")),
     (
         " Id   Name     State\n 1    my vm    shut off",
         "$v | columns wide=State | get state",
@@ -239,6 +240,26 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        "fact old: path < probe \"seq 2\" >\non a < let l = old; run \"rm -f $l && save x\" >",
+        None,
+    ),
+    (
+        r#"on a < let old = probe "echo /srv/old"; run "p=/srv/old/f && save \${p/$old/new}" >"#,
+        Some("[new/f]"),
+    ),
+    (
+        r#"on a < let v = probe "echo %a"; run "p=x%a%a && save \${p%$v}" >"#,
+        Some("[x%a]"),
+    ),
+    (
+        r#"on a < let v = probe "echo -f"; run "if [[ $v == -f ]]\nthen save yes\nelse save no\nfi" >"#,
+        Some("[yes]"),
+    ),
+    (
+        r#"on a < run "mkdir -p d/.rc"; let all = probe "ls -d d/.*"; run "save $all" >"#,
+        Some("[d/.rc]"),
+    ),
     (
         r#"on a < require ((probe "echo a.example && echo b.example") is $node); run "save x" >"#,
         None,
@@ -825,6 +846,18 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        "guard up < steady (probe \"id\"); check yes >\non a < wait up to 9s until (holds up) holding 3s >",
+        "guard up < steady (probe \"id\"); check yes >\non a < wait up to 9s until up holding 3s >",
+    ),
+    (
+        "fact units: string... < probe \"ls\" >\non a < show units >",
+        "fact units: string... < probe \"ls\" | lines >\non a < show units >",
+    ),
+    (
+        "fact v: string < probe \"id\" >\non a < show v; require (all of (probe \"id\" | json) have v is \"2\") >",
+        "fact v: string < probe \"id\" >\non a < show v; require (all of (probe \"id\" | json) have $it.v is \"2\") >",
+    ),
     (
         r#"let t = on web < if $node is "b" < skip "x" >; probe "id" >; show $t"#,
         r#"let t = on web < if $node is "b" < skip "x" >; probe "id" >; show ($t | known)"#,

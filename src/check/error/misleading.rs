@@ -72,6 +72,9 @@ pub(in crate::check) enum Misreading {
     EmptyInJoinedPath,
     VanishingList,
     SkippedRow,
+    TextAsList,
+    LostSteady,
+    FactAsColumn,
 }
 
 impl Misreading {
@@ -209,6 +212,18 @@ impl Misreading {
             Self::SkippedRow => (
                 "a skipped node keeps its row in the table of this `on`, with an unknown value",
                 "drop those rows with `| known`",
+            ),
+            Self::TextAsList => (
+                "this fact is declared as a list, and a text is one item, even if it is empty or has several lines",
+                "add `| lines`, or declare the fact without `...`",
+            ),
+            Self::FactAsColumn => (
+                "if no row has this key, the name means the fact or group, and every row gets the same answer",
+                "write the key as `$it.NAME`",
+            ),
+            Self::LostSteady => (
+                "`holds` drops the `steady` values of this guard, so `holding` does not see them change",
+                "write `until GUARD`; to join several, write a guard with a `require` for each",
             ),
             Self::FindsItself => (
                 "this search also finds the shell that runs it, because its pattern stands in that shell's command line",

@@ -26,7 +26,8 @@ function word_list(v,    tag, count, at, words) {
 
 # A value as words of a command, if it may stand at its place. `rules` has j if it touches other text, t if it may not be
 # empty, l if it must be one line, b if no line end may stand around it, s if it could become syntax, a in arithmetic,
-# e if bash may evaluate it, g if it is a statement among others, n after a name, and q if the whole command is in quotes. `place` names a place that quotes do not protect; `special` is a
+# e if bash may evaluate it, g if it is a statement among others, o among operators,
+# n after a name, and q if the whole command is in quotes. `place` names a place that quotes do not protect; `special` is a
 # value that is allowed there after a +, or refused after a -.
 function placed_words(v, name, rules, place, help, special,    list, count, at, text, word, words) {
     v = known_words(v, name)
@@ -49,6 +50,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
         if (index(rules, "a") && text !~ "^-?(0[0-7]?|[1-9][0-9]*)([-+/](0[0-7]?|[1-9][0-9]*))*$") word = "''"
         if (place != "" && special != "+" show(v) && (word != text || special == "-" text))
             return "!f" @not_text_here(name, place, help)
+        if (index(rules, "o") && word == text && text ~ /[%\/]|^[^A-Za-z0-9_]/) word = "'" text "'"
         if (at == 1 && index(rules, "s") && word == text && text ~ /[=,]|\.\.|^[0-9]+$/) word = "'" text "'"
         if (at == 1 && index(rules, "n") && word ~ /^[A-Za-z0-9_]/) word = "'" text "'"
         words = words (at > 1 ? " " : "") word
