@@ -103,6 +103,26 @@ impl Program {
         }
     }
 
+    /// The shell patterns of the values that `report_given_value` would warn of, for a script that gets them later.
+    pub(crate) fn doubtful_values(&self, parameter: &str) -> Vec<&'static str> {
+        let mut uses = self
+            .path_parameters
+            .iter()
+            .filter(|(name, ..)| name == parameter)
+            .peekable();
+        let mut patterns = Vec::new();
+        if uses.peek().is_some() {
+            patterns.push("\\~/*");
+        }
+        if uses.any(|(.., needs_text)| *needs_text) {
+            patterns.push("''");
+        }
+        if self.file_parameters.iter().any(|(name, _)| name == parameter) {
+            patterns.push("*\\**");
+        }
+        patterns
+    }
+
     /// Warns of a given list whose items seem to have spaces.
     pub(crate) fn report_given_list(
         &self,
@@ -200,6 +220,7 @@ pub(super) fn judge(
             LossKind::GrepLines => usage.accepts_no || !usage.is_test,
             LossKind::GrepAnswer => usage.accepts_no,
             LossKind::EarlierAnswer => usage.is_test,
+            LossKind::EarlierStatement => usage.accepts_one,
             _ => true,
         };
         let own = losses.kinds.iter().filter(|(kind, _)| is_lost(kind));

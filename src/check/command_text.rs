@@ -13,8 +13,8 @@ use super::misleading_shell::{misread_command, misread_value};
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::shell::{
-    CommandText, NODE, Reading, find_outer_variables, find_unread_variables, place_values, read_command,
-    reads_program,
+    CommandText, LossKind, NODE, Reading, find_outer_variables, find_unread_variables, place_values,
+    read_command, reads_program,
 };
 use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable};
 use crate::value::{Echo, Hazard, Placement, Type, quote};
@@ -35,10 +35,15 @@ impl Checker<'_, '_> {
             (true, false) => Purpose::Act,
             (false, _) => Purpose::Look(word),
         };
-        let has_ok = call.named.iter().any(|(name, _)| name.node == "ok");
+        let ok = call.named.iter().find(|(name, _)| name.node == "ok");
+        let has_ok = ok.is_some();
+        let accepted = ok
+            .and_then(|(_, it)| self.declared.hints.text_at(it.span))
+            .unwrap_or_default();
         let usage = Usage {
             accepts_no: has_ok,
             has_ok,
+            accepts_one: accepted.split(['[', ' ', ']']).any(|it| it == "1"),
             ..Usage::default()
         };
         let outer = std::mem::replace(&mut self.usage, usage);
@@ -87,10 +92,10 @@ impl Checker<'_, '_> {
             if let ("input", Expression::Text(template)) = (name.node.as_str(), &mut value.node) {
                 for part in template.parts.iter().filter(|_| !self.is_built_in) {
                     if let TemplatePart::Variable(it) = &part.node
-                        && matches!(
-                            self.scope.get(&it.name.node).map(|it| &it.kind),
-                            Some(Type::List(_))
-                        )
+                        && self
+                            .scope
+                            .get(&it.name.node)
+                            .is_some_and(|binding| self.is_list(it, &binding.kind))
                     {
                         self.findings.push_overridable(ShellWarning::ListInInput {
                             name: it.name.node.clone(),
@@ -125,7 +130,7 @@ impl Checker<'_, '_> {
         let mut warnings = Vec::from_iter(lost_in_second_shell(
             self.shell_text(program).text(),
             input.span,
-            |_| true,
+            |kind| !matches!(kind, LossKind::EarlierAnswer | LossKind::EarlierStatement),
         ));
         for part in &program.parts {
             let TemplatePart::Variable(variable) = &part.node else {
@@ -414,13 +419,16 @@ impl Checker<'_, '_> {
                 || (!matches!(it, Hazard::Quotes | Hazard::Arithmetic)
                     && matches!(kind, Type::Int | Type::Node | Type::Command))
         });
-        placement.needs_text |= placement.needs_item && matches!(kind, Type::List(_));
+        placement.needs_item &=
+            provenance == Provenance::Measured && matches!(kind, Type::List(_) | Type::Any);
         placement.is_joined &= matches!(kind, Type::List(_) | Type::Any);
         placement.needs_text &= provenance == Provenance::Measured && (is_text || *kind == Type::Nodes);
         placement.needs_one_line &=
             provenance == Provenance::Measured && matches!(kind, Type::String | Type::Path | Type::Any);
         placement.needs_bare_line &= provenance == Provenance::Measured && is_text;
         placement.touches_value &= provenance == Provenance::Measured && is_text;
+        placement.refuses_pattern =
+            placement.names_file && placement.needs_one_line && self.may_be_written_pattern(variable);
         placement.may_be_evaluated &= provenance != Provenance::Written && is_text;
         if !is_text || provenance == Provenance::Written {
             placement.echo = Echo::Own;

@@ -8,6 +8,7 @@ use super::error::{EffectError, NameError, NodeError};
 use super::findings::{Findings, list_names};
 use super::fit::fits;
 use super::nodes::hint_at_own_cluster;
+use super::numbers::warn_of_quotient;
 use super::program::{Module, ParameterDefinition, ServiceDefinition};
 use super::scope::{Role, Scope};
 use super::services::find_ring;
@@ -85,6 +86,10 @@ impl Checker<'_, '_> {
             let mark = self.scope.mark();
             self.bind_parameters(&entry.item.parameters);
             let kind = self.block_value(&entry.item.body);
+            if let Some(Statement::Value(value)) = entry.item.body.last().map(|it| &it.node) {
+                self.findings
+                    .push_value(warn_of_quotient(value, &entry.item.kind, &self.scope));
+            }
             // Rows as they come are read as the declared columns; other shapes are a slip.
             let is_shape = !matches!(kind, Type::Table(_) | Type::List(_) | Type::Row(_));
             if let Some(last) = entry.item.body.last()

@@ -3,6 +3,7 @@ use super::collect::Found;
 use super::error::misleading::Misreading;
 use super::error::{CommandError, NameError};
 use super::misleading::uses_row;
+use super::number_origin::Origin;
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::OUTSIDE_LIMIT;
@@ -235,10 +236,27 @@ impl Checker<'_, '_> {
         }
     }
 
+    /// Whether a `*` or `~` in a value would be the author's: in the argument of a verb, or in a text with other values.
+    pub(super) fn may_be_written_pattern(&self, variable: &Variable) -> bool {
+        self.scope.get(&variable.name.node).is_some_and(|it| {
+            it.role == Role::Parameter || self.scope.origins.get(&it.span) == Some(&Origin::Pattern)
+        })
+    }
+
+    /// Whether a value is a list, also if its type does not say so.
+    pub(super) fn is_list(&self, variable: &Variable, kind: &Type) -> bool {
+        let origin = self
+            .scope
+            .get(&variable.name.node)
+            .and_then(|it| self.scope.origins.get(&it.span));
+        matches!(kind, Type::List(_))
+            || (*kind == Type::Any && variable.fields.is_empty() && origin == Some(&Origin::Column))
+    }
+
     /// Whether a value is a measured list that the runbook has not counted.
     pub(super) fn may_be_empty_list(&self, variable: &Variable, kind: &Type) -> bool {
         let name = &variable.name.node;
-        matches!(kind, Type::List(_))
+        self.is_list(variable, kind)
             && self
                 .scope
                 .get(name)

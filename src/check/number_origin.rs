@@ -17,6 +17,10 @@ pub(super) enum Origin {
     Ordered(Span),
     /// A value of a block, fact or sum, which may have been sorted there.
     Passed,
+    /// A text that is written with a `*`, or begins with `~/`.
+    Pattern,
+    /// A column of rows whose type only the run knows.
+    Column,
     /// A text whose lines have lost their indentation.
     Trimmed,
 }

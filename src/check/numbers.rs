@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use super::collect::template_text;
 use super::error::values::ValueFinding;
 use super::fit::is_numeric;
 use super::number_origin::Origin;
@@ -34,11 +35,11 @@ pub(super) fn warn_of_spelling(
 
 /// Lets a `let` pass on where its number comes from.
 pub(super) fn remember(name: &Spanned<String>, value: &Spanned<Expression>, scope: &mut Scope) {
-    if let Some(origin) = origin(value, scope) {
-        scope.origins.insert(name.span, origin);
-    } else if may_bring_order(value, scope) {
-        scope.origins.insert(name.span, Origin::Passed);
-    }
+    let origin = match origin(value, scope) {
+        None | Some(Origin::Column) if may_bring_order(value, scope) => Some(Origin::Passed),
+        origin => origin,
+    };
+    scope.origins.extend(origin.map(|it| (name.span, it)));
 }
 
 /// Whether a value may be a list that was sorted elsewhere.
@@ -71,6 +72,10 @@ pub(super) fn remember_column(name: &str, cell: &Spanned<Expression>, scope: &mu
 pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Origin> {
     let at = match &written.node {
         Expression::Group(inner) => return origin(inner, scope),
+        Expression::Text(template) => {
+            let text = template_text(template);
+            return (text.contains('*') || text.starts_with("~/")).then_some(Origin::Pattern);
+        }
         Expression::Literal(literal) => {
             // Both readings of `5.0` agree with everything.
             let is_fraction = literal.value().decimal()?.scale() > 0 && literal.value().is_untyped();
@@ -80,7 +85,12 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
             return Some(Origin::Trimmed);
         }
         Expression::Pipeline { source, filters } => {
-            return find_order(source, filters, scope).map(Origin::Ordered);
+            if let Some(sort) = find_order(source, filters, scope) {
+                return Some(Origin::Ordered(sort));
+            }
+            let names = Vec::from_iter(filters.iter().map(|it| it.node.name.node.as_str()));
+            return matches!(names[..], [.., "where" | "csv" | "columns", "get" | "each"])
+                .then_some(Origin::Column);
         }
         Expression::Name(name) if scope.quotient_columns.contains(name) => return Some(Origin::Quotient),
         Expression::Variable(variable)
@@ -90,6 +100,16 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
                 .is_some_and(|it| scope.quotient_columns.contains(&it.node)) =>
         {
             return Some(Origin::Quotient);
+        }
+        // `1 - $used / $total` is a share, too.
+        Expression::Arithmetic {
+            left,
+            operator,
+            right,
+        } if operator.node == ArithmeticOperator::Subtract
+            && matches!(left.node, Expression::Literal(Literal::Int(1))) =>
+        {
+            return origin(right, scope).filter(|it| *it == Origin::Quotient);
         }
         Expression::Arithmetic { operator, .. } => operator.span,
         Expression::Variable(variable) if variable.fields.is_empty() => scope.get(&variable.name.node)?.span,
@@ -140,6 +160,16 @@ pub(super) fn warn_of_product(
     };
     let quotient = [left, right].into_iter().find(|side| is_quotient(side))?;
     Some(ValueFinding::EarlyDivision { at: quotient.span })
+}
+
+/// Finds a rounded quotient where a fraction is declared.
+pub(super) fn warn_of_quotient(
+    written: &Spanned<Expression>,
+    wanted: &Type,
+    scope: &Scope,
+) -> Option<ValueFinding> {
+    let is_rounded = *wanted == Type::Number && origin(written, scope) == Some(Origin::Quotient);
+    is_rounded.then_some(ValueFinding::WholeQuotient { at: written.span })
 }
 
 fn ungrouped(mut written: &Spanned<Expression>) -> &Spanned<Expression> {

@@ -185,6 +185,8 @@ impl Checker<'_, '_> {
             _ => {}
         }
         let kind = self.infer(written);
+        self.findings
+            .push_value(super::numbers::warn_of_quotient(written, wanted, &self.scope));
         if !fits(&kind, wanted) && kind != Type::Secret {
             self.wrong_type(what, &show_type(wanted), &kind, at, help_for(&kind, wanted));
         }

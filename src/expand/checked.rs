@@ -127,6 +127,8 @@ pub(super) fn placed(
         (placement.may_be_evaluated, 'e'),
         (placement.is_statement, 'g'),
         (placement.stands_among_operators, 'o'),
+        (placement.refuses_pattern, 'p'),
+        (placement.needs_item && default != Some(""), 'i'),
         (is_requoted, 'q'),
     ];
     let rules = String::from_iter(

@@ -97,6 +97,13 @@ impl Expander<'_> {
                     .read
                     .push(format!("warn_unchecked {name} \"${variable}\" {}", single(&text)));
             }
+            let doubtful = self.plan.program.doubtful_values(name);
+            if !doubtful.is_empty() && matches!(definition.kind, Type::String | Type::Path) {
+                let patterns = doubtful.join(" | ");
+                parameters.read.push(format!(
+                    "case ${variable} in {patterns}) warn_of_path {name} ;; esac"
+                ));
+            }
             if definition.kind.is_list_of_texts() {
                 parameters
                     .read

@@ -58,6 +58,7 @@ messages! {
     empty_in_path(name) = "`${name}` is empty, so the command would mean another file or a whole folder; test for that first with `if`";
     evaluated_value(name) = "`${name}` has a substitution in brackets, which bash would run if this command took the value for a number or a name; pass it as `input=`";
     lost_bytes(text) = "`{text}` is not UTF-8, so the two texts may differ in the bytes that were replaced; compare them with `cmp` or by a checksum";
+    quoted_pattern(name) = "`${name}` has a `*` or `~` that would stay a plain character; write that sign in the command itself";
     ended_line(name) = "`${name}` has a stray line end, which the command would get as a part of the word; remove it with `| trim`";
     lines_as_one_word(name) = "`${name}` has several lines, which the command would get as one name; make a list of it with `| lines`";
     not_text_here(name, place, help) = "the value of `${name}` would not stay text {place}; {help}";

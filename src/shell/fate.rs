@@ -27,10 +27,12 @@ pub(crate) enum LossKind {
     GrepLines,
     /// A pipe into a `grep` that takes a failure for a no.
     GrepAnswer,
-    /// A checked pipe into `grep`, in which the no of an earlier `grep` or `diff` decides.
+    /// A checked pipe in which the status 1 of an earlier part, such as `grep` or `diff`, decides.
     EarlierAnswer,
     /// A checked pipe before `||`, which the no of an earlier `grep` starts.
     EarlierFallback,
+    /// An earlier statement, whose failure ends the text with a status that `ok=` may accept.
+    EarlierStatement,
 }
 
 /// What becomes of a command's status.

@@ -1,11 +1,15 @@
 //! The statuses that a command loses: as `check` foresees them, and as a host reports them.
 
+use shuck_ast::Stmt;
+
 use super::WARNING_MARK;
-use super::fate::LossKind;
+use super::fate::{Fate, LossKind};
 use super::instrument::instrument;
+use super::outcome::{is_test, may_fail};
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::status::follow_statuses;
+use super::tree::program_name;
 use crate::value::StatusChecks;
 
 /// A loop may fail in thousands of turns.
@@ -29,7 +33,20 @@ pub(crate) fn find_losses(text: &str) -> Losses {
     let Ok(body) = parse_strictly(text) else {
         return Losses::default();
     };
-    let statuses = follow_statuses(&body, text);
+    let mut statuses = follow_statuses(&body, text);
+    let mut ending = statuses
+        .sites
+        .iter()
+        .filter(|(_, it)| it.fate == Fate::Final && !it.in_subshell);
+    // A failed `cd` has a status of its own.
+    let is_change = |it: &Stmt| {
+        may_fail(it, text) && !is_test(it, text) && program_name(it, text).as_deref() != Some("cd")
+    };
+    if ending.next_back().is_some()
+        && let Some(((start, _), _)) = ending.find(|(_, it)| is_change(it.statement))
+    {
+        statuses.losses.insert(LossKind::EarlierStatement, *start);
+    }
     let checks_do_not_fit = instrument(text, true, StatusChecks::Question).is_none();
     Losses {
         kinds: statuses.losses.into_iter().collect(),

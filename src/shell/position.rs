@@ -342,10 +342,13 @@ fn place_in_word(word: &Word, source: &str) -> Vec<(char, Placement)> {
             continue;
         }
         let neighbours = [index.wrapping_sub(1), index + 1].map(|at| letters.get(at).copied());
+        let is_item_in_braces = matches!(neighbours, [Some(('{' | ',', false)), Some(('}' | ',', false))])
+            && letters.iter().any(|(it, _)| *it == '/');
         let placement = Placement {
             hazard: is_quoted.then_some(Hazard::Quotes),
             is_joined: letters.len() > 1,
-            needs_text: neighbours.iter().flatten().any(|it| matches!(it, ('/' | '*', _))),
+            needs_text: is_item_in_braces
+                || neighbours.iter().flatten().any(|it| matches!(it, ('/' | '*', _))),
             may_become_syntax: is_descriptor || letters[..index].contains(&('{', false)),
             ..Placement::default()
         };

@@ -16,9 +16,9 @@ static ASSIGNMENTS: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"^(?:\w+=(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s'"\\])*\s+)*"#).expect("it is tested")
 });
 
-/// Literal words, operators between commands, and redirections that touch no file.
+/// Literal words, operators and braces around commands, and redirections that touch no file.
 static LITERAL: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"^(?:'[^']*'|"[^"$`]*"|\\.|[\w\s%+,./:=@^;&|!-]|>&[12]|> ?/dev/null)*$"#)
+    Regex::new(r#"^(?:'[^']*'|"[^"$`]*"|\\.|[\w\s%+,./:=@^;&|!-]|\{ |\n\}|>&[12]|> ?/dev/null)*$"#)
         .expect("it is tested")
 });
 
@@ -77,6 +77,7 @@ mod tests {
             ("printf srvr | ^nc -w 5 localhost 2181", true),
             ("^sh -c 'a; b'", true),
             ("^timeout 5 a", true),
+            ("^a && { ^b || ^c\n}", true),
             ("A=\"$b\" C='d e' ^redis-cli PING", false),
             ("A=b ^c", false),
             ("export A=3 && ^etcdctl member list", false),

@@ -455,18 +455,17 @@ impl<'t> Scan<'t> {
             self.options = options;
         }
         if let (true, Some(last)) = (is_checked, parts.last()) {
-            let asks = |it: &&Stmt| is_test(it, self.source);
+            let has_asked = parts[..parts.len() - 1].iter().any(|it| is_test(it, self.source));
             // Python ends with 1 when `head` closes its pipe.
             let is_head = program_name(last, self.source).as_deref() == Some("head");
             if around.fate == Fate::Final
-                && is_grep(last, self.source)
-                && (parts[..parts.len() - 1].iter().any(asks) || !only_answers(last, self.source))
+                && (has_asked || (is_grep(last, self.source) && !only_answers(last, self.source)))
             {
                 self.note_loss(last, LossKind::EarlierAnswer, signs[0]);
             }
             if matches!(around.fate, Fate::Handled | Fate::Tested)
                 && !is_grep(last, self.source)
-                && (parts[..parts.len() - 1].iter().any(asks) || (around.fate == Fate::Tested && is_head))
+                && (has_asked || (around.fate == Fate::Tested && is_head))
             {
                 self.found
                     .losses

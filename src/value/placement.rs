@@ -51,6 +51,8 @@ pub(crate) struct Placement {
     pub needs_bare_line: bool,
     /// Whether it is the name of a file, and not an item of a loop.
     pub names_file: bool,
+    /// Whether a `*` or a leading `~/` in that name was meant for the shell.
+    pub refuses_pattern: bool,
     /// Whether it follows `=~`, where quotes turn a regular expression into plain text.
     pub is_pattern: bool,
     /// Whether it is a whole statement among others, so that a `command` with several parts needs braces.
@@ -96,6 +98,7 @@ impl Placement {
         self.hazard.is_some()
             || self.is_joined
             || self.needs_text
+            || self.needs_item
             || self.needs_one_line
             || self.needs_bare_line
             || self.touches_value
@@ -136,11 +139,15 @@ impl Placement {
         if self.is_joined && items.len() != 1 {
             return Err(messages::list_touches_text(&name, &items.len()));
         }
-        if self.needs_text && items.concat().is_empty() && self.default.as_deref() != Some("") {
+        let needs_text = self.needs_text || (self.needs_item && matches!(value, Value::List(_)));
+        if needs_text && items.concat().is_empty() && self.default.as_deref() != Some("") {
             return Err(messages::empty_in_path(&name));
         }
         if self.needs_bare_line && items.iter().any(|it| has_stray_line_end(it)) {
             return Err(messages::ended_line(&name));
+        }
+        if self.refuses_pattern && items.iter().any(|it| it.contains('*') || it.starts_with("~/")) {
+            return Err(messages::quoted_pattern(&name));
         }
         if self.may_be_evaluated && items.iter().any(|it| has_active_subscript(it)) {
             return Err(messages::evaluated_value(&name));

@@ -653,6 +653,15 @@ fn check_reports_what_is_lost_or_idle() {
         ("run \"\"\"a \"b \\\"c\\\"\" d\"\"\"", "escaped_quote"),
         ("let v = \"~/app\"\nrun \"a $v\"", "literal_tilde"),
         ("run \"a | b\" ok=[0 1]", "lost_status"),
+        ("run \"a && b\" ok=[0 1]", "lost_status"),
+        ("run \"a && b\" ok=[0 100]", ""),
+        ("run \"sh\" input=\"set -e\\na\\nb\\n\"", ""),
+        ("run \"a || exit 99\\nb\" ok=[0 1]", ""),
+        ("run \"cd x && test -e f && b\" ok=[0 1]", ""),
+        (
+            "if (succeeds \"grep x f | awk 'END{exit NR>5}'\") < run \"a\" >",
+            "lost_status",
+        ),
         (
             "require (succeeds \"diff a b | head | grep -q x\")",
             "lost_status",

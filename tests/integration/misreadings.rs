@@ -241,6 +241,27 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < let l = probe "echo dir && echo a" | csv | where dir is "b" | get dir; run "find $l -name none && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "echo '{\"a\": \"\"}'" | json | get a; run "test -z $v && save x" >"#,
+        Some("[x]"),
+    ),
+    (r#"on a < let v = probe "true"; run "save old/{$v,tmp}" >"#, None),
+    (
+        r#"on a < let d = probe "echo ."; let p = "$d/*.log"; run "rm -f $p && save x" >"#,
+        None,
+    ),
+    (
+        "verb clean(p: string) < run \"rm -f $p && save x\" >\non a < clean \"*.log\" >",
+        None,
+    ),
+    (
+        r#"on a < let p = probe "echo '*.log'"; run "rm -f $p && save $p" >"#,
+        Some("[*.log]"),
+    ),
+    (
         "fact old: path < probe \"seq 2\" >\non a < let l = old; run \"rm -f $l && save x\" >",
         None,
     ),
@@ -600,6 +621,53 @@ fn script_refuses_to_split_at_a_nul() {
 }
 
 #[test]
+fn given_path_that_would_mean_other_files_draws_a_warning() {
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        for (given, is_doubtful) in [
+            ("d=old", false),
+            ("d=", true),
+            ("d=~/old", true),
+            ("d=*.log", true),
+        ] {
+            let ran = host.run_with(
+                "param d: string = \"x\"",
+                r#"run "test ! -e $d/missing""#,
+                &[given],
+            );
+            let warns = ["check::", "warning:"].iter().any(|it| told(&ran).contains(it));
+            assert_eq!(
+                (ran.status.success(), warns),
+                (true, is_doubtful),
+                "{:?} {given}: {}",
+                host.way,
+                told(&ran)
+            );
+        }
+    }
+}
+
+#[test]
+fn script_gives_no_other_answer_about_letters_beyond_ascii() {
+    let host = Host::new("dash", Way::Script);
+    host.write("value", "müller 7");
+    // The answers of Python's `re.search`; a script may also refuse those that are marked.
+    for (pattern, saved, may_refuse) in [
+        (r"[^\w ]", "[no]", true),
+        (r"^.{9,}$", "[no]", true),
+        (r"\d+ failed", "[no]", false),
+        (r"^\S+\s\d$", "[yes]", false),
+    ] {
+        let ran = host.run(&format!(
+            r#"if (probe "cat value") matches /{pattern}/ < run "save yes" > else < run "save no" >"#
+        ));
+        match host.take("saved") {
+            Some(found) => assert_eq!(found, saved, "{pattern}"),
+            None => assert!(may_refuse && !ran.status.success(), "{pattern}: {}", told(&ran)),
+        }
+    }
+}
+
+#[test]
 fn verb_that_ends_with_an_unused_condition_is_reported() {
     let host = Host::new("dash", Way::Run);
     let findings = |call: &str| host.findings_of_whole(&format!("verb well < succeeds \"true\" >\n{call}"));
@@ -643,6 +711,10 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"let l = $v | csv | get a; run "purge $l""#,
+        r#"let l = $v | csv | first | get a; run "purge $l""#,
+    ),
     (
         r#"run "cat >f" input=($v | lines | join "\n")"#,
         r#"let l = $v | lines | join "\n"; run "cat >f" input="$l\n""#,

@@ -161,6 +161,15 @@ fn check_reports_doubtful_numbers() {
             "show [(9)] | each (row p=($it / 10)) | where p less than 0.8",
             Some("whole_quotient"),
         ),
+        ("show 1 - 9 / 10 less than 0.2", Some("whole_quotient")),
+        (
+            "fact share: number < (9 / 10) >\nshow share",
+            Some("whole_quotient"),
+        ),
+        (
+            "verb tell(share: number) < show $share >\ntell (9 / 10)",
+            Some("whole_quotient"),
+        ),
         ("show 9 * 1.0 / 10 less than 0.8", None),
         (
             "on a < show (probe \"uname\") at least 2.9 >",

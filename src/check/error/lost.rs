@@ -12,6 +12,8 @@ pub(in crate::check) struct Usage {
     /// Whether the runbook goes on if the command says no: under `not`, or with `ok=`.
     pub accepts_no: bool,
     pub has_ok: bool,
+    /// Whether `ok=` lists 1, with which most programs fail.
+    pub accepts_one: bool,
     /// Whether `succeeds` asks it.
     pub is_test: bool,
     /// The standard modules are tested with each of their programs failing.
@@ -210,6 +212,10 @@ impl ShellWarning {
             LossKind::EarlierAnswer => (
                 "the status 1 of an earlier part of this pipe is the answer, whatever the last part finds",
                 "measure that part first with `probe`; if it may fail, write `{ PART || true; } |`",
+            ),
+            LossKind::EarlierStatement => (
+                "`ok=` also accepts a failure of this part, after which the rest does not run",
+                "give this part a step of its own, or write `PART || exit 99`",
             ),
             LossKind::EarlierFallback => (
                 "the status 1 of an earlier part of this pipe counts as a failure, although the last part has printed its result",

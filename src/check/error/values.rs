@@ -38,7 +38,7 @@ pub(in crate::check) enum ValueFinding {
         #[label("gives a whole number")]
         at: Span,
     },
-    #[error("a division that drops its remainder is compared with what may be a fraction")]
+    #[error("a division that drops its remainder stands where a fraction may be meant")]
     #[diagnostic(
         code(check::whole_quotient),
         severity(Warning),

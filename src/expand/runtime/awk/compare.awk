@@ -164,10 +164,19 @@ function matches(a, b,    word) {
     return a ~ /^b/ && word ~ awk_pattern(b) ? "?" @spelled_truth(show(a), word) : "bno"
 }
 
+# Whether a run, which reads letters, might match a text differently.
+function depends_on_bytes(text, pattern) {
+    if (text !~ /[\200-\377]/) return 0
+    if (match(text, awk_pattern(pattern)))
+        return substr(text, RSTART, RLENGTH) ~ /[\200-\377]/ && written_pattern(pattern) ~ /\\W|\[\^[^]]*\\w|(^|[^\\[])[.]([^*+]|$)/
+    if (index(written_pattern(pattern), "\\s") && (index(text, "\302\240") || index(text, "\342\200\257"))) return 1
+    return written_pattern(pattern) ~ /\\w|(^|[^\\[])[.]([^*+]|$)|[(][?]i/
+}
+
 # a matches b in a user's text. An operator who knows grep may mean each line by ^; unknown if that matters.
 function surely_matches(a, b,    found, lines, count, at) {
     found = matches(a, b)
-    if (found == "bno" && show(a) ~ /[\200-\377]/ && written_pattern(b) ~ /\\[wsd]|(^|[^\\[])[.]([^*+]|$)|[(][?]i/)
+    if (found ~ /^b/ && depends_on_bytes(show(a), b))
         return "?awk reads /" written_pattern(b) "/ bytewise, and this text goes beyond ASCII; use `quorate run`"
     if (found != "bno" || index(written_pattern(b), "\\A") || index(written_pattern(b), "\\z")) return found
     count = split(a ~ /^L/ ? item_lines(flat_list("L", a)) : show(a), lines, "\n")

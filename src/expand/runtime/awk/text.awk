@@ -24,11 +24,13 @@ function word_list(v,    tag, count, at, words) {
     return words
 }
 
-# A value as words of a command, if it may stand at its place. `rules` has j if it touches other text, t if it may not be
-# empty, l if it must be one line, b if no line end may stand around it, s if it could become syntax, a in arithmetic,
-# e if bash may evaluate it, g if it is a statement among others, o among operators,
-# n after a name, and q if the whole command is in quotes. `place` names a place that quotes do not protect; `special` is a
-# value that is allowed there after a +, or refused after a -.
+# A value as words of a command, if it may stand at its place. `place` names a place that quotes do not protect; `special`
+# is a value that is allowed there after a +, or refused after a -. `rules` has a letter for each of these:
+#   j  it touches other text        t  it may not be empty          i  a list may not be empty
+#   l  it must be one line          b  no stray line end            p  no * or ~/ in a file name
+#   s  it could become syntax       o  it stands among operators    n  it follows a name
+#   a  it stands in arithmetic      e  bash may evaluate it         g  it is a statement among others
+#   q  the whole command is in quotes
 function placed_words(v, name, rules, place, help, special,    list, count, at, text, word, words) {
     v = known_words(v, name)
     if (failed(v)) return v
@@ -39,11 +41,12 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
     list = substr(v, 1, 1) == "L" ? v : list_add("L", v)
     count = item_count(list)
     if (index(rules, "j") && count != 1) return "!f" @list_touches_text(name, count)
-    if (index(rules, "t") && show(v) == "") return "!f" @empty_in_path(name)
+    if ((index(rules, "t") || (index(rules, "i") && v ~ /^L/)) && show(v) == "") return "!f" @empty_in_path(name)
     if (index(rules, "l") && v !~ /^L/ && index(show(v), "\n")) return "!f" @lines_as_one_word(name)
     for (at = 1; at <= count; at++) {
         text = show(item(list, at)) ""
         if (index(rules, "b") && has_stray_line_end(text)) return "!f" @ended_line(name)
+        if (index(rules, "p") && text ~ /[*]|^~\//) return "!f" @quoted_pattern(name)
         if (index(rules, "e") && text ~ /[A-Za-z0-9_]\[[^]]*(\$[({]|`)/) return "!f" @evaluated_value(name)
         if (index(rules, "a") && item(list, at) ~ /^i/) text = read_whole(text) ""
         word = quote(text) ""

@@ -155,6 +155,11 @@ warn_of_spaced_item() {
     if printf '%s\n' "$2" | grep -q -e '[^[ ,]  *[^] ,]' -e "[\"']"; then say "warning: @spaced_item($1)" >&2; fi
 }
 
+# Warns that the parameter NAME is empty in a path, or has a sign that no shell will expand.
+warn_of_path() {
+    say "warning: $1= is empty, or has a ~ or * that stays a plain character; a command may then mean other files" >&2
+}
+
 # Reads a secret into $secret. Arguments: its name followed by `=`, its file, and the script argument that names the
 # file. A fourth makes it drop the last line end even of several lines. Without a file, prompts with echo off.
 read_secret() {
