@@ -52,7 +52,7 @@ impl Checker<'_, '_> {
         }
     }
 
-    /// Whether a value without a final newline may have several lines. `None` if it has one, or the author has chosen.
+    /// Whether a value without a final newline may have several lines. `None` if it has one, or needs no warning.
     fn judge_unended(&self, input: &Expression) -> Option<bool> {
         let variable = match input {
             Expression::Variable(variable) => variable,

@@ -95,7 +95,7 @@ pub(super) fn numeric_operands(test: &ConditionalExpr, source: &str) -> Vec<Rang
 
 /// Whether a `wait` stands for several jobs. It has the status of the last one.
 pub(super) fn waits_for_several(statement: &Stmt, source: &str) -> bool {
-    // Between two jobs, or a job and the end of its loop, nothing has kept `$!`.
+    // A job starts, and `$!` is not saved before the next job or the end of the loop.
     static FORGOTTEN_JOB: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r"\bdo\b[^!]*[^&>|]&\s([^!]*[;\n])?\s*done\b|[^&>|]&\s[^!]*[^&>|!]&\s")
             .expect("it is tested")

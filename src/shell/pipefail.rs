@@ -74,7 +74,7 @@ pub(super) fn doubts_answer(pipeline: &LossyPipeline, checks: StatusChecks) -> b
     }
 }
 
-/// The code that keeps the status of the last part, that signals the doubt, and that ends a subshell around the pipe.
+/// Three pieces of shell code: to save the last part's status, to signal the main shell, and to end an enclosing subshell.
 fn doubt_of_answer(pipeline: &LossyPipeline, checks: StatusChecks, count: usize) -> [String; 3] {
     if !doubts_answer(pipeline, checks) {
         return Default::default();

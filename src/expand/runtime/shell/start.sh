@@ -161,7 +161,7 @@ warn_of_path() {
 }
 
 # Reads a secret into $secret. Arguments: its name followed by `=`, its file, and the script argument that names the
-# file. A fourth makes it drop the last line end even of several lines. Without a file, prompts with echo off.
+# file. With a fourth argument, it always drops the last line end. Without a file, prompts with echo off.
 read_secret() {
     if [ -n "$2" ]; then
         if ! secret=$([ ! -d "$2" ] && decode_text <"$2" && printf .); then
