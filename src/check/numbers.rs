@@ -2,14 +2,15 @@
 
 use std::collections::HashMap;
 
-use super::collect::template_text;
 use super::error::values::ValueFinding;
 use super::fit::is_numeric;
 use super::number_origin::Origin;
 use super::scope::{Role, Scope};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
-use crate::syntax::{ArithmeticOperator, CompareOperator, Expression, FilterCall, Literal, find_all};
+use crate::syntax::{
+    ArithmeticOperator, CompareOperator, Expression, FilterCall, Literal, TemplatePart, find_all,
+};
 use crate::value::Type;
 
 /// Finds a node's variable that has other digits than the inventory writes.
@@ -73,8 +74,12 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
     let at = match &written.node {
         Expression::Group(inner) => return origin(inner, scope),
         Expression::Text(template) => {
-            let text = template_text(template);
-            return (text.contains('*') || text.starts_with("~/")).then_some(Origin::Pattern);
+            let mut parts = template.parts.iter().enumerate();
+            let is_pattern = parts.any(|(index, part)| match &part.node {
+                TemplatePart::Text(text) => text.contains('*') || (index == 0 && text.starts_with("~/")),
+                TemplatePart::Variable(_) => false,
+            });
+            return is_pattern.then_some(Origin::Pattern);
         }
         Expression::Literal(literal) => {
             // Both readings of `5.0` agree with everything.
