@@ -199,7 +199,7 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
             || (column.kind == Type::Version && is_prerelease(after))
             || (!is_number && is_joined(after.chars()))
             || (is_number && is_grouped(after.chars(), at_end));
-        // `0,52,` may be a fraction, whatever the template says of commas.
+        // The first comma in `0,52,` may be a decimal comma, even if the template ends with a comma.
         let has_decimal_comma = all.end == part.end() + 1
             && column.kind == Type::Number
             && !part.as_str().contains('.')

@@ -80,7 +80,7 @@ function read_field_value(piece,    text, v) {
         return "?" @part_of_longer(show_line(text))
     if (piece == piece_count && field_kind[piece] == "v" && tolower(substr(match_text, field_end[piece], 40)) " " ~ /^([-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+[^0-9a-z]))/)
         return "?" @part_of_longer(show_line(text))
-    # 0,52, may be a fraction, whatever the template says of commas.
+    # The first comma in "0,52," may be a decimal comma, even if the template ends with a comma.
     if (piece == piece_count - 1 && piece_text[piece_count] == "," && field_kind[piece] == "f" && text !~ /[.]/ && substr(match_text, field_end[piece], 2) ~ /^,[0-9]/)
         return "?" @part_of_longer(show_line(text))
     # The space may be a part of the path.
