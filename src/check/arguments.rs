@@ -124,6 +124,7 @@ impl Checker<'_, '_> {
                     .insert(field.span, super::number_origin::Origin::Mode);
             }
             self.expect(value, &parameter.kind, &format!("`{}`", parameter.name));
+            self.pass_on_list(value, parameter);
         }
         let mut words = arguments.positional.iter();
         for parameter in parameters {
@@ -135,10 +136,12 @@ impl Checker<'_, '_> {
             if parameter.is_rest {
                 for word in words.by_ref() {
                     self.expect(word, &parameter.kind, &what_for);
+                    self.pass_on_list(word, parameter);
                     is_given = true;
                 }
             } else if let Some(word) = words.next() {
                 self.expect(word, &parameter.kind, &what_for);
+                self.pass_on_list(word, parameter);
                 is_given = true;
             }
             if !is_given && parameter.default.is_none() && !parameter.is_rest {
@@ -278,6 +281,15 @@ impl Checker<'_, '_> {
             at: name.span,
             help,
         });
+    }
+
+    fn pass_on_list(&mut self, value: &Spanned<Expression>, parameter: &ParameterDefinition) {
+        if let Expression::Variable(variable) = &value.node
+            && self.scope.origins.get(&parameter.span) == Some(&Origin::MayWiden)
+            && let Some(kind) = self.scope.get(&variable.name.node).map(|it| it.kind.clone())
+        {
+            self.judge_vanishing(variable, &kind, value.span);
+        }
     }
 
     /// A verb and what it is given.

@@ -197,7 +197,7 @@ impl Checker<'_, '_> {
     pub(super) fn begin_body(&mut self, module: &str, is_built_in: bool, place: StatementContext) {
         self.module = module.to_owned();
         self.is_built_in = is_built_in;
-        self.scope = Scope::default();
+        self.scope.clear();
         self.rows.clear();
         self.place = place;
     }

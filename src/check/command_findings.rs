@@ -7,6 +7,7 @@ use super::error::lost::{ShellWarning, UnquotableParameter, Usage};
 use super::error::misleading::Misreading;
 use super::error::probes::ProbeWarning;
 use super::error::{CheckError, CommandError, EffectError};
+use super::misleading_shell::misread_command;
 use super::program::{ParameterDefinition, Program};
 use crate::diagnostic::{Problems, Span};
 use crate::inventory::Inventory;
@@ -63,6 +64,9 @@ impl Program {
                 name: name.clone(),
                 at: *at,
             });
+        }
+        if let Some(misreading) = misread_command(&CommandText::given(text, base)) {
+            problems.push(misreading.at(Span::new(base, base + text.len() as u32)));
         }
         for finding in self.judge_given(parameter, text, base, inventory) {
             match finding {

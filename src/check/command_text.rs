@@ -6,7 +6,6 @@ use super::collect::Found;
 use super::command_findings::{Judged, Purpose, judge, judge_change, lost_in_second_shell};
 use super::error::CommandError;
 use super::error::lost::{ShellWarning, Usage};
-use super::error::misleading::Misreading;
 use super::fit::name_type;
 use super::listed_words::constant_text;
 use super::misleading_shell::{misread_command, misread_value};
@@ -274,11 +273,8 @@ impl Checker<'_, '_> {
                 if let Some((_, placement)) = placement {
                     let mut placement = placement.clone();
                     placement.touches_value = template.values_beside(at) != [None, None];
-                    if purpose == Purpose::Act
-                        && placement.may_widen
-                        && self.may_be_empty_list(variable, &kind)
-                    {
-                        self.warn_misleading(Misreading::VanishingList, at);
+                    if purpose == Purpose::Act && placement.may_widen {
+                        self.judge_vanishing(variable, &kind, at);
                     }
                     self.place_value((variable, &kind, at), placement, text.text());
                 }
@@ -419,8 +415,8 @@ impl Checker<'_, '_> {
                 || (!matches!(it, Hazard::Quotes | Hazard::Arithmetic)
                     && matches!(kind, Type::Int | Type::Node | Type::Command))
         });
-        placement.needs_item &=
-            provenance == Provenance::Measured && matches!(kind, Type::List(_) | Type::Any);
+        placement.needs_item &= (provenance == Provenance::Measured || placement.is_start)
+            && matches!(kind, Type::List(_) | Type::Any);
         placement.is_joined &= matches!(kind, Type::List(_) | Type::Any);
         placement.needs_text &= provenance == Provenance::Measured && (is_text || *kind == Type::Nodes);
         placement.needs_one_line &=

@@ -7,6 +7,7 @@ use super::collect::Declared;
 use super::conventions::is_pause;
 use super::error::EffectError;
 use super::error::idle::IdleWarning;
+use super::error::misleading::Misreading;
 use super::findings::Findings;
 use super::program::Module;
 use super::symbol_table::Found;
@@ -113,6 +114,24 @@ pub(super) fn report_idle_undos(root: &dyn Tree, findings: &mut Findings) {
     match node.downcast_ref::<Block>() {
         Some(block) => walk_undos(block, Some(""), findings),
         None => root.for_each_child(&mut |child| report_idle_undos(child, findings)),
+    }
+}
+
+/// Reports a call that leaves its undos to a loop whose turn ends with it.
+pub(super) fn report_undos_left_to_loops(root: &dyn Tree, findings: &mut Findings) {
+    let leaves_undo = |verb: &&Verb| {
+        let has = |wanted: fn(&Statement) -> bool| verb.body.iter().any(|it| wanted(&it.node));
+        has(|it| matches!(it, Statement::UndoWithCaller)) && has(|it| matches!(it, Statement::Undo { .. }))
+    };
+    let verbs = find_all::<Verb>(root).into_iter().filter(leaves_undo);
+    let names = HashSet::<&str>::from_iter(verbs.map(|it| it.name.node.as_str()));
+    for statement in find_all::<Statement>(root) {
+        if let Statement::For { body, .. } = statement
+            && let Some(last) = body.iter().rfind(|it| may_fail(&it.node))
+            && matches!(&last.node, Statement::Verb(call) if names.contains(call.name.node.as_str()))
+        {
+            findings.push_overridable(Misreading::UndoEndsWithTurn.at(last.span));
+        }
     }
 }
 

@@ -18,6 +18,11 @@ static PROCESS_SEARCH: LazyLock<Regex> = LazyLock::new(|| {
 static WANTS_TRUE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"= *['"]?(true|false)\b|\b[A-Z][A-Z_]+=\p{Co}"#).expect("it is tested"));
 
+/// `echo "export PATH=…$PATH…" >> file`, with both names.
+static SAVED_ASSIGNMENT: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"\becho "(?:export )?(\w*PATH)=[^"$\\]*\$\{?(\w+)[^"]*" *[>|]"#).expect("it is tested")
+});
+
 /// `{1..VALUE}`
 static BRACED_RANGE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\{(\p{Co}\.\.[\w\p{Co}]+|\w+\.\.\p{Co})\}").expect("it is tested"));
@@ -42,6 +47,9 @@ pub(super) fn misread_command(command: &CommandText) -> Option<Misreading> {
     };
     if PROCESS_SEARCH.find_iter(text).any(|it| finds_itself(it.as_str())) && !text.contains("grep -v grep") {
         return Some(Misreading::FindsItself);
+    }
+    if SAVED_ASSIGNMENT.captures_iter(text).any(|it| it[1] == it[2]) {
+        return Some(Misreading::ExpandedTooEarly);
     }
     if BRACED_RANGE.is_match(text) {
         return Some(Misreading::ValueInRange);

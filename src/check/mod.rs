@@ -171,6 +171,7 @@ fn check_declared(
     }
     for module in modules.iter().filter(|it| !it.is_built_in).chain([main]) {
         idle::report_idle_undos(&module.script.statements, findings);
+        idle::report_undos_left_to_loops(&module.script.statements, findings);
         idle::report_idle_conditions(&module.script.statements, findings);
         idle::report_commas(&module.script.statements, findings);
         misleading::report_statements(&module.script.statements, &declared.hints, findings);

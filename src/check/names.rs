@@ -253,15 +253,22 @@ impl Checker<'_, '_> {
             || (*kind == Type::Any && variable.fields.is_empty() && origin == Some(&Origin::Column))
     }
 
-    /// Whether a value is a measured list that the runbook has not counted.
-    pub(super) fn may_be_empty_list(&self, variable: &Variable, kind: &Type) -> bool {
+    /// Warns of a measured list that nothing has counted, at a place where no item means everything. For a verb's
+    /// parameter, the caller gets the warning.
+    pub(super) fn judge_vanishing(&mut self, variable: &Variable, kind: &Type, at: Span) {
         let name = &variable.name.node;
-        self.is_list(variable, kind)
-            && self
-                .scope
-                .get(name)
-                .is_some_and(|it| it.role == Role::Value && it.provenance == Provenance::Measured)
-            && !self.scope.counted.contains(name)
+        if !self.is_list(variable, kind) || self.scope.counted.contains(name) {
+            return;
+        }
+        match self.scope.get(name).map(|it| (it.role, it.provenance, it.span)) {
+            Some((Role::Value, Provenance::Measured, _)) => {
+                self.warn_misleading(Misreading::VanishingList, at)
+            }
+            Some((Role::Parameter, _, parameter)) => {
+                _ = self.scope.origins.insert(parameter, Origin::MayWiden)
+            }
+            _ => {}
+        }
     }
 
     /// All that a value is known to be, also as a variable of each node.

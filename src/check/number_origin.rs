@@ -23,4 +23,6 @@ pub(super) enum Origin {
     Column,
     /// A text whose lines have lost their indentation.
     Trimmed,
+    /// A parameter without whose items a command may apply to everything.
+    MayWiden,
 }

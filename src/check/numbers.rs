@@ -9,7 +9,8 @@ use super::scope::{Role, Scope};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
 use crate::syntax::{
-    ArithmeticOperator, CompareOperator, Expression, FilterCall, Literal, TemplatePart, find_all,
+    ArithmeticOperator, Block, CompareOperator, Expression, FilterCall, Literal, Statement, TemplatePart,
+    find_all,
 };
 use crate::value::Type;
 
@@ -73,6 +74,8 @@ pub(super) fn remember_column(name: &str, cell: &Spanned<Expression>, scope: &mu
 pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Origin> {
     let at = match &written.node {
         Expression::Group(inner) => return origin(inner, scope),
+        Expression::On(on) if on.any => return origin_of_block(&on.body, scope),
+        Expression::Locally(body) => return origin_of_block(body, scope),
         Expression::Text(template) => {
             let mut parts = template.parts.iter().enumerate();
             let is_pattern = parts.any(|(index, part)| match &part.node {
@@ -121,6 +124,25 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
         _ => return None,
     };
     scope.origins.get(&at).copied()
+}
+
+/// A block has the value of its last statement.
+fn origin_of_block(body: &Block, scope: &Scope) -> Option<Origin> {
+    let Statement::Value(last) = &body.last()?.node else {
+        return None;
+    };
+    let Expression::Variable(variable) = &last.node else {
+        return origin(last, scope);
+    };
+    // The names of the block have left the scope.
+    let own = body.iter().find_map(|statement| match &statement.node {
+        Statement::Let { name, .. } if name.node == variable.name.node => Some(name.span),
+        _ => None,
+    });
+    match own {
+        Some(at) if variable.fields.is_empty() => scope.origins.get(&at).copied(),
+        _ => origin(last, scope),
+    }
 }
 
 /// The `sort` that has given a list its order, or else a `reverse`.

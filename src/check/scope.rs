@@ -64,6 +64,14 @@ pub(super) struct Scope {
 }
 
 impl Scope {
+    /// Forgets all names. The origins stay, because a call needs those of its verb's parameters.
+    pub(super) fn clear(&mut self) {
+        *self = Scope {
+            origins: std::mem::take(&mut self.origins),
+            ..Scope::default()
+        };
+    }
+
     /// Where a block begins; hand it to [`Scope::close`].
     pub(super) fn mark(&self) -> usize {
         self.bindings.len()

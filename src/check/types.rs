@@ -335,18 +335,21 @@ impl Checker<'_, '_> {
         let is_word = !(0..template.parts.len()).any(|index| text_at(index).contains(char::is_whitespace));
         let signs: &[char] = if is_word { &['/', '*'] } else { &['/'] };
         for (index, part) in template.parts.iter().enumerate() {
-            if let TemplatePart::Variable(variable) = &part.node
-                && self.provenance(variable) == Provenance::Measured
-            {
-                let (before, after) = (text_at(index.wrapping_sub(1)), text_at(index + 1));
-                let placement = Placement {
-                    needs_text: before.ends_with(signs) || after.starts_with(signs),
-                    touches_value: template.values_beside(part.span) != [None, None],
-                    needs_bare_line: is_word && !(before.is_empty() && after.is_empty()),
-                    ..Placement::default()
-                };
-                self.keep_placement(variable, part.span, placement);
-            }
+            let TemplatePart::Variable(variable) = &part.node else {
+                continue;
+            };
+            let (before, after) = (text_at(index.wrapping_sub(1)), text_at(index + 1));
+            let touches_folder = before.ends_with(signs) || after.starts_with(signs);
+            let is_measured = self.provenance(variable) == Provenance::Measured;
+            let kind = self.scope.get(&variable.name.node).map(|it| &it.kind);
+            let placement = Placement {
+                is_joined: touches_folder && is_word && matches!(kind, Some(Type::List(_) | Type::Any)),
+                needs_text: is_measured && touches_folder,
+                touches_value: is_measured && template.values_beside(part.span) != [None, None],
+                needs_bare_line: is_measured && is_word && !(before.is_empty() && after.is_empty()),
+                ..Placement::default()
+            };
+            self.keep_placement(variable, part.span, placement);
         }
     }
 

@@ -1,7 +1,9 @@
 use std::cmp::Ordering;
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
+
+use regex::Regex;
 
 use super::error::{is_message, show_line, show_lines};
 use super::{
@@ -87,6 +89,20 @@ pub(super) fn is_row_count(line: &str) -> bool {
     unit.len() < rest.len() && [" row)", " rows)"].contains(&unit)
 }
 
+/// The lines of a table. systemd's tools follow one with a legend and a count, such as `2 loaded units listed.`
+fn without_legend(text: &str) -> impl Iterator<Item = &str> {
+    static COUNT: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"^[0-9]+ [a-z ]+ listed[.]").expect("it is tested"));
+    let has_count = text.lines().any(|line| COUNT.is_match(line));
+    let mut lines = text.lines().skip_while(|line| line.trim().is_empty()).peekable();
+    let (headers, mut is_legend) = (lines.peek().copied(), false);
+    lines.filter(move |line| {
+        let ends_table = has_count && (line.trim().is_empty() || COUNT.is_match(line));
+        is_legend = ends_table || (is_legend && Some(*line) != headers);
+        !is_legend
+    })
+}
+
 /// Whether a capitalised word, one blank and a word in lower case end the line.
 fn ends_with_phrase(headers: &str) -> bool {
     let mut words = headers.trim_end().rsplit(' ');
@@ -134,7 +150,9 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
             why: messages::mark_without_column().to_owned(),
         });
     }
-    let mut lines = text.lines().filter(|line| !line.trim().is_empty()).peekable();
+    let mut lines = without_legend(&text)
+        .filter(|line| !line.trim().is_empty())
+        .peekable();
     let headers = lines.next().unwrap_or_default();
     lines.next_if(|line| is_ruler(line));
     let names = name_columns(&headers.split_whitespace().collect::<Vec<_>>());

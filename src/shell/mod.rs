@@ -31,6 +31,7 @@ mod status;
 mod tests;
 mod text;
 mod tree;
+mod variables;
 
 pub(crate) use acting::{find_change, find_unseen_statements, operands};
 pub(crate) use bash::{BASH_TEXT, needs_bash};
@@ -46,16 +47,14 @@ pub(crate) use letters::LookAlike;
 pub(crate) use looking::{is_complete, is_known_program, only_looks};
 pub(crate) use losses::{find_losses, take_warnings};
 pub(crate) use pipefail::has_lossy_pipe;
-pub(crate) use position::{
-    expands_unset_in_document, find_outer_variables, find_unread_variables, has_misleading_quotes,
-    place_values, reads_program,
-};
+pub(crate) use position::{has_misleading_quotes, place_values, reads_program};
 pub use power::find_power_command;
 pub(crate) use power::{is_elsewhere, reboots_now, takes_down};
 pub(crate) use programs::{ProgramCall, find_program_calls};
 pub(crate) use read::read_command;
 pub(crate) use services::{killed, managed};
 pub(crate) use text::{CommandText, NODE, UNKNOWN, is_mark};
+pub(crate) use variables::{expands_unset_in_document, find_outer_variables, find_unread_variables};
 
 use std::ops::Range;
 use std::rc::Rc;

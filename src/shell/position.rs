@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use regex::Regex;
-use shuck_ast::{Command, CompoundCommand, HeredocBodyPart, PatternPart, Stmt, Word, WordPart, WordPartNode};
+use shuck_ast::{Command, CompoundCommand, PatternPart, Stmt, Word, WordPart, WordPartNode};
 
 use super::behind::{WrappedCommand, behind, logs_in};
 use super::echo::{has_sure_echo, relies_on_echo};
@@ -14,6 +14,7 @@ use super::tree::{
     WordRole, all_statements, arithmetic_head, assignments, children, here_documents, patterns, program_name,
     words, written_arguments,
 };
+use super::variables::find_held_in_paths;
 use super::{CommandText, UNKNOWN, is_mark};
 use crate::diagnostic::Span;
 use crate::value::{Echo, Hazard, Placement};
@@ -51,6 +52,7 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
     let has_eval = statements
         .iter()
         .any(|(it, _)| program_name(it, source).as_deref() == Some("eval"));
+    let held_in_paths = find_held_in_paths(&statements, source);
     let mut arithmetic = String::new();
     for (statement, in_backticks) in statements {
         arithmetic += &arithmetic_text(statement, source);
@@ -93,7 +95,8 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         if reread.contains(&mark) {
             placement.hazard.get_or_insert(Hazard::SecondShell);
         }
-        placement.needs_text |= placement.follows_name && placement.names_file;
+        placement.needs_text |=
+            (placement.follows_name && placement.names_file) || held_in_paths.contains(&mark);
         placement.may_be_evaluated = evaluates_text;
         placement.is_pattern = before.trim_end().ends_with(" =~");
         let is_open = |opening: &str, closing: &str| before.rfind(opening) > before.rfind(closing);
@@ -123,85 +126,6 @@ pub(crate) fn reads_program(text: &CommandText) -> bool {
     })
 }
 
-/// The variables that a text sets in a loop, by `read`, or to something other than a value, and never expands.
-pub(crate) fn find_unread_variables(text: &str) -> Vec<String> {
-    let Ok(body) = parse_strictly(text) else {
-        return Vec::new();
-    };
-    let mut set = Vec::new();
-    for (statement, _) in all_statements(&body) {
-        let is_alone = program_name(statement, text).as_deref() == Some("");
-        let own = assignments(statement)
-            .into_iter()
-            .filter(|it| is_alone && !it.span.slice(text).contains(is_mark));
-        set.extend(own.map(|it| it.target.name.as_str()));
-        set.extend(loop_variables(statement, text));
-    }
-    let is_read = |name: &&str| text.contains(&format!("${name}")) || text.contains(&format!("${{{name}"));
-    set.into_iter()
-        .filter(|it| !is_read(it))
-        .map(str::to_owned)
-        .collect()
-}
-
-/// The names that a `for` or a `read` sets.
-fn loop_variables<'s>(statement: &Stmt, source: &'s str) -> Vec<&'s str> {
-    match &statement.command {
-        Command::Compound(CompoundCommand::For(turns)) => {
-            turns.targets.iter().map(|it| it.span.slice(source)).collect()
-        }
-        _ if program_name(statement, source).as_deref() == Some("read") => {
-            written_arguments(statement, source)
-        }
-        _ => Vec::new(),
-    }
-}
-
-/// The variables that a text expands and does not set.
-pub(crate) fn find_outer_variables(text: &str) -> Vec<String> {
-    static USE: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"\$\{?([A-Za-z_][\w-]*\w|[A-Za-z_])").expect("it is tested"));
-    let Ok(body) = parse_strictly(text) else {
-        return Vec::new();
-    };
-    let (mut used, mut set) = (Vec::new(), Vec::new());
-    for (statement, _) in all_statements(&body) {
-        set.extend(assignments(statement).iter().map(|it| it.target.name.as_str()));
-        set.extend(loop_variables(statement, text));
-        let documents = here_documents(statement).map(|it| it.body.span);
-        for span in words(statement)
-            .iter()
-            .map(|(_, word)| word.span)
-            .chain(documents)
-        {
-            used.extend(USE.captures_iter(span.slice(text)).map(|it| it[1].to_owned()));
-        }
-    }
-    used.retain(|name| !set.contains(&name.as_str()));
-    used
-}
-
-/// Whether a here-document expands a variable that is neither set in the text nor, by its capitals, of the environment.
-pub(crate) fn expands_unset_in_document(text: &str) -> bool {
-    let Ok(body) = parse_strictly(text) else {
-        return false;
-    };
-    let statements = all_statements(&body);
-    let is_sourced = statements
-        .iter()
-        .any(|(it, _)| matches!(program_name(it, text).as_deref(), Some("." | "source" | "eval")));
-    let outer = find_outer_variables(text);
-    let mut parts = statements
-        .iter()
-        .flat_map(|(it, _)| here_documents(it))
-        .flat_map(|it| &it.body.parts);
-    !is_sourced
-        && parts.any(|part| {
-            matches!(&part.kind, HeredocBodyPart::Variable(name)
-                if name.as_str().starts_with(|it: char| it.is_ascii_lowercase()) && outer.iter().any(|it| it == name.as_str()))
-        })
-}
-
 fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> {
     let mut found = Vec::new();
     let is_cd = matches!(program_name(statement, source).as_deref(), Some("cd" | "pushd"));
@@ -215,6 +139,15 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
     // These say nothing if several lines arrive as one name.
     let takes_names = matches!(statement.command, Command::Compound(CompoundCommand::For(_)))
         || (["rm", "mkdir", "touch", "truncate", "[", "test"].contains(&program.as_str()) && !tests_text);
+    let arguments = written_arguments(statement, source);
+    let leading = arguments
+        .iter()
+        .take_while(|it| !it.starts_with(['-', '\\', '!']) || ["-H", "-L", "-P"].contains(it));
+    let starts = String::from_iter(
+        leading
+            .filter(|it| !it.starts_with('-') && !["sudo", "find"].contains(it))
+            .copied(),
+    );
     let mut operands = String::new();
     if let Command::Compound(CompoundCommand::Conditional(test)) = &statement.command {
         let places = numeric_operands(&test.expression, source);
@@ -233,7 +166,8 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
                 && !source.contains("<<");
             // `cd ''` succeeds, and stays where it is.
             placement.needs_text |= is_cd && role == WordRole::Argument && !placement.is_joined;
-            placement.needs_item = needs_operand && role == WordRole::Argument;
+            placement.needs_item = needs_operand && role == WordRole::Argument && !arguments.contains(&"-z");
+            placement.is_start = program == "find" && starts.contains(mark) && starts.chars().all(is_mark);
             placement.needs_one_line = takes_names && role != WordRole::Assigned;
             placement.needs_bare_line = !is_echo && program != "printf" && role != WordRole::Assigned;
             placement.names_file = placement.needs_one_line

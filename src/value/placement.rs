@@ -43,6 +43,8 @@ pub(crate) struct Placement {
     pub follows_name: bool,
     /// Whether the command means something else without this word, as `find` and `test` do.
     pub needs_item: bool,
+    /// Whether it is all that tells `find` where to search.
+    pub is_start: bool,
     /// Whether it is the last argument of a program that may take no argument to mean everything.
     pub may_widen: bool,
     /// Whether it is the name of a file or an item of a loop, where several lines were meant to be several words.

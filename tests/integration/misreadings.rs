@@ -8,6 +8,26 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    (
+        "UNIT  LOAD   DESCRIPTION\nkv    loaded My store\n\nLOAD   = Reflects the unit.\n1 loaded units listed.",
+        "$v | columns wide=DESCRIPTION | get unit",
+        Some("[kv]"),
+    ),
+    (
+        "  UNIT LOAD ACTIVE SUB DESCRIPTION\n0 loaded units listed.",
+        "$v | columns or none | count",
+        Some("[0]"),
+    ),
+    (
+        "UNIT STATE\na on\n\n1 unit files listed.\nUNIT STATE\nb off\n\n1 unit files listed.",
+        "$v | columns | get unit",
+        Some("[a][b]"),
+    ),
+    (
+        "day,name\n1,r-9\n1,r-10",
+        "$v | csv | sort by day, name | last | get name",
+        None,
+    ),
     ("a\r\nb\r\n", "$v | lines", Some("[a][b]")),
     ("r1\n\n", "$v", None),
     ("name,lag\nr1,0\n(1 row)", "$v | csv | count", Some("[1]")),
@@ -240,6 +260,54 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < let l = probe "echo '[1, 2]'" | json; let p = "old/$l"; run "save $p" >"#,
+        None,
+    ),
+    (
+        r#"on a < let l = probe "echo '[1]'" | json; let p = "old/$l"; run "save $p" >"#,
+        Some("[old/1]"),
+    ),
+    (
+        "param l: path... = []\non a < run \"find $l -name none && save x\" >",
+        None,
+    ),
+    (
+        "param l: string... = []\non a < run \"find . $l -name none && save x\" >",
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let v = probe "true"; run "OLD=$v && save \"old/\$OLD\"" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "true"; run "OLD=$v && if [ -n \"\$OLD\" ]; then save old/\$OLD; else save x; fi" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let v = probe "echo 'a;b'"; run "set -e\nname=$v\nsh <<END\nsave \$name\nEND" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "echo 'a;true'"; run "echo save $v | tee log | sh" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "echo 'a;true'"; run "c='save ' && c+=$v && eval \"\$c\"" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "echo 'a;true'"; run "source <(echo save $v)" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "echo 'a;true'"; run "eval \"\$(printf 'save %q' $v)\"" >"#,
+        Some("[a;true]"),
+    ),
+    (
+        r#"on a < let v = probe "echo 'a;true'"; run "echo $v | xargs -I{} sh -c 'save {}'" >"#,
+        None,
+    ),
     (
         r#"on a < let l = probe "echo dir && echo a" | csv | where dir is "b" | get dir; run "find $l -name none && save x" >"#,
         None,
@@ -557,20 +625,12 @@ fn output_file_is_kept_after_an_accepted_status() {
     }
 }
 
-#[test]
-fn given_list_is_not_cut_inside_an_item_in_silence() {
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        for (given, is_doubtful) in [
-            ("d=a b", false),
-            ("d=a, b", false),
-            ("d=a b,c", true),
-            ("d=a b\nc", true),
-            (r#"d=["a","b"]"#, true),
-        ] {
-            let ran = host.run_with("param d: path... = [x]", r#"run "save $d""#, &[given]);
-            let warns = ["check::misleading", "warning:"]
-                .iter()
-                .any(|it| told(&ran).contains(it));
+/// Runs a step with each given value, which must pass, with a warning if it is marked as doubtful.
+fn assert_warns_of_given(ways: &[Way], (parameter, step): (&str, &str), values: &[(&str, bool)]) {
+    for host in ways.iter().map(|way| Host::new("dash", *way)) {
+        for &(given, is_doubtful) in values {
+            let ran = host.run_with(parameter, step, &[given]);
+            let warns = ["check::", "warning:"].iter().any(|it| told(&ran).contains(it));
             assert_eq!(
                 (ran.status.success(), warns),
                 (true, is_doubtful),
@@ -580,6 +640,44 @@ fn given_list_is_not_cut_inside_an_item_in_silence() {
             );
         }
     }
+}
+
+#[test]
+fn given_list_is_not_cut_inside_an_item_in_silence() {
+    assert_warns_of_given(
+        &[Way::Run, Way::Script],
+        ("param d: path... = [x]", r#"run "save $d""#),
+        &[
+            ("d=a b", false),
+            ("d=a, b", false),
+            ("d=a b,c", true),
+            ("d=a b\nc", true),
+            (r#"d=["a","b"]"#, true),
+        ],
+    );
+}
+
+#[test]
+fn given_path_that_would_mean_other_files_draws_a_warning() {
+    assert_warns_of_given(
+        &[Way::Run, Way::Script],
+        ("param d: string = \"x\"", r#"run "test ! -e $d/missing""#),
+        &[
+            ("d=old", false),
+            ("d=", true),
+            ("d=~/old", true),
+            ("d=*.log", true),
+        ],
+    );
+}
+
+#[test]
+fn given_command_draws_the_warnings_of_a_written_one() {
+    assert_warns_of_given(
+        &[Way::Run],
+        ("param c: command", "run $c"),
+        &[("c=echo ab", false), (r"c=echo 'a\nb'", true)],
+    );
 }
 
 #[test]
@@ -617,32 +715,6 @@ fn script_refuses_to_split_at_a_nul() {
             (ran.status.success(), host.take("saved").as_deref()),
             (saved.is_some(), saved)
         );
-    }
-}
-
-#[test]
-fn given_path_that_would_mean_other_files_draws_a_warning() {
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        for (given, is_doubtful) in [
-            ("d=old", false),
-            ("d=", true),
-            ("d=~/old", true),
-            ("d=*.log", true),
-        ] {
-            let ran = host.run_with(
-                "param d: string = \"x\"",
-                r#"run "test ! -e $d/missing""#,
-                &[given],
-            );
-            let warns = ["check::", "warning:"].iter().any(|it| told(&ran).contains(it));
-            assert_eq!(
-                (ran.status.success(), warns),
-                (true, is_doubtful),
-                "{:?} {given}: {}",
-                host.way,
-                told(&ran)
-            );
-        }
     }
 }
 
@@ -918,6 +990,22 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"verb purge(l: string...) < run "purge $l" >; on a < let l = probe "id" | lines; purge $l >"#,
+        r#"verb purge(l: string...) < run "purge $l" >; on a < let l = [x y]; purge $l >"#,
+    ),
+    (
+        r#"let l = on any web < probe "id" | lines | sort >; on $l serially < run "id" >"#,
+        r#"let l = on any web < probe "id" | lines >; on $l serially < run "id" >"#,
+    ),
+    (
+        r#"verb v < undo with caller; undo < run "id" >; run "id" >; on a < for x in [1 2] < note $x; v > >"#,
+        r#"verb v < undo with caller; undo < run "id" >; run "id" >; on a < for x in [1 2] < v; run "id $x" > >"#,
+    ),
+    (
+        r#"on a < run "echo \"PATH=\$PATH:/opt\" >>f" >"#,
+        r#"on a < run "echo 'PATH=\$PATH:/opt' >>f" >"#,
+    ),
     (
         "guard up < steady (probe \"id\"); check yes >\non a < wait up to 9s until (holds up) holding 3s >",
         "guard up < steady (probe \"id\"); check yes >\non a < wait up to 9s until up holding 3s >",

@@ -75,6 +75,8 @@ pub(in crate::check) enum Misreading {
     TextAsList,
     LostSteady,
     FactAsColumn,
+    UndoEndsWithTurn,
+    ExpandedTooEarly,
 }
 
 impl Misreading {
@@ -220,6 +222,14 @@ impl Misreading {
             Self::FactAsColumn => (
                 "if no row has this key, the name means the fact or group, and every row gets the same answer",
                 "write the key as `$it.NAME`",
+            ),
+            Self::ExpandedTooEarly => (
+                "quorate removes the backslash before `$`, so the file gets today's value of this variable",
+                "to keep the variable in the file, put the line in single quotes",
+            ),
+            Self::UndoEndsWithTurn => (
+                "the undos of this verb are discarded at the end of each turn, so no later failure runs them",
+                "write an `undo` above the loop; if they are only for the verb's own steps, remove `undo with caller`",
             ),
             Self::LostSteady => (
                 "`holds` drops the `steady` values of this guard, so `holding` does not see them change",

@@ -210,6 +210,9 @@ impl Expander<'_> {
                         "text_add" => self.variable_in(scope, template, variable, part.span)?,
                         _ => self.variable(scope, variable)?,
                     };
+                    if add == "text_add" && placement.is_some_and(|it| it.is_joined) {
+                        code = format!("one_item({code}, {name})");
+                    }
                     if needs_bare_line {
                         code = format!("bare_line({code}, {name})");
                     }

@@ -12,6 +12,7 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     if (is_textual(mark) != is_textual(as))
         return "!f`columns` " @mark_without_column()
     count = text_lines(substr(value, 2), lines)
+    clear_legend(lines, count)
     for (at = 1; at <= count && trim(lines[at]) == ""; at++);
     width = at <= count ? split_words(lines[at], names) : 0
     header = name_columns(names, width)
@@ -37,6 +38,18 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     }
     if (row_count(table) || (or_none && value !~ /:[ \t]/)) return table
     return "!f" @finds("columns", ("no " (width ? "rows below the header" : "header line")))
+}
+
+# Empties the legend and the count that follow a table of systemd's tools, such as `2 loaded units listed.`
+function clear_legend(lines, count,    at, has_count, headers, is_legend, counts) {
+    counts = "^[0-9]+ [a-z ]+ listed[.]"
+    for (at = 1; at <= count; at++) if (lines[at] ~ counts) has_count = 1
+    if (!has_count) return
+    for (at = 1; trim(lines[at]) == ""; at++);
+    for (headers = lines[at] ""; at <= count; at++) {
+        is_legend = trim(lines[at]) == "" || lines[at] ~ counts || (is_legend && lines[at] "" != headers)
+        if (is_legend) lines[at] = ""
+    }
 }
 
 # Whether single spaces and wider gaps are mixed: a header may then have several words.

@@ -1,3 +1,4 @@
+mod printed;
 mod word;
 
 use std::borrow::Cow;
@@ -12,6 +13,7 @@ use shuck_ast::{
 };
 use shuck_parser::parser::{ParseResult, Parser};
 
+use self::printed::{fill_in, has_value, printed, runs_output};
 use super::behind::{WrappedCommand, behind, logs_in, own_name};
 use super::letters::LookAlike;
 use super::plain::plain_words;
@@ -300,7 +302,14 @@ impl Reader<'_> {
             if let AssignmentValue::Scalar(word) = &assignment.value {
                 let mut fed_by = Vec::new();
                 let texts = self.word(word, source, &mut fed_by);
-                self.learn(assignment.target.name.as_str(), &texts, &fed_by);
+                let name = assignment.target.name.as_str();
+                if assignment.append
+                    && let Some(known) = self.names.get_mut(name).and_then(|it| it.texts.first_mut())
+                    && has_value(&texts[0])
+                {
+                    known.push_str(&texts[0]);
+                }
+                self.learn(name, &texts, &fed_by);
             }
         }
     }
@@ -338,12 +347,24 @@ impl Reader<'_> {
                 }
             }
             RedirectTarget::Heredoc(here) => {
-                input.push(here.body.render(source));
+                let mut text = here.body.render(source);
                 for part in &here.body.parts {
-                    if let HeredocBodyPart::CommandSubstitution { body, .. } = &part.kind {
-                        self.sequence(body, source, &[]);
+                    let written = part.span.slice(source);
+                    let held = self.names.get(written.trim_matches(['$', '{', '}']));
+                    match (
+                        &part.kind,
+                        held.and_then(|it| it.texts.iter().find(|it| has_value(it))),
+                    ) {
+                        (HeredocBodyPart::CommandSubstitution { body, .. }, _) => {
+                            self.sequence(body, source, &[])
+                        }
+                        (HeredocBodyPart::Variable(_) | HeredocBodyPart::Parameter(_), Some(held)) => {
+                            text = text.replacen(written, held, 1);
+                        }
+                        _ => {}
                     }
                 }
+                input.push(text);
             }
         }
     }
@@ -386,12 +407,19 @@ impl Reader<'_> {
             let program = Vec::from_iter(rest.iter().map(|word| word[0].as_str()));
             self.note_program(&program.join(" "), &at);
         }
+        let printed = printed(&self.commands, &fed_by);
         if logs_in(&words, &behind) {
-            let printed = fed_by.last().and_then(|last| self.printed(*last));
             input
                 .iter()
                 .chain(&printed)
                 .for_each(|text| self.note_program(text, &at));
+        }
+        // `printf %q` is how a shell's author quotes a value.
+        if let Some(printed) = printed
+            .as_ref()
+            .filter(|it| has_value(it) && !it.contains("%q") && runs_output(&words))
+        {
+            self.note_program(printed, &at);
         }
         let is_trap = self.is_in_trap || words.first().is_some_and(|name| name[0] == "trap");
         let was_in_trap = std::mem::replace(&mut self.is_in_trap, is_trap);
@@ -417,9 +445,8 @@ impl Reader<'_> {
         for behind in behind {
             match behind {
                 WrappedCommand::Words(mut words) => {
-                    let printed = fed_by.last().and_then(|last| self.printed(*last));
-                    if let Some(printed) = printed.filter(|_| takes_words) {
-                        fill_in(&mut words, &printed);
+                    if let Some(printed) = printed.as_ref().filter(|_| takes_words) {
+                        fill_in(&mut words, printed);
                     }
                     self.add(words, Vec::new(), fed_by.clone(), input, at.clone());
                 }
@@ -444,7 +471,6 @@ impl Reader<'_> {
                     self.host = here;
                 }
                 WrappedCommand::Input(dialect) => {
-                    let printed = fed_by.last().and_then(|last| self.printed(*last));
                     for text in input.iter().chain(&printed) {
                         self.inner(text, dialect, &[], at.clone());
                     }
@@ -452,19 +478,6 @@ impl Reader<'_> {
             }
         }
         (self.manner, self.is_in_trap) = (outer, was_in_trap);
-    }
-
-    /// What `echo` or `printf` prints, or `cat` with a here-document.
-    fn printed(&self, command: usize) -> Option<String> {
-        let words = &self.commands.get(command)?.words;
-        let (name, rest) = words.split_first()?;
-        if own_name(&name[0]) == "cat" && rest.is_empty() {
-            return self.commands[command].input.last().cloned();
-        }
-        matches!(own_name(&name[0]), "echo" | "printf").then(|| {
-            let words: Vec<&str> = rest.iter().map(|word| word[0].as_str()).collect();
-            words.join(" ")
-        })
     }
 
     fn note_program(&mut self, text: &str, at: &Range<usize>) {
@@ -508,16 +521,6 @@ impl Reader<'_> {
         });
         let words = words.collect();
         self.add(words, Vec::new(), fed_by.to_vec(), &[], at);
-    }
-}
-
-/// Gives a command behind `xargs` the words that come in: each may stand where they go.
-fn fill_in(words: &mut Vec<Word>, printed: &str) {
-    let given: Word = printed.split_whitespace().map(str::to_owned).collect();
-    match words.iter_mut().find(|word| word[0] == "{}") {
-        _ if given.is_empty() => {}
-        Some(place) => *place = given,
-        None => words.push(given),
     }
 }
 

@@ -82,6 +82,13 @@ function flat_list(flat, list,    at) {
     return flat
 }
 
+# A part of a path. It is unknown if it is a list without exactly one item.
+function one_item(v, name,    count) {
+    if (v !~ /^L/ || unsure(v) != "") return v
+    count = item_count(flat_list("L", v))
+    return count == 1 ? v : "?" @list_touches_text(name, count)
+}
+
 # A part of a text that may be a path. It is unknown if it is empty.
 function in_path(v, name) {
     return !failed(v) && unsure(v) == "" && show(v) == "" ? "?" @empty_in_path(name) : v

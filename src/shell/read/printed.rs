@@ -1,0 +1,53 @@
+//! Text that one command prints and another takes for its program or its arguments.
+
+use crate::shell::{NODE, Simple, UNKNOWN, Word, is_mark, own_name};
+
+/// What the last of the feeding commands prints, if it is `echo`, `printf`, or `cat` with a here-document. `tee` only passes
+/// that on.
+pub(super) fn printed(commands: &[Simple], fed_by: &[usize]) -> Option<String> {
+    let is_tee =
+        |it: &Simple| it.words.iter().any(|word| own_name(&word[0]) == "tee") && !it.fed_by.is_empty();
+    let mut feeding = fed_by.iter().rev().filter_map(|it| commands.get(*it));
+    let command = feeding.find(|it| !is_tee(it))?;
+    let (name, rest) = command.words.split_first()?;
+    if own_name(&name[0]) == "cat" && rest.is_empty() {
+        return command.input.last().cloned();
+    }
+    matches!(own_name(&name[0]), "echo" | "printf").then(|| {
+        let words: Vec<&str> = rest.iter().map(|word| word[0].as_str()).collect();
+        words.join(" ")
+    })
+}
+
+pub(super) fn has_value(text: &str) -> bool {
+    text.contains(|it| is_mark(it) && it != UNKNOWN && it != NODE)
+}
+
+/// Whether a shell takes the output of a substitution for its program, as in `source <(…)` and `eval "$(…)"`.
+pub(super) fn runs_output(words: &[Word]) -> bool {
+    let is_output = |word: &Word| word[0].chars().eq([UNKNOWN]);
+    match words {
+        [name, program] | [name, _, program] => {
+            is_output(program)
+                && (words.len() == 2 || words[1][0] == "-c")
+                && [".", "source", "eval", "sh", "bash"].contains(&own_name(&name[0]))
+        }
+        _ => false,
+    }
+}
+
+/// Gives a command behind `xargs` the words that come in: each may stand where they go.
+pub(super) fn fill_in(words: &mut Vec<Word>, printed: &str) {
+    let given: Word = printed.split_whitespace().map(str::to_owned).collect();
+    if let Some(value) = given.iter().find(|it| has_value(it))
+        && let Some(word) = words.iter_mut().find(|it| it[0].contains("{}") && it[0] != "{}")
+    {
+        word[0] = word[0].replace("{}", value);
+        return;
+    }
+    match words.iter_mut().find(|word| word[0] == "{}") {
+        _ if given.is_empty() => {}
+        Some(place) => *place = given,
+        None => words.push(given),
+    }
+}

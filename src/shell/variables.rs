@@ -1,0 +1,136 @@
+//! The shell's own variables in a command: which are set, which are read, and which hold a value.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+use shuck_ast::{AssignmentValue, Command, CompoundCommand, HeredocBodyPart, Stmt};
+
+use super::is_mark;
+use super::read::parse_strictly;
+use super::tree::{all_statements, assignments, here_documents, program_name, words, written_arguments};
+
+/// The variables that a text sets in a loop, by `read`, or to something other than a value, and never expands.
+pub(crate) fn find_unread_variables(text: &str) -> Vec<String> {
+    let Ok(body) = parse_strictly(text) else {
+        return Vec::new();
+    };
+    let mut set = Vec::new();
+    for (statement, _) in all_statements(&body) {
+        let is_alone = program_name(statement, text).as_deref() == Some("");
+        let own = assignments(statement)
+            .into_iter()
+            .filter(|it| is_alone && !it.span.slice(text).contains(is_mark));
+        set.extend(own.map(|it| it.target.name.as_str()));
+        set.extend(loop_variables(statement, text));
+    }
+    let is_read = |name: &&str| text.contains(&format!("${name}")) || text.contains(&format!("${{{name}"));
+    set.into_iter()
+        .filter(|it| !is_read(it))
+        .map(str::to_owned)
+        .collect()
+}
+
+/// The names that a `for` or a `read` sets.
+fn loop_variables<'s>(statement: &Stmt, source: &'s str) -> Vec<&'s str> {
+    match &statement.command {
+        Command::Compound(CompoundCommand::For(turns)) => {
+            turns.targets.iter().map(|it| it.span.slice(source)).collect()
+        }
+        _ if program_name(statement, source).as_deref() == Some("read") => {
+            written_arguments(statement, source)
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// The variables that a text expands and does not set.
+pub(crate) fn find_outer_variables(text: &str) -> Vec<String> {
+    static USE: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"\$\{?([A-Za-z_][\w-]*\w|[A-Za-z_])").expect("it is tested"));
+    let Ok(body) = parse_strictly(text) else {
+        return Vec::new();
+    };
+    let (mut used, mut set) = (Vec::new(), Vec::new());
+    for (statement, _) in all_statements(&body) {
+        set.extend(assignments(statement).iter().map(|it| it.target.name.as_str()));
+        set.extend(loop_variables(statement, text));
+        let documents = here_documents(statement).map(|it| it.body.span);
+        for span in words(statement)
+            .iter()
+            .map(|(_, word)| word.span)
+            .chain(documents)
+        {
+            used.extend(USE.captures_iter(span.slice(text)).map(|it| it[1].to_owned()));
+        }
+    }
+    used.retain(|name| !set.contains(&name.as_str()));
+    used
+}
+
+/// Whether a here-document expands a variable that is neither set in the text nor, by its capitals, of the environment.
+pub(crate) fn expands_unset_in_document(text: &str) -> bool {
+    let Ok(body) = parse_strictly(text) else {
+        return false;
+    };
+    let statements = all_statements(&body);
+    let is_sourced = statements
+        .iter()
+        .any(|(it, _)| matches!(program_name(it, text).as_deref(), Some("." | "source" | "eval")));
+    let outer = find_outer_variables(text);
+    let mut parts = statements
+        .iter()
+        .flat_map(|(it, _)| here_documents(it))
+        .flat_map(|it| &it.body.parts);
+    !is_sourced
+        && parts.any(|part| {
+            matches!(&part.kind, HeredocBodyPart::Variable(name)
+                if name.as_str().starts_with(|it: char| it.is_ascii_lowercase()) && outer.iter().any(|it| it == name.as_str()))
+        })
+}
+
+/// The values that would name a whole folder if they were empty, by way of a variable that nothing tests.
+pub(super) fn find_held_in_paths(statements: &[(&Stmt, bool)], source: &str) -> Vec<char> {
+    let mut found = Vec::new();
+    for assignment in statements.iter().flat_map(|(it, _)| assignments(it)) {
+        let AssignmentValue::Scalar(word) = &assignment.value else {
+            continue;
+        };
+        let mut letters = word.span.slice(source).chars();
+        let (Some(mark), None) = (letters.next().filter(|it| is_mark(*it)), letters.next()) else {
+            continue;
+        };
+        if is_untested_part_of_path(assignment.target.name.as_str(), statements, source) {
+            found.push(mark);
+        }
+    }
+    found
+}
+
+fn is_untested_part_of_path(name: &str, statements: &[(&Stmt, bool)], source: &str) -> bool {
+    let mut is_in_path = false;
+    for (statement, _) in statements {
+        let program = program_name(statement, source).unwrap_or_default();
+        let is_test = ["[", "test"].contains(&program.as_str())
+            || matches!(
+                statement.command,
+                Command::Compound(CompoundCommand::Case(_) | CompoundCommand::Conditional(_))
+            );
+        for (_, word) in words(statement) {
+            let written = word.span.slice(source).replace('"', "");
+            for found in EXPANSION.captures_iter(&written).filter(|it| it[1] == *name) {
+                let whole = found.get(0).map_or(0..0, |it| it.range());
+                let (before, after) = (&written[..whole.start], &written[whole.end..]);
+                let touches_folder = before.ends_with(['/', '*']) || after.starts_with(['/', '*']);
+                // `${name:?}` is a test, too.
+                if (is_test && !touches_folder) || (found[0].contains('{') && !found[0].ends_with('}')) {
+                    return false;
+                }
+                is_in_path |= touches_folder || (program == "cd" && whole.len() == written.len());
+            }
+        }
+    }
+    is_in_path
+}
+
+static EXPANSION: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"\$\{?([A-Za-z_]\w*)\}?").expect("it is tested"));
