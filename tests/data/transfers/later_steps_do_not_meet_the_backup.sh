@@ -25,3 +25,14 @@ printf 'on n1 <\n%s\nrun "mv app live"\n>\n' "$copies" >moved.runbook
 ends 0 run moved.runbook
 has_text live/a.conf new
 no_leftovers
+
+# Another folder of the same name is not restored.
+mv live app
+reset
+undone 'copy "a.conf" to "app/a.conf"
+run "mv app before && mkdir app && echo other >app/a.conf"'
+has_text app/a.conf other
+shelf=$(dirname "$(shelves)")
+has_text "$shelf/old" old
+rm "$shelf/old" "$shelf/origin" "$shelf/folder"
+rmdir "$shelf"
