@@ -124,7 +124,7 @@ impl Checker<'_, '_> {
                     .insert(field.span, super::number_origin::Origin::Mode);
             }
             self.expect(value, &parameter.kind, &format!("`{}`", parameter.name));
-            self.pass_on_list(value, parameter);
+            self.pass_on(value, parameter);
         }
         let mut words = arguments.positional.iter();
         for parameter in parameters {
@@ -136,12 +136,12 @@ impl Checker<'_, '_> {
             if parameter.is_rest {
                 for word in words.by_ref() {
                     self.expect(word, &parameter.kind, &what_for);
-                    self.pass_on_list(word, parameter);
+                    self.pass_on(word, parameter);
                     is_given = true;
                 }
             } else if let Some(word) = words.next() {
                 self.expect(word, &parameter.kind, &what_for);
-                self.pass_on_list(word, parameter);
+                self.pass_on(word, parameter);
                 is_given = true;
             }
             if !is_given && parameter.default.is_none() && !parameter.is_rest {
@@ -283,7 +283,16 @@ impl Checker<'_, '_> {
         });
     }
 
-    fn pass_on_list(&mut self, value: &Spanned<Expression>, parameter: &ParameterDefinition) {
+    /// Judges an argument by what the body does with its parameter.
+    fn pass_on(&mut self, value: &Spanned<Expression>, parameter: &ParameterDefinition) {
+        // An empty text that is written out is meant, as a default is.
+        if constant_text(&value.node).is_some_and(|it| it.is_empty()) {
+            for (_, at) in self.scope.uses.iter().filter(|(it, _)| *it == parameter.span) {
+                if let Some(placement) = self.learned.placements.get_mut(at) {
+                    placement.default = Some(String::new());
+                }
+            }
+        }
         if let Expression::Variable(variable) = &value.node
             && self.scope.origins.get(&parameter.span) == Some(&Origin::MayWiden)
             && let Some(kind) = self.scope.get(&variable.name.node).map(|it| it.kind.clone())

@@ -415,8 +415,7 @@ impl Checker<'_, '_> {
                 || (!matches!(it, Hazard::Quotes | Hazard::Arithmetic)
                     && matches!(kind, Type::Int | Type::Node | Type::Command))
         });
-        placement.needs_item &= (provenance == Provenance::Measured || placement.is_start)
-            && matches!(kind, Type::List(_) | Type::Any);
+        placement.needs_item &= matches!(kind, Type::List(_) | Type::Any);
         placement.is_joined &= matches!(kind, Type::List(_) | Type::Any);
         placement.needs_text &= provenance == Provenance::Measured && (is_text || *kind == Type::Nodes);
         placement.needs_one_line &=
@@ -467,6 +466,8 @@ impl Checker<'_, '_> {
                 self.learned.placed_parameters.push((binding.name.clone(), at));
             }
         }
+        let parameter = self.scope.get(&variable.name.node).map(|it| it.span);
+        self.scope.uses.extend(parameter.map(|it| (it, at)));
         self.learned.placements.insert(at, placement);
     }
 

@@ -61,13 +61,16 @@ pub(super) struct Scope {
     pub(super) quotient_columns: HashSet<String>,
     /// The lists that the runbook has counted, and so may know to be empty.
     pub(super) counted: HashSet<String>,
+    /// Where a name is given, and where it stands in a command or path that has a rule for it.
+    pub(super) uses: Vec<(Span, Span)>,
 }
 
 impl Scope {
-    /// Forgets all names. The origins stay, because a call needs those of its verb's parameters.
+    /// Forgets all names. What is known by place stays, because a call needs that for its verb's parameters.
     pub(super) fn clear(&mut self) {
         *self = Scope {
             origins: std::mem::take(&mut self.origins),
+            uses: std::mem::take(&mut self.uses),
             ..Scope::default()
         };
     }

@@ -1,5 +1,6 @@
 use super::checker::{Checker, NodeInHand, RowNames};
 use super::command_findings::Purpose;
+use super::error::lost::ShellWarning;
 use super::error::misleading::Misreading;
 use super::error::{CommandError, TypeError};
 use super::findings::list_names;
@@ -342,8 +343,16 @@ impl Checker<'_, '_> {
             let touches_folder = before.ends_with(signs) || after.starts_with(signs);
             let is_measured = self.provenance(variable) == Provenance::Measured;
             let kind = self.scope.get(&variable.name.node).map(|it| &it.kind);
+            let is_joined = touches_folder && is_word && matches!(kind, Some(Type::List(_) | Type::Any));
+            let may_be_several = matches!(kind, Some(Type::List(_)))
+                && self.known_words(variable).is_none_or(|it| it.len() != 1);
+            if is_joined && may_be_several && !is_measured {
+                let name = variable.name.node.clone();
+                self.findings
+                    .push_overridable(ShellWarning::JoinedList { name, at: part.span });
+            }
             let placement = Placement {
-                is_joined: touches_folder && is_word && matches!(kind, Some(Type::List(_) | Type::Any)),
+                is_joined: is_joined && is_measured,
                 needs_text: is_measured && touches_folder,
                 touches_value: is_measured && template.values_beside(part.span) != [None, None],
                 needs_bare_line: is_measured && is_word && !(before.is_empty() && after.is_empty()),

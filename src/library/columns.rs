@@ -91,16 +91,17 @@ pub(super) fn is_row_count(line: &str) -> bool {
 
 /// The lines of a table. systemd's tools follow one with a legend and a count, such as `2 loaded units listed.`
 fn without_legend(text: &str) -> impl Iterator<Item = &str> {
-    static COUNT: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"^[0-9]+ [a-z ]+ listed[.]").expect("it is tested"));
-    let has_count = text.lines().any(|line| COUNT.is_match(line));
-    let mut lines = text.lines().skip_while(|line| line.trim().is_empty()).peekable();
-    let (headers, mut is_legend) = (lines.peek().copied(), false);
-    lines.filter(move |line| {
-        let ends_table = has_count && (line.trim().is_empty() || COUNT.is_match(line));
-        is_legend = ends_table || (is_legend && Some(*line) != headers);
-        !is_legend
-    })
+    static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
+        [
+            r"^[0-9]+ [a-z ]+ listed[.]",
+            r"^((Legend:)? *[A-Z]+ +(=|→) |Pass --all |To show )",
+        ]
+        .map(|it| Regex::new(it).expect("it is tested"))
+    });
+    let [count, legend] = &*PATTERNS;
+    let has_count = text.lines().any(|line| count.is_match(line));
+    text.lines()
+        .filter(move |line| !has_count || !(count.is_match(line) || legend.is_match(line)))
 }
 
 /// Whether a capitalised word, one blank and a word in lower case end the line.

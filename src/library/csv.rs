@@ -102,7 +102,7 @@ fn read_csv(value: Value, arguments: &FilterArguments) -> Result<Value, FilterEr
             .is_some_and(|it| it.len() == 1 && is_row_count(&it[0]));
     let records = &records[..records.len() - usize::from(has_footer)];
     let rows: Vec<Row> = records.iter().enumerate().skip(1).map(read_row).collect();
-    if rows.is_empty() && (!arguments.or_none || is_message(text)) {
+    if rows.is_empty() && !has_footer && (!arguments.or_none || is_message(text)) {
         let what = match width {
             0 => "no header line",
             _ => "no rows below the header",

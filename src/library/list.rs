@@ -125,7 +125,8 @@ fn sort_by_keys<T: Clone>(
         return Ok(Ok(keyed.into_iter().map(|(_, item)| item).collect()));
     }
     let column = |place: usize| Vec::from_iter(keyed.iter().map(|(keys, _)| &keys[place]));
-    let columns = Vec::from_iter((0..downs.len()).map(|place| sort_readings(&column(place), picks_one)));
+    let columns =
+        Vec::from_iter((0..downs.len()).map(|place| sort_readings(&column(place), picks_one && place == 0)));
     // A later column matters only where the earlier ones are equal.
     let mut needed = 0;
     let mut sorted_by = |pick: fn(&[Reading]) -> Option<&Reading>| {

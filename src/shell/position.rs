@@ -140,14 +140,13 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
     let takes_names = matches!(statement.command, Command::Compound(CompoundCommand::For(_)))
         || (["rm", "mkdir", "touch", "truncate", "[", "test"].contains(&program.as_str()) && !tests_text);
     let arguments = written_arguments(statement, source);
-    let leading = arguments
-        .iter()
-        .take_while(|it| !it.starts_with(['-', '\\', '!']) || ["-H", "-L", "-P"].contains(it));
-    let starts = String::from_iter(
-        leading
-            .filter(|it| !it.starts_with('-') && !["sudo", "find"].contains(it))
-            .copied(),
-    );
+    let starts = if program == "find" {
+        find_starts(&arguments)
+    } else {
+        String::new()
+    };
+    let tests_operand =
+        needs_operand && program != "find" && arguments.iter().any(|it| it.starts_with('-') && *it != "-z");
     let mut operands = String::new();
     if let Command::Compound(CompoundCommand::Conditional(test)) = &statement.command {
         let places = numeric_operands(&test.expression, source);
@@ -166,8 +165,8 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
                 && !source.contains("<<");
             // `cd ''` succeeds, and stays where it is.
             placement.needs_text |= is_cd && role == WordRole::Argument && !placement.is_joined;
-            placement.needs_item = needs_operand && role == WordRole::Argument && !arguments.contains(&"-z");
-            placement.is_start = program == "find" && starts.contains(mark) && starts.chars().all(is_mark);
+            placement.needs_item =
+                (tests_operand && role == WordRole::Argument) || starts == mark.to_string();
             placement.needs_one_line = takes_names && role != WordRole::Assigned;
             placement.needs_bare_line = !is_echo && program != "printf" && role != WordRole::Assigned;
             placement.names_file = placement.needs_one_line
@@ -180,6 +179,10 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
                 && !is_echo
                 && !["printf", "kill", "cp", "mv", "chown", "chmod", "systemctl"].contains(&program.as_str())
                 && written_arguments(statement, source).last() == Some(&mark.to_string().as_str());
+            if program == "find" {
+                placement.may_widen =
+                    !placement.needs_item && starts.contains(mark) && starts.chars().all(is_mark);
+            }
             if operands.contains(mark) {
                 placement.hazard.get_or_insert(Hazard::Arithmetic);
             }
@@ -213,6 +216,20 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
         );
     }
     found
+}
+
+/// The folders that `find` starts in, as one text. Without any, it searches the current folder.
+fn find_starts(arguments: &[&str]) -> String {
+    let behind_wrapper = arguments
+        .iter()
+        .position(|it| *it == "find")
+        .map_or(0, |at| at + 1);
+    let own = arguments[behind_wrapper..]
+        .iter()
+        .skip_while(|it| ["-H", "-L", "-P"].contains(it));
+    own.take_while(|it| !it.starts_with(['-', '\\', '!']))
+        .copied()
+        .collect()
 }
 
 /// The name of a function that gives its arguments to a second shell, as in `remote() { ssh host "$@"; }`.

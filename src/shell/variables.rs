@@ -6,6 +6,7 @@ use regex::Regex;
 use shuck_ast::{AssignmentValue, Command, CompoundCommand, HeredocBodyPart, Stmt};
 
 use super::is_mark;
+use super::outcome::wrapped_program;
 use super::read::parse_strictly;
 use super::tree::{all_statements, assignments, here_documents, program_name, words, written_arguments};
 
@@ -109,7 +110,7 @@ pub(super) fn find_held_in_paths(statements: &[(&Stmt, bool)], source: &str) -> 
 fn is_untested_part_of_path(name: &str, statements: &[(&Stmt, bool)], source: &str) -> bool {
     let mut is_in_path = false;
     for (statement, _) in statements {
-        let program = program_name(statement, source).unwrap_or_default();
+        let program = wrapped_program(statement, source).unwrap_or_default();
         let is_test = ["[", "test"].contains(&program.as_str())
             || matches!(
                 statement.command,
@@ -125,12 +126,15 @@ fn is_untested_part_of_path(name: &str, statements: &[(&Stmt, bool)], source: &s
                 if (is_test && !touches_folder) || (found[0].contains('{') && !found[0].ends_with('}')) {
                     return false;
                 }
-                is_in_path |= touches_folder || (program == "cd" && whole.len() == written.len());
+                is_in_path |= (touches_folder && CHANGE_FILES.contains(&program.as_str()))
+                    || (program == "cd" && whole.len() == written.len());
             }
         }
     }
     is_in_path
 }
+
+const CHANGE_FILES: [&str; 9] = ["chgrp", "chmod", "chown", "cp", "find", "ln", "mv", "rm", "rsync"];
 
 static EXPANSION: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\$\{?([A-Za-z_]\w*)\}?").expect("it is tested"));

@@ -43,8 +43,6 @@ pub(crate) struct Placement {
     pub follows_name: bool,
     /// Whether the command means something else without this word, as `find` and `test` do.
     pub needs_item: bool,
-    /// Whether it is all that tells `find` where to search.
-    pub is_start: bool,
     /// Whether it is the last argument of a program that may take no argument to mean everything.
     pub may_widen: bool,
     /// Whether it is the name of a file or an item of a loop, where several lines were meant to be several words.
@@ -127,7 +125,13 @@ impl Placement {
                 let text = value.command_words();
                 let has_parts = text.contains("&&") || text.contains("||") || text.contains([';', '#', '\n']);
                 return Ok(if self.is_statement && has_parts {
-                    format!("{{ {text}\n}}")
+                    // Braces need a statement.
+                    let filler = if text.trim_start().starts_with('#') {
+                        ":\n"
+                    } else {
+                        ""
+                    };
+                    format!("{{ {filler}{text}\n}}")
                 } else {
                     text
                 });

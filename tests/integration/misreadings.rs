@@ -24,9 +24,15 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
         Some("[a][b]"),
     ),
     (
-        "day,name\n1,r-9\n1,r-10",
-        "$v | csv | sort by day, name | last | get name",
-        None,
+        "lag,name\n0,web9\n0,web10",
+        "$v | csv | sort by lag, name | first | get name",
+        Some("[web10]"),
+    ),
+    ("pid,state\n(0 rows)", "$v | csv | count", Some("[0]")),
+    (
+        "UNIT STATE\na on\n\nb on\nLegend: LOAD   → Reflects the unit.\n        SUB    → The state.\n\n2 units listed.",
+        "$v | columns | get unit",
+        Some("[a][b]"),
     ),
     ("a\r\nb\r\n", "$v | lines", Some("[a][b]")),
     ("r1\n\n", "$v", None),
@@ -277,11 +283,11 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[x]"),
     ),
     (
-        r#"on a < let v = probe "true"; run "OLD=$v && save \"old/\$OLD\"" >"#,
+        r#"on a < let v = probe "true"; run "OLD=$v && rm -rf \"old/\$OLD\" && save x" >"#,
         None,
     ),
     (
-        r#"on a < let v = probe "true"; run "OLD=$v && if [ -n \"\$OLD\" ]; then save old/\$OLD; else save x; fi" >"#,
+        r#"on a < let v = probe "true"; run "OLD=$v && if [ -n \"\$OLD\" ]; then rm -rf old/\$OLD; else save x; fi" >"#,
         Some("[x]"),
     ),
     (
@@ -305,8 +311,24 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[a;true]"),
     ),
     (
-        r#"on a < let v = probe "echo 'a;true'"; run "echo $v | xargs -I{} sh -c 'save {}'" >"#,
-        None,
+        r#"on a < let v = probe "echo 'true; true'"; run "printf '%s\\n' $v | tee log | sh && save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let v = probe "true"; run "P=$v && save http://host/\$P" >"#,
+        Some("[http://host/]"),
+    ),
+    (
+        r#"verb install(root: string) < run "save $root/etc" >; on a < install "" >"#,
+        Some("[/etc]"),
+    ),
+    (
+        r#"verb old(dir: path, tests: string...) < run "find $dir -name none $tests && save x" >; on a < old "." >"#,
+        Some("[x]"),
+    ),
+    (
+        "param hook: command = \"# none\"\non a < run \"set -e\\n$hook\\nsave x\" >",
+        Some("[x]"),
     ),
     (
         r#"on a < let l = probe "echo dir && echo a" | csv | where dir is "b" | get dir; run "find $l -name none && save x" >"#,
@@ -728,6 +750,7 @@ fn script_gives_no_other_answer_about_letters_beyond_ascii() {
         (r"^.{9,}$", "[no]", true),
         (r"\d+ failed", "[no]", false),
         (r"^\S+\s\d$", "[yes]", false),
+        (r"^m.*l.er", "[yes]", false),
     ] {
         let ran = host.run(&format!(
             r#"if (probe "cat value") matches /{pattern}/ < run "save yes" > else < run "save no" >"#
@@ -990,6 +1013,10 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"on a < let l = probe "id" | lines; let m = $l; show ($m | count); run "find $l $m -delete" >"#,
+        r#"on a < let l = probe "id" | lines; run "find old $l -delete" >"#,
+    ),
     (
         r#"verb purge(l: string...) < run "purge $l" >; on a < let l = probe "id" | lines; purge $l >"#,
         r#"verb purge(l: string...) < run "purge $l" >; on a < let l = [x y]; purge $l >"#,

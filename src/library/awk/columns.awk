@@ -41,15 +41,11 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
 }
 
 # Empties the legend and the count that follow a table of systemd's tools, such as `2 loaded units listed.`
-function clear_legend(lines, count,    at, has_count, headers, is_legend, counts) {
+function clear_legend(lines, count,    at, has_count, counts) {
     counts = "^[0-9]+ [a-z ]+ listed[.]"
     for (at = 1; at <= count; at++) if (lines[at] ~ counts) has_count = 1
-    if (!has_count) return
-    for (at = 1; trim(lines[at]) == ""; at++);
-    for (headers = lines[at] ""; at <= count; at++) {
-        is_legend = trim(lines[at]) == "" || lines[at] ~ counts || (is_legend && lines[at] "" != headers)
-        if (is_legend) lines[at] = ""
-    }
+    for (at = 1; has_count && at <= count; at++)
+        if (lines[at] ~ counts || lines[at] ~ /^((Legend:)? *[A-Z]+ +(=|\342\206\222) |Pass --all |To show )/) lines[at] = ""
 }
 
 # Whether single spaces and wider gaps are mixed: a header may then have several words.

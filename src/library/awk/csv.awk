@@ -14,7 +14,7 @@ function filter_csv(value, separator, or_none,    mark, text, records, widths, c
     if (count < 0) return "!f`csv` " @unclosed_quote()
     # psql ends a table with `(2 rows)`.
     if (count > 1 && records[count] ~ /^t[(][0-9]+ rows?[)]$/) count--
-    if (count < 2 && (!or_none || value ~ /:[ \t]/)) return "!f" @finds("csv", ("no " (count ? "rows below the header" : "header line")))
+    else if (count < 2 && (!or_none || value ~ /:[ \t]/)) return "!f" @finds("csv", ("no " (count ? "rows below the header" : "header line")))
     if (!count) return table_under("")
     width = split(records[1], names, "\037")
     # nvidia-smi writes a space after each comma.

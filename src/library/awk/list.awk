@@ -61,7 +61,7 @@ function sort_places(order, others, count, signs, width,    place, at, has_two, 
 # Finds the scales and keys of a column. Returns whether it has two readings.
 function read_sort_column(place, count,    at, values, keys, key) {
     for (at = 1; at <= count; at++) values[at] = sort_value[place, at]
-    sort_scales[place] = sort_readings("sort", values, count, keys, sort_picks_one)
+    sort_scales[place] = sort_readings("sort", values, count, keys, sort_picks_one && place == 1)
     for (key in keys) sort_key[place, key] = keys[key]
     return sort_scales[place] ~ /^(fv|r:)$/
 }

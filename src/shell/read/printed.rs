@@ -13,6 +13,13 @@ pub(super) fn printed(commands: &[Simple], fed_by: &[usize]) -> Option<String> {
     if own_name(&name[0]) == "cat" && rest.is_empty() {
         return command.input.last().cloned();
     }
+    if let [format, value] = rest
+        && own_name(&name[0]) == "printf"
+        && ["%s", "%s\\n"].contains(&format[0].as_str())
+        && has_value(&value[0])
+    {
+        return Some(value[0].clone());
+    }
     matches!(own_name(&name[0]), "echo" | "printf").then(|| {
         let words: Vec<&str> = rest.iter().map(|word| word[0].as_str()).collect();
         words.join(" ")
@@ -39,12 +46,6 @@ pub(super) fn runs_output(words: &[Word]) -> bool {
 /// Gives a command behind `xargs` the words that come in: each may stand where they go.
 pub(super) fn fill_in(words: &mut Vec<Word>, printed: &str) {
     let given: Word = printed.split_whitespace().map(str::to_owned).collect();
-    if let Some(value) = given.iter().find(|it| has_value(it))
-        && let Some(word) = words.iter_mut().find(|it| it[0].contains("{}") && it[0] != "{}")
-    {
-        word[0] = word[0].replace("{}", value);
-        return;
-    }
     match words.iter_mut().find(|word| word[0] == "{}") {
         _ if given.is_empty() => {}
         Some(place) => *place = given,

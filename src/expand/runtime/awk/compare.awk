@@ -165,10 +165,16 @@ function matches(a, b,    word) {
 }
 
 # Whether a run, which reads letters, might match a text differently.
-function depends_on_bytes(text, pattern) {
+function depends_on_bytes(text, pattern,    letters) {
     if (text !~ /[\200-\377]/) return 0
-    if (match(text, awk_pattern(pattern)))
-        return substr(text, RSTART, RLENGTH) ~ /[\200-\377]/ && written_pattern(pattern) ~ /\\W|\[\^[^]]*\\w|(^|[^\\[])[.]([^*+]|$)/
+    if (match(text, awk_pattern(pattern))) {
+        if (substr(text, RSTART, RLENGTH) !~ /[\200-\377]/) return 0
+        if (written_pattern(pattern) ~ /\\W|\[\^[^]]*\\w/) return 1
+        # With one byte for each letter, `.` counts as it does in a run.
+        letters = text
+        gsub(/[\200-\277]/, "", letters)
+        return written_pattern(pattern) ~ /(^|[^\\[])[.]([^*+]|$)/ && letters !~ awk_pattern(pattern)
+    }
     if (index(written_pattern(pattern), "\\s") && (index(text, "\302\240") || index(text, "\342\200\257"))) return 1
     return written_pattern(pattern) ~ /\\w|(^|[^\\[])[.]([^*+]|$)|[(][?]i/
 }

@@ -35,7 +35,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
     v = known_words(v, name)
     if (failed(v)) return v
     if (substr(v, 1, 1) == "c") {
-        text = index(rules, "g") && show(v) ~ /&&|[|][|]|[;#\n]/ ? "{ " show(v) "\n}" : show(v)
+        text = index(rules, "g") && show(v) ~ /&&|[|][|]|[;#\n]/ ? "{ " (show(v) ~ /^[ \t\n]*#/ ? ":\n" : "") show(v) "\n}" : show(v)
         return "c" (index(rules, "q") ? quote(text) : text)
     }
     list = substr(v, 1, 1) == "L" ? v : list_add("L", v)
