@@ -65,7 +65,7 @@ impl Program {
                 at: *at,
             });
         }
-        if let Some(misreading) = misread_command(&CommandText::given(text, base)) {
+        if let Some(misreading) = misread_command(&CommandText::given(text, base), false) {
             problems.push(misreading.at(Span::new(base, base + text.len() as u32)));
         }
         for finding in self.judge_given(parameter, text, base, inventory) {

@@ -297,7 +297,9 @@ impl Checker<'_, '_> {
             self.findings
                 .push_overridable(ShellWarning::ContinuedComment { at });
         }
-        if let Some(misreading) = misread_command(&text).filter(|_| !is_standard) {
+        if let Some(misreading) =
+            misread_command(&text, purpose == Purpose::Look("`probe`")).filter(|_| !is_standard)
+        {
             self.warn_misleading(misreading, at);
         }
         if template.quoting == Quoting::Single {

@@ -14,9 +14,9 @@ use super::scope::Scope;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeName, NodeSet};
 use crate::syntax::{
-    ABSENT, ArithmeticOperator, Block, CommandCall, Expression, Fact, FilterCall, FilterForm, Guard, Mode,
-    NodeExpression, On, OnOption, Quantifier, SimpleWord, Simulate, Statement, TemplatePart, Tree, Variable,
-    find_all,
+    ABSENT, ArithmeticOperator, Block, CommandCall, CompareOperator, Expression, Fact, FilterCall,
+    FilterForm, Guard, Mode, NodeExpression, On, OnOption, Quantifier, SimpleWord, Simulate, Statement,
+    TemplatePart, Tree, Variable, find_all,
 };
 
 /// The part of `none of T have A and B` that says nothing about a row. `is_column` judges a bare name.
@@ -290,6 +290,17 @@ fn find_in_expressions(root: &dyn Tree, found: &mut Vec<Misleading>) {
             found.push(Misreading::RangeInList.at(written.span));
         }
     }
+    for expression in find_all::<Expression>(root) {
+        if let Expression::Compare { operator, right, .. } = expression
+            && let (CompareOperator::In | CompareOperator::NotIn, Expression::List(items)) =
+                (operator.node, &right.node)
+        {
+            let patterns = items
+                .iter()
+                .filter(|it| matches!(&it.node, Expression::Word(word) if word.contains(['*', '['])));
+            found.extend(patterns.map(|it| Misreading::PatternInList.at(it.span)));
+        }
+    }
     for on in find_inline::<On>(root) {
         let is_paced = |it: &&Spanned<Mode>| !on.any && it.node != Mode::InParallel;
         found.extend(
@@ -350,6 +361,9 @@ fn find_in_calls(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
         let command = hints.text_at(call.command.span).filter(is_quoted);
         if command.is_some_and(|it| GLUED_LINE.is_match(it)) {
             found.push(Misreading::GluedLine.at(call.command.span));
+        }
+        if command.is_some_and(loses_nesting) {
+            found.push(Misreading::LostIndentation.at(call.command.span));
         }
         if command.is_some_and(|it| SED_TEXT.is_match(it)) {
             found.push(Misreading::EscapeInSed.at(call.command.span));

@@ -5,7 +5,9 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::error::misleading::Misreading;
-use crate::shell::{CommandText, expands_unset_in_document, has_doubtful_echo, has_escape};
+use crate::shell::{
+    CommandText, expands_unset_in_document, has_doubtful_echo, has_escape, has_unawaited_output,
+};
 use crate::value::{Echo, Placement, Type};
 
 /// `pgrep -f` and `ps | grep`, up to the end of their command.
@@ -18,6 +20,9 @@ static PROCESS_SEARCH: LazyLock<Regex> = LazyLock::new(|| {
 static WANTS_TRUE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"= *['"]?(true|false)\b|\b[A-Z][A-Z_]+=\p{Co}"#).expect("it is tested"));
 
+static COMPARED_WITH_TRUE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r#"\p{Co} [=!]?= ['"]?(true|false)\b"#).expect("it is tested"));
+
 /// `echo "export PATH=…$PATH…" >> file`, with both names.
 static SAVED_ASSIGNMENT: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"\becho "(?:export )?(\w*PATH)=[^"$\\]*\$\{?(\w+)[^"]*" *[>|]"#).expect("it is tested")
@@ -27,8 +32,11 @@ static SAVED_ASSIGNMENT: LazyLock<Regex> = LazyLock::new(|| {
 static BRACED_RANGE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\{(\p{Co}\.\.[\w\p{Co}]+|\w+\.\.\p{Co})\}").expect("it is tested"));
 
-pub(super) fn misread_command(command: &CommandText) -> Option<Misreading> {
+pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<Misreading> {
     let text = command.text();
+    if is_probe && has_unawaited_output(text) {
+        return Some(Misreading::UnawaitedOutput);
+    }
     if has_doubtful_echo(text) && !text.starts_with("#!") {
         return Some(Misreading::EchoEscape);
     }
@@ -76,6 +84,9 @@ pub(super) fn misread_value(
     if placement.echo == Echo::Plain && is_written && known.iter().any(|it| has_escape(it)) {
         return Some(Misreading::EchoEscape);
     }
+    if placement.touches_syntax {
+        return Some(Misreading::TouchesSyntax);
+    }
     if placement.is_pattern && !is_plain {
         return Some(Misreading::QuotedPattern);
     }
@@ -96,5 +107,9 @@ pub(super) fn misread_value(
         return Some(Misreading::ListAsJson);
     }
     let is_truth = *kind == Type::Bool || (!is_written && known.iter().any(|it| it == "yes" || it == "no"));
+    // It may be a `true` from JSON.
+    if *kind == Type::Any && COMPARED_WITH_TRUE.is_match(command) {
+        return Some(Misreading::BoolAsYes);
+    }
     (is_truth && WANTS_TRUE.is_match(command)).then_some(Misreading::BoolAsYes)
 }

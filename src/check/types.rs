@@ -363,11 +363,14 @@ impl Checker<'_, '_> {
     }
 
     fn list(&mut self, items: &[Spanned<Expression>]) -> Type {
-        let mut kind: Option<Type> = None;
+        let (mut kind, mut inner_lists): (Option<Type>, _) = (None, Vec::new());
         for item in items {
             self.place_in_path(&item.node);
             let item = match self.infer(item) {
-                Type::List(inner) => *inner,
+                Type::List(inner) => {
+                    inner_lists.push(item.span);
+                    *inner
+                }
                 other => other,
             };
             kind = Some(match kind {
@@ -375,6 +378,10 @@ impl Checker<'_, '_> {
                 Some(known) if known == item => known,
                 Some(_) => Type::Any,
             });
+        }
+        // A list of nothing but lists is meant to be one.
+        if let Some(at) = inner_lists.first().filter(|_| inner_lists.len() < items.len()) {
+            self.warn_misleading(Misreading::NestedList, *at);
         }
         Type::List(Box::new(kind.unwrap_or(Type::Any)))
     }

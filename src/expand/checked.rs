@@ -124,6 +124,7 @@ pub(super) fn placed(
         (placement.follows_name, 'n'),
         (placement.needs_one_line, 'l'),
         (placement.needs_bare_line, 'b'),
+        (placement.needs_bare_line && placement.is_search, 'r'),
         (placement.may_be_evaluated, 'e'),
         (placement.is_statement, 'g'),
         (placement.stands_among_operators, 'o'),

@@ -50,6 +50,8 @@ impl Expander<'_> {
         ]);
         let mut header = vec!["#!/bin/sh".to_owned()];
         header.extend(lines.iter().map(|line| comment(line)));
+        // The script's own variables may have the names of exported ones.
+        header.push("outer_variables=$(export -p)".to_owned());
         header.push("outer_locale=${LC_ALL-} && export LC_ALL=C".to_owned());
         header
     }

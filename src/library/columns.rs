@@ -82,6 +82,11 @@ fn is_ruler(line: &str) -> bool {
     (line.contains("--") || line.contains("==")) && line.chars().all(|it| "-=+| \t\r".contains(it))
 }
 
+/// A line of the box that mysql and etcdctl draw around a table.
+fn is_border(line: &str) -> bool {
+    line.starts_with("+-") && is_ruler(line)
+}
+
 /// psql ends a table with `(2 rows)`.
 pub(super) fn is_row_count(line: &str) -> bool {
     let rest = line.strip_prefix('(').unwrap_or_default();
@@ -152,7 +157,7 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
         });
     }
     let mut lines = without_legend(&text)
-        .filter(|line| !line.trim().is_empty())
+        .filter(|line| !line.trim().is_empty() && !is_border(line))
         .peekable();
     let headers = lines.next().unwrap_or_default();
     lines.next_if(|line| is_ruler(line));

@@ -5,6 +5,7 @@
 //! system do; a system's own client is described in its module.
 
 mod acting;
+mod background;
 mod bash;
 mod behind;
 mod clients;
@@ -34,6 +35,7 @@ mod tree;
 mod variables;
 
 pub(crate) use acting::{find_change, find_unseen_statements, operands};
+pub(crate) use background::has_unawaited_output;
 pub(crate) use bash::{BASH_TEXT, needs_bash};
 pub(crate) use behind::{SSH_VALUED, WrappedCommand, behind, own_name};
 pub(crate) use clients::{ClientRule, names_client};

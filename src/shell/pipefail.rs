@@ -36,6 +36,12 @@ pub(super) fn pipe_checks<'p>(
     checks: StatusChecks,
 ) -> Option<Vec<Wrapping>> {
     let mut wrappings = Vec::new();
+    // Setting a trap clears `$?`, which a part may read.
+    let (save, restore) = if text.contains("$?") || text.contains("${?}") {
+        ("_qp=$?; ", "(exit $_qp) && :; ")
+    } else {
+        ("", "")
+    };
     for pipeline in pipelines {
         let (statuses, output) = spare_descriptors(text)?;
         let parts = find_parts(text, pipeline)?;
@@ -43,11 +49,11 @@ pub(super) fn pipe_checks<'p>(
         for (number, at) in (1..).zip(parts) {
             // Under busybox, a trap comes too late for any redirection but that of `exec`.
             let opening = match number {
-                1 => format!("{{ ( exec {statuses}>&1; "),
+                1 => format!("{{ {save}( exec {statuses}>&1; "),
                 _ => String::new(),
             };
             // A trap also reports after `exit`, and leaves `set -e` in force.
-            let before = format!("{opening}( trap 'echo {number} $? >&{statuses}' 0; ( ");
+            let before = format!("{opening}( trap 'echo {number} $? >&{statuses}' 0; ( {restore}");
             // A daemon that the part starts must not keep the descriptors open.
             let mut after = format!(" ) {statuses}>&- {output}>&-; exit ) ");
             if number == count {
@@ -151,7 +157,9 @@ mod tests {
     use crate::value::StatusChecks;
 
     /// A command, its status and its output.
-    const CASES: [(&str, i32, &str); 30] = [
+    const CASES: [(&str, i32, &str); 32] = [
+        ("sh -c 'exit 3' || seq 1 | { echo $? && cat; }", 0, "3\n1\n"),
+        ("set -e; false || { echo $? && seq 1; } | cat", 0, "1\n1\n"),
         ("seq 3 | wc -l", 0, "3\n"),
         ("false | cat", 1, ""),
         ("sh -c 'exit 7' | sh -c 'cat; exit 3' | cat", 7, ""),

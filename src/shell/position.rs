@@ -95,6 +95,12 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         if reread.contains(&mark) {
             placement.hazard.get_or_insert(Hazard::SecondShell);
         }
+        let is_unquotable = matches!(placement.hazard, Some(Hazard::HereDocument(_) | Hazard::Quotes));
+        let is_descriptor = reread.contains(&mark)
+            && before.ends_with(' ')
+            && source[offset + mark.len_utf8()..].starts_with('>');
+        placement.touches_syntax = is_unquotable && (placement.follows_name || is_descriptor);
+        placement.follows_name &= !is_unquotable;
         placement.needs_text |=
             (placement.follows_name && placement.names_file) || held_in_paths.contains(&mark);
         placement.may_be_evaluated = evaluates_text;
@@ -169,6 +175,7 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
                 (tests_operand && role == WordRole::Argument) || starts == mark.to_string();
             placement.needs_one_line = takes_names && role != WordRole::Assigned;
             placement.needs_bare_line = !is_echo && program != "printf" && role != WordRole::Assigned;
+            placement.is_search = program.ends_with("grep") && role == WordRole::Argument;
             placement.names_file = placement.needs_one_line
                 && role == WordRole::Argument
                 && !matches!(statement.command, Command::Compound(_));

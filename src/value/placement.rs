@@ -41,6 +41,10 @@ pub(crate) struct Placement {
     pub stands_among_operators: bool,
     /// Whether it follows a variable of the shell, whose name it would lengthen.
     pub follows_name: bool,
+    /// Whether it touches a variable's name or a `>` where quotes cannot part them.
+    pub touches_syntax: bool,
+    /// Whether it is an argument of `grep`, to which an empty line is a pattern that matches everything.
+    pub is_search: bool,
     /// Whether the command means something else without this word, as `find` and `test` do.
     pub needs_item: bool,
     /// Whether it is the last argument of a program that may take no argument to mean everything.
@@ -149,7 +153,11 @@ impl Placement {
         if needs_text && items.concat().is_empty() && self.default.as_deref() != Some("") {
             return Err(messages::empty_in_path(&name));
         }
-        if self.needs_bare_line && items.iter().any(|it| has_stray_line_end(it)) {
+        if self.needs_bare_line
+            && items
+                .iter()
+                .any(|it| has_stray_line_end(it) || (self.is_search && it.ends_with('\n')))
+        {
             return Err(messages::ended_line(&name));
         }
         if self.refuses_pattern && items.iter().any(|it| it.contains('*') || it.starts_with("~/")) {

@@ -79,6 +79,10 @@ impl Host {
         pairs.map(|(shell, way)| (format!("{shell} {way:?}"), Host::new(shell, way)))
     }
 
+    pub fn replace_program(&self, name: &str, by: &str) {
+        symlink(find_program(by), self.file("bin").join(name)).expect("the folder is writable");
+    }
+
     pub fn file(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }

@@ -2,12 +2,18 @@
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
+use std::process::Command;
 
-use crate::local_host::{Host, Way, told};
+use crate::local_host::{Host, SHELLS, Way, told};
 use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    (
+        "+----+\n| id |\n+----+\n|  7 |\n+----+",
+        "$v | columns | get id",
+        Some("[7]"),
+    ),
     (
         "UNIT  LOAD   DESCRIPTION\nkv    loaded My store\n\nLOAD   = Reflects the unit.\n1 loaded units listed.",
         "$v | columns wide=DESCRIPTION | get unit",
@@ -266,6 +272,18 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < let v = probe "printf 'a\\nb\\n\\n'"; run "echo c | grep -F $v && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "printf 'a\\nb\\n'"; run "echo b | grep -F $v && save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < run "cat >saved <<'END'\n\$HOME$node\nEND" >"#,
+        Some("$HOMEa\n"),
+    ),
     (
         r#"on a < let l = probe "echo '[1, 2]'" | json; let p = "old/$l"; run "save $p" >"#,
         None,
@@ -763,6 +781,61 @@ fn script_gives_no_other_answer_about_letters_beyond_ascii() {
 }
 
 #[test]
+fn measured_pattern_means_the_same_in_a_script() {
+    // The answers of Python's `re.search`; a script may refuse those that are marked.
+    let cases = [
+        (r"n1.*Ready", false, false),
+        (r"n3.+?Ready$", true, false),
+        (r"(?:n1|n9)\sdown\nn\d", true, false),
+        (r"^n[0-9] [^R]\w+\s\S", true, false),
+        (r"[[:digit:]] Ready\.", false, false),
+        (r"\bdown\b", true, true),
+        (r"(?i)ready", true, true),
+        (r"n3[\s]Ready", true, true),
+        (r"[a-z]{4}\n", true, true),
+    ];
+    for awk in ["gawk", "mawk", "busybox"] {
+        let host = Host::new("dash", Way::Script);
+        host.replace_program("awk", awk);
+        host.write("value", "n1 down\nn3 Ready");
+        for (pattern, holds, may_refuse) in cases {
+            host.write("pattern", pattern);
+            let ran = host.run(
+                r#"let p = probe "cat pattern"; if (probe "cat value") matches "$p" < run "save true" > else < run "save false" >"#,
+            );
+            match host.take("saved") {
+                Some(found) => assert_eq!(found, format!("[{holds}]"), "{awk} {pattern}"),
+                None => assert!(
+                    may_refuse && !ran.status.success(),
+                    "{awk} {pattern}: {}",
+                    told(&ran)
+                ),
+            }
+        }
+    }
+}
+
+#[test]
+fn local_command_of_a_script_sees_the_exported_variables() {
+    for shell in SHELLS {
+        let host = Host::new(shell, Way::Script);
+        host.write(
+            "it.runbook",
+            "param region: string = \"us\"\nlocally < run \"save $region \\$region \\$limit\" >",
+        );
+        let script = host.finish(program(), &["expand", "it.runbook"]).stdout;
+        host.write("it.sh", &String::from_utf8_lossy(&script));
+        let ran = host.finish(Command::new("env"), &["region=e u", "limit=5", "sh", "it.sh"]);
+        assert_eq!(
+            host.take("saved").as_deref(),
+            Some("[us][e][u][5]"),
+            "{shell}: {}",
+            told(&ran)
+        );
+    }
+}
+
+#[test]
 fn verb_that_ends_with_an_unused_condition_is_reported() {
     let host = Host::new("dash", Way::Run);
     let findings = |call: &str| host.findings_of_whole(&format!("verb well < succeeds \"true\" >\n{call}"));
@@ -806,6 +879,24 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"let l = [x y]; show ([$l z] | count)"#,
+        r#"let l = [x y]; show ($v in [$l z])"#,
+    ),
+    (r#"show ($v in [*.conf])"#, r#"show ($v in ["*.conf"])"#),
+    (
+        r#"show (probe "id & date")"#,
+        r#"show (probe "id >/dev/null & date")"#,
+    ),
+    (
+        "run \"cat >f <<END\n\\$HOME$node\nEND\"",
+        "run \"cat >f <<END\n\\${HOME}$node\nEND\"",
+    ),
+    (
+        r#"let j = $v | json; run "[ ${j.on} = true ]""#,
+        r#"let j = $v | json; run "[ ${j.on} = yes ]""#,
+    ),
+    ("run \"echo 'a:\n  b: 1' >f\"", "run \"\necho 'a:\n  b: 1' >f\""),
     (
         r#"let l = $v | csv | get a; run "purge $l""#,
         r#"let l = $v | csv | first | get a; run "purge $l""#,

@@ -75,6 +75,10 @@ pub(in crate::check) enum Misreading {
     TextAsList,
     LostSteady,
     FactAsColumn,
+    TouchesSyntax,
+    NestedList,
+    PatternInList,
+    UnawaitedOutput,
     UndoEndsWithTurn,
     ExpandedTooEarly,
 }
@@ -230,6 +234,22 @@ impl Misreading {
             Self::UndoEndsWithTurn => (
                 "the undos of this verb are discarded at the end of each turn, so no later failure runs them",
                 "write an `undo` above the loop; if they are only for the verb's own steps, remove `undo with caller`",
+            ),
+            Self::TouchesSyntax => (
+                "quotes cannot protect this value here, so it becomes a part of the variable's name or of the `>` beside it",
+                "write the shell's variable as `\\${NAME}`, and put a space before `>`",
+            ),
+            Self::NestedList => (
+                "this list is one item of the list around it, so `count`, `join`, `each` and `for` take it whole",
+                "join the lists with `+`, as in `$names + [other]`",
+            ),
+            Self::PatternInList => (
+                "`in` compares whole words; this is neither a pattern nor a range",
+                "use `matches /…/`, or name a group of nodes; if it is one word, put it in quotes",
+            ),
+            Self::UnawaitedOutput => (
+                "this probe does not wait for its background job, and may lose that job's output",
+                "end the command with `wait`, or redirect the job's output",
             ),
             Self::LostSteady => (
                 "`holds` drops the `steady` values of this guard, so `holding` does not see them change",

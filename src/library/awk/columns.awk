@@ -13,6 +13,8 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
         return "!f`columns` " @mark_without_column()
     count = text_lines(substr(value, 2), lines)
     clear_legend(lines, count)
+    # mysql and etcdctl draw a box around a table.
+    for (at = 1; at <= count; at++) if (lines[at] ~ /^[+]-[-=+| \t\r]*$/ && lines[at] ~ /--|==/) lines[at] = ""
     for (at = 1; at <= count && trim(lines[at]) == ""; at++);
     width = at <= count ? split_words(lines[at], names) : 0
     header = name_columns(names, width)

@@ -56,6 +56,8 @@ function filter_section(value, from, until, or_none,    text, lines, count, at, 
     if (value !~ /^t/) return not_taken("section", "text", value)
     if (is_unknown(from)) return from
     if (is_unknown(until)) return until
+    if (failed(from = as_pattern(from))) return from
+    if (failed(until = as_pattern(until))) return until
     text = substr(value, 2)
     count = split(text, lines, "\n")
     for (at = 1; at <= count; at++) {

@@ -159,6 +159,7 @@ function matches(a, b,    word) {
     if (not_compared(a, b) != "") return not_compared(a, b)
     if (unsure(a) != "") return "?" unsure(a)
     if (!index("xt", substr(b, 1, 1))) return "!f" @is_not(show(b), @regular_expression())
+    if (failed(b = as_pattern(b))) return b
     if (show(a) ~ awk_pattern(b)) return "byes"
     word = a == "byes" ? "true" : "false"
     return a ~ /^b/ && word ~ awk_pattern(b) ? "?" @spelled_truth(show(a), word) : "bno"
@@ -181,7 +182,7 @@ function depends_on_bytes(text, pattern,    letters) {
 
 # a matches b in a user's text. An operator who knows grep may mean each line by ^; unknown if that matters.
 function surely_matches(a, b,    found, lines, count, at) {
-    found = matches(a, b)
+    found = matches(a, b = as_pattern(b))
     if (found ~ /^b/ && depends_on_bytes(show(a), b))
         return "?awk reads /" written_pattern(b) "/ bytewise, and this text goes beyond ASCII; use `quorate run`"
     if (found != "bno" || index(written_pattern(b), "\\A") || index(written_pattern(b), "\\z")) return found

@@ -27,9 +27,41 @@ function written_pattern(v) {
     return index(v, "\036") ? substr(v, index(v, "\036") + 1) : substr(v, 2)
 }
 
-# A regular expression in awk syntax. Plain text is used unchanged.
+# A regular expression in awk syntax.
 function awk_pattern(v) {
     return substr(v, 1, 1) == "x" && index(v, "\036") ? substr(v, 2, index(v, "\036") - 2) : substr(v, 2)
+}
+
+# A text as the regular expression that a run reads in it. It fails where awk would read another.
+function as_pattern(v,    rest, piece, before, written, extended) {
+    if (v !~ /^[tpS]/) return v
+    for (rest = substr(v, 2); rest != ""; rest = substr(rest, length(piece) + 1)) {
+        before = piece
+        piece = substr(rest, 1, 1)
+        if (piece == "\\" || substr(rest, 1, 2) == "(?") piece = substr(rest, 1, piece == "(" ? 3 : 2)
+        else if (piece == "[" && match(rest, /^.([^][]|\[:[a-z]+:\])+\]/)) piece = substr(rest, 1, RLENGTH)
+        # Whether a repetition is lazy does not change what matches.
+        if (piece == "?" && before ~ /^[*+?}]$/) continue
+        if ((written = extended_piece(piece)) == "")
+            return "!fawk reads the " piece " in /" substr(v, 2) "/ differently; use `quorate run`"
+        extended = extended written
+    }
+    return "x" extended "\036" substr(v, 2)
+}
+
+# One letter, escape or class of a regular expression in awk syntax; empty if awk has none.
+function extended_piece(piece,    letter, class) {
+    if (piece == ".") return "[^\n]"
+    if (piece ~ /^[(][?]/) return piece == "(?:" ? "(" : ""
+    if (piece == "{") return "aa" ~ "^a{2}$" ? piece : ""
+    if (piece ~ /^\[/) return length(piece) < 3 || piece == "[^]" || index(piece, "\\") || piece ~ /[\200-\377]/ ? "" : piece
+    if (substr(piece, 1, 1) != "\\") return piece
+    letter = substr(piece, 2)
+    class = tolower(letter) == "d" ? "0-9" : tolower(letter) == "w" ? "0-9A-Z_a-z" : tolower(letter) == "s" ? " \t\n\v\f\r" : ""
+    if (class != "") return "[" (letter ~ /[DSW]/ ? "^" : "") class "]"
+    if (letter == "n" || letter == "t") return letter == "n" ? "\n" : "\t"
+    if (letter == "^" || letter == "\\") return piece
+    return letter == "" || letter ~ /[0-9A-Za-z<>]/ ? "" : "[" letter "]"
 }
 
 # A row on one line.

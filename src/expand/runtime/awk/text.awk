@@ -30,7 +30,7 @@ function word_list(v,    tag, count, at, words) {
 #   l  it must be one line          b  no stray line end            p  no * or ~/ in a file name
 #   s  it could become syntax       o  it stands among operators    n  it follows a name
 #   a  it stands in arithmetic      e  bash may evaluate it         g  it is a statement among others
-#   q  the whole command is in quotes
+#   r  grep searches for it         q  the whole command is in quotes
 function placed_words(v, name, rules, place, help, special,    list, count, at, text, word, words) {
     v = known_words(v, name)
     if (failed(v)) return v
@@ -45,7 +45,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
     if (index(rules, "l") && v !~ /^L/ && index(show(v), "\n")) return "!f" @lines_as_one_word(name)
     for (at = 1; at <= count; at++) {
         text = show(item(list, at)) ""
-        if (index(rules, "b") && has_stray_line_end(text)) return "!f" @ended_line(name)
+        if ((index(rules, "b") && has_stray_line_end(text)) || (index(rules, "r") && text ~ /\n$/)) return "!f" @ended_line(name)
         if (index(rules, "p") && text ~ /[*]|^~\//) return "!f" @quoted_pattern(name)
         if (index(rules, "e") && text ~ /[A-Za-z0-9_]\[[^]]*(\$[({]|`)/) return "!f" @evaluated_value(name)
         if (index(rules, "a") && item(list, at) ~ /^i/) text = read_whole(text) ""

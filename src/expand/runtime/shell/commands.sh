@@ -74,7 +74,11 @@ carry_out() {
     if is_here "$1"; then
         if [ -n "$use_root" ] && [ "$(id -u)" != 0 ]; then command="sudo -n sh -c $(quote "$2")"; fi
         started=$(date +%s)
-        send_input | LC_ALL=$outer_locale timeout -k 1 "$limit" sh -c "$command" >"$answer.out" 2>"$answer.err"
+        send_input | (
+            set -- "$outer_locale" "$limit" "$command"
+            command eval "$outer_variables" 2>/dev/null
+            LC_ALL=$1 exec timeout -k 1 "$2" sh -c "$3"
+        ) >"$answer.out" 2>"$answer.err"
         outcome=$?
         # A command can return these statuses itself, so check that the time limit was reached.
         case $outcome in
