@@ -1,5 +1,6 @@
 use std::sync::Arc;
 
+use super::argument_flow::Argument;
 use super::checker::{Checker, Definition};
 use super::collect::Found;
 use super::error::misleading::Misreading;
@@ -9,10 +10,11 @@ use super::fit::{example_of, fits, name_type};
 use super::hints::hint_use;
 use super::listed_words::constant_text;
 use super::listed_words::listed_words;
+use super::misleading::uses_row;
 use super::number_origin::Origin;
 use super::numbers::origin;
 use super::program::ParameterDefinition;
-use super::scope::Provenance;
+use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned, nearest};
 use crate::messages;
 use crate::syntax::CommandCall;
@@ -285,14 +287,20 @@ impl Checker<'_, '_> {
 
     /// Judges an argument by what the body does with its parameter.
     fn pass_on(&mut self, value: &Spanned<Expression>, parameter: &ParameterDefinition) {
-        // An empty text that is written out is meant, as a default is.
-        if constant_text(&value.node).is_some_and(|it| it.is_empty()) {
-            for (_, at) in self.scope.uses.iter().filter(|(it, _)| *it == parameter.span) {
-                if let Some(placement) = self.learned.placements.get_mut(at) {
-                    placement.default = Some(String::new());
-                }
+        let own = match &value.node {
+            Expression::Variable(it) if it.fields.is_empty() => self.scope.get(&it.name.node),
+            _ => None,
+        };
+        let argument = match own.filter(|it| it.role == Role::Parameter) {
+            Some(own) => Argument::Parameter(own.span),
+            None if !uses_row(value, &|_| true)
+                && Provenance::of(value, |it| self.provenance(it)) == Provenance::Written =>
+            {
+                Argument::Written
             }
-        }
+            None => Argument::Other,
+        };
+        self.scope.flow.arguments.push((parameter.span, argument));
         if let Expression::Variable(variable) = &value.node
             && self.scope.origins.get(&parameter.span) == Some(&Origin::MayWiden)
             && let Some(kind) = self.scope.get(&variable.name.node).map(|it| it.kind.clone())

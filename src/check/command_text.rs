@@ -469,7 +469,7 @@ impl Checker<'_, '_> {
             }
         }
         let parameter = self.scope.get(&variable.name.node).map(|it| it.span);
-        self.scope.uses.extend(parameter.map(|it| (it, at)));
+        self.scope.flow.uses.extend(parameter.map(|it| (it, at)));
         self.learned.placements.insert(at, placement);
     }
 

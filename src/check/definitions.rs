@@ -53,6 +53,12 @@ pub(super) fn check_bodies(
     checker.verbs();
     checker.models();
     checker.script(main, extent);
+    // An empty text that the author has written is meant.
+    for at in checker.scope.flow.written_uses() {
+        if let Some(placement) = checker.learned.placements.get_mut(&at) {
+            (placement.needs_text, placement.touches_value) = (false, false);
+        }
+    }
     checker.learned
 }
 

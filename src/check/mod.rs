@@ -4,6 +4,7 @@
 //! Every finding about a script is reported at once; those about safety leave a program that
 //! somebody who says why may still run.
 
+mod argument_flow;
 mod arguments;
 mod bypass;
 mod checker;
@@ -253,7 +254,9 @@ fn make_program(
     }
     let mut picking_sorts = learned.picking_sorts;
     if learned.picks_from_any_sort {
-        picking_sorts.extend(learned.passed_sorts);
+        for sort in learned.passed_sorts {
+            picking_sorts.entry(sort).or_default();
+        }
     }
     let models = declared.models.into_iter().map(|entry| entry.item);
     Program {

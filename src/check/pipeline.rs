@@ -49,7 +49,9 @@ impl Checker<'_, '_> {
                 FilterForm::Each(value) => self.refuse_rows(&value.node),
                 _ if matches!(filter.node.name.node.as_str(), "first" | "last") => {
                     let sort = find_order(source, &filters[..index], &self.scope);
-                    self.learned.picking_sorts.extend(sort);
+                    let is_reversed = index > 0 && filters[index - 1].node.name.node == "reverse";
+                    let picks_last = (filter.node.name.node == "last") != is_reversed;
+                    self.learned.picking_sorts.extend(sort.map(|it| (it, picks_last)));
                     self.learned.picks_from_any_sort |=
                         sort.is_none() && may_bring_order(source, &self.scope);
                 }

@@ -66,8 +66,8 @@ pub struct Program {
     pub(crate) placements: BTreeMap<Span, Placement>,
     /// Those of them at which a parameter of the script stands.
     pub(super) placed_parameters: Vec<(String, Span)>,
-    /// Each `sort` whose order decides which item a later `first` or `last` takes.
-    pub(crate) picking_sorts: BTreeSet<Span>,
+    /// Each `sort` whose order decides which item a later `first` or `last` takes, and whether that is the last.
+    pub(crate) picking_sorts: BTreeMap<Span, bool>,
     /// The values in texts that may not be a whole row, which would be written as `name value`.
     pub(crate) rowless: BTreeSet<Span>,
     /// The measured texts that name a node to leave out. An empty one would leave out nobody.
@@ -147,6 +147,16 @@ pub struct FactDefinition {
 }
 
 impl Program {
+    /// How many keys of a sort need a sure order, because only one end is wanted. A tie between names may go to the
+    /// lowest by letters, but nobody takes `r-9` for the highest of ten.
+    pub(crate) fn picking_keys(&self, sort: Span, keys: &[(Spanned<String>, bool)]) -> usize {
+        let Some(picks_last) = self.picking_sorts.get(&sort) else {
+            return 0;
+        };
+        let highest = keys.iter().rposition(|(_, is_down)| is_down != picks_last);
+        highest.map_or(1, |it| it + 1)
+    }
+
     /// The `##` comment above a statement that begins with this keyword. A file's first comment describes the file.
     pub(crate) fn doc_of_statement(&self, keyword: &str, at: Span) -> Option<String> {
         self.written.iter().find_map(|module| {

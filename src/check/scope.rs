@@ -1,6 +1,7 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
+use super::argument_flow::ArgumentFlow;
 use crate::diagnostic::Span;
 use crate::value::Type;
 
@@ -61,8 +62,7 @@ pub(super) struct Scope {
     pub(super) quotient_columns: HashSet<String>,
     /// The lists that the runbook has counted, and so may know to be empty.
     pub(super) counted: HashSet<String>,
-    /// Where a name is given, and where it stands in a command or path that has a rule for it.
-    pub(super) uses: Vec<(Span, Span)>,
+    pub(super) flow: ArgumentFlow,
 }
 
 impl Scope {
@@ -70,7 +70,7 @@ impl Scope {
     pub(super) fn clear(&mut self) {
         *self = Scope {
             origins: std::mem::take(&mut self.origins),
-            uses: std::mem::take(&mut self.uses),
+            flow: std::mem::take(&mut self.flow),
             ..Scope::default()
         };
     }

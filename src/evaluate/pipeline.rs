@@ -3,7 +3,7 @@ use std::sync::Arc;
 use super::sieve::Sieve;
 use super::{Context, EvaluateError, Frame, Polarity, Stop};
 use crate::diagnostic::{Span, Spanned};
-use crate::library::{Apply, FilterArguments, PICKS_ONE, find_filter};
+use crate::library::{Apply, FilterArguments, PICKING_KEYS, find_filter};
 use crate::messages;
 use crate::syntax::{Arguments, Expression, FilterCall, FilterForm};
 use crate::value::{Row, Table, Truth, Value};
@@ -21,17 +21,15 @@ impl Context<'_> {
                 FilterForm::Where(condition) => self.keep_where(frame, value, condition, filter.span)?,
                 FilterForm::Each(expression) => self.each(frame, value, expression, filter.span)?,
                 FilterForm::SortBy(keys) => {
+                    let picking_keys = self.program.picking_keys(filter.span, keys);
                     let keys = keys
                         .iter()
                         .map(|(column, down)| (column.node.clone(), *down))
                         .collect();
-                    let picks_one = (
-                        PICKS_ONE.to_owned(),
-                        Value::Bool(self.program.picking_sorts.contains(&filter.span)),
-                    );
+                    let picking = (PICKING_KEYS.to_owned(), Value::Int(picking_keys as i64));
                     let arguments = FilterArguments {
                         keys,
-                        named: vec![picks_one],
+                        named: vec![picking],
                         or_none: filter.node.or_none,
                         ..FilterArguments::default()
                     };

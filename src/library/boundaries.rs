@@ -61,7 +61,7 @@ pub(super) fn has_prefix(before: &str, number: &str) -> bool {
 pub(super) fn goes_on_before(text: &str) -> bool {
     let mut letters = text.chars().rev();
     match letters.next() {
-        Some('.') => letters.next().is_some_and(|letter| letter.is_ascii_digit()),
+        Some('.' | '\u{a0}' | '\u{202f}') => letters.next().is_some_and(|letter| letter.is_ascii_digit()),
         Some(letter) => letter.is_alphanumeric(),
         None => false,
     }
@@ -70,7 +70,8 @@ pub(super) fn goes_on_before(text: &str) -> bool {
 pub(super) fn goes_on_after(text: &str) -> bool {
     let mut letters = text.chars();
     match letters.next() {
-        Some('.') => letters.next().is_some_and(|letter| letter.is_ascii_digit()),
+        // Some locales group digits with a no-break space.
+        Some('.' | '\u{a0}' | '\u{202f}') => letters.next().is_some_and(|letter| letter.is_ascii_digit()),
         Some(letter) => letter.is_alphanumeric() || letter == '%',
         None => false,
     }

@@ -84,14 +84,15 @@ fn is_ruler(line: &str) -> bool {
 
 /// A line of the box that mysql and etcdctl draw around a table.
 fn is_border(line: &str) -> bool {
-    line.starts_with("+-") && is_ruler(line)
+    ((line.starts_with("+-") || line.starts_with("|-")) && is_ruler(line))
+        || (line.ends_with(['┐', '┤', '┘', '╮', '╯']) && line.contains("──"))
 }
 
-/// psql ends a table with `(2 rows)`.
+/// psql ends a table with `(2 rows)`, and mysql with `2 rows in set`.
 pub(super) fn is_row_count(line: &str) -> bool {
-    let rest = line.strip_prefix('(').unwrap_or_default();
-    let unit = rest.trim_start_matches(|it: char| it.is_ascii_digit());
-    unit.len() < rest.len() && [" row)", " rows)"].contains(&unit)
+    static COUNT: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"^([(][0-9]+ rows?[)]$|[0-9]+ rows? in set)").expect("it is tested"));
+    COUNT.is_match(line)
 }
 
 /// The lines of a table. systemd's tools follow one with a legend and a count, such as `2 loaded units listed.`

@@ -72,16 +72,19 @@ pub(super) static SORT: Filter = Filter {
     shell: AWK,
 };
 
-/// Tells `sort` that only an end of its order will be used. A runbook cannot write it.
-pub(crate) const PICKS_ONE: &str = "picks one";
+/// Tells `sort` how many keys decide the one item that will be used. A runbook cannot write it.
+pub(crate) const PICKING_KEYS: &str = "picking keys";
 
 fn sort(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError> {
-    let picks_one = arguments.named(PICKS_ONE) == Some(&Value::Bool(true));
+    let picking_keys = match arguments.named(PICKING_KEYS) {
+        Some(Value::Int(count)) => *count as usize,
+        _ => 0,
+    };
     match value {
         Value::List(values) => {
             let keyed = values.iter().map(|value| (vec![value.clone()], value.clone()));
             let is_down = arguments.keys.first().is_some_and(|(_, is_down)| *is_down);
-            let sorted = sort_by_keys(keyed.collect(), &[is_down], picks_one)?;
+            let sorted = sort_by_keys(keyed.collect(), &[is_down], picking_keys)?;
             Ok(sorted.map_or_else(|unknown| unknown, Value::list))
         }
         Value::Table(table) if is_bare(&table) => Ok(Value::Table(table)),
@@ -101,7 +104,7 @@ fn sort(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError>
                 let keys = places.iter().filter_map(|place| row.cells.get(*place).cloned());
                 (keys.collect(), row.clone())
             });
-            let sorted = sort_by_keys(keyed.collect(), &downs, picks_one)?;
+            let sorted = sort_by_keys(keyed.collect(), &downs, picking_keys)?;
             Ok(sorted.map_or_else(
                 |unknown| unknown,
                 |rows| with_rows(&table, rows, table.or_more.clone()),
@@ -116,7 +119,7 @@ fn sort(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError>
 fn sort_by_keys<T: Clone>(
     keyed: Vec<(Vec<Value>, T)>,
     downs: &[bool],
-    picks_one: bool,
+    picking_keys: usize,
 ) -> Result<Result<Vec<T>, Value>, FilterError> {
     if let Some(unknown) = unsure_of(keyed.iter().flat_map(|(keys, _)| keys)) {
         return Ok(Err(unknown));
@@ -126,7 +129,7 @@ fn sort_by_keys<T: Clone>(
     }
     let column = |place: usize| Vec::from_iter(keyed.iter().map(|(keys, _)| &keys[place]));
     let columns =
-        Vec::from_iter((0..downs.len()).map(|place| sort_readings(&column(place), picks_one && place == 0)));
+        Vec::from_iter((0..downs.len()).map(|place| sort_readings(&column(place), place < picking_keys)));
     // A later column matters only where the earlier ones are equal.
     let mut needed = 0;
     let mut sorted_by = |pick: fn(&[Reading]) -> Option<&Reading>| {

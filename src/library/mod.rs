@@ -28,7 +28,7 @@ mod unit;
 
 use crate::value::{Type, Value};
 
-pub(crate) use list::PICKS_ONE;
+pub(crate) use list::PICKING_KEYS;
 
 #[doc(hidden)]
 pub use crate::renamed::library::*;

@@ -11,8 +11,8 @@ use super::echo::{has_sure_echo, relies_on_echo};
 use super::outcome::{numeric_operands, wrapped_program};
 use super::read::{parse_strictly, read_command};
 use super::tree::{
-    WordRole, all_statements, arithmetic_head, assignments, children, here_documents, patterns, program_name,
-    words, written_arguments,
+    WordRole, all_statements, arithmetic_head, assignments, children, has_option, here_documents, patterns,
+    program_name, words, written_arguments,
 };
 use super::variables::find_held_in_paths;
 use super::{CommandText, UNKNOWN, is_mark};
@@ -175,7 +175,10 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
                 (tests_operand && role == WordRole::Argument) || starts == mark.to_string();
             placement.needs_one_line = takes_names && role != WordRole::Assigned;
             placement.needs_bare_line = !is_echo && program != "printf" && role != WordRole::Assigned;
-            placement.is_search = program.ends_with("grep") && role == WordRole::Argument;
+            placement.is_search = program.ends_with("grep")
+                && role == WordRole::Argument
+                && !has_option(&arguments, 'x')
+                && !arguments.contains(&"--line-regexp");
             placement.names_file = placement.needs_one_line
                 && role == WordRole::Argument
                 && !matches!(statement.command, Command::Compound(_));

@@ -8,7 +8,9 @@ use shuck_ast::{AssignmentValue, Command, CompoundCommand, HeredocBodyPart, Stmt
 use super::is_mark;
 use super::outcome::wrapped_program;
 use super::read::parse_strictly;
-use super::tree::{all_statements, assignments, here_documents, program_name, words, written_arguments};
+use super::tree::{
+    WordRole, all_statements, assignments, here_documents, program_name, words, written_arguments,
+};
 
 /// The variables that a text sets in a loop, by `read`, or to something other than a value, and never expands.
 pub(crate) fn find_unread_variables(text: &str) -> Vec<String> {
@@ -116,7 +118,10 @@ fn is_untested_part_of_path(name: &str, statements: &[(&Stmt, bool)], source: &s
                 statement.command,
                 Command::Compound(CompoundCommand::Case(_) | CompoundCommand::Conditional(_))
             );
-        for (_, word) in words(statement) {
+        let may_change = CHANGE_FILES.contains(&program.as_str())
+            || source.contains("xargs")
+            || matches!(statement.command, Command::Compound(CompoundCommand::For(_)));
+        for (role, word) in words(statement) {
             let written = word.span.slice(source).replace('"', "");
             for found in EXPANSION.captures_iter(&written).filter(|it| it[1] == *name) {
                 let whole = found.get(0).map_or(0..0, |it| it.range());
@@ -126,7 +131,7 @@ fn is_untested_part_of_path(name: &str, statements: &[(&Stmt, bool)], source: &s
                 if (is_test && !touches_folder) || (found[0].contains('{') && !found[0].ends_with('}')) {
                     return false;
                 }
-                is_in_path |= (touches_folder && CHANGE_FILES.contains(&program.as_str()))
+                is_in_path |= (touches_folder && (may_change || role == WordRole::Assigned))
                     || (program == "cd" && whole.len() == written.len());
             }
         }
@@ -134,7 +139,9 @@ fn is_untested_part_of_path(name: &str, statements: &[(&Stmt, bool)], source: &s
     is_in_path
 }
 
-const CHANGE_FILES: [&str; 9] = ["chgrp", "chmod", "chown", "cp", "find", "ln", "mv", "rm", "rsync"];
+const CHANGE_FILES: [&str; 10] = [
+    "cd", "chgrp", "chmod", "chown", "cp", "find", "ln", "mv", "rm", "rsync",
+];
 
 static EXPANSION: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\$\{?([A-Za-z_]\w*)\}?").expect("it is tested"));

@@ -10,6 +10,36 @@ use crate::support::program;
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
     (
+        "app,rel\nweb,r-9\nweb,r-10",
+        "$v | csv | sort by app, rel | last | get rel",
+        None,
+    ),
+    (
+        "┌────┐\n│ id │\n├────┤\n│ 7  │\n└────┘",
+        "$v | columns | count",
+        Some("[1]"),
+    ),
+    (
+        "| id |\n|----|\n| 7 |\n|----|\n| 8 |\n2 rows in set (0.00 sec)",
+        "$v | columns | count",
+        Some("[2]"),
+    ),
+    (
+        "free 1\u{202f}024 MB",
+        r#"$v | match "free {n: int}" | get n"#,
+        None,
+    ),
+    (
+        "● app failed",
+        r"$v | lines | where it matches /^\S \S+ failed/ | count",
+        Some("[1]"),
+    ),
+    (
+        "S\nok\n✓ end\nok",
+        "$v | section /^S/ until=/^. end/ | lines | count",
+        Some("[2]"),
+    ),
+    (
         "+----+\n| id |\n+----+\n|  7 |\n+----+",
         "$v | columns | get id",
         Some("[7]"),
@@ -272,6 +302,30 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"verb v(p: string) < run "save old/$p" >; on a < let m = probe "true"; v $m; v "" >"#,
+        None,
+    ),
+    (
+        r#"verb w(p: string) < v $p >; verb v(p: string) < run "save old/$p" >; on a < for p in ["" x] < w $p > >"#,
+        Some("[old/][old/x]"),
+    ),
+    (
+        r#"verb w(p: string) < v $p >; verb v(p: string) < run "save old/$p" >; on a < let m = probe "true"; w $m; v "x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "true"; run "d=$v && p=old/\$d && rm -rf \"\$p\" && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "echo '✓ ok'" expect=/^. ok/; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let v = probe "printf 'a\\nb\\n\\n'"; run "echo b | grep -xF $v && save x" >"#,
+        Some("[x]"),
+    ),
     (
         r#"on a < let v = probe "printf 'a\\nb\\n\\n'"; run "echo c | grep -F $v && save x" >"#,
         None,
@@ -791,7 +845,7 @@ fn measured_pattern_means_the_same_in_a_script() {
         (r"[[:digit:]] Ready\.", false, false),
         (r"\bdown\b", true, true),
         (r"(?i)ready", true, true),
-        (r"n3[\s]Ready", true, true),
+        (r"n3[\s\.\-]Ready", true, false),
         (r"[a-z]{4}\n", true, true),
     ];
     for awk in ["gawk", "mawk", "busybox"] {

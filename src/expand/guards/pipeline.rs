@@ -22,13 +22,13 @@ impl Expander<'_> {
                 FilterForm::Where(condition) => self.where_call(scope, &code, condition)?,
                 FilterForm::Each(expression) => self.each_call(scope, &code, expression)?,
                 FilterForm::SortBy(keys) => {
+                    let picking_keys = self.plan.program.picking_keys(filter.span, keys);
                     let keys: Vec<String> = keys
                         .iter()
                         .map(|(column, down)| format!("{}{}", if *down { "-" } else { "" }, column.node))
                         .collect();
                     let keys = awk_string(&keys.join("\u{1f}"));
-                    let picks_one = u8::from(self.plan.program.picking_sorts.contains(&filter.span));
-                    format!("filter_sort({code}, {keys}, 0, {picks_one})")
+                    format!("filter_sort({code}, {keys}, 0, {picking_keys})")
                 }
                 FilterForm::Plain(arguments) => {
                     self.plain_filter(function, scope, &code, &filter.node, arguments)?

@@ -326,7 +326,7 @@ impl Expander<'_> {
             |it, function, context| {
                 let code = it.expression(function, &context.scope, written)?;
                 Ok(format!(
-                    "say_add(\"t\", wholly_known({code}, {}))",
+                    "say_add(\"t\", known_text({code}, {}))",
                     awk_string(&what)
                 ))
             },

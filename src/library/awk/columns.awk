@@ -13,8 +13,7 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
         return "!f`columns` " @mark_without_column()
     count = text_lines(substr(value, 2), lines)
     clear_legend(lines, count)
-    # mysql and etcdctl draw a box around a table.
-    for (at = 1; at <= count; at++) if (lines[at] ~ /^[+]-[-=+| \t\r]*$/ && lines[at] ~ /--|==/) lines[at] = ""
+    for (at = 1; at <= count; at++) if (is_border(lines[at])) lines[at] = ""
     for (at = 1; at <= count && trim(lines[at]) == ""; at++);
     width = at <= count ? split_words(lines[at], names) : 0
     header = name_columns(names, width)
@@ -33,13 +32,19 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     for (at++; at <= count && trim(lines[at]) == ""; at++);
     if (at <= count && lines[at] ~ /--|==/ && lines[at] ~ /^[-=+| \t\r]*$/) at++
     for (; at <= count; at++) {
-        # psql ends a table with `(2 rows)`.
-        if (trim(lines[at]) == "" || lines[at] "" == headers || lines[at] ~ /^[(][0-9]+ rows?[)]$/) continue
+        # psql and mysql end a table with a count.
+        if (trim(lines[at]) == "" || lines[at] "" == headers || lines[at] ~ /^([(][0-9]+ rows?[)]$|[0-9]+ rows? in set)/) continue
         row = read_row(lines[at], width, mark, place, begins)
         table = table "\036" row
     }
     if (row_count(table) || (or_none && value !~ /:[ \t]/)) return table
     return "!f" @finds("columns", ("no " (width ? "rows below the header" : "header line")))
+}
+
+# Whether a line is a part of the box that mysql and etcdctl draw around a table.
+function is_border(line) {
+    if (line ~ /^[+|]-[-=+| \t\r]*$/) return line ~ /--|==/
+    return index(line, "\342\224\200\342\224\200") && line ~ /(\342\224[\220\244\230]|\342\225[\256\257])$/
 }
 
 # Empties the legend and the count that follow a table of systemd's tools, such as `2 loaded units listed.`

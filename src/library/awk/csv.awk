@@ -12,8 +12,8 @@ function filter_csv(value, separator, or_none,    mark, text, records, widths, c
     while (substr(text, 1, 3) == "\357\273\277") text = substr(text, 4)
     count = text ~ /[^ \t\r\n\f]/ ? read_records(text, mark, records, widths) : 0
     if (count < 0) return "!f`csv` " @unclosed_quote()
-    # psql ends a table with `(2 rows)`.
-    if (count > 1 && records[count] ~ /^t[(][0-9]+ rows?[)]$/) count--
+    # psql and mysql end a table with a count.
+    if (count > 1 && records[count] ~ /^t([(][0-9]+ rows?[)]$|[0-9]+ rows? in set)/) count--
     else if (count < 2 && (!or_none || value ~ /:[ \t]/)) return "!f" @finds("csv", ("no " (count ? "rows below the header" : "header line")))
     if (!count) return table_under("")
     width = split(records[1], names, "\037")

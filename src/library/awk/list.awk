@@ -1,6 +1,6 @@
 # Sorts rows by the given columns in turn. A minus sign means descending order.
-function filter_sort(value, keys, or_none, picks_one,    tag, names, count, at, places, place) {
-    sort_picks_one = picks_one
+function filter_sort(value, keys, or_none, picking_keys,    tag, names, count, at, places, place) {
+    sort_picking_keys = picking_keys
     if (failed(value)) return value
     tag = substr(value, 1, 1)
     if (tag == "L") return sort_by_keys(value, value, keys ~ /^-/ ? "-1" : "1")
@@ -61,7 +61,7 @@ function sort_places(order, others, count, signs, width,    place, at, has_two, 
 # Finds the scales and keys of a column. Returns whether it has two readings.
 function read_sort_column(place, count,    at, values, keys, key) {
     for (at = 1; at <= count; at++) values[at] = sort_value[place, at]
-    sort_scales[place] = sort_readings("sort", values, count, keys, sort_picks_one && place == 1)
+    sort_scales[place] = sort_readings("sort", values, count, keys, place <= sort_picking_keys)
     for (key in keys) sort_key[place, key] = keys[key]
     return sort_scales[place] ~ /^(fv|r:)$/
 }

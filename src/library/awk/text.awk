@@ -63,13 +63,15 @@ function filter_section(value, from, until, or_none,    text, lines, count, at, 
     for (at = 1; at <= count; at++) {
         bare = lines[at]
         sub(/\r+$/, "", bare)
-        if (inside && is_textual(until) && bare ~ awk_pattern(until)) break
+        if (!inside && doubt_bytes(bare, from) != "") return doubt_bytes(bare, from)
+        if (inside && is_textual(until) && doubt_bytes(bare, until) != "") return doubt_bytes(bare, until)
+        if (inside && is_textual(until) && is_match(bare, until)) break
         if (inside && trim(bare) == "") {
-            if (is_textual(until) && ends_later(lines, at, count, awk_pattern(until)))
+            if (is_textual(until) && ends_later(lines, at, count, until))
                 return "?" @blank_before_until(written_pattern(until))
             break
         }
-        if (!inside && !(at == count && lines[at] == "")) inside = bare ~ awk_pattern(from)
+        if (!inside && !(at == count && lines[at] == "")) inside = is_match(bare, from)
         if (inside) found = found lines[at] (at < count ? "\n" : "")
     }
     if (inside) return "t" found
@@ -83,7 +85,7 @@ function ends_later(lines, at, count, pattern,    bare, has_more) {
         bare = lines[at]
         sub(/\r$/, "", bare)
         if (trim(bare) == "") continue
-        if (bare ~ pattern) return has_more
+        if (is_match(bare, pattern)) return has_more
         has_more = 1
     }
     return 0

@@ -26,13 +26,11 @@ ends 0 run moved.runbook
 has_text live/a.conf new
 no_leftovers
 
-# Another folder of the same name is not restored.
+# The restore goes by the path.
 mv live app
 reset
-undone 'copy "a.conf" to "app/a.conf"
-run "mv app before && mkdir app && echo other >app/a.conf"'
-has_text app/a.conf other
-shelf=$(dirname "$(shelves)")
-has_text "$shelf/old" old
-rm "$shelf/old" "$shelf/origin" "$shelf/folder"
-rmdir "$shelf"
+undone "$copies"'
+run "cp -a app next && mv app before && mv next app"'
+has_text app/a.conf old
+has_text app/conf.d/b.conf old
+no_leftovers

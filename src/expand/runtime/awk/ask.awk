@@ -75,7 +75,7 @@ function probe_value(place, command, limit, ok, expected,    why) {
     if (answer_silent != "") return "!u" not_answered()
     if (!index(" " ok " ", " " answer_status " ")) return "!f" ended_with() said_last()
     if (expected != "" && failed(expected = as_pattern(expected))) return expected
-    if (expected != "" && !(answer_out ~ awk_pattern(expected)))
+    if (expected != "" && !is_match(answer_out, expected))
         return trim(answer_err) != "" ? "!f" complaint() : "!f" @probe_output_differs(answer_command, answer_place, written_pattern(expected)) (complains() ? "; " @its_output() said_last() : "")
     return "t" answer_out
 }

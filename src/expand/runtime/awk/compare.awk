@@ -160,36 +160,20 @@ function matches(a, b,    word) {
     if (unsure(a) != "") return "?" unsure(a)
     if (!index("xt", substr(b, 1, 1))) return "!f" @is_not(show(b), @regular_expression())
     if (failed(b = as_pattern(b))) return b
-    if (show(a) ~ awk_pattern(b)) return "byes"
+    if (is_match(show(a), b)) return "byes"
     word = a == "byes" ? "true" : "false"
     return a ~ /^b/ && word ~ awk_pattern(b) ? "?" @spelled_truth(show(a), word) : "bno"
-}
-
-# Whether a run, which reads letters, might match a text differently.
-function depends_on_bytes(text, pattern,    letters) {
-    if (text !~ /[\200-\377]/) return 0
-    if (match(text, awk_pattern(pattern))) {
-        if (substr(text, RSTART, RLENGTH) !~ /[\200-\377]/) return 0
-        if (written_pattern(pattern) ~ /\\W|\[\^[^]]*\\w/) return 1
-        # With one byte for each letter, `.` counts as it does in a run.
-        letters = text
-        gsub(/[\200-\277]/, "", letters)
-        return written_pattern(pattern) ~ /(^|[^\\[])[.]([^*+]|$)/ && letters !~ awk_pattern(pattern)
-    }
-    if (index(written_pattern(pattern), "\\s") && (index(text, "\302\240") || index(text, "\342\200\257"))) return 1
-    return written_pattern(pattern) ~ /\\w|(^|[^\\[])[.]([^*+]|$)|[(][?]i/
 }
 
 # a matches b in a user's text. An operator who knows grep may mean each line by ^; unknown if that matters.
 function surely_matches(a, b,    found, lines, count, at) {
     found = matches(a, b = as_pattern(b))
-    if (found ~ /^b/ && depends_on_bytes(show(a), b))
-        return "?awk reads /" written_pattern(b) "/ bytewise, and this text goes beyond ASCII; use `quorate run`"
+    if (found ~ /^b/ && doubt_bytes(show(a), b) != "") return doubt_bytes(show(a), b)
     if (found != "bno" || index(written_pattern(b), "\\A") || index(written_pattern(b), "\\z")) return found
     count = split(a ~ /^L/ ? item_lines(flat_list("L", a)) : show(a), lines, "\n")
     for (at = 1; at <= count; at++) {
         sub(/\r$/, "", lines[at])
-        if (lines[at] != "" && lines[at] ~ awk_pattern(b)) return "?" @matches_a_line(written_pattern(b))
+        if (lines[at] != "" && is_match(lines[at], b)) return "?" @matches_a_line(written_pattern(b))
     }
     return found
 }

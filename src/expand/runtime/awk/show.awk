@@ -32,6 +32,25 @@ function awk_pattern(v) {
     return substr(v, 1, 1) == "x" && index(v, "\036") ? substr(v, 2, index(v, "\036") - 2) : substr(v, 2)
 }
 
+# Whether a pattern matches. With one byte for each letter, `.` and a negated class count as they do in a run.
+function is_match(text, pattern) {
+    if (written_pattern(pattern) !~ /[\200-\377]/) gsub(/[\200-\277]/, "", text)
+    return text ~ awk_pattern(pattern)
+}
+
+# Unknown if a run, which knows which letters are words and spaces, might match a text differently; otherwise empty.
+function doubt_bytes(text, pattern,    written, plain, differs) {
+    if (text !~ /[\200-\377]/) return ""
+    written = written_pattern(pattern)
+    plain = text
+    gsub(/\302\240|\342\200\257/, " ", plain)
+    gsub(/[\300-\377]/, "a", plain)
+    if (written ~ /[\200-\377]/)
+        differs = written ~ /\\W/ || (!is_match(text, pattern) && written ~ /[(][?]i|\\[swS]|\[\^|(^|[^\\[])[.]([^*+]|$)/)
+    else differs = written ~ /\\[swSW]/ && is_match(text, pattern) != is_match(plain, pattern)
+    return differs ? "?awk reads /" written "/ bytewise, and this text goes beyond ASCII; use `quorate run`" : ""
+}
+
 # A text as the regular expression that a run reads in it. It fails where awk would read another.
 function as_pattern(v,    rest, piece, before, written, extended) {
     if (v !~ /^[tpS]/) return v
@@ -54,14 +73,25 @@ function extended_piece(piece,    letter, class) {
     if (piece == ".") return "[^\n]"
     if (piece ~ /^[(][?]/) return piece == "(?:" ? "(" : ""
     if (piece == "{") return "aa" ~ "^a{2}$" ? piece : ""
-    if (piece ~ /^\[/) return length(piece) < 3 || piece == "[^]" || index(piece, "\\") || piece ~ /[\200-\377]/ ? "" : piece
+    if (piece ~ /^\[/) return extended_class(piece)
     if (substr(piece, 1, 1) != "\\") return piece
     letter = substr(piece, 2)
     class = tolower(letter) == "d" ? "0-9" : tolower(letter) == "w" ? "0-9A-Z_a-z" : tolower(letter) == "s" ? " \t\n\v\f\r" : ""
     if (class != "") return "[" (letter ~ /[DSW]/ ? "^" : "") class "]"
-    if (letter == "n" || letter == "t") return letter == "n" ? "\n" : "\t"
+    if (letter ~ /^[nrt]$/) return substr("\n\r\t", index("nrt", letter), 1)
     if (letter == "^" || letter == "\\") return piece
     return letter == "" || letter ~ /[0-9A-Za-z<>]/ ? "" : "[" letter "]"
+}
+
+# The same for a class in brackets, where awks differ in their escapes.
+function extended_class(class,    at, inner) {
+    while ((at = index(class, "\\")) > 0) {
+        if (substr(class, at + 1, 1) !~ /[dnrstw.\/]/ && substr(class, at + 1) != "-]") return ""
+        inner = extended_piece(substr(class, at, 2))
+        if (length(inner) > 1) inner = substr(inner, 2, length(inner) - 2)
+        class = substr(class, 1, at - 1) inner substr(class, at + 2)
+    }
+    return length(class) < 3 || class == "[^]" || class ~ /[\200-\377]/ ? "" : class
 }
 
 # A row on one line.

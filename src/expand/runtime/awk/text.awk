@@ -67,12 +67,17 @@ function no_row(v, name) {
 }
 
 # Returns a value if it can be words of a command, otherwise an error.
-function known_words(v, name,    nul) {
-    v = wholly_known(v, name)
-    nul = sprintf("%c", 0)
-    if (!failed(v) && ((length(nul) && index(v, nul)) || index(v, "\357\277\275"))) return "!f" @not_unicode(name)
+function known_words(v, name) {
+    v = known_text(v, name)
     if (v ~ /^L/ && index(v, "\036L")) return flat_list("L", v)
     return v ~ /^[RT]/ ? "!f" @not_words(name) : v
+}
+
+# Returns a value if it is known and none of its bytes was lost, otherwise an error.
+function known_text(v, name,    nul) {
+    v = wholly_known(v, name)
+    nul = sprintf("%c", 0)
+    return !failed(v) && ((length(nul) && index(v, nul)) || index(v, "\357\277\275")) ? "!f" @not_unicode(name) : v
 }
 
 # Appends the items of a list to another, also those of the lists in it.

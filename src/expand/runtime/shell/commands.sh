@@ -261,7 +261,7 @@ judge_outcome() {
         return 1
         ;;
     esac
-    if [ -n "$expect" ] && ! PATTERN=$expect awk 'BEGIN { RS = "\001" } { text = text $0 } END { bare = text; sub(/\n$/, "", bare); exit text !~ ENVIRON["PATTERN"] && bare !~ ENVIRON["PATTERN"] }' "$answer.out"; then
+    if [ -n "$expect" ] && ! PATTERN=$expect awk 'BEGIN { RS = "\001" } { text = text $0 } END { if (ENVIRON["PATTERN"] !~ /[\200-\377]/) gsub(/[\200-\277]/, "", text); bare = text; sub(/\n$/, "", bare); exit text !~ ENVIRON["PATTERN"] && bare !~ ENVIRON["PATTERN"] }' "$answer.out"; then
         last_words
         halt failed "@output_differs($2, $expect_words)$said"
         return 1
