@@ -368,13 +368,20 @@ fn changes_only_its_shell(reading: &Reading) -> bool {
     !reading.commands.is_empty() && reading.commands.iter().all(is_idle)
 }
 
-/// Whether a list has quotes, or an item with a space between its commas or on a line: `Old Reports,tmp`.
+/// Whether a list has quotes, a range, only `[::1]`, or an item with a space between its commas or on a line.
 fn has_spaced_item(text: &str) -> bool {
     let text = text.trim();
     let items = text
         .strip_prefix('[')
         .and_then(|it| it.strip_suffix(']'))
         .unwrap_or(text);
-    items.contains(['"', '\''])
+    let is_address = text.starts_with('[') && text.contains("::") && !items.contains([' ', ',', ']']);
+    let has_range = items
+        .split('[')
+        .skip(1)
+        .any(|it| it.split(']').next().is_some_and(|it| !it.contains(':')));
+    is_address
+        || has_range
+        || items.contains(['"', '\''])
         || (items.contains([',', '\n']) && items.split([',', '\n']).any(|it| it.trim().contains(' ')))
 }

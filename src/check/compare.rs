@@ -50,7 +50,7 @@ impl Checker<'_, '_> {
             Type::List(inner) => matches!(**inner, Type::Node | Type::Nodes | Type::Any),
             _ => false,
         };
-        let operator = operator.node;
+        let (operator, sign) = (operator.node, operator.span);
         if let (O::Subtract, Expression::Variable(variable), true) = (operator, &right.node, is_set(&one)) {
             self.note_exclusion(variable);
         }
@@ -89,6 +89,9 @@ impl Checker<'_, '_> {
             }
             _ => None,
         };
+        if result == Some(Type::Size) {
+            self.scope.origins.insert(sign, Origin::ComputedSize);
+        }
         result.unwrap_or_else(|| {
             let help = if is_measure(&one) && is_measure(&two) {
                 Some(

@@ -301,6 +301,16 @@ fn find_in_expressions(root: &dyn Tree, found: &mut Vec<Misleading>) {
             found.extend(patterns.map(|it| Misreading::PatternInList.at(it.span)));
         }
     }
+    for statement in find_all::<Statement>(root) {
+        if let Statement::For { list, .. } = statement
+            && let Expression::List(items) = &list.node
+        {
+            let ranges = items
+                .iter()
+                .filter(|it| matches!(&it.node, Expression::Word(word) if word.contains('[')));
+            found.extend(ranges.map(|it| Misreading::PatternInList.at(it.span)));
+        }
+    }
     for on in find_inline::<On>(root) {
         let is_paced = |it: &&Spanned<Mode>| !on.any && it.node != Mode::InParallel;
         found.extend(

@@ -20,6 +20,14 @@ static PROCESS_SEARCH: LazyLock<Regex> = LazyLock::new(|| {
 static WANTS_TRUE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"= *['"]?(true|false)\b|\b[A-Z][A-Z_]+=\p{Co}"#).expect("it is tested"));
 
+/// Options on a `#!` line.
+static IGNORED_INTERPRETER: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"^\s*#![^\n]*sh +-[a-z]").expect("it is tested"));
+
+/// `*`, `?`, `[12]` or `{a,b}`
+static SHELL_PATTERN: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"[*?]|\[[\w-]+\]|\{\w*,[\w,]*\}").expect("it is tested"));
+
 static COMPARED_WITH_TRUE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"\p{Co} [=!]?= ['"]?(true|false)\b"#).expect("it is tested"));
 
@@ -34,6 +42,9 @@ static BRACED_RANGE: LazyLock<Regex> =
 
 pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<Misreading> {
     let text = command.text();
+    if IGNORED_INTERPRETER.is_match(text) {
+        return Some(Misreading::IgnoredInterpreter);
+    }
     if is_probe && has_unawaited_output(text) {
         return Some(Misreading::UnawaitedOutput);
     }
@@ -96,7 +107,7 @@ pub(super) fn misread_value(
     if *kind == Type::Nodes && (placement.needs_one_line || !reads_sets) {
         return Some(Misreading::FoldedSet);
     }
-    if placement.names_file && *kind != Type::Command && known.iter().any(|it| it.contains('*')) {
+    if placement.names_file && *kind != Type::Command && known.iter().any(|it| SHELL_PATTERN.is_match(it)) {
         return Some(Misreading::QuotedWildcard);
     }
     let removes = command.split_whitespace().any(|it| it == "rm");

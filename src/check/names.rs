@@ -11,7 +11,7 @@ use crate::messages;
 use crate::syntax::{
     Arguments, Expression, GuardCall, Statement, Template, TemplatePart, Tree, Variable, find_all,
 };
-use crate::value::{Column, Type};
+use crate::value::{Column, Placement, Type};
 
 impl Checker<'_, '_> {
     /// Whether `name` is a group, or a fact that may give nodes.
@@ -251,6 +251,15 @@ impl Checker<'_, '_> {
             .and_then(|it| self.scope.origins.get(&it.span));
         matches!(kind, Type::List(_))
             || (*kind == Type::Any && variable.fields.is_empty() && origin == Some(&Origin::Column))
+    }
+
+    /// Warns of a computed size that a program other than `echo` or `printf` gets.
+    pub(super) fn judge_size(&mut self, variable: &Variable, placement: &Placement, at: Span) {
+        let binding = self.scope.get(&variable.name.node);
+        let origin = binding.and_then(|it| self.scope.origins.get(&it.span));
+        if origin == Some(&Origin::ComputedSize) && placement.needs_bare_line {
+            self.warn_misleading(Misreading::ComputedSize, at);
+        }
     }
 
     /// Warns of a measured list that nothing has counted, at a place where no item means everything. For a verb's

@@ -23,6 +23,8 @@ pub(super) enum Origin {
     Column,
     /// A text whose lines have lost their indentation.
     Trimmed,
+    /// A size whose unit quorate chooses.
+    ComputedSize,
     /// A parameter without whose items a command may apply to everything.
     MayWiden,
 }

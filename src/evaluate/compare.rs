@@ -138,6 +138,12 @@ impl Context<'_> {
             return Truth::Yes;
         }
         for (text, other) in [(left, right), (right, left)] {
+            if let (Some(text), Value::Node(node)) = (text_of(text), other)
+                && text.split('\n').any(|it| it.eq_ignore_ascii_case(node.as_str()))
+                && self.inventory.find(text).is_none()
+            {
+                return Truth::Unknown(messages::nearly_node(&show_line(text), node).into());
+            }
             if let Some(bare) = text_of(text)
                 .map(|it| bare_text(it))
                 .filter(|it| *it != text.to_string())

@@ -84,8 +84,15 @@ impl Expander<'_> {
                 parameters.top.push(format!("{variable}={}", single(&text)));
             }
             parameters.named.push((name.clone(), variable.clone()));
+            // A file may end with blank lines, which are data only in a text.
+            let given = match definition.kind {
+                Type::String | Type::Any | Type::Path | Type::Regex | Type::Command => {
+                    "ENVIRON[\"QUORATE_VALUE\"]"
+                }
+                _ => "trim(ENVIRON[\"QUORATE_VALUE\"])",
+            };
             let mut code = format!(
-                "read_value(ENVIRON[\"QUORATE_VALUE\"], {})",
+                "read_value({given}, {})",
                 awk_string(&encode_type(&definition.kind))
             );
             if definition.kind == Type::Command && !is_secret_default {

@@ -45,6 +45,9 @@ impl ValueFiles {
                 // A failed export leaves an empty file, and a run with it would do nothing and succeed.
                 let (value, empty) = (value_in(&text, kind), format!("--set {name}: `{file}` is empty"));
                 match kind {
+                    _ if kind.is_list_of_texts() && value.contains(' ') && !value.contains([',', '\n']) => {
+                        warn(&format!("warning: {}", crate::messages::spaced_item(name)));
+                    }
                     _ if !value.is_empty() => {}
                     Type::Nodes | Type::Command => return Err(ProjectError::Given(empty)),
                     _ => warn(&format!("warning: {empty}")),

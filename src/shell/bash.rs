@@ -80,7 +80,7 @@ const VARIABLES: [&str; 18] = [
 /// Whether a command uses anything that bash has and a POSIX shell lacks.
 pub(crate) fn needs_bash(text: &str) -> bool {
     // Only the parser knows whether a `.*` is in quotes.
-    if let Some(words) = plain_words(text).filter(|_| !text.contains(".*")) {
+    if let Some(words) = plain_words(text).filter(|_| !text.contains(".*") && !text.contains(".?")) {
         return is_bash_call(&words[0], &Vec::from_iter(words[1..].iter().map(String::as_str)));
     }
     let first_line = text.lines().next().unwrap_or_default();
@@ -276,7 +276,7 @@ fn is_bash_word(word: &Word, source: &str) -> bool {
         // To dash, `[^a]` is one of `^` and `a`, and `.*` includes `..`.
         || unquoted_text(word, source).contains("[^")
         || ["~+", "~-"].iter().any(|it| word.span.slice(source).starts_with(it))
-        || unquoted_text(word, source).split('/').any(|it| it == ".*")
+        || unquoted_text(word, source).split('/').any(|it| [".*", ".?", ".?*"].contains(&it))
 }
 
 /// The letters of a word that stand outside of quotes and expansions.

@@ -14,9 +14,9 @@ use super::tree::{
 };
 
 /// Commands that do not fail, or whose failure changes nothing for the next one.
-const HARMLESS: [&str; 15] = [
-    "shopt", ":", "echo", "printf", "true", "yes", "set", "shift", "unset", "umask", "trap", "sleep", "exit",
-    "return", "wait",
+const HARMLESS: [&str; 16] = [
+    "jobs", "shopt", ":", "echo", "printf", "true", "yes", "set", "shift", "unset", "umask", "trap", "sleep",
+    "exit", "return", "wait",
 ];
 
 /// Programs of every host that only print what the host knows of itself.
@@ -239,6 +239,32 @@ pub(super) fn only_answers(statement: &Stmt, source: &str) -> bool {
             .any(|it| it.contains("END") && it.contains("exit !")),
         name => name == Some("cmp"),
     }
+}
+
+/// Whether a failure of a part of a pipe may be expected: it is a question, or its errors are discarded.
+pub(super) fn may_find_nothing(part: &Stmt, source: &str) -> bool {
+    let mut targets = part
+        .redirects
+        .iter()
+        .filter(|it| it.fd == Some(2))
+        .filter_map(|it| it.word_target());
+    is_test(part, source) || targets.any(|it| it.span.slice(source) == "/dev/null")
+}
+
+/// Whether the subshells that check a pipe would hide the shell's jobs from it, or its statuses from `PIPESTATUS`.
+pub(super) fn needs_own_shell(parts: &[&Stmt], source: &str) -> bool {
+    let (Some(first), Some(last)) = (parts.first(), parts.last()) else {
+        return false;
+    };
+    // A function that reads it is defined before any pipe.
+    let reads_statuses = |text: &str| {
+        text.split(" | ")
+            .next()
+            .is_some_and(|it| it.contains("PIPESTATUS"))
+    };
+    program_name(first, source).as_deref() == Some("jobs")
+        || source.get(last.span.end.offset()..).is_some_and(reads_statuses)
+        || reads_statuses(source)
 }
 
 /// Whether a statement asks a question, so that a failure is its answer.

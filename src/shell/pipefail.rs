@@ -42,6 +42,12 @@ pub(super) fn pipe_checks<'p>(
     } else {
         ("", "")
     };
+    // With `set -E`, the wrapper of a part that SIGPIPE has ended would run this trap.
+    let untrap = if text.contains("trap ") && text.contains(" ERR") {
+        "[ -z \"${BASH-}\" ] || trap - ERR; "
+    } else {
+        ""
+    };
     for pipeline in pipelines {
         let (statuses, output) = spare_descriptors(text)?;
         let parts = find_parts(text, pipeline)?;
@@ -49,7 +55,7 @@ pub(super) fn pipe_checks<'p>(
         for (number, at) in (1..).zip(parts) {
             // Under busybox, a trap comes too late for any redirection but that of `exec`.
             let opening = match number {
-                1 => format!("{{ {save}( exec {statuses}>&1; "),
+                1 => format!("{{ {save}( {untrap}exec {statuses}>&1; "),
                 _ => String::new(),
             };
             // A trap also reports after `exit`, and leaves `set -e` in force.

@@ -193,6 +193,9 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
                 placement.may_widen =
                     !placement.needs_item && starts.contains(mark) && starts.chars().all(is_mark);
             }
+            // Without its pattern, `grep` searches for the name of its file.
+            placement.may_widen |= program.ends_with("grep")
+                && arguments.iter().find(|it| !it.starts_with('-')) == Some(&mark.to_string().as_str());
             if operands.contains(mark) {
                 placement.hazard.get_or_insert(Hazard::Arithmetic);
             }

@@ -10,8 +10,8 @@ use shuck_ast::{
 
 use super::fate::{Fate, LossKind, LossyPipeline, Site, Statuses};
 use super::outcome::{
-    ends_badly, find_unfollowed, is_bash_test, is_grep, is_test, may_fail, may_fail_in_pipe, only_answers,
-    runs_for_each_file, set_option, waits_for_several,
+    ends_badly, find_unfollowed, is_bash_test, is_grep, is_test, may_fail, may_fail_in_pipe,
+    may_find_nothing, needs_own_shell, only_answers, runs_for_each_file, set_option, waits_for_several,
 };
 use super::tree::{
     WordRole, all_statements, children, flatten, has_option, is_block, is_pipe, program_name, substitutions,
@@ -416,8 +416,8 @@ impl<'t> Scan<'t> {
         // bash itself passes on the status of each part.
         let sees_parts =
             self.options.pipefail || (around.fate == Fate::Handled && self.source.contains("PIPESTATUS"));
-        let is_checked =
-            parts.windows(2).any(hides) && !around.is_quoted && !self.has_plain_pipes && !sees_parts;
+        let may_check = !around.is_quoted && !self.has_plain_pipes && !needs_own_shell(&parts, self.source);
+        let is_checked = parts.windows(2).any(hides) && may_check && !sees_parts;
         for (index, part) in parts.iter().enumerate() {
             let fate = match parts.get(index + 1) {
                 Some(next) if !is_checked && !sees_parts => self.before(next, signs[index], around),
@@ -455,7 +455,9 @@ impl<'t> Scan<'t> {
             self.options = options;
         }
         if let (true, Some(last)) = (is_checked, parts.last()) {
-            let has_asked = parts[..parts.len() - 1].iter().any(|it| is_test(it, self.source));
+            let has_asked = parts[..parts.len() - 1]
+                .iter()
+                .any(|it| may_find_nothing(it, self.source));
             // Python ends with 1 when `head` closes its pipe.
             let is_head = program_name(last, self.source).as_deref() == Some("head");
             if around.fate == Fate::Final

@@ -322,7 +322,13 @@ pub(super) fn list_words(text: &str) -> impl Iterator<Item = &str> {
     let inside = text
         .trim()
         .strip_prefix('[')
-        .and_then(|rest| rest.strip_suffix(']'));
+        .and_then(|rest| rest.strip_suffix(']'))
+        // In `[fd00::1],[fd00::2]`, the brackets belong to the items.
+        .filter(|inside| {
+            inside
+                .find(['[', ']'])
+                .is_none_or(|at| inside[at..].starts_with('['))
+        });
     inside
         .unwrap_or(text)
         .split(|letter: char| letter == ',' || letter.is_whitespace())

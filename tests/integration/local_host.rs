@@ -125,7 +125,12 @@ impl Host {
             return expanded;
         }
         self.write("script", &String::from_utf8_lossy(&expanded.stdout));
-        let given = Vec::from_iter(given.iter().map(|it| it.replace("=@", "_file=")));
+        let sign = if runbook.contains(": secret") {
+            "_file="
+        } else {
+            "=@"
+        };
+        let given = Vec::from_iter(given.iter().map(|it| it.replace("=@", sign)));
         let mut script = Command::new("dash");
         script
             .arg("script")

@@ -303,6 +303,38 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < run "set -e\nfails | tee log || true\nsave \${PIPESTATUS[0]}" >"#,
+        Some("[3]"),
+    ),
+    (
+        r#"on a < run "set -Ee\ntrap 'save trapped' ERR\nseq 999999 | head -n 1\nsave x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < run "set -Ee\ntrap 'save trapped' ERR\nfails | cat\nsave x" ok=[3] >"#,
+        Some("[trapped]"),
+    ),
+    (
+        r#"on a < run "set -e\ntail -f /dev/null &\nsave \$(jobs -p | wc -l)\nkill \$!" >"#,
+        Some("[1]"),
+    ),
+    (
+        r#"on a < let v = probe "echo a && echo b >/dev/stdout && exit 3" ok=[3] | lines; run "save $v" >"#,
+        Some("[a][b]"),
+    ),
+    (
+        r#"on a < if $node is (probe "echo A") < skip "leader" >; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < if $node is (probe "echo b && echo a") < skip "leader" >; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < if $node is (probe "echo none") < skip "leader" >; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
         r#"verb v(p: string) < run "save old/$p" >; on a < let m = probe "true"; v $m; v "" >"#,
         None,
     ),
@@ -744,6 +776,9 @@ fn given_list_is_not_cut_inside_an_item_in_silence() {
         &[
             ("d=a b", false),
             ("d=a, b", false),
+            ("d=[::1]:80,[::2]", false),
+            ("d=[::1]", true),
+            ("d=db[1-2]", true),
             ("d=a b,c", true),
             ("d=a b\nc", true),
             (r#"d=["a","b"]"#, true),
@@ -772,6 +807,39 @@ fn given_command_draws_the_warnings_of_a_written_one() {
         ("param c: command", "run $c"),
         &[("c=echo ab", false), (r"c=echo 'a\nb'", true)],
     );
+}
+
+#[test]
+fn value_file_is_read_alike_by_run_and_script() {
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        for (kind, file, saved) in [
+            ("string...", "\u{feff}n1\r\nn2\r\n", "[n1][n2]"),
+            ("string...", "[fd00::1]\n[fd00::2]\n", "[[fd00::1]][[fd00::2]]"),
+            ("string", "a\nb\n\n", "[a\nb\n]"),
+            ("int", "7\n\n", "[7]"),
+        ] {
+            host.write("given", file);
+            let default = if kind == "string..." {
+                "[x]"
+            } else if kind == "int" {
+                "1"
+            } else {
+                "x"
+            };
+            let ran = host.run_with(
+                &format!("param d: {kind} = {default}"),
+                r#"run "save $d""#,
+                &["d=@given"],
+            );
+            assert_eq!(
+                host.take("saved").as_deref(),
+                Some(saved),
+                "{:?}: {}",
+                host.way,
+                told(&ran)
+            );
+        }
+    }
 }
 
 #[test]
@@ -933,6 +1001,20 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (r##"run "#!/bin/bash -eu\nid""##, r##"run "#!/bin/bash\nid""##),
+    (
+        r#"let s = 512MB * 2; run "truncate -s $s f""#,
+        r#"let s = 512MB * 2 / 1B; run "truncate -s $s f""#,
+    ),
+    (r#"let p = "f?.log"; run "rm -f $p""#, r#"run "rm -f f?.log""#),
+    (
+        r#"for h in [db[1-3]] < show $h >"#,
+        r#"for h in ["db[1-3]"] < show $h >"#,
+    ),
+    (
+        r#"let l = $v | lines; run "grep -v $l f""#,
+        r#"let l = $v | lines; run "grep -v x $l f""#,
+    ),
     (
         r#"let l = [x y]; show ([$l z] | count)"#,
         r#"let l = [x y]; show ($v in [$l z])"#,

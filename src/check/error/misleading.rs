@@ -75,6 +75,8 @@ pub(in crate::check) enum Misreading {
     TextAsList,
     LostSteady,
     FactAsColumn,
+    IgnoredInterpreter,
+    ComputedSize,
     TouchesSyntax,
     NestedList,
     PatternInList,
@@ -244,12 +246,20 @@ impl Misreading {
                 "join the lists with `+`, as in `$names + [other]`",
             ),
             Self::PatternInList => (
-                "`in` compares whole words; this is neither a pattern nor a range",
+                "in a list this is one word, not a pattern or a range",
                 "use `matches /…/`, or name a group of nodes; if it is one word, put it in quotes",
             ),
             Self::UnawaitedOutput => (
                 "this probe does not wait for its background job, and may lose that job's output",
                 "end the command with `wait`, or redirect the job's output",
+            ),
+            Self::IgnoredInterpreter => (
+                "the options of a `#!` line have no effect in a command",
+                "set them on the next line, as in `set -eu`",
+            ),
+            Self::ComputedSize => (
+                "a computed size is sent as `1GB` for 1024MB, which many programs read as 1,000,000,000 bytes",
+                "send the bytes: `let bytes = $size / 1B`",
             ),
             Self::LostSteady => (
                 "`holds` drops the `steady` values of this guard, so `holding` does not see them change",
@@ -268,8 +278,8 @@ impl Misreading {
                 "write each backslash twice, or `copy` the file",
             ),
             Self::QuotedWildcard => (
-                "quorate quotes this value, so its `*` is a plain character",
-                "write the `*` in the command itself, or use `find -name $pattern`",
+                "quorate quotes this value, so its `*`, `?`, `[ ]` or `{ }` is plain text",
+                "write the pattern in the command itself, or use `find -name $pattern`",
             ),
             Self::ListAsJson => (
                 "a list of the inventory is one word of JSON here",

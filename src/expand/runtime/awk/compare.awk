@@ -178,6 +178,12 @@ function surely_matches(a, b,    found, lines, count, at) {
     return found
 }
 
+# Unknown if a text names no node, but has the name of this one in another letter case or as a line; otherwise empty.
+function doubt_node(text, node) {
+    if (text !~ /^[tpS]/ || !index("\n" tolower(show(text)) "\n", "\n" tolower(show(node)) "\n")) return ""
+    return find_node(show(text)) == "" ? "?" @nearly_node(show_line(show(text)), show(node)) : ""
+}
+
 # Whether two texts are equal. Nobody sees a carriage return, so it must not decide.
 function equal_texts(one, two) {
     if (one "" != two "" && bare_text(one) == bare_text(two) && one two != "\r")
@@ -213,6 +219,8 @@ function equal(a, b,    tag, other, count, at, found) {
     found = answer_of(a, "is", b)
     if (found != "") return found
     if (is_name_of(a, b) || is_name_of(b, a) || value_key(a) == value_key(b)) return "byes"
+    found = tag == "n" ? doubt_node(b, a) : other == "n" ? doubt_node(a, b) : ""
+    if (found != "") return found
     found = index("tpS", tag) ? doubt_wrapping(a, b) : index("tpS", other) ? doubt_wrapping(b, a) : ""
     if (found != "") return found
     if (tag == "b" && is_foreign_truth(b, a)) return "?" @foreign_truth(trim(show(b)))

@@ -64,7 +64,8 @@ function read_choice(text, words,    known, count, at) {
 
 # Parses a list of words separated by commas or spaces, optionally in brackets.
 function read_list(text, code,    words, count, at, list, v) {
-    if (trim(text) ~ "^[[].*[]]$") {
+    # In [fd00::1],[fd00::2], the brackets belong to the items.
+    if (trim(text) ~ "^[[].*[]]$" && trim(text) !~ "^.[^][]*[]].") {
         text = trim(text)
         text = substr(text, 2, length(text) - 2)
     }

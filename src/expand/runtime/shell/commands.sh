@@ -73,6 +73,11 @@ carry_out() {
     command=$2
     if is_here "$1"; then
         if [ -n "$use_root" ] && [ "$(id -u)" != 0 ]; then command="sudo -n sh -c $(quote "$2")"; fi
+        # Opening /dev/stdout would empty the file behind it, so such a command gets pipes.
+        case $command in */dev/std* | */dev/fd/*)
+            command="exec 3>&1; exit \$({ { { sh -c $(quote "$command") 3>&- 4>&- 5>&-; echo \$? >&4; } 2>&1 >&5 | cat >&2; } 5>&1 | cat >&3; } 4>&1)"
+            ;;
+        esac
         started=$(date +%s)
         send_input | (
             set -- "$outer_locale" "$limit" "$command"

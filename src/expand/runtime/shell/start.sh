@@ -137,7 +137,12 @@ fail_for_cleanups() {
 # one word, and its name followed by `=`.
 read_parameter() {
     # As for `--set`, `@FILE` is the text of that file.
-    case $2 in @?*) if [ -f "${2#@}" ]; then set -- "$1" "$(sed "\$s/$(printf '\r')\$//" "${2#@}")" "$3" "$4" "$5"; fi ;; esac
+    case $2 in @?*) if [ -f "${2#@}" ]; then
+        set -- "$1" "$(decode_text <"${2#@}" && printf .)" "$3" "$4" "$5"
+        set -- "$1" "${2%.}" "$3" "$4" "$5"
+        set -- "$1" "${2%"$newline"}" "$3" "$4" "$5"
+        set -- "$1" "${2%"$(printf '\r')"}" "$3" "$4" "$5"
+    fi ;; esac
     if ! ask_about "$2" || ! evaluate "$3"; then
         printf '%s\n' "parameter ${5%=}: $trouble" >&2
         exit 2
@@ -150,9 +155,9 @@ read_parameter() {
 
 # Warns if the list in the parameter NAME has a TEXT like `Old Reports,tmp`.
 warn_of_spaced_item() {
-    case $2 in @?*) if [ -f "${2#@}" ]; then set -- "$1" "$(cat "${2#@}")"; fi ;; esac
-    case $2 in *[,\"\']* | *"$newline"*) ;; *) return 0 ;; esac
-    if printf '%s\n' "$2" | grep -q -e '[^[ ,]  *[^] ,]' -e "[\"']"; then say "warning: @spaced_item($1)" >&2; fi
+    case $2 in @?*) if [ -f "${2#@}" ]; then set -- "$1" "$(cat "${2#@}")$newline"; fi ;; esac
+    case $2 in *[,\"\']* | *"$newline"*) set -- "$1" "$2" "[^[ ,]  *[^] ,]|[\"']|" ;; *) set -- "$1" "$2" '' ;; esac
+    if printf '%s\n' "$2" | grep -q -E "$3.[[][^]:]*[]]|^[[][^] ,]*::[^] ,]*[]]\$"; then say "warning: @spaced_item($1)" >&2; fi
 }
 
 # Warns that the parameter NAME is empty in a path, or has a sign that no shell will expand.
