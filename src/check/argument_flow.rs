@@ -13,7 +13,7 @@ pub(super) enum Argument {
     Other,
 }
 
-/// A parameter is known by the place of its declaration.
+/// Parameters are identified by the span of their declaration.
 #[derive(Debug, Default)]
 pub(super) struct ArgumentFlow {
     /// Each parameter, with a place where it stands in a command or a path.
@@ -22,7 +22,7 @@ pub(super) struct ArgumentFlow {
 }
 
 impl ArgumentFlow {
-    /// The places whose value is written out, whoever calls.
+    /// The uses that get a literal from every caller.
     pub(super) fn written_uses(&self) -> Vec<Span> {
         let mut written = HashSet::<Span>::from_iter(self.arguments.iter().map(|(it, _)| *it));
         loop {

@@ -134,7 +134,7 @@ impl Program {
         text: &str,
         problems: &mut Problems,
     ) {
-        if parameter.kind.is_list_of_texts() && has_spaced_item(text) {
+        if parameter.kind.is_list_of_texts() && has_doubtful_item(text) {
             let name = parameter.name.clone();
             problems.push(ShellWarning::SpacedItem { name });
         }
@@ -368,8 +368,8 @@ fn changes_only_its_shell(reading: &Reading) -> bool {
     !reading.commands.is_empty() && reading.commands.iter().all(is_idle)
 }
 
-/// Whether a list has quotes, a range, only `[::1]`, or an item with a space between its commas or on a line.
-fn has_spaced_item(text: &str) -> bool {
+/// Whether a list is a single bracketed IPv6 address, or has quotes, a range or an item with a space.
+fn has_doubtful_item(text: &str) -> bool {
     let text = text.trim();
     let items = text
         .strip_prefix('[')

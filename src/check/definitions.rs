@@ -53,7 +53,7 @@ pub(super) fn check_bodies(
     checker.verbs();
     checker.models();
     checker.script(main, extent);
-    // An empty text that the author has written is meant.
+    // A literal empty string is intentional.
     for at in checker.scope.flow.written_uses() {
         if let Some(placement) = checker.learned.placements.get_mut(&at) {
             (placement.needs_text, placement.touches_value) = (false, false);

@@ -253,7 +253,7 @@ impl Checker<'_, '_> {
             || (*kind == Type::Any && variable.fields.is_empty() && origin == Some(&Origin::Column))
     }
 
-    /// Warns of a computed size that a program other than `echo` or `printf` gets.
+    /// Warns if a computed size is passed to a program other than `echo` or `printf`.
     pub(super) fn judge_size(&mut self, variable: &Variable, placement: &Placement, at: Span) {
         let binding = self.scope.get(&variable.name.node);
         let origin = binding.and_then(|it| self.scope.origins.get(&it.span));

@@ -147,8 +147,8 @@ pub struct FactDefinition {
 }
 
 impl Program {
-    /// How many keys of a sort need a sure order, because only one end is wanted. A tie between names may go to the
-    /// lowest by letters, but nobody takes `r-9` for the highest of ten.
+    /// How many keys of a sort need an unambiguous order, because only one end is used. Alphabetical order may break a
+    /// tie in favour of the lowest name, but not of the highest: `r-9` sorts after `r-10`.
     pub(crate) fn picking_keys(&self, sort: Span, keys: &[(Spanned<String>, bool)]) -> usize {
         let Some(picks_last) = self.picking_sorts.get(&sort) else {
             return 0;

@@ -90,8 +90,9 @@ fn is_border(line: &str) -> bool {
 
 /// psql ends a table with `(2 rows)`, and mysql with `2 rows in set`.
 pub(super) fn is_row_count(line: &str) -> bool {
-    static COUNT: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"^([(][0-9]+ rows?[)]$|[0-9]+ rows? in set)").expect("it is tested"));
+    static COUNT: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"^([(][0-9]+ rows?[)]$|[0-9]+ rows? in set( [(]|$))").expect("it is tested")
+    });
     COUNT.is_match(line)
 }
 

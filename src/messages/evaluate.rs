@@ -24,8 +24,8 @@ messages! {
     partly_in(some) = "only {some} of these nodes are in the set; to demand that none is, write `((… & …) | count) is 0`, and otherwise `not (… in …)`";
     empty_as_node(what) = "{what} is an empty text, which names no node; if it may be empty, make a list of it with `| lines`";
     no_rows_to_judge() = "the table has no rows; if that is as good as a yes, add `or none`, and otherwise test its `count` first";
-    spaced_item(name) = "`{name}` is split at each space and comma, loses its outer brackets, and reads no quotes or ranges; for such items, declare a `string` and use `| lines`";
-    nearly_node(text, node) = "`{text}` is not the name `{node}`, but differs only in letter case or has it as one line";
+    spaced_item(name) = "`{name}` is split at spaces and commas, its outer brackets are removed, and quotes and ranges are not interpreted; for such items, declare a `string` and use `| lines`";
+    nearly_node(text, node) = "`{text}` differs from `{node}` only in case or by further lines; use the exact name, or `in` with `| lines`";
     one_of_its_lines(text) = "`{text}` is only one line of an item of the list; make a list of that item with `| lines`";
     foreign_truth(text) = "`{text}` may mean the same as `yes` or `no`; compare it with a text, as in `is \"{text}\"`";
     spelled_truth(one, two) = "`{one}` and `{two}` are different texts, but the same truth; compare with `yes` or `no`, without quotes";

@@ -251,22 +251,6 @@ pub(super) fn may_find_nothing(part: &Stmt, source: &str) -> bool {
     is_test(part, source) || targets.any(|it| it.span.slice(source) == "/dev/null")
 }
 
-/// Whether the subshells that check a pipe would hide the shell's jobs from it, or its statuses from `PIPESTATUS`.
-pub(super) fn needs_own_shell(parts: &[&Stmt], source: &str) -> bool {
-    let (Some(first), Some(last)) = (parts.first(), parts.last()) else {
-        return false;
-    };
-    // A function that reads it is defined before any pipe.
-    let reads_statuses = |text: &str| {
-        text.split(" | ")
-            .next()
-            .is_some_and(|it| it.contains("PIPESTATUS"))
-    };
-    program_name(first, source).as_deref() == Some("jobs")
-        || source.get(last.span.end.offset()..).is_some_and(reads_statuses)
-        || reads_statuses(source)
-}
-
 /// Whether a statement asks a question, so that a failure is its answer.
 pub(super) fn is_test(statement: &Stmt, source: &str) -> bool {
     match &statement.command {

@@ -42,9 +42,16 @@ pub(super) fn pipe_checks<'p>(
     } else {
         ("", "")
     };
-    // With `set -E`, the wrapper of a part that SIGPIPE has ended would run this trap.
-    let untrap = if text.contains("trap ") && text.contains(" ERR") {
-        "[ -z \"${BASH-}\" ] || trap - ERR; "
+    // With `set -E`, the wrapper of a part killed by SIGPIPE would run this trap.
+    let has_error_trap = text.contains("trap ") && text.contains("ERR");
+    let untrap = if has_error_trap {
+        "case $- in *E*) _qr=$(trap -p ERR); trap - ERR ;; esac; "
+    } else {
+        ""
+    };
+    // `PIPESTATUS` then has the first bad status, and not that of the wrapper.
+    let report = if text.contains("PIPESTATUS") {
+        "(exit $?); "
     } else {
         ""
     };
@@ -58,8 +65,13 @@ pub(super) fn pipe_checks<'p>(
                 1 => format!("{{ {save}( {untrap}exec {statuses}>&1; "),
                 _ => String::new(),
             };
+            let retrap = if has_error_trap && runs_shell_code(&text[at.clone()], text) {
+                "eval \"${_qr-}\"; "
+            } else {
+                ""
+            };
             // A trap also reports after `exit`, and leaves `set -e` in force.
-            let before = format!("{opening}( trap 'echo {number} $? >&{statuses}' 0; ( {restore}");
+            let before = format!("{opening}( trap 'echo {number} $? >&{statuses}' 0; ( {retrap}{restore}");
             // A daemon that the part starts must not keep the descriptors open.
             let mut after = format!(" ) {statuses}>&- {output}>&-; exit ) ");
             if number == count {
@@ -67,7 +79,7 @@ pub(super) fn pipe_checks<'p>(
                 after += &format!(
                     ">&{output} ) | ( n=0 f=0 l={count}; while IFS=' ' read -r i s; do n=$((n+1)); {note_answer}\
                      [ $s = 0 ] || [ $s = {PIPE_CLOSED} -a $i != {count} ] || [ $i -gt $l ] || l=$i f=$s; done; \
-                     [ $n = {count} ] || f=1; {doubt}exit $f ); {stop}}} {output}>&1 "
+                     [ $n = {count} ] || f=1; {doubt}exit $f ); {stop}{report}}} {output}>&1 "
                 );
             }
             wrappings.push(Wrapping { at, before, after });
@@ -98,6 +110,19 @@ fn doubt_of_answer(pipeline: &LossyPipeline, checks: StatusChecks, count: usize)
             .to_owned(),
         "_qs=$?; [ $_qs != 127 ] || exit 127; (exit $_qs); ".to_owned(),
     ]
+}
+
+/// Whether a part is a block or calls a function of the text, so that bash runs the `ERR` trap inside it.
+fn runs_shell_code(part: &str, text: &str) -> bool {
+    let name = part.split_whitespace().next().unwrap_or_default();
+    let definitions = [
+        format!("{name}()"),
+        format!("{name} ()"),
+        format!("function {name}"),
+    ];
+    name.starts_with(['{', '('])
+        || ["case", "for", "if", "until", "while"].contains(&name)
+        || definitions.iter().any(|it| text.contains(it))
 }
 
 pub(super) fn is_one_command(part: &str) -> bool {

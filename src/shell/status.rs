@@ -11,7 +11,7 @@ use shuck_ast::{
 use super::fate::{Fate, LossKind, LossyPipeline, Site, Statuses};
 use super::outcome::{
     ends_badly, find_unfollowed, is_bash_test, is_grep, is_test, may_fail, may_fail_in_pipe,
-    may_find_nothing, needs_own_shell, only_answers, runs_for_each_file, set_option, waits_for_several,
+    may_find_nothing, only_answers, runs_for_each_file, set_option, waits_for_several,
 };
 use super::tree::{
     WordRole, all_statements, children, flatten, has_option, is_block, is_pipe, program_name, substitutions,
@@ -414,16 +414,16 @@ impl<'t> Scan<'t> {
                 && (around.is_substituted || !is_grep(pair[1], self.source))
         };
         // bash itself passes on the status of each part.
-        let sees_parts =
-            self.options.pipefail || (around.fate == Fate::Handled && self.source.contains("PIPESTATUS"));
-        let may_check = !around.is_quoted && !self.has_plain_pipes && !needs_own_shell(&parts, self.source);
+        let is_handled = matches!(around.fate, Fate::Handled | Fate::Ignored);
+        let sees_parts = self.options.pipefail || (is_handled && self.source.contains("PIPESTATUS"));
+        // The subshells of a check have no jobs.
+        let lists_jobs = program_name(parts[0], self.source).as_deref() == Some("jobs");
+        let may_check = !around.is_quoted && !self.has_plain_pipes && !lists_jobs;
         let is_checked = parts.windows(2).any(hides) && may_check && !sees_parts;
         for (index, part) in parts.iter().enumerate() {
             let fate = match parts.get(index + 1) {
                 Some(next) if !is_checked && !sees_parts => self.before(next, signs[index], around),
-                Some(next) if self.counts(next) && matches!(around.fate, Fate::Handled | Fate::Ignored) => {
-                    Fate::Tested
-                }
+                Some(next) if self.counts(next) && is_handled => Fate::Tested,
                 _ => around.fate,
             };
             // Where the status of `grep` is accepted, so is the same status of the part before it.

@@ -10,6 +10,21 @@ use crate::support::program;
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
     (
+        "msg,id\nok,1\n5 rows in settings,2",
+        "$v | csv | count",
+        Some("[2]"),
+    ),
+    (
+        "✓ a ok\n✗ b failed",
+        r"$v | lines | where it matches /^\s*✗ \S+/ | count",
+        Some("[1]"),
+    ),
+    (
+        "● app\nMain\nx",
+        r"$v | section /^\w+/ | lines | count",
+        Some("[2]"),
+    ),
+    (
         "app,rel\nweb,r-9\nweb,r-10",
         "$v | csv | sort by app, rel | last | get rel",
         None,
@@ -302,6 +317,22 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < run "if ! fails | tee log; then save \${PIPESTATUS[0]}; fi" >"#,
+        Some("[3]"),
+    ),
+    (
+        r#"on a < run "set -e\n# PIPESTATUS\nfails | cat\nsave x" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "set -E\ntrap 'exit 1' ERR\nfine | while read -r d; do\nfails\nsave x\ndone" >"#,
+        None,
+    ),
+    (
+        r#"on a < let p = probe "tail -f /dev/null >/dev/stderr & echo \$!" limit=5s; run "kill $p && save x" >"#,
+        Some("[x]"),
+    ),
     (
         r#"on a < run "set -e\nfails | tee log || true\nsave \${PIPESTATUS[0]}" >"#,
         Some("[3]"),

@@ -258,7 +258,7 @@ impl Misreading {
                 "set them on the next line, as in `set -eu`",
             ),
             Self::ComputedSize => (
-                "a computed size is sent as `1GB` for 1024MB, which many programs read as 1,000,000,000 bytes",
+                "a computed size such as 1024MB is sent as `1GB`, which many programs read as 1,000,000,000 bytes",
                 "send the bytes: `let bytes = $size / 1B`",
             ),
             Self::LostSteady => (

@@ -33,7 +33,7 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     if (at <= count && lines[at] ~ /--|==/ && lines[at] ~ /^[-=+| \t\r]*$/) at++
     for (; at <= count; at++) {
         # psql and mysql end a table with a count.
-        if (trim(lines[at]) == "" || lines[at] "" == headers || lines[at] ~ /^([(][0-9]+ rows?[)]$|[0-9]+ rows? in set)/) continue
+        if (trim(lines[at]) == "" || lines[at] "" == headers || lines[at] ~ /^([(][0-9]+ rows?[)]$|[0-9]+ rows? in set( [(]|$))/) continue
         row = read_row(lines[at], width, mark, place, begins)
         table = table "\036" row
     }

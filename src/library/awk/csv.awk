@@ -13,7 +13,7 @@ function filter_csv(value, separator, or_none,    mark, text, records, widths, c
     count = text ~ /[^ \t\r\n\f]/ ? read_records(text, mark, records, widths) : 0
     if (count < 0) return "!f`csv` " @unclosed_quote()
     # psql and mysql end a table with a count.
-    if (count > 1 && records[count] ~ /^t([(][0-9]+ rows?[)]$|[0-9]+ rows? in set)/) count--
+    if (count > 1 && records[count] ~ /^t([(][0-9]+ rows?[)]$|[0-9]+ rows? in set( [(][^\037]*)?$)/) count--
     else if (count < 2 && (!or_none || value ~ /:[ \t]/)) return "!f" @finds("csv", ("no " (count ? "rows below the header" : "header line")))
     if (!count) return table_under("")
     width = split(records[1], names, "\037")

@@ -178,7 +178,7 @@ function surely_matches(a, b,    found, lines, count, at) {
     return found
 }
 
-# Unknown if a text names no node, but has the name of this one in another letter case or as a line; otherwise empty.
+# Unknown if a text is no node's name, but matches this one apart from case or on one of its lines; otherwise empty.
 function doubt_node(text, node) {
     if (text !~ /^[tpS]/ || !index("\n" tolower(show(text)) "\n", "\n" tolower(show(node)) "\n")) return ""
     return find_node(show(text)) == "" ? "?" @nearly_node(show_line(show(text)), show(node)) : ""

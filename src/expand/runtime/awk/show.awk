@@ -32,23 +32,25 @@ function awk_pattern(v) {
     return substr(v, 1, 1) == "x" && index(v, "\036") ? substr(v, 2, index(v, "\036") - 2) : substr(v, 2)
 }
 
-# Whether a pattern matches. With one byte for each letter, `.` and a negated class count as they do in a run.
+# Whether a pattern matches. With one byte per character, `.` and a negated class count as they do in a run.
 function is_match(text, pattern) {
     if (written_pattern(pattern) !~ /[\200-\377]/) gsub(/[\200-\277]/, "", text)
     return text ~ awk_pattern(pattern)
 }
 
-# Unknown if a run, which knows which letters are words and spaces, might match a text differently; otherwise empty.
+# Unknown if a run, which reads Unicode, might match a text differently; otherwise empty.
 function doubt_bytes(text, pattern,    written, plain, differs) {
     if (text !~ /[\200-\377]/) return ""
     written = written_pattern(pattern)
     plain = text
     gsub(/\302\240|\342\200\257/, " ", plain)
-    gsub(/[\300-\377]/, "a", plain)
-    if (written ~ /[\200-\377]/)
-        differs = written ~ /\\W/ || (!is_match(text, pattern) && written ~ /[(][?]i|\\[swS]|\[\^|(^|[^\\[])[.]([^*+]|$)/)
-    else differs = written ~ /\\[swSW]/ && is_match(text, pattern) != is_match(plain, pattern)
-    return differs ? "?awk reads /" written "/ bytewise, and this text goes beyond ASCII; use `quorate run`" : ""
+    differs = written ~ /\\[sS]/ && plain != text
+    # Punctuation, arrows and other symbols begin with \342.
+    gsub(/[\303-\341\343-\377]/, "a", plain)
+    if (written !~ /[\200-\377]/) differs = written ~ /\\[swSW]/ && is_match(text, pattern) != is_match(plain, pattern)
+    else if (written ~ /\\[wW]|[(][?]i/ && text ~ /[\303-\341\343-\377]/) differs = differs || written ~ /\\W/ || !is_match(text, pattern)
+    else if (!is_match(text, pattern) && written ~ /(\\S|\[\^[^]]*\]|(^|[^\\[])[.])([^*+]|$)/) differs = 1
+    return differs ? "?awk reads /" written "/ bytewise, and this text is not ASCII; use `quorate run`" : ""
 }
 
 # A text as the regular expression that a run reads in it. It fails where awk would read another.

@@ -73,8 +73,10 @@ carry_out() {
     command=$2
     if is_here "$1"; then
         if [ -n "$use_root" ] && [ "$(id -u)" != 0 ]; then command="sudo -n sh -c $(quote "$2")"; fi
-        # Opening /dev/stdout would empty the file behind it, so such a command gets pipes.
-        case $command in */dev/std* | */dev/fd/*)
+        # Opening /dev/stdout would empty the file behind it, so such a command gets pipes. A daemon would hold them open.
+        case $command in
+        *start* | *[!\&\>\<]\&[!\&\>]* | *\&) ;;
+        */dev/stdout* | */dev/stderr* | */dev/fd/[12]*)
             command="exec 3>&1; exit \$({ { { sh -c $(quote "$command") 3>&- 4>&- 5>&-; echo \$? >&4; } 2>&1 >&5 | cat >&2; } 5>&1 | cat >&3; } 4>&1)"
             ;;
         esac
