@@ -301,10 +301,19 @@ impl Checker<'_, '_> {
             None => Argument::Other,
         };
         self.scope.flow.arguments.push((parameter.span, argument));
-        if let Expression::Variable(variable) = &value.node
-            && self.scope.origins.get(&parameter.span) == Some(&Origin::MayWiden)
-            && let Some(kind) = self.scope.get(&variable.name.node).map(|it| it.kind.clone())
-        {
+        if self.scope.origins.get(&parameter.span) != Some(&Origin::MayWiden) {
+            return;
+        }
+        let Expression::Variable(variable) = &value.node else {
+            let is_measured = Provenance::of(value, |it| self.provenance(it)) == Provenance::Measured;
+            if is_measured
+                && matches!(&value.node, Expression::Group(it) if matches!(it.node, Expression::Pipeline { .. }))
+            {
+                self.warn_misleading(Misreading::VanishingList, value.span);
+            }
+            return;
+        };
+        if let Some(kind) = self.scope.get(&variable.name.node).map(|it| it.kind.clone()) {
             self.judge_vanishing(variable, &kind, value.span);
         }
     }

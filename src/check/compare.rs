@@ -89,7 +89,7 @@ impl Checker<'_, '_> {
             }
             _ => None,
         };
-        if result == Some(Type::Size) {
+        if result == Some(Type::Size) || (operator == O::Multiply && [&one, &two].contains(&&Type::Size)) {
             self.scope.origins.insert(sign, Origin::ComputedSize);
         }
         result.unwrap_or_else(|| {
@@ -136,6 +136,9 @@ impl Checker<'_, '_> {
         let one = self.infer(left);
         if !self.rows.is_empty() && compares_constants(&left.node, right) {
             self.warn_misleading(Misreading::QuotedColumn, left.span);
+        }
+        if matches!((&left.node, &right.node), (Expression::Name(one), Expression::Name(two)) if one == two) {
+            self.warn_misleading(Misreading::ComparedWithItself, right.span);
         }
         if matches!(&right.node, Expression::Regex(pattern) if names_value(pattern, &self.scope)) {
             self.warn_misleading(Misreading::ValueInPattern, right.span);

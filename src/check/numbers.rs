@@ -9,8 +9,8 @@ use super::scope::{Role, Scope};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
 use crate::syntax::{
-    ArithmeticOperator, Block, CompareOperator, Expression, FilterCall, Literal, Statement, TemplatePart,
-    find_all,
+    ArithmeticOperator, Block, CompareOperator, Expression, FilterCall, FilterForm, Literal, Statement,
+    TemplatePart, find_all,
 };
 use crate::value::Type;
 
@@ -95,6 +95,15 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
         Expression::Pipeline { source, filters } => {
             if let Some(sort) = find_order(source, filters, scope) {
                 return Some(Origin::Ordered(sort));
+            }
+            let passes_on = |it: &&Spanned<FilterCall>| {
+                ["max", "min", "first", "last"].contains(&it.node.name.node.as_str())
+            };
+            if let Some(FilterForm::Each(item)) =
+                filters.iter().rfind(|it| !passes_on(it)).map(|it| &it.node.form)
+                && origin(item, scope) == Some(Origin::Quotient)
+            {
+                return Some(Origin::Quotient);
             }
             let names = Vec::from_iter(filters.iter().map(|it| it.node.name.node.as_str()));
             return matches!(names[..], [.., "where" | "csv" | "columns", "get" | "each"])

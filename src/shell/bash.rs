@@ -107,8 +107,17 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
     let is_own_syntax = match &statement.command {
         Command::Simple(simple) => {
             let name = program_name(statement, source).filter(|it| it == simple.name.span.slice(source));
+            // The name may turn out to be `echo`, as in `"$@"` of a wrapper.
+            let may_echo = simple
+                .name
+                .span
+                .slice(source)
+                .trim_start_matches('"')
+                .starts_with('$')
+                && source.contains("echo -e");
             // In dash, an assignment before `eval` lasts.
-            (name.as_deref() == Some("eval") && !assignments(statement).is_empty())
+            may_echo
+                || (name.as_deref() == Some("eval") && !assignments(statement).is_empty())
                 || name.is_some_and(|name| is_bash_call(&name, &written_arguments(statement, source)))
         }
         Command::Decl(declared) => {
@@ -150,6 +159,7 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
     is_own_syntax
         || assignments(statement).iter().any(|it| {
             it.target.name.as_str() == "GLOBIGNORE"
+                || (it.span.slice(source).contains("[^") && !it.span.slice(source).contains("$("))
                 || it.append
                 || it.target.subscript.is_some()
                 || matches!(it.value, AssignmentValue::Compound(_))
@@ -218,11 +228,12 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
         }),
         "printf" => {
             let mut words = operands.iter().skip_while(|it| **it == "--");
+            let is_written = |word: &str| !word.contains('$') && !word.contains(is_mark);
             let format = words.next().unwrap_or(&"");
             let is_computed = !format.starts_with('\'') && format.replace("$(", "").contains('$');
             is_computed
                 || !is_portable_format(format)
-                || (format.contains("%b") && !words.all(|it| is_portable_format(it)))
+                || (format.contains("%b") && !words.all(|it| is_written(it) && is_portable_format(it)))
         }
         _ => BUILT_INS.contains(&name),
     }

@@ -318,6 +318,18 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < run "touch keep.db old.db && p='[^k]*.db' && save \$p" >"#,
+        Some("[old.db]"),
+    ),
+    (
+        r#"on a < let m = probe "printf %s 'a\\x20b'"; run "printf %b $m >saved" >"#,
+        Some("a b"),
+    ),
+    (
+        r#"on a < run "r() { \"\$@\"; }; r echo -e 'a\\tb' >saved" >"#,
+        Some("a\tb\n"),
+    ),
+    (
         r#"on a < run "if ! fails | tee log; then save \${PIPESTATUS[0]}; fi" >"#,
         Some("[3]"),
     ),
@@ -989,6 +1001,15 @@ fn local_command_of_a_script_sees_the_exported_variables() {
 }
 
 #[test]
+fn rounded_quotient_is_reported_through_each() {
+    let host = Host::new("dash", Way::Run);
+    let findings = host.findings_of_whole(
+        r#"let worst = "9 10" | match "{u: int} {t: int}" | each (u / t) | max; require ($worst less than 0.8)"#,
+    );
+    assert_eq!(findings, ["whole_quotient"]);
+}
+
+#[test]
 fn verb_that_ends_with_an_unused_condition_is_reported() {
     let host = Host::new("dash", Way::Run);
     let findings = |call: &str| host.findings_of_whole(&format!("verb well < succeeds \"true\" >\n{call}"));
@@ -1032,6 +1053,14 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"require (all of $t have active is active)"#,
+        r#"require (all of $t have active is "active")"#,
+    ),
+    (
+        r#"let p = "\$HOSTNAME.conf"; show $p"#,
+        r#"let p = "$node.conf"; show $p"#,
+    ),
     (r##"run "#!/bin/bash -eu\nid""##, r##"run "#!/bin/bash\nid""##),
     (
         r#"let s = 512MB * 2; run "truncate -s $s f""#,
@@ -1271,6 +1300,10 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"verb purge(l: string...) < run "purge $l" >; on a < purge (probe "id" | lines) >"#,
+        r#"verb purge(l: string...) < run "purge $l" >; on a < purge (probe "id") >"#,
+    ),
     (
         r#"on a < let l = probe "id" | lines; let m = $l; show ($m | count); run "find $l $m -delete" >"#,
         r#"on a < let l = probe "id" | lines; run "find old $l -delete" >"#,

@@ -75,6 +75,7 @@ pub(in crate::check) enum Misreading {
     TextAsList,
     LostSteady,
     FactAsColumn,
+    ComparedWithItself,
     IgnoredInterpreter,
     ComputedSize,
     TouchesSyntax,
@@ -260,6 +261,10 @@ impl Misreading {
             Self::ComputedSize => (
                 "a computed size such as 1024MB is sent as `1GB`, which many programs read as 1,000,000,000 bytes",
                 "send the bytes: `let bytes = $size / 1B`",
+            ),
+            Self::ComparedWithItself => (
+                "this name is compared with itself",
+                "if it is a word, put it in quotes",
             ),
             Self::LostSteady => (
                 "`holds` drops the `steady` values of this guard, so `holding` does not see them change",

@@ -142,6 +142,8 @@ read_parameter() {
         set -- "$1" "${2%.}" "$3" "$4" "$5"
         set -- "$1" "${2%"$newline"}" "$3" "$4" "$5"
         set -- "$1" "${2%"$(printf '\r')"}" "$3" "$4" "$5"
+        # A failed export leaves an empty file.
+        [ -n "$2" ] || say "warning: the file for ${5%=} is empty" >&2
     fi ;; esac
     if ! ask_about "$2" || ! evaluate "$3"; then
         printf '%s\n' "parameter ${5%=}: $trouble" >&2
