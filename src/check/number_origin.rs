@@ -25,6 +25,6 @@ pub(super) enum Origin {
     Trimmed,
     /// A size whose unit quorate chooses.
     ComputedSize,
-    /// A parameter without whose items a command may apply to everything.
+    /// A list parameter that, if empty, may make a command apply to everything.
     MayWiden,
 }

@@ -66,7 +66,7 @@ pub(super) struct Scope {
 }
 
 impl Scope {
-    /// Forgets all names. What is known by place stays, because a call needs that for its verb's parameters.
+    /// Forgets all names, but keeps what is recorded by span: calls need it for their verb's parameters.
     pub(super) fn clear(&mut self) {
         *self = Scope {
             origins: std::mem::take(&mut self.origins),

@@ -379,7 +379,7 @@ impl Checker<'_, '_> {
                 Some(_) => Type::Any,
             });
         }
-        // A list of nothing but lists is meant to be one.
+        // If every item is a list, the nesting is intentional.
         if let Some(at) = inner_lists.first().filter(|_| inner_lists.len() < items.len()) {
             self.warn_misleading(Misreading::NestedList, *at);
         }

@@ -2,8 +2,7 @@
 
 use crate::shell::{NODE, Simple, UNKNOWN, Word, is_mark, own_name};
 
-/// What the last of the feeding commands prints, if it is `echo`, `printf`, or `cat` with a here-document. `tee` only passes
-/// that on.
+/// What a command gets from `echo`, `printf`, or `cat` with a here-document, directly or through `tee`.
 pub(super) fn printed(commands: &[Simple], fed_by: &[usize]) -> Option<String> {
     let is_tee =
         |it: &Simple| it.words.iter().any(|word| own_name(&word[0]) == "tee") && !it.fed_by.is_empty();
