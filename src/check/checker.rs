@@ -139,7 +139,7 @@ pub(super) struct Learned {
     pub(super) looking: BTreeMap<String, &'static str>,
     pub(super) placements: BTreeMap<Span, crate::value::Placement>,
     pub(super) placed_parameters: Vec<(String, Span)>,
-    pub(super) picking_sorts: BTreeMap<Span, bool>,
+    pub(super) picking_sorts: BTreeSet<(Span, bool)>,
     pub(super) passed_sorts: BTreeSet<Span>,
     pub(super) picks_from_any_sort: bool,
     pub(super) rowless: BTreeSet<Span>,

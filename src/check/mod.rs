@@ -254,9 +254,7 @@ fn make_program(
     }
     let mut picking_sorts = learned.picking_sorts;
     if learned.picks_from_any_sort {
-        for sort in learned.passed_sorts {
-            picking_sorts.entry(sort).or_default();
-        }
+        picking_sorts.extend(learned.passed_sorts.into_iter().map(|it| (it, false)));
     }
     let models = declared.models.into_iter().map(|entry| entry.item);
     Program {

@@ -67,7 +67,7 @@ pub struct Program {
     /// Those of them at which a parameter of the script stands.
     pub(super) placed_parameters: Vec<(String, Span)>,
     /// Each `sort` whose order decides which item a later `first` or `last` takes, and whether that is the last.
-    pub(crate) picking_sorts: BTreeMap<Span, bool>,
+    pub(crate) picking_sorts: BTreeSet<(Span, bool)>,
     /// The values in texts that may not be a whole row, which would be written as `name value`.
     pub(crate) rowless: BTreeSet<Span>,
     /// The measured texts that name a node to leave out. An empty one would leave out nobody.
@@ -150,11 +150,14 @@ impl Program {
     /// How many keys of a sort need an unambiguous order, because only one end is used. Alphabetical order may break a
     /// tie in favour of the lowest name, but not of the highest: `r-9` sorts after `r-10`.
     pub(crate) fn picking_keys(&self, sort: Span, keys: &[(Spanned<String>, bool)]) -> usize {
-        let Some(picks_last) = self.picking_sorts.get(&sort) else {
-            return 0;
-        };
-        let highest = keys.iter().rposition(|(_, is_down)| is_down != picks_last);
-        highest.map_or(1, |it| it + 1)
+        let mut count = 0;
+        for picks_last in [false, true] {
+            if self.picking_sorts.contains(&(sort, picks_last)) {
+                let highest = keys.iter().rposition(|(_, is_down)| *is_down != picks_last);
+                count = count.max(highest.unwrap_or(0) + 1);
+            }
+        }
+        count
     }
 
     /// The `##` comment above a statement that begins with this keyword. A file's first comment describes the file.

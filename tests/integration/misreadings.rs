@@ -318,6 +318,10 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < let s = probe "printf 'a,r\\nw,r-9\\nw,r-10'" | csv | sort by a, r; let r = $s | last | get r; let a = $s | first | get a; run "save $r $a" >"#,
+        None,
+    ),
+    (
         r#"on a < run "touch keep.db old.db && p='[^k]*.db' && save \$p" >"#,
         Some("[old.db]"),
     ),
