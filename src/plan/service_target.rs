@@ -39,6 +39,11 @@ impl super::step::Plan {
                 .is_some()
     }
 
+    /// Whether only the service's status can show that a start has worked. On a simulated host it always has.
+    pub(crate) fn confirms_start(&self, service: &ServiceDefinition) -> bool {
+        !self.inventory.is_simulated && service.after_start.is_empty()
+    }
+
     /// Whether the inventory puts a service of a real node into a container.
     pub(crate) fn is_container(
         &self,

@@ -362,7 +362,9 @@ impl Executor<'_> {
         target: &ServiceTarget,
     ) -> Result<(), Interrupt> {
         self.ask_needs(context, node, target).await?;
-        if self.status(context, node, target).await? == Some(true) {
+        let state = self.unit_state(context, node, target).await?;
+        let has_run = state.serves() || self.state.borrow().stopped.has(target, node);
+        if state.runs() == Some(true) {
             self.pass_over(context, target, "start", messages::already_running());
             self.forget_stopped(context, node, target);
             self.rely_on(context, target, node);
@@ -374,6 +376,9 @@ impl Executor<'_> {
                 .await?;
         }
         self.record_state(target, node, true);
+        if let Some(checks) = self.start_checks(context, node, target) {
+            self.confirm_start(&checks, node, target, has_run).await?;
+        }
         self.finish_start(context, node, target).await
     }
 
@@ -384,6 +389,15 @@ impl Executor<'_> {
         target: &ServiceTarget,
     ) -> Result<(), Interrupt> {
         self.ask_needs(context, node, target).await?;
+        let checks = self.start_checks(context, node, target);
+        let mut has_run = self.state.borrow().stopped.has(target, node);
+        if let Some(checks) = &checks {
+            // A daemon that is stuck may not answer, and still needs its restart.
+            has_run |= self
+                .unit_state(checks, node, target)
+                .await
+                .is_ok_and(UnitState::serves);
+        }
         let only_target = std::slice::from_ref(target);
         let section = self.enter_section(context, only_target).await;
         let was_away = self.tokens_of(target).contains(node);
@@ -412,6 +426,9 @@ impl Executor<'_> {
         sent?;
         drop(section);
         self.record_state(target, node, true);
+        if let Some(checks) = &checks {
+            self.confirm_start(checks, node, target, has_run).await?;
+        }
         self.finish_start(context, node, target).await
     }
 

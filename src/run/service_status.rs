@@ -8,16 +8,19 @@ use super::executor::Executor;
 use super::gate::crash_watch::{CRASH_LOOP, CrashWatch};
 use crate::evaluate::{ExecutionTarget, Reply};
 use crate::inventory::NodeName;
-use crate::journal::RunFailureKind;
+use crate::journal::{EventKind, RunFailureKind};
 use crate::library::UnitState;
 use crate::messages;
 use crate::plan::ServiceTarget;
 use crate::syntax::ServiceAction;
+use crate::transport::StepPath;
 
 /// The pause between two looks at a service that is starting.
 const STARTING_EVERY: Duration = Duration::from_secs(1);
 /// How long after a boot a container may take to appear. Its engine starts it, so systemd has no job for it.
 const CONTAINER_GRACE: Duration = Duration::from_secs(60);
+/// How long a service without `after start` may take to report that it runs.
+const START_GRACE: Duration = Duration::from_secs(120);
 
 impl Executor<'_> {
     /// Whether a service runs; `None` if that is unknown, or its instances differ.
@@ -78,6 +81,56 @@ impl Executor<'_> {
             self.wait_unless_interrupted(context, &target.name(), pause)
                 .await?;
         }
+    }
+
+    /// The place for `confirm_start`, unless something else checks this start.
+    pub(super) fn start_checks(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+    ) -> Option<ExecutionContext> {
+        if !self.plan.confirms_start(&target.service) || self.is_dry_run() || context.is_losing(target, node)
+        {
+            return None;
+        }
+        // A run that is ending with a failure only tries to start what it has stopped.
+        if StepPath::is_repair(context.path.as_str()) {
+            return None;
+        }
+        self.added_checks(context, &format!("start of {}", target.name()))
+    }
+
+    /// Waits for a service that ran before its start. One that did not may simply have no `status`. A later step may
+    /// still bring it up, so only the end of the run fails.
+    pub(super) async fn confirm_start(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+        has_run: bool,
+    ) -> Result<(), Interrupt> {
+        let (name, began) = (target.name(), self.now());
+        loop {
+            let state = self.unit_state(context, node, target).await;
+            let state = state.unwrap_or(UnitState::Unknown);
+            if state.serves() {
+                return Ok(());
+            }
+            if !has_run || !matches!(state, UnitState::Stopped | UnitState::Changing) {
+                break;
+            }
+            if self.now() >= began + START_GRACE {
+                self.owe_start(target, node, (context, ServiceAction::Stop), false);
+                break;
+            }
+            let pause = self.pause(context, STARTING_EVERY);
+            self.wait_unless_interrupted(context, &name, pause).await?;
+            self.check_deadline(context)?;
+        }
+        let (place, text) = (context.place(), messages::start_unconfirmed(&name, &node));
+        self.record(EventKind::Note { place, text });
+        Ok(())
     }
 
     pub(super) fn watch_for_crashes(&self, target: &ServiceTarget, node: &NodeName) {

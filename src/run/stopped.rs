@@ -82,6 +82,12 @@ impl Stopped {
             .any(|one| one.node == *node && !one.is_meant && one.target.is_same_service(target))
     }
 
+    /// Whether this run has stopped exactly this service, or one of these instances.
+    pub fn has(&self, target: &ServiceTarget, node: &NodeName) -> bool {
+        let mut instances = target.one_by_one().into_iter();
+        instances.any(|one| self.all.contains_key(&(node.clone(), one.full_key())))
+    }
+
     /// Adds a stopped service, unless the run had found it stopped. Returns whether it was added.
     fn add(
         &mut self,

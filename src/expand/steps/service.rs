@@ -517,20 +517,35 @@ impl Expander<'_> {
         }
     }
 
+    /// The lines before and after a start that no `after start` checks.
+    fn start_checks(&mut self, context: &CodegenContext, one: &Use) -> Result<[Vec<String>; 2], ExpandError> {
+        if !self.plan.confirms_start(&one.service) {
+            return Ok(Default::default());
+        }
+        Ok([
+            self.about_state(context, one, "note_has_run")?,
+            self.about_state(context, one, "confirm_start")?,
+        ])
+    }
+
     fn start(&mut self, context: &CodegenContext, one: &Use) -> Result<Vec<String>, ExpandError> {
         let mut all = self.needs(one);
+        let [before, confirmation] = self.start_checks(context, one)?;
+        all.push(before);
         all.push(self.about_state(context, one, "unless_running")?);
         let act = self.act(context, one, "start")?;
         all.push(short_block(&format!("if begins {}; then", one.name), act, "fi"));
         let mut after = self.name_instances(one);
         after.extend(self.bind_instances(context, one)?);
-        after.push(vec![format!("has_started {}", one.name)]);
+        after.extend([vec![format!("has_started {}", one.name)], confirmation]);
         all.push(short_block("if [ -n \"$starting\" ]; then", all_of(after), "fi"));
         Ok(block(&format!("if is_due {}; then", one.name), all_of(all), "fi"))
     }
 
     fn restart(&mut self, context: &CodegenContext, one: &Use) -> Result<Vec<String>, ExpandError> {
         let mut all = self.needs(one);
+        let [before, confirmation] = self.start_checks(context, one)?;
+        all.push(before);
         all.extend(self.name_instances(one));
         let alone = std::slice::from_ref(one);
         let mut taken = vec![format!("take_away {} ||", one.name)];
@@ -555,7 +570,7 @@ impl Expander<'_> {
         lines.push("end_section \"$?\"".to_owned());
         all.push(lines);
         all.extend(self.bind_instances(context, one)?);
-        all.push(vec![format!("has_started {}", one.name)]);
+        all.extend([vec![format!("has_started {}", one.name)], confirmation]);
         Ok(block(&format!("if is_due {}; then", one.name), all_of(all), "fi"))
     }
 }

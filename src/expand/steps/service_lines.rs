@@ -63,6 +63,9 @@ impl Expander<'_> {
                 .iter()
                 .map(|test| ("installed", test, action.word())),
         );
+        if action != ServiceAction::Stop && self.plan.confirms_start(service) {
+            needed.push(("started", needed[0].1, "status"));
+        }
         if action != ServiceAction::Start {
             needed.push((
                 "start",

@@ -142,6 +142,45 @@ begins() {
     acting_for=$1
 }
 
+# Records whether a service has run before the start that follows. One that is stuck may not answer.
+note_has_run() {
+    has_run=''
+    is_leaving "$1" && [ -z "$outage" ] || return 0
+    for file in "$work/stopped/$node"@*; do
+        if [ -s "$file" ] && [ "$(sed -n '1p;3p' "$file" | tr -d '\n')" = "$1$instance" ]; then has_run=yes; fi
+    done
+    state_of "$@" || kind='' state=''
+    case $state in
+    running | on* | degraded) has_run=yes ;;
+    esac
+}
+
+# Waits for a service without `after start` that ran before. One that did not may simply have no `status`. A later step
+# may still bring it up, so only the end of the script fails.
+confirm_start() {
+    is_leaving "$1" && [ -z "$outage" ] || return 0
+    now
+    confirming_since=$now
+    while :; do
+        state_of "$@" || kind='' state=''
+        case $has_run:$state in
+        *:running | *:on* | *:degraded) return 0 ;;
+        yes:stopped | yes:changing) ;;
+        *) break ;;
+        esac
+        now
+        if [ "$((now - confirming_since))" -ge 120 ]; then
+            may_be_down "$@"
+            break
+        fi
+        sleep 1
+        time_is_left || return 1
+    done
+    about_service "$1"
+    name=$name${instance:+ $instance}
+    say "  $node: @start_unconfirmed($name, $node)"
+}
+
 # `status`: prints the state of a service.
 tell_state() {
     is_due "$1" || return 0
@@ -412,7 +451,8 @@ keeps_holding() {
         line=n
         if [ "$truth" != y ] || [ "$steady" != "$was_steady" ]; then return 0; fi
         line=y
-        pause=$((held_since + $3 - now))
+        # The clock counts whole seconds, so its difference may be one too many.
+        pause=$((held_since + $3 + 1 - now))
         [ "$pause" -gt 0 ] || return 0
         goes_on || return 1
         time_is_left || return 1
