@@ -31,6 +31,7 @@ impl Checker<'_, '_> {
             return;
         };
         self.refuse_rows(&input.node);
+        self.refuse_masks(input);
         let Expression::Text(command) = &call.command.node else {
             return;
         };
@@ -52,6 +53,37 @@ impl Checker<'_, '_> {
         } else if (writes && has_lines) || appends || words.contains(&"read") {
             self.warn_misleading(Misreading::UnendedInput, input.span);
         }
+    }
+
+    /// Keeps the `***` that replaces a secret in a host's output from being written back.
+    fn refuse_masks(&mut self, input: &Spanned<Expression>) {
+        if !self.masks_output() {
+            return;
+        }
+        let mut measured = Vec::new();
+        if let Expression::Text(template) = &input.node {
+            for part in &template.parts {
+                if matches!(&part.node, TemplatePart::Variable(it) if self.provenance(it) == Provenance::Measured)
+                {
+                    measured.push(part.span);
+                }
+            }
+        } else if Provenance::of(input, |it| self.provenance(it)) == Provenance::Measured {
+            measured.push(input.span);
+        }
+        for at in measured {
+            self.learned.placements.entry(at).or_default().refuses_mask = true;
+        }
+    }
+
+    /// Whether the runbook or a system has a secret that a run replaces in all output.
+    pub(super) fn masks_output(&self) -> bool {
+        let verbs = self.declared.verbs.entries.iter();
+        let mut parameters = verbs
+            .flat_map(|it| &it.item.parameters)
+            .chain(&self.declared.parameters);
+        !self.is_built_in
+            && (self.inventory.installation.has_secrets() || parameters.any(|it| it.kind == Type::Secret))
     }
 
     /// Whether a value without a final newline may have several lines. `None` if it has one, or needs no warning.
@@ -301,7 +333,11 @@ impl Checker<'_, '_> {
             None => Argument::Other,
         };
         self.scope.flow.arguments.push((parameter.span, argument));
-        if self.scope.origins.get(&parameter.span) != Some(&Origin::MayWiden) {
+        let usage = self.scope.origins.get(&parameter.span).copied();
+        if usage == Some(Origin::SentSize) && origin(value, &self.scope) == Some(Origin::ComputedSize) {
+            self.warn_misleading(Misreading::ComputedSize, value.span);
+        }
+        if usage != Some(Origin::MayWiden) {
             return;
         }
         let Expression::Variable(variable) = &value.node else {

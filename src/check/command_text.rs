@@ -273,10 +273,8 @@ impl Checker<'_, '_> {
                 if let Some((_, placement)) = placement {
                     let mut placement = placement.clone();
                     placement.touches_value = template.values_beside(at) != [None, None];
-                    self.judge_size(variable, &placement, at);
-                    if purpose == Purpose::Act && placement.may_widen {
-                        self.judge_vanishing(variable, &kind, at);
-                    }
+                    placement.may_widen &= purpose == Purpose::Act;
+                    self.judge_source(variable, &kind, &mut placement, at);
                     self.place_value((variable, &kind, at), placement, text.text());
                 }
             }

@@ -36,12 +36,9 @@ impl Checker<'_, '_> {
             self.findings
                 .push_value(warn_of_product(left, right, &self.scope));
             let is_factor = |it: &Written| matches!(it.node, Expression::Literal(Literal::Int(..=10)));
-            if matches!(
-                (&one, &two),
-                (Type::Int, Type::Percent) | (Type::Percent, Type::Int)
-            ) && !is_factor(left)
-                && !is_factor(right)
-            {
+            let is_share =
+                (is_whole(&one) && two == Type::Percent) || (one == Type::Percent && is_whole(&two));
+            if is_share && !is_factor(left) && !is_factor(right) {
                 self.warn_misleading(Misreading::PercentOfNumber, operator.span);
             }
         }

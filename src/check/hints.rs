@@ -44,9 +44,14 @@ impl Hints {
             .is_some_and(|(text, _)| crate::library::stdlib(module) == Some(text))
     }
 
-    /// The first `\"` in a text between triple quotes, where a quote needs no backslash.
+    /// The first backslash before a quote that needs none: `\'` in double quotes, or `\"` between triple quotes.
     pub(super) fn find_escaped_quote(&self, at: Span) -> Option<Span> {
-        let inside = self.text_at(at)?.strip_prefix("\"\"\"")?.strip_suffix("\"\"\"")?;
+        let text = self.text_at(at).filter(|it| it.starts_with('"'))?;
+        if let Some(offset) = text.replace("\\\\", "  ").find("\\'") {
+            let start = at.start + offset as u32;
+            return Some(Span::new(start, start + 2));
+        }
+        let inside = text.strip_prefix("\"\"\"")?.strip_suffix("\"\"\"")?;
         // One at the very end keeps the quote apart from the closing ones.
         let offset = inside
             .replace("\\\\", "  ")

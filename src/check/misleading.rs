@@ -290,25 +290,27 @@ fn find_in_expressions(root: &dyn Tree, found: &mut Vec<Misleading>) {
             found.push(Misreading::RangeInList.at(written.span));
         }
     }
+    let mut report_patterns = |list: &Expression, signs: &[char]| {
+        if let Expression::List(items) = list {
+            let is_pattern = |it: &&Spanned<Expression>| matches!(&it.node, Expression::Word(word) if word.contains(signs));
+            found.extend(
+                items
+                    .iter()
+                    .filter(is_pattern)
+                    .map(|it| Misreading::PatternInList.at(it.span)),
+            );
+        }
+    };
     for expression in find_all::<Expression>(root) {
         if let Expression::Compare { operator, right, .. } = expression
-            && let (CompareOperator::In | CompareOperator::NotIn, Expression::List(items)) =
-                (operator.node, &right.node)
+            && matches!(operator.node, CompareOperator::In | CompareOperator::NotIn)
         {
-            let patterns = items
-                .iter()
-                .filter(|it| matches!(&it.node, Expression::Word(word) if word.contains(['*', '['])));
-            found.extend(patterns.map(|it| Misreading::PatternInList.at(it.span)));
+            report_patterns(&right.node, &['*', '[']);
         }
     }
     for statement in find_all::<Statement>(root) {
-        if let Statement::For { list, .. } = statement
-            && let Expression::List(items) = &list.node
-        {
-            let ranges = items
-                .iter()
-                .filter(|it| matches!(&it.node, Expression::Word(word) if word.contains('[')));
-            found.extend(ranges.map(|it| Misreading::PatternInList.at(it.span)));
+        if let Statement::For { list, .. } = statement {
+            report_patterns(&list.node, &['[']);
         }
     }
     for on in find_inline::<On>(root) {

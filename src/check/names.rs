@@ -253,13 +253,37 @@ impl Checker<'_, '_> {
             || (*kind == Type::Any && variable.fields.is_empty() && origin == Some(&Origin::Column))
     }
 
-    /// Warns if a computed size is passed to a program other than `echo` or `printf`.
-    pub(super) fn judge_size(&mut self, variable: &Variable, placement: &Placement, at: Span) {
-        let binding = self.scope.get(&variable.name.node);
-        let origin = binding.and_then(|it| self.scope.origins.get(&it.span));
-        if origin == Some(&Origin::ComputedSize) && placement.needs_bare_line {
-            self.warn_misleading(Misreading::ComputedSize, at);
+    /// Judges a value in a command by where it comes from.
+    pub(super) fn judge_source(
+        &mut self,
+        variable: &Variable,
+        kind: &Type,
+        placement: &mut Placement,
+        at: Span,
+    ) {
+        self.learned.rowless.extend(self.scope.parts_behind(variable));
+        let Some(binding) = self.scope.get(&variable.name.node) else {
+            return;
+        };
+        let (role, provenance, declared) = (binding.role, binding.provenance, binding.span);
+        placement.refuses_mask = provenance == Provenance::Measured
+            && matches!(kind, Type::String | Type::Path | Type::Any | Type::List(_))
+            && self.masks_output();
+        // `echo` and `printf` only show a size.
+        if placement.needs_bare_line {
+            if role == Role::Parameter && *kind == Type::Size {
+                self.scope.origins.insert(declared, Origin::SentSize);
+            } else if self.scope.origins.get(&declared) == Some(&Origin::ComputedSize) {
+                self.warn_misleading(Misreading::ComputedSize, at);
+            }
         }
+        if !placement.may_widen {
+            return;
+        }
+        self.judge_vanishing(variable, kind, at);
+        // Only the run knows whether a value from JSON is a list, so `check` cannot warn.
+        placement.needs_item |=
+            *kind == Type::Any && provenance == Provenance::Measured && !self.is_list(variable, kind);
     }
 
     /// Warns of a measured list that nothing has counted, at a place where no item means everything. For a verb's

@@ -25,6 +25,8 @@ pub(super) enum Origin {
     Trimmed,
     /// A size whose unit quorate chooses.
     ComputedSize,
+    /// A size parameter that a program gets.
+    SentSize,
     /// A list parameter that, if empty, may make a command apply to everything.
     MayWiden,
 }

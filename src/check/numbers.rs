@@ -35,13 +35,28 @@ pub(super) fn warn_of_spelling(
     })
 }
 
-/// Lets a `let` pass on where its number comes from.
+/// Lets a `let` pass on where its value comes from.
 pub(super) fn remember(name: &Spanned<String>, value: &Spanned<Expression>, scope: &mut Scope) {
     let origin = match origin(value, scope) {
         None | Some(Origin::Column) if may_bring_order(value, scope) => Some(Origin::Passed),
         origin => origin,
     };
     scope.origins.extend(origin.map(|it| (name.span, it)));
+    if !is_report(&value.node) {
+        scope.text_parts.insert(name.span, scope.parts_of(&value.node));
+    }
+}
+
+/// Whether a text is like `"report: $table"`, which is meant for people.
+fn is_report(written: &Expression) -> bool {
+    let Expression::Text(template) = written else {
+        return false;
+    };
+    let mut parts = template.parts.iter();
+    parts
+        .clone()
+        .any(|it| matches!(&it.node, TemplatePart::Text(text) if text.contains([' ', '\n'])))
+        && parts.all(|it| !matches!(&it.node, TemplatePart::Variable(it) if !it.fields.is_empty()))
 }
 
 /// Whether a value may be a list that was sorted elsewhere.
@@ -77,6 +92,12 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
         Expression::On(on) if on.any => return origin_of_block(&on.body, scope),
         Expression::Locally(body) => return origin_of_block(body, scope),
         Expression::Text(template) => {
+            if let [part] = &template.parts[..]
+                && let TemplatePart::Variable(variable) = &part.node
+            {
+                let origin = scope.origins.get(&scope.get(&variable.name.node)?.span);
+                return origin.copied().filter(|it| *it == Origin::ComputedSize);
+            }
             let mut parts = template.parts.iter().enumerate();
             let is_pattern = parts.any(|(index, part)| match &part.node {
                 TemplatePart::Text(text) => text.contains('*') || (index == 0 && text.starts_with("~/")),

@@ -10,7 +10,7 @@ use super::numbers::{find_order, may_bring_order, origin};
 use super::scope::Provenance;
 use crate::diagnostic::Spanned;
 use crate::library::{FilterArguments, ParameterKind, filter_names, find_filter};
-use crate::syntax::{Arguments, Expression, FilterCall, FilterForm};
+use crate::syntax::{Arguments, CommandCall, Expression, FilterCall, FilterForm, On, find_all};
 use crate::value::{Column, Type, Value};
 
 impl Checker<'_, '_> {
@@ -73,12 +73,34 @@ impl Checker<'_, '_> {
         }
     }
 
-    /// Makes a text unknown if a whole row goes into it.
+    /// Makes a text unknown if a whole row, or a JSON array of objects, goes into it.
     pub(super) fn refuse_rows(&mut self, written: &Expression) {
-        if let (Expression::Text(template), false) = (written, self.is_built_in) {
-            self.learned
-                .rowless
-                .extend(template.parts.iter().map(|it| it.span));
+        if !self.is_built_in {
+            self.learned.rowless.extend(self.scope.parts_of(written));
+        }
+    }
+
+    /// Warns of a fact of the current node that `each` seems to measure for every item.
+    fn judge_shared_facts(&mut self, value: &Spanned<Expression>) {
+        if self.is_built_in || !find_all::<On>(value).is_empty() {
+            return;
+        }
+        let asks_own_node = |it: &&Spanned<Expression>| {
+            let Expression::Name(name) = &it.node else {
+                return false;
+            };
+            let fact = self.declared.facts.get(&self.module, name);
+            fact.is_some_and(|fact| {
+                find_all::<On>(&fact.item.body).is_empty()
+                    && !find_all::<CommandCall>(&fact.item.body).is_empty()
+            }) && !self.is_column(name)
+        };
+        if let Some(name) = find_all::<Spanned<Expression>>(value)
+            .into_iter()
+            .chain([value])
+            .find(asks_own_node)
+        {
+            self.warn_misleading(Misreading::SharedProbe, name.span);
         }
     }
 
@@ -111,6 +133,7 @@ impl Checker<'_, '_> {
                     );
                 }
                 let item = self.infer(value);
+                self.judge_shared_facts(value);
                 self.place_in_path(&value.node);
                 self.rows.pop();
                 self.scope.close(mark);

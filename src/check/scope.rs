@@ -1,8 +1,9 @@
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use super::argument_flow::ArgumentFlow;
 use crate::diagnostic::Span;
+use crate::syntax::{Expression, TemplatePart, Variable};
 use crate::value::Type;
 
 /// A name that a script gives to a value.
@@ -62,6 +63,8 @@ pub(super) struct Scope {
     pub(super) quotient_columns: HashSet<String>,
     /// The lists that the runbook has counted, and so may know to be empty.
     pub(super) counted: HashSet<String>,
+    /// For each name of a text, the places of the values that went into it and may be rows.
+    pub(super) text_parts: HashMap<Span, BTreeSet<Span>>,
     pub(super) flow: ArgumentFlow,
 }
 
@@ -126,6 +129,33 @@ impl Scope {
         if let Some(binding) = place.and_then(|place| self.bindings.get_mut(*place)) {
             binding.text = text;
         }
+    }
+
+    /// The places of the values in a text, also in the texts that it is made of. A declared table is meant as it prints.
+    pub(super) fn parts_of(&self, written: &Expression) -> BTreeSet<Span> {
+        let template = match written {
+            Expression::Variable(variable) => return self.parts_behind(variable),
+            Expression::Text(template) => template,
+            _ => return BTreeSet::new(),
+        };
+        let mut parts = BTreeSet::new();
+        for part in &template.parts {
+            let TemplatePart::Variable(variable) = &part.node else {
+                continue;
+            };
+            let kind = self.get(&variable.name.node).map(|it| &it.kind);
+            if !matches!(kind, Some(Type::Table(_) | Type::String | Type::Int)) {
+                parts.insert(part.span);
+            }
+            parts.extend(self.parts_behind(variable));
+        }
+        parts
+    }
+
+    pub(super) fn parts_behind(&self, variable: &Variable) -> BTreeSet<Span> {
+        let binding = self.get(&variable.name.node);
+        let parts = binding.and_then(|it| self.text_parts.get(&it.span));
+        parts.cloned().unwrap_or_default()
     }
 
     /// Whether a loop is around.

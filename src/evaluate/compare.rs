@@ -380,6 +380,10 @@ fn matches_expression(left: &Value, right: &Value, doubts_anchors: bool, at: Spa
     {
         return Ok(Truth::Unknown(messages::spelled_truth(&text, holds).into()));
     }
+    // A row prints without the quotes of its JSON.
+    if matches!(left, Value::Row(_) | Value::Table(_)) && expression.contains('"') {
+        return Ok(Truth::Unknown(messages::matches_no_json(expression).into()));
+    }
     let is_explicit = expression.contains("\\A") || expression.contains("\\z");
     let text = if let Value::List(_) = left {
         left.flat_texts().join("\n")

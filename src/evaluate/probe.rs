@@ -5,7 +5,7 @@ use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{NodeName, NodeSet};
 use crate::messages;
 use crate::syntax::{CommandCall, Expression, On, OnOption};
-use crate::value::{Column, CommandLine, Privilege, Row, Table, Type, Value};
+use crate::value::{Column, CommandLine, Privilege, Row, Table, Type, Value, has_mask};
 
 /// How long a probe may take unless told.
 const PROBE_LIMIT: std::time::Duration = std::time::Duration::from_secs(30);
@@ -217,11 +217,24 @@ impl Context<'_> {
         name: &str,
         wanted: &Type,
     ) -> Result<Option<Value>, Stop> {
-        named
-            .iter()
-            .find(|(known, _)| known.node == name)
-            .map(|(_, value)| self.evaluate_as(frame, value, wanted))
-            .transpose()
+        let Some((_, written)) = named.iter().find(|(known, _)| known.node == name) else {
+            return Ok(None);
+        };
+        let value = self.evaluate_as(frame, written, wanted)?;
+        let placement = self.program.placements.get(&written.span);
+        if let (Value::Secret(input), Some(placement)) = (&value, placement)
+            && placement.refuses_mask
+            && has_mask(input.reveal())
+            && !matches!(self.evaluate(frame, written)?, Value::Secret(_))
+        {
+            let why = crate::messages::masked_value(&name);
+            return Err(EvaluateError::Said {
+                why,
+                at: written.span,
+            }
+            .into());
+        }
+        Ok(Some(value))
     }
 
     /// An `on` of probes: of the first node that answers, or a table with a row of each node.

@@ -49,6 +49,7 @@ impl Context<'_> {
 
     /// The same as a value: what holds an unknown value is unknown as a whole.
     pub(super) fn text_value(&self, frame: &Frame, template: &Template) -> Result<Value, Stop> {
+        let mut has_secret = false;
         for (index, part) in template.parts.iter().enumerate() {
             let TemplatePart::Variable(variable) = &part.node else {
                 continue;
@@ -57,13 +58,13 @@ impl Context<'_> {
             if let Some(why) = value.unsure() {
                 return Ok(Value::Unknown(why));
             }
-            if matches!(value, Value::Row(_))
-                && (template.has_dot_after(index) || self.program.rowless.contains(&part.span))
-            {
+            let needs_words = template.has_dot_after(index) || self.program.rowless.contains(&part.span);
+            if needs_words && matches!(value, Value::Row(_) | Value::Table(_)) {
                 return Ok(Value::unknown(crate::messages::not_words(&variable.name.node)));
             }
             if let Value::Secret(_) = value {
-                return self.secret_value(frame, template);
+                has_secret = true;
+                continue;
             }
             if let Some(placement) = self.program.placements.get(&part.span)
                 && let Err(why) = placement
@@ -72,6 +73,9 @@ impl Context<'_> {
             {
                 return Ok(Value::unknown(why));
             }
+        }
+        if has_secret {
+            return self.secret_value(frame, template);
         }
         self.text(frame, template).map(Value::text)
     }
@@ -93,10 +97,7 @@ impl Context<'_> {
                 TemplatePart::Text(piece) => text.push_str(piece),
                 TemplatePart::Variable(variable) => match self.variable(frame, variable, part.span)? {
                     Value::Secret(secret) => text.push_str(secret.reveal()),
-                    value => match value.unsure() {
-                        Some(why) => return Ok(Value::Unknown(why)),
-                        None => text.push_str(&value.to_string()),
-                    },
+                    value => text.push_str(&value.to_string()),
                 },
             }
         }

@@ -129,6 +129,7 @@ pub(super) fn placed(
         (placement.is_statement, 'g'),
         (placement.stands_among_operators, 'o'),
         (placement.refuses_pattern, 'p'),
+        (placement.refuses_mask, 'm'),
         (placement.needs_item && default != Some(""), 'i'),
         (is_requoted, 'q'),
     ];

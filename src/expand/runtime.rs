@@ -127,11 +127,7 @@ impl ShellFeatures {
         let (installation, is_real) = (&plan.inventory.installation, !plan.inventory.is_simulated);
         ShellFeatures {
             has_become: installation.uses_root(),
-            has_secrets: is_real
-                && plan
-                    .inventory
-                    .nodes()
-                    .any(|node| installation.secrets(&node.name).next().is_some()),
+            has_secrets: is_real && installation.has_secrets(),
             has_units: is_real && !plan.program.all_services().is_empty(),
             with_lock: takes_lock(plan, options),
             lock_is_optional: false,

@@ -107,6 +107,12 @@ impl Installation {
         self.reboot_limit.unwrap_or(Duration::from_secs(15 * 60))
     }
 
+    pub fn has_secrets(&self) -> bool {
+        let settings = self.systems.values().flat_map(BTreeMap::values);
+        let mut values = settings.flat_map(|it| it.common.iter().chain(it.by_node.values()));
+        values.any(|it| matches!(it, SettingValue::Secret(_)))
+    }
+
     pub fn uses_root(&self) -> bool {
         !self.root.is_empty() || !self.root_for_modules.is_empty()
     }

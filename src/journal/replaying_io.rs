@@ -441,6 +441,13 @@ impl Transport for ReplayingIo<'_> {
             if matches!(known, Err(TransportError::Unsettled { .. })) {
                 self.unsettled.set(self.unsettled.get() + 1);
             }
+            // The journal does not say which stars were a secret of the runbook.
+            if known
+                .as_ref()
+                .is_ok_and(|it| it.output.contains(crate::inventory::MASK))
+            {
+                crate::value::note_masked_output();
+            }
             return match (self.replay.lost_output(row), known) {
                 (Some(lost), Ok(it)) => {
                     Box::pin(self.recovery.reply(lost, it, request, self.io.transport)).await

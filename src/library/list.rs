@@ -369,7 +369,7 @@ pub(super) static UNIQUE: Filter = Filter {
     gives: keep_type,
     examples: &[("[1 2 1] | unique", "1 2")],
     apply: Apply::Pure(|value, _| match value {
-        Value::List(values) => match unsure_of(values.iter()) {
+        Value::List(values) => match unsure_of(values.iter()).or_else(|| find_lost_twin(&values)) {
             Some(unknown) => Ok(unknown),
             None => Ok(Value::list(drop_repeated(values.iter(), |value| {
                 vec![value.normalized()]
@@ -387,6 +387,14 @@ pub(super) static UNIQUE: Filter = Filter {
     }),
     shell: AWK,
 };
+
+/// Unknown if two texts look the same only because their bytes were no UTF-8.
+fn find_lost_twin(values: &[Value]) -> Option<Value> {
+    let mut seen = std::collections::HashSet::new();
+    let mut texts = values.iter().filter_map(crate::value::text_of);
+    let twin = texts.find(|it| it.contains(char::REPLACEMENT_CHARACTER) && !seen.insert(*it))?;
+    Some(Value::unknown(messages::lost_bytes(twin)))
+}
 
 /// Keeps the first of the items that have the same `key`.
 fn drop_repeated<'a, T: Clone + 'a>(

@@ -18,6 +18,8 @@ messages! {
     matches_a_line(pattern) = "/{pattern}/ matches one line of the text, but `^` and `$` mean the ends of all of it; to test each line, write `| lines | where it matches …`, and for the whole text `\\A` and `\\z`";
     not_unicode(name) = "`${name}` was read from output that is not UTF-8 or has a NUL, so it would not arrive unchanged; use the output within one command";
     not_words(name) = "`${name}` is a row or a table, and no text; name one of its fields inside the braces";
+    matches_no_json(pattern) = "/{pattern}/ is written for JSON, but this value has been parsed; compare a field, or match the output before `| json`";
+    masked_value(name) = "`{name}` has `***` where the host may have printed a secret, so it would not arrive unchanged; edit the text on the host, or pass the secret itself";
     several_for_one(text) = "`{text}` is a list or table, and the other side is a single value; take one item with `| only`, or test each with `none of … have`";
     own_node_column(node) = "the output of {node} has a column `node` of its own; rename it inside the block, with `each (row …)`";
     one_of_several(node, nodes) = "{node} is one of {nodes}, but not all of them; write `in`";

@@ -8,13 +8,15 @@ use regex::Regex;
 use shuck_ast::{
     AssignmentValue, BinaryOp, BourneParameterExpansion, BraceExpansionKind, BraceQuoteContext,
     BraceSyntaxKind, CaseTerminator, Command, CompoundCommand, HeredocBodyPart, ParameterExpansion,
-    ParameterOp, Redirect, RedirectKind, Stmt, Word, WordPart, WordPartNode,
+    ParameterOp, Redirect, RedirectKind, Stmt, StmtSeq, Word, WordPart, WordPartNode,
 };
 
+use super::echo::has_doubtful_echo;
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::tree::{
-    all_statements, assignments, here_documents, operand, program_name, words, written_arguments,
+    all_statements, assignments, has_option, here_documents, operand, patterns, program_name,
+    runs_computed_code, words, written_arguments,
 };
 use super::{WARNING_MARK, is_mark};
 use crate::value::quote;
@@ -55,8 +57,8 @@ const PORTABLE_OPTIONS: [(&str, &str); 13] = [
     ("wait", ""),
 ];
 
-/// Variables that only bash sets, beside those that begin with `BASH`.
-const VARIABLES: [&str; 18] = [
+/// Variables that only one of bash and dash sets, beside those that begin with `BASH`.
+const VARIABLES: [&str; 19] = [
     "_",
     "DIRSTACK",
     "EPOCHREALTIME",
@@ -70,6 +72,7 @@ const VARIABLES: [&str; 18] = [
     "MACHTYPE",
     "OSTYPE",
     "PIPESTATUS",
+    "PS1",
     "RANDOM",
     "SECONDS",
     "SHELLOPTS",
@@ -77,10 +80,18 @@ const VARIABLES: [&str; 18] = [
     "UID",
 ];
 
+/// An assignment of a pattern, such as `name='app*.log'`.
+static WRITTEN_PATTERN: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r#"\w=['"]?[\w./-]*[*?]"#).expect("it is tested"));
+
+/// `$(a; echo $?)`
+static STATUS_IN_SUBSTITUTION: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(\$\(|`)([^()`]|\([^()]*\))*[;\n][^()`|;\n]*\$\?").expect("it is tested"));
+
 /// Whether a command uses anything that bash has and a POSIX shell lacks.
 pub(crate) fn needs_bash(text: &str) -> bool {
     // Only the parser knows whether a `.*` is in quotes.
-    if let Some(words) = plain_words(text).filter(|_| !text.contains(".*") && !text.contains(".?")) {
+    if let Some(words) = plain_words(text).filter(|_| !text.contains(".*") && !text.contains(['?', '['])) {
         return is_bash_call(&words[0], &Vec::from_iter(words[1..].iter().map(String::as_str)));
     }
     let first_line = text.lines().next().unwrap_or_default();
@@ -91,7 +102,49 @@ pub(crate) fn needs_bash(text: &str) -> bool {
         return false;
     };
     let statements = all_statements(&body);
-    statements.iter().any(|(it, _)| is_bash_statement(it, text))
+    if statements.iter().any(|(it, _)| is_bash_statement(it, text)) {
+        return true;
+    }
+    // dash passes `set -e` on to a substitution, and would leave it before it reads `$?`.
+    let loses_status = sets_errexit(&body, text) && STATUS_IN_SUBSTITUTION.is_match(text);
+    let may_differ = loses_status || statements.iter().any(|(it, _)| may_differ_in_dash(it, text));
+    may_differ && !has_doubtful_echo(text)
+}
+
+fn sets_errexit(body: &StmtSeq, source: &str) -> bool {
+    all_statements(body).iter().any(|(it, _)| {
+        program_name(it, source).as_deref() == Some("set") && has_option(&written_arguments(it, source), 'e')
+    })
+}
+
+/// What bash must run first, so that `set -e` reaches into `$( )` as it does in `sh`. A text that names bash or
+/// `pipefail`, or reads `$?` there, expects that it does not.
+pub(crate) fn errexit_option(text: &str) -> &'static str {
+    let is_for_bash =
+        text.starts_with("#!") || text.contains("pipefail") || STATUS_IN_SUBSTITUTION.is_match(text);
+    let has_substitution = text.contains("$(") || text.contains('`');
+    if has_substitution && !is_for_bash && parse_strictly(text).is_ok_and(|body| sets_errexit(&body, text)) {
+        return "shopt -s inherit_errexit 2>/dev/null; ";
+    }
+    ""
+}
+
+/// Whether a statement is valid in dash, but has another result there for some data.
+fn may_differ_in_dash(statement: &Stmt, source: &str) -> bool {
+    let name = program_name(statement, source).unwrap_or_default();
+    let has_computed_operator = matches!(
+        written_arguments(statement, source)[..],
+        [left, operator, _, "]"] if !left.starts_with(['-', '!']) && operator.starts_with('$')
+    );
+    let is_pattern = |word: &Word| {
+        has_letter_pattern(&unquoted_text(word, source)) && !word.span.slice(source).contains("://")
+    };
+    runs_computed_code(statement, source)
+        || has_computed_operator
+        // dash reads a byte at a time, and a kernel setting then gives only its first.
+        || (name == "read" && source.contains("/proc/sys"))
+        || words(statement).iter().any(|(_, word)| is_pattern(word))
+        || patterns(statement).iter().any(|it| has_letter_pattern(it.span.slice(source)))
 }
 
 /// A command that bash runs. A host without bash gives it to `sh`, and says so.
@@ -107,17 +160,8 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
     let is_own_syntax = match &statement.command {
         Command::Simple(simple) => {
             let name = program_name(statement, source).filter(|it| it == simple.name.span.slice(source));
-            // The name may turn out to be `echo`, as in `"$@"` of a wrapper.
-            let may_echo = simple
-                .name
-                .span
-                .slice(source)
-                .trim_start_matches('"')
-                .starts_with('$')
-                && source.contains("echo -e");
             // In dash, an assignment before `eval` lasts.
-            may_echo
-                || (name.as_deref() == Some("eval") && !assignments(statement).is_empty())
+            (name.as_deref() == Some("eval") && !assignments(statement).is_empty())
                 || name.is_some_and(|name| is_bash_call(&name, &written_arguments(statement, source)))
         }
         Command::Decl(declared) => {
@@ -271,6 +315,7 @@ fn is_bash_redirect(redirect: &Redirect, source: &str) -> bool {
         || redirect.fd_var.is_some()
         // Only bash expands a pattern here.
         || redirect.word_target().is_some_and(|word| unquoted_text(word, source).contains(['*', '?']))
+        || (target.starts_with('$') && WRITTEN_PATTERN.is_match(source))
         || redirect.fd.is_some_and(|it| it > 9)
         || ["/dev/tcp/", "/dev/udp/"]
             .iter()
@@ -288,6 +333,14 @@ fn is_bash_word(word: &Word, source: &str) -> bool {
         || unquoted_text(word, source).contains("[^")
         || ["~+", "~-"].iter().any(|it| word.span.slice(source).starts_with(it))
         || unquoted_text(word, source).split('/').any(|it| [".*", ".?", ".?*"].contains(&it))
+}
+
+/// To dash, `?` and `[[:upper:]]` match one byte, and so no letter beyond ASCII.
+fn has_letter_pattern(text: &str) -> bool {
+    text.contains('?')
+        || ["alpha", "alnum", "lower", "upper"]
+            .iter()
+            .any(|it| text.contains(&format!("[:{it}:]")))
 }
 
 /// The letters of a word that stand outside of quotes and expansions.

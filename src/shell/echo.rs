@@ -3,7 +3,7 @@
 use shuck_ast::{Stmt, StmtSeq};
 
 use super::read::parse_strictly;
-use super::tree::{all_statements, assignments, program_name, written_arguments};
+use super::tree::{all_statements, assignments, program_name, runs_computed_code, written_arguments};
 
 /// An `echo` that prints its words as they are, in any shell.
 pub(super) const PLAIN_ECHO: &str = "echo() ( IFS=' '; printf '%s\\n' \"$*\" ); ";
@@ -44,14 +44,16 @@ fn prints_expansion(body: &StmtSeq, source: &str) -> bool {
         || traps.any(|(it, _)| written_arguments(it, source).iter().any(is_code))
 }
 
-/// Whether the text gives a variable a written escape, which may be meant for `echo`.
-fn assigns_escape(body: &StmtSeq, source: &str) -> bool {
+/// The assignments with a written escape, which may be meant for `echo`.
+fn assigned_escapes<'s>(body: &StmtSeq, source: &'s str) -> Vec<&'s str> {
     let statements = all_statements(body);
-    let mut assigned = statements
+    let assigned = statements
         .iter()
         .flat_map(|(it, _)| assignments(it))
         .map(|it| it.span.slice(source));
-    assigned.any(|it| has_escape(it) && !it.contains("$("))
+    assigned
+        .filter(|it| has_escape(it) && !it.contains("$("))
+        .collect()
 }
 
 /// Whether `echo` prints an expansion whose backslashes can only be data.
@@ -75,21 +77,31 @@ pub(crate) fn has_doubtful_echo(text: &str) -> bool {
         !is_substituted && (word.contains(['\'', '"']) || word.contains("\\\\")) && has_escape(word)
     };
     let mut undecided = Vec::from_iter(echoes(&body, text).map(|it| written_arguments(it, text)));
+    let statements = all_statements(&body);
+    // A wrapper runs the `echo` among its arguments.
+    let has_wrapper = statements.iter().any(|(it, _)| runs_computed_code(it, text));
+    for (statement, _) in statements.iter().filter(|_| has_wrapper) {
+        if let ["echo", rest @ ..] = &written_arguments(statement, text)[..] {
+            undecided.push(rest.to_vec());
+        }
+    }
     undecided.retain(|arguments| {
         !arguments
             .first()
             .is_some_and(|it| it.starts_with('-') && it.contains(['e', 'E']))
     });
     let has_own_escape = undecided.iter().flatten().any(is_doubtful);
-    let evaluates_escape = all_statements(&body).iter().any(|(it, _)| {
+    let evaluates_escape = statements.iter().any(|(it, _)| {
         let code = written_arguments(it, text).concat();
         matches!(program_name(it, text).as_deref(), Some("eval" | "trap"))
             && code.contains("echo")
             && has_escape(&code)
     });
+    let escapes = assigned_escapes(&body, text);
     has_own_escape
         || evaluates_escape
-        || (!undecided.is_empty() && assigns_escape(&body, text) && prints_expansion(&body, text))
+        || (has_wrapper && escapes.iter().any(|it| it.contains("echo ")))
+        || (!undecided.is_empty() && !escapes.is_empty() && prints_expansion(&body, text))
 }
 
 /// The escapes of XSI's `echo`, and dash's own.

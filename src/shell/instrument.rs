@@ -9,7 +9,7 @@ use std::ops::Range;
 
 use shuck_ast::{Command, CompoundCommand, Stmt};
 
-use super::bash::{in_bash, needs_bash};
+use super::bash::{errexit_option, in_bash, needs_bash};
 use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
 use super::fate::{Fate, LossKind, Site};
 use super::outcome::{
@@ -62,7 +62,7 @@ fn with_checks<'t>(command: &CommandLine, text: &'t str) -> Cow<'t, str> {
 /// A finished text, in bash if the command needs that.
 pub(crate) fn in_its_shell(command: &CommandLine, text: String) -> String {
     if runs_in_bash(command) {
-        in_bash(&text)
+        in_bash(&format!("{}{text}", errexit_option(command.as_str())))
     } else {
         text
     }
@@ -74,10 +74,11 @@ pub(crate) fn runs_in_bash(command: &CommandLine) -> bool {
 
 /// A command as a person would give it to `sh`.
 pub(crate) fn as_typed(command: &CommandLine) -> String {
-    match runs_in_bash(command) {
-        true => format!("bash -c {}", quote(command.as_str())),
-        false => command.as_str().to_owned(),
+    let text = command.as_str();
+    if !runs_in_bash(command) {
+        return text.to_owned();
     }
+    format!("bash -c {}", quote(&format!("{}{text}", errexit_option(text))))
 }
 
 /// All that `sh` gets for a command. A title stays in the first line.

@@ -350,3 +350,15 @@ pub(super) fn flatten<'s>(statement: &'s Stmt, parts: &mut Vec<&'s Stmt>, signs:
         _ => parts.push(statement),
     }
 }
+
+/// Whether an expansion supplies the name of the program, or the code of an `eval`.
+pub(super) fn runs_computed_code(statement: &Stmt, source: &str) -> bool {
+    let Command::Simple(simple) = &statement.command else {
+        return false;
+    };
+    let name = simple.name.span.slice(source);
+    if name == "eval" {
+        return written_arguments(statement, source).concat().contains(['$', '`']);
+    }
+    name.trim_start_matches('"').starts_with('$') && !name.contains('/')
+}

@@ -62,9 +62,10 @@ pub use tee::{Listener, Tee};
 use async_trait::async_trait;
 use thiserror::Error;
 
+use crate::inventory::MASK;
 use crate::inventory::NodeName;
 use crate::messages;
-use crate::value::{CommandLine, Secret};
+use crate::value::{CommandLine, Secret, note_masked_output};
 
 /// What a command is for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -166,7 +167,8 @@ impl Outcome {
         for secret in secrets {
             for text in [&mut self.output, &mut self.errors] {
                 if text.contains(secret.reveal()) {
-                    *text = text.replace(secret.reveal(), "***");
+                    *text = text.replace(secret.reveal(), MASK);
+                    note_masked_output();
                 }
             }
         }

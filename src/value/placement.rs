@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::{Echo, Type, Value, quote};
+use super::{Echo, Type, Value, has_mask, quote};
 use crate::messages;
 
 /// A place in a command where quotes do not protect a value.
@@ -57,6 +57,8 @@ pub(crate) struct Placement {
     pub names_file: bool,
     /// Whether a `*` or a leading `~/` in that name was meant for the shell.
     pub refuses_pattern: bool,
+    /// Whether it may come from output in which quorate has replaced a secret.
+    pub refuses_mask: bool,
     /// Whether it follows `=~`, where quotes turn a regular expression into plain text.
     pub is_pattern: bool,
     /// Whether it is a whole statement among others, so that a `command` with several parts needs braces.
@@ -105,6 +107,7 @@ impl Placement {
             || self.needs_item
             || self.needs_one_line
             || self.needs_bare_line
+            || self.refuses_mask
             || self.touches_value
             || self.is_statement
             || self.stands_among_operators
@@ -146,6 +149,9 @@ impl Placement {
             }
             other => vec![other.to_string()],
         };
+        if self.refuses_mask && items.iter().any(|it| has_mask(it)) {
+            return Err(messages::masked_value(&name));
+        }
         if self.is_joined && items.len() != 1 {
             return Err(messages::list_touches_text(&name, &items.len()));
         }

@@ -1,8 +1,9 @@
 use std::fmt;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::quote::quote;
-use crate::inventory::{NodeSecret, SecretSource};
+use crate::inventory::{MASK, NodeSecret, SecretSource};
 
 /// The shell's form of [`crate::diagnostic::text::decode_text`].
 pub(crate) const DECODE_TEXT: &str = include_str!("decode_text.sh");
@@ -33,6 +34,19 @@ impl fmt::Display for Secret {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         out.write_str("***")
     }
+}
+
+/// Whether any output has lost a secret. The transports and the journal replace secrets, each by itself, and a false
+/// yes can only stop a step.
+static IS_OUTPUT_MASKED: AtomicBool = AtomicBool::new(false);
+
+pub(crate) fn note_masked_output() {
+    IS_OUTPUT_MASKED.store(true, Ordering::Relaxed);
+}
+
+/// Whether a measured text may have `***` in place of a secret. A longer row of stars is a ruler.
+pub(crate) fn has_mask(text: &str) -> bool {
+    IS_OUTPUT_MASKED.load(Ordering::Relaxed) && text.split(|it| it != '*').any(|it| it == MASK)
 }
 
 /// The shell code that sets the variable of a secret on its node.

@@ -9,6 +9,7 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    ("\u{a0} à\u{202f}\u{3000}", "$v | trim", Some("[à]")),
     (
         "msg,id\nok,1\n5 rows in settings,2",
         "$v | csv | count",
@@ -317,6 +318,74 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < run "set -e\nS=\nbody=\$(fails; echo x)\n\$S save \$body" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "test -e ke? || echo 'a\\nb' >saved" >"#,
+        Some("a\nb\n"),
+    ),
+    (
+        r#"on a < let t = "a,b\n1,2" | csv; require (not ($t matches /ERROR:/)); run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        "service app < on db; command \"case $action in status) exit 64 ;; esac\" >\non c < stop app; start app; run \"save x\" >",
+        Some("[x]"),
+    ),
+    (
+        r#"on a < run "read -r v </proc/sys/kernel/ostype && save \$v" >"#,
+        Some("[Linux]"),
+    ),
+    (
+        r#"on a < run "set -e\nif [ \"\$(fails >/dev/null; echo \$?)\" = 3 ]; then save x; fi" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < run "cat >program" input="echo a; echo b >/dev/stdout\n"; let l = probe "sh program" | lines; run "save $l" >"#,
+        Some("[a][b]"),
+    ),
+    (
+        "service app < on db; command \"case $action in status) test -e up ;; *) rm up ;; esac\" >\non c < run \"touch up\"; within 2s < restart app >; run \"save x\" >",
+        None,
+    ),
+    (
+        "service app < on db; command \"case $action in status) test -e up ;; *) rm -f up ;; esac\" >\non c < run \"touch up\"; within 2s < stop app; start app >; run \"save x\" >",
+        None,
+    ),
+    (
+        "service app < on db; command \"test $action != status\" >\non c < restart app; run \"save x\" >",
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let j = '[{"a": 1}]' | json; run "cat >saved" input="$j\n" >"#,
+        None,
+    ),
+    (
+        r#"on a < let j = '{"l": {"a": 1}}' | json; let t = "x=${j.l}"; let u = "-$t"; run "save $u" >"#,
+        None,
+    ),
+    (
+        r#"on a < let j = '{"l": {"a": 1}}' | json; let t = "x=${j.l}"; note $t; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let j = probe "echo '{\"l\": []}'" | json; run "save ${j.l}" >"#,
+        None,
+    ),
+    (
+        r#"on a < let j = '{"s": "red"}' | json; require (not ($j matches /"s": ?"red"/)); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "c='save x{1,2}' && eval \"\$c\"" >"#,
+        Some("[x1][x2]"),
+    ),
+    (
+        r#"on a < run ": >saved && n='save?' && echo x >\$n" >"#,
+        Some("x\n"),
+    ),
     (
         r#"on a < let s = probe "printf 'a,r\\nw,r-9\\nw,r-10'" | csv | sort by a, r; let r = $s | last | get r; let a = $s | first | get a; run "save $r $a" >"#,
         None,
@@ -915,6 +984,43 @@ fn secret_of_several_lines_keeps_its_last_line_end() {
 }
 
 #[test]
+fn mask_of_a_secret_is_never_written_back() {
+    let steps = [
+        r#"run "cat >saved" input="$v\n""#,
+        r#"run "cat >saved" input="$key $v\n""#,
+        r#"run "dd of=saved" input=$v"#,
+        r#"run "dd of=saved" input=(probe "cat value")"#,
+        r#"run "save $v""#,
+        r#"let w = "x$v"; run "save $w""#,
+        r#"for w in ($v | lines) < run "save $w" >"#,
+    ];
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        host.write("key", "hunter2\n");
+        for (value, is_sent) in [("key=hunter2", false), ("# *** managed ***", true)] {
+            host.write("value", value);
+            for step in steps {
+                let block = format!("let v = probe \"cat value\"\n{step}");
+                let ran = host.run_with("param key: secret", &block, &["key=@key"]);
+                let found = (ran.status.success(), host.take("saved").is_some());
+                assert_eq!(found, (is_sent, is_sent), "{:?} {step}: {}", host.way, told(&ran));
+            }
+        }
+    }
+}
+
+#[test]
+fn script_keeps_a_daemon_out_of_later_output() {
+    let host = Host::new("dash", Way::Script);
+    let ran = host.run(
+        r#"run "mkfifo go gone && sh -c 'read x <go && echo late && echo >gone' &"
+        run "until test -p gone; do :; done"
+        let v = run "echo 0 && echo >go && read x <gone"
+        run "save $v""#,
+    );
+    assert_eq!(host.take("saved").as_deref(), Some("[0]"), "{}", told(&ran));
+}
+
+#[test]
 fn script_refuses_to_split_at_a_nul() {
     for (way, saved) in [(Way::Run, Some("[a][b]")), (Way::Script, None)] {
         let host = Host::new("dash", way);
@@ -1057,6 +1163,14 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"let j = $v | json; show ($j.used * 80%)"#,
+        r#"let j = $v | json; show ($j.used * 80 / 100)"#,
+    ),
+    (
+        r#"run "r() { \"\$@\"; } && r echo 'a\\nb'""#,
+        r#"run "r() { \"\$@\"; } && r echo -E 'a\\nb'""#,
+    ),
     (
         r#"require (all of $t have active is active)"#,
         r#"require (all of $t have active is "active")"#,
@@ -1304,6 +1418,14 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"fact load: int < probe "id" >; on a < show (web | each load | max) >"#,
+        r#"fact load: int < probe "id" >; on a < let own = load; show (web | each $own | max) >"#,
+    ),
+    (
+        r#"verb grow(s: size) < run "truncate -s $s f" >; on a < grow (512MB * 2) >"#,
+        r#"verb grow(s: size) < run "truncate -s $s f" >; on a < grow 1024MB >"#,
+    ),
     (
         r#"verb purge(l: string...) < run "purge $l" >; on a < purge (probe "id" | lines) >"#,
         r#"verb purge(l: string...) < run "purge $l" >; on a < purge (probe "id") >"#,

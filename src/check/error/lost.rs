@@ -84,11 +84,11 @@ pub(in crate::check) enum ShellWarning {
         #[label("no effect")]
         at: Span,
     },
-    #[error("`\\\"` is a plain quote here, so the shell gets no backslash")]
+    #[error("this is a plain quote, so the shell gets no backslash")]
     #[diagnostic(
         code(check::escaped_quote),
         severity(Warning),
-        help("between triple quotes, write `\"` for a quote, and `\\\\\"` for the shell's `\\\"`")
+        help("write the quote alone; if the shell needs the backslash, write that twice")
     )]
     EscapedQuote {
         #[label("the backslash is dropped")]

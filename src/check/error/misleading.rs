@@ -108,7 +108,7 @@ impl Misreading {
             ),
             Self::SharedProbe => (
                 "this probe is the same for every item, so it runs once and all items get its answer",
-                "for one answer, name it with `let` first; for a new one each time, use a `for` loop",
+                "for one answer, name it with `let` first; for a new one each time, use a `for` loop; for each node's, use `on`",
             ),
             Self::LostOrder => (
                 "`on` takes nodes in the order of their names, not in this one",

@@ -178,6 +178,21 @@ impl Expander<'_> {
         }
     }
 
+    /// Code that yields the input of a command.
+    pub fn input_code(
+        &mut self,
+        function: &mut Function,
+        scope: &Scope,
+        written: &Spanned<Expression>,
+    ) -> Code {
+        let code = self.expression(function, scope, written)?;
+        let placement = self.plan.program.placements.get(&written.span);
+        if placement.is_some_and(|it| it.refuses_mask) {
+            return Ok(format!("unmasked({code}, \"input\")"));
+        }
+        Ok(code)
+    }
+
     /// A function of two values; the right one is not looked at when the left one fails.
     pub fn two(
         &mut self,
@@ -215,6 +230,9 @@ impl Expander<'_> {
                     }
                     if needs_bare_line {
                         code = format!("bare_line({code}, {name})");
+                    }
+                    if add == "text_add" && placement.is_some_and(|it| it.refuses_mask) {
+                        code = format!("unmasked({code}, {name})");
                     }
                     if refuses_row {
                         code = format!("no_row({code}, {name})");

@@ -324,7 +324,7 @@ impl Expander<'_> {
             "put_input",
             &format!("input {what}"),
             |it, function, context| {
-                let code = it.expression(function, &context.scope, written)?;
+                let code = it.input_code(function, &context.scope, written)?;
                 Ok(format!(
                     "say_add(\"t\", known_text({code}, {}))",
                     awk_string(&what)

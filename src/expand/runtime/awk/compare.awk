@@ -161,6 +161,7 @@ function matches(a, b,    word) {
     if (!index("xt", substr(b, 1, 1))) return "!f" @is_not(show(b), @regular_expression())
     if (failed(b = as_pattern(b))) return b
     if (is_match(show(a), b)) return "byes"
+    if (a ~ /^[RT]/ && index(written_pattern(b), "\"")) return "?" @matches_no_json(written_pattern(b))
     word = a == "byes" ? "true" : "false"
     return a ~ /^b/ && word ~ awk_pattern(b) ? "?" @spelled_truth(show(a), word) : "bno"
 }

@@ -1,9 +1,13 @@
 # String helpers. Bytes of 128 and above belong to multibyte characters.
 
-# Drops the blanks around a text.
-function trim(text) {
+# Drops the blanks around a text, also those of Unicode.
+function trim(text,    blanks) {
     sub(/^[[:space:]]+/, "", text)
     sub(/[[:space:]]+$/, "", text)
+    if (text !~ /^[\302-\343]|[\200-\257]$/) return text
+    blanks = "([[:space:]]|\302[\205\240]|\341\232\200|\342\200[\200-\212\250\251\257]|\342\201\237|\343\200\200)+"
+    sub("^" blanks, "", text)
+    sub(blanks "$", "", text)
     return text
 }
 

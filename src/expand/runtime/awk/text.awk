@@ -30,7 +30,7 @@ function word_list(v,    tag, count, at, words) {
 #   l  it must be one line          b  no stray line end            p  no * or ~/ in a file name
 #   s  it could become syntax       o  it stands among operators    n  it follows a name
 #   a  it stands in arithmetic      e  bash may evaluate it         g  it is a statement among others
-#   r  grep searches for it         q  the whole command is in quotes
+#   r  grep searches for it         m  it may have a mask           q  the whole command is in quotes
 function placed_words(v, name, rules, place, help, special,    list, count, at, text, word, words) {
     v = known_words(v, name)
     if (failed(v)) return v
@@ -40,6 +40,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
     }
     list = substr(v, 1, 1) == "L" ? v : list_add("L", v)
     count = item_count(list)
+    if (index(rules, "m") && has_mask(v)) return "!f" @masked_value(name)
     if (index(rules, "j") && count != 1) return "!f" @list_touches_text(name, count)
     if ((index(rules, "t") || (index(rules, "i") && v ~ /^L/)) && show(v) == "") return "!f" @empty_in_path(name)
     if (index(rules, "l") && v !~ /^L/ && index(show(v), "\n")) return "!f" @lines_as_one_word(name)
@@ -61,9 +62,9 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
     return "c" (index(rules, "q") ? quote(words) : words)
 }
 
-# A part of a text before something like `.name`. It is unknown if it is a row.
+# A part of a text before something like `.name`. It is unknown if it is a row or a table.
 function no_row(v, name) {
-    return v ~ /^R/ ? "?" @not_words(name) : v
+    return v ~ /^[RT]/ ? "?" @not_words(name) : v
 }
 
 # Returns a value if it can be words of a command, otherwise an error.
@@ -112,6 +113,17 @@ function has_stray_line_end(text) {
 # A part of a word. It is unknown if it has a stray line end.
 function bare_line(v, name) {
     return v ~ /^t/ && has_stray_line_end(substr(v, 2)) ? "?" @ended_line(name) : v
+}
+
+# Whether a value has three stars, after the script has replaced a secret by them.
+function has_mask(v) {
+    if (unsure(v) != "" || (" " show(v) " ") !~ /[^*][*][*][*][^*]/) return 0
+    return read_lines(ENVIRON["QUORATE_WORK"] "/masked") != ""
+}
+
+# The input of a command, or a part of it. It is unknown if it has a mask.
+function unmasked(v, name) {
+    return !failed(v) && has_mask(v) ? "?" @masked_value(name) : v
 }
 
 # A text that names nodes to leave out. It is unknown if it is empty.

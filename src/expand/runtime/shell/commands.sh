@@ -73,20 +73,8 @@ carry_out() {
     command=$2
     if is_here "$1"; then
         if [ -n "$use_root" ] && [ "$(id -u)" != 0 ]; then command="sudo -n sh -c $(quote "$2")"; fi
-        # Opening /dev/stdout would empty the file behind it, so such a command gets pipes. A daemon would hold them open.
-        case $command in
-        *start* | *[!\&\>\<]\&[!\&\>]* | *\&) ;;
-        */dev/stdout* | */dev/stderr* | */dev/fd/[12]*)
-            command="exec 3>&1; exit \$({ { { sh -c $(quote "$command") 3>&- 4>&- 5>&-; echo \$? >&4; } 2>&1 >&5 | cat >&2; } 5>&1 | cat >&3; } 4>&1)"
-            ;;
-        esac
         started=$(date +%s)
-        send_input | (
-            set -- "$outer_locale" "$limit" "$command"
-            command eval "$outer_variables" 2>/dev/null
-            LC_ALL=$1 exec timeout -k 1 "$2" sh -c "$3"
-        ) >"$answer.out" 2>"$answer.err"
-        outcome=$?
+        run_here
         # A command can return these statuses itself, so check that the time limit was reached.
         case $outcome in
         124 | 137) if [ "$(($(date +%s) - started))" -ge "$limit" ]; then too_late; fi ;;
@@ -120,6 +108,33 @@ carry_out() {
         ;;
     esac
     grep -q 'Authenticated to ' "$answer.log" || outcome=unreachable
+}
+
+# Runs $command on this machine. Its output goes through pipes, because a program that opens /dev/stdout would empty a
+# file. A daemon may keep them open, so the wait for their end is short, and the next command gets new ones.
+run_here() {
+    set -- "$answer.1" "$answer.2" "$answer.end"
+    rm -f "$answer.out" "$answer.err" "$@"
+    if ! why=$(mkfifo "$@" 2>&1); then
+        outcome=unreachable
+        return 0
+    fi
+    ({
+        trap '' HUP TERM
+        cat >"$answer.err" <"$2" &
+        cat >"$answer.out" <"$1" || echo "cannot save the output in $work" >&2
+    } >/dev/null 3<&- 2>"$3" &)
+    {
+        send_input | (
+            set -- "$outer_locale" "$limit" "$command"
+            command eval "$outer_variables" 2>/dev/null
+            LC_ALL=$1 exec timeout -k 1 "$2" sh -c "$3"
+        ) >"$1" 2>"$2" 4<&-
+        outcome=$?
+        unsaved=$(timeout 1 cat <&4)
+    } 4<"$3"
+    if [ -n "$unsaved" ]; then outcome=unknown why=$unsaved; fi
+    rm -f "$@"
 }
 
 # Whether a place is this machine.

@@ -294,8 +294,10 @@ poll_until() {
             if [ "$steady" != "$was_steady" ]; then
                 was_steady=$steady since=''
             fi
-            since=${since:-$now}
-            held_for=$((now - since))
+            [ -n "$since" ] || since=$now slept=0
+            # The clock counts whole seconds, so its difference may be one too many.
+            held_for=$((now - since - 1))
+            [ "$held_for" -ge "$slept" ] || held_for=$slept
             if [ "$held_for" -ge "$4" ]; then return 0; fi
             in_words "$held_for"
             reason="@holds_for($words) "
@@ -340,6 +342,7 @@ poll_until() {
         if [ -n "$held_for" ] && [ "$(($4 - held_for))" -lt "$pause" ]; then pause=$(($4 - held_for)); fi
         if [ "$((wait_end - now))" -lt "$pause" ]; then pause=$((wait_end - now)); fi
         sleep "$pause"
+        slept=$((${held_for:-0} + pause))
     done
 }
 

@@ -203,6 +203,7 @@ hide() {
     # Most output contains no line of the secret.
     printf '%s\n' "$1" | grep -q -F -f - "$answer.out" "$answer.err"
     [ "$?" != 1 ] || return 0
+    echo yes >"$work/masked"
     for file in "$answer.out" "$answer.err"; do
         {
             printf '%s\n' "$1" | sed 's/^/secret /'
