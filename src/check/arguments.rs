@@ -10,7 +10,7 @@ use super::fit::{example_of, fits, name_type};
 use super::hints::hint_use;
 use super::listed_words::constant_text;
 use super::listed_words::listed_words;
-use super::misleading::uses_row;
+use super::misleading::{find_table, uses_row};
 use super::number_origin::Origin;
 use super::numbers::origin;
 use super::program::ParameterDefinition;
@@ -32,25 +32,39 @@ impl Checker<'_, '_> {
         };
         self.refuse_rows(&input.node);
         self.refuse_masks(input);
+        if let Some(at) = find_table(&input.node, &self.scope) {
+            self.warn_misleading(Misreading::TableInInput, at);
+        }
         let Expression::Text(command) = &call.command.node else {
             return;
         };
         let command = self.shell_text(command);
         let words = Vec::from_iter(command.text().split_whitespace());
-        let cat_writes = |sign: &str| {
-            words
-                .windows(2)
-                .any(|it| it[0] == "cat" && it[1].starts_with(sign))
+        let redirects = |sign: &str| {
+            let mut pairs = words.iter().zip(words.iter().skip(1).chain([&""]));
+            pairs.any(|(word, next)| {
+                word.starts_with(sign)
+                    && !format!("{word}{next}").contains("/dev/null")
+                    && !word.contains('&')
+            })
         };
-        let appends = cat_writes(">>")
+        let appends = words
+            .windows(2)
+            .any(|it| it[0] == "cat" && it[1].starts_with(">>"))
             || (words.contains(&"tee") && words.iter().any(|it| ["-a", "--append"].contains(it)));
         let Some(has_lines) = self.judge_unended(&input.node) else {
             return;
         };
-        let writes = cat_writes(">") || words.contains(&"tee") || words.contains(&"/dev/stdin");
+        // These programs pass a missing newline on.
+        let writes = (redirects(">")
+            && ["cat", "sed", "head", "tail", "tr"]
+                .iter()
+                .any(|it| words.contains(it)))
+            || words.iter().any(|it| ["tee", "/dev/stdin", "dd"].contains(it));
+        let counts = words.iter().any(|it| *it == "wc" || it.ends_with("sum"));
         if writes && origin(input, &self.scope) == Some(Origin::Trimmed) {
             self.warn_misleading(Misreading::TrimmedInput, input.span);
-        } else if (writes && has_lines) || appends || words.contains(&"read") {
+        } else if ((writes || counts) && has_lines) || appends || words.contains(&"read") {
             self.warn_misleading(Misreading::UnendedInput, input.span);
         }
     }

@@ -89,19 +89,7 @@ impl Checker<'_, '_> {
         let mut named = named;
         for (name, value) in &mut named {
             if let ("input", Expression::Text(template)) = (name.node.as_str(), &mut value.node) {
-                for part in template.parts.iter().filter(|_| !self.is_built_in) {
-                    if let TemplatePart::Variable(it) = &part.node
-                        && self
-                            .scope
-                            .get(&it.name.node)
-                            .is_some_and(|binding| self.is_list(it, &binding.kind))
-                    {
-                        self.findings.push_overridable(ShellWarning::ListInInput {
-                            name: it.name.node.clone(),
-                            at: part.span,
-                        });
-                    }
-                }
+                self.judge_input_lists(template);
                 template.parts.retain(|part| !self.takes_secret(&part.node));
             }
         }
@@ -301,14 +289,18 @@ impl Checker<'_, '_> {
         {
             self.warn_misleading(misreading, at);
         }
-        if template.quoting == Quoting::Single {
-            let is_value = |name: &String| name == "node" || self.scope.get(name).is_some();
-            if let Some(name) = find_outer_variables(text.text()).into_iter().find(is_value) {
-                // One finding: the value is not called unused on top.
-                self.scope.take(&name);
-                self.findings
-                    .push_overridable(ShellWarning::SingleQuoted { name, at });
-            }
+        let is_value = |name: &String| name == "node" || self.scope.get(name).is_some();
+        let is_single = template.quoting == Quoting::Single;
+        if (is_single || !is_standard)
+            && let Some(name) = find_outer_variables(text.text()).into_iter().find(is_value)
+        {
+            // One finding: the value is not called unused on top.
+            self.scope.take(&name);
+            self.findings.push_overridable(if is_single {
+                ShellWarning::SingleQuoted { name, at }
+            } else {
+                ShellWarning::EscapedValue { name, at }
+            });
         }
         let usage = Usage {
             is_standard,
@@ -425,6 +417,8 @@ impl Checker<'_, '_> {
         placement.touches_value &= provenance == Provenance::Measured && is_text;
         placement.refuses_pattern =
             placement.names_file && placement.needs_one_line && self.may_be_written_pattern(variable);
+        // A mask may be shown.
+        placement.refuses_mask &= placement.echo != Echo::Plain || text.contains(['>', '|']);
         placement.may_be_evaluated &= provenance != Provenance::Written && is_text;
         if !is_text || provenance == Provenance::Written {
             placement.echo = Echo::Own;

@@ -171,6 +171,9 @@ impl Checker<'_, '_> {
         {
             self.note_exclusion(variable);
         }
+        if operator.node == O::Matches {
+            self.note_pattern(right);
+        }
         self.findings.push_value(warn_of_order(
             [(left, &one), (right, &two)],
             operator.node,

@@ -14,9 +14,9 @@ use super::scope::Scope;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeName, NodeSet};
 use crate::syntax::{
-    ABSENT, ArithmeticOperator, Block, CommandCall, CompareOperator, Expression, Fact, FilterCall,
+    ABSENT, Arguments, ArithmeticOperator, Block, CommandCall, CompareOperator, Expression, Fact, FilterCall,
     FilterForm, Guard, Mode, NodeExpression, On, OnOption, Quantifier, SimpleWord, Simulate, Statement,
-    TemplatePart, Tree, Variable, find_all,
+    TemplatePart, Tree, Variable, VerbCall, find_all,
 };
 
 /// The part of `none of T have A and B` that says nothing about a row. `is_column` judges a bare name.
@@ -88,6 +88,16 @@ pub(super) fn names_value(pattern: &str, scope: &Scope) -> bool {
     })
 }
 
+/// A whole table in a text.
+pub(super) fn find_table(written: &Expression, scope: &Scope) -> Option<Span> {
+    let Expression::Text(template) = written else {
+        return None;
+    };
+    let mut parts = template.parts.iter();
+    let table = parts.find(|it| matches!(&it.node, TemplatePart::Variable(it) if scope.is_table(it)))?;
+    Some(table.span)
+}
+
 /// A template that ends with a version, for a command whose versions go on after a `-`.
 pub(super) fn find_cut_version(
     source: &Spanned<Expression>,
@@ -116,6 +126,11 @@ pub(super) fn find_cut_version(
 }
 
 pub(super) fn report_filters(filters: &[Spanned<FilterCall>], findings: &mut Findings) {
+    for pair in filters.windows(2) {
+        if pair[0].node.name.node == "trim" && pair[1].node.name.node == "columns" {
+            findings.push_overridable(Misreading::TrimmedColumns.at(pair[0].span));
+        }
+    }
     let mut has_fixed_columns = false;
     for filter in filters {
         if let FilterForm::Plain(arguments) = &filter.node.form {
@@ -258,6 +273,9 @@ fn find_in_expressions(root: &dyn Tree, found: &mut Vec<Misleading>) {
     for written in find_all::<Spanned<Expression>>(root) {
         if matches!(&written.node, Expression::Regex(pattern) if GREP_ALTERNATIVE.is_match(pattern)) {
             found.push(Misreading::GrepAlternative.at(written.span));
+        }
+        if matches!(&written.node, Expression::Regex(pattern) if BARE_CLASS.is_match(pattern)) {
+            found.push(Misreading::BareClass.at(written.span));
         }
         let last = match &written.node {
             Expression::On(on) => on.body.last(),
@@ -412,7 +430,7 @@ fn find_in_calls(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
     }
 }
 
-/// One evaluation sends equal probes once: in a fact, in a guard, and in a row.
+/// One evaluation sends equal probes once: in a fact, in a guard, and in an expression.
 fn find_repeated_probes(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
     let facts = find_all::<Fact>(root).into_iter().map(|it| &it.body);
     let bodies = facts.chain(find_all::<Guard>(root).into_iter().map(|it| &it.body));
@@ -425,9 +443,22 @@ fn find_repeated_probes(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleadi
         evaluations.push(values.collect());
     }
     for expression in find_all::<Expression>(root) {
-        if let Expression::Row(cells) = expression {
-            evaluations.push(cells.iter().map(|(_, cell)| cell).collect());
+        match expression {
+            Expression::Row(cells) => evaluations.push(cells.iter().map(|(_, cell)| cell).collect()),
+            Expression::List(items) | Expression::Call { arguments: items, .. } => {
+                evaluations.push(items.iter().collect());
+            }
+            Expression::Arithmetic { left, right, .. } | Expression::Compare { left, right, .. } => {
+                evaluations.push(vec![left, right]);
+            }
+            _ => {}
         }
+    }
+    for Arguments {
+        positional, named, ..
+    } in find_all::<VerbCall>(root).into_iter().map(|it| &it.arguments)
+    {
+        evaluations.push(positional.iter().chain(named.iter().map(|(_, it)| it)).collect());
     }
     for values in evaluations {
         let mut seen = HashSet::new();
@@ -467,6 +498,9 @@ fn find_in_facts(root: &dyn Tree, found: &mut Vec<Misleading>) {
 /// `a\|b`, `[a]\+` and `\{3\}`, as basic `grep` writes them.
 static GREP_ALTERNATIVE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"[A-Za-z]{2}\\\|[A-Za-z]{2}|\]\\\+|\\\{[0-9,]+\\\}").expect("it is tested"));
+/// `[:digit:]` outside of brackets.
+static BARE_CLASS: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"^([^\[]|\\\[)*\[:[a-z]{5,6}:\]").expect("it is tested"));
 /// An escape that quorate reads, as it is written.
 static ESCAPE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\[nrt\n]").expect("it is tested"));
 /// `sed '/port/a\timeout'`, whose `\t` is not meant as a tab.

@@ -114,6 +114,9 @@ pub(super) fn misread_value(
     if removes && placement.names_file && placement.needs_text && known.iter().any(String::is_empty) {
         return Some(Misreading::EmptyInRemoval);
     }
+    if placement.needs_text && !is_written && known.iter().any(String::is_empty) {
+        return Some(Misreading::EmptyInPath);
+    }
     if placement.needs_one_line && known.iter().any(|it| it.starts_with("[\"")) {
         return Some(Misreading::ListAsJson);
     }

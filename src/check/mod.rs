@@ -281,7 +281,7 @@ fn make_program(
         placed_parameters: learned.placed_parameters,
         picking_sorts,
         rowless: learned.rowless,
-        exclusions: learned.exclusions,
+        nonempty: learned.nonempty,
         file_parameters: learned.file_parameters,
         relayed_parameters: learned.relayed_parameters,
         commands: learned.commands,

@@ -1,5 +1,6 @@
 use super::checker::{Checker, Definition, RowNames};
 use super::collect::Found;
+use super::error::lost::ShellWarning;
 use super::error::misleading::Misreading;
 use super::error::{CommandError, NameError};
 use super::misleading::uses_row;
@@ -253,6 +254,25 @@ impl Checker<'_, '_> {
             || (*kind == Type::Any && variable.fields.is_empty() && origin == Some(&Origin::Column))
     }
 
+    /// A list in the text of `input=` becomes one line of words. Only the run knows whether a field of JSON is one.
+    pub(super) fn judge_input_lists(&mut self, template: &Template) {
+        for part in template.parts.iter().filter(|_| !self.is_built_in) {
+            let TemplatePart::Variable(variable) = &part.node else {
+                continue;
+            };
+            let (name, at) = (variable.name.node.clone(), part.span);
+            let Some(binding) = self.scope.get(&name) else {
+                continue;
+            };
+            if self.is_list(variable, &binding.kind) {
+                self.findings
+                    .push_overridable(ShellWarning::ListInInput { name, at });
+            } else if binding.kind == Type::Any && !variable.fields.is_empty() {
+                self.learned.placements.entry(at).or_default().is_joined = true;
+            }
+        }
+    }
+
     /// Judges a value in a command by where it comes from.
     pub(super) fn judge_source(
         &mut self,
@@ -276,6 +296,12 @@ impl Checker<'_, '_> {
             } else if self.scope.origins.get(&declared) == Some(&Origin::ComputedSize) {
                 self.warn_misleading(Misreading::ComputedSize, at);
             }
+        }
+        // The run stops for one measured name, and `misread_value` sees those that are written out.
+        let is_judged = (provenance == Provenance::Measured && !self.is_list(variable, kind))
+            || self.known_words(variable).is_some();
+        if placement.names_file && !is_judged && self.scope.origins.get(&declared) == Some(&Origin::Pattern) {
+            self.warn_misleading(Misreading::QuotedWildcard, at);
         }
         if !placement.may_widen {
             return;

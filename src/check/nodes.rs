@@ -6,12 +6,15 @@ use super::fit::{fits, name_type};
 use super::misleading::{report_on, uses_row};
 use super::number_origin::Origin;
 use super::numbers::origin;
+use super::program::EmptyMeaning;
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeSet};
 use crate::library::{CLUSTERS, Shipped};
 use crate::messages;
-use crate::syntax::{ArithmeticOperator, Expression, Mode, NodeExpression, On, Variable, find_all};
+use crate::syntax::{
+    ArithmeticOperator, Expression, Mode, NodeExpression, On, TemplatePart, Variable, find_all,
+};
 use crate::value::Type;
 
 impl Checker<'_, '_> {
@@ -111,7 +114,28 @@ impl Checker<'_, '_> {
 
     pub(super) fn note_exclusion(&mut self, variable: &Variable) {
         if !self.is_built_in && self.provenance(variable) == Provenance::Measured {
-            self.learned.exclusions.insert(variable.name.span);
+            self.learned
+                .nonempty
+                .insert(variable.name.span, EmptyMeaning::ExcludesNobody);
+        }
+    }
+
+    /// Notes a pattern that is only a measured value. A parameter may be empty on purpose.
+    pub(super) fn note_pattern(&mut self, pattern: &Spanned<Expression>) {
+        let has_text = find_all::<TemplatePart>(pattern)
+            .iter()
+            .any(|it| matches!(it, TemplatePart::Text(text) if text != "^"));
+        let ([variable], false) = (&find_all::<Variable>(pattern)[..], has_text || self.is_built_in) else {
+            return;
+        };
+        let is_value = self
+            .scope
+            .get(&variable.name.node)
+            .is_some_and(|it| it.role == Role::Value);
+        if is_value && self.provenance(variable) == Provenance::Measured {
+            self.learned
+                .nonempty
+                .insert(variable.name.span, EmptyMeaning::MatchesEverything);
         }
     }
 

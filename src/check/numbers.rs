@@ -42,6 +42,16 @@ pub(super) fn remember(name: &Spanned<String>, value: &Spanned<Expression>, scop
         origin => origin,
     };
     scope.origins.extend(origin.map(|it| (name.span, it)));
+    if let Expression::Pipeline { source, filters } = &value.node {
+        let mut names = filters.iter().map(|it| it.node.name.node.as_str());
+        let is_table = match names.rfind(|it| !["where", "sort", "reverse", "unique", "known"].contains(it)) {
+            Some(name) => matches!(name, "columns" | "csv"),
+            None => matches!(&source.node, Expression::Variable(it) if scope.is_table(it)),
+        };
+        if is_table {
+            scope.read_tables.insert(name.span);
+        }
+    }
     if !is_report(&value.node) {
         scope.text_parts.insert(name.span, scope.parts_of(&value.node));
     }
@@ -122,9 +132,9 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
             };
             if let Some(FilterForm::Each(item)) =
                 filters.iter().rfind(|it| !passes_on(it)).map(|it| &it.node.form)
-                && origin(item, scope) == Some(Origin::Quotient)
+                && let Some(origin @ (Origin::Quotient | Origin::Pattern)) = origin(item, scope)
             {
-                return Some(Origin::Quotient);
+                return Some(origin);
             }
             let names = Vec::from_iter(filters.iter().map(|it| it.node.name.node.as_str()));
             return matches!(names[..], [.., "where" | "csv" | "columns", "get" | "each"])

@@ -86,14 +86,16 @@ impl Checker<'_, '_> {
             return;
         }
         let asks_own_node = |it: &&Spanned<Expression>| {
-            let Expression::Name(name) = &it.node else {
-                return false;
+            let name = match &it.node {
+                Expression::Name(name) if !self.is_column(name) => name,
+                Expression::Call { name, arguments } if arguments.is_empty() => &name.node,
+                _ => return false,
             };
             let fact = self.declared.facts.get(&self.module, name);
             fact.is_some_and(|fact| {
                 find_all::<On>(&fact.item.body).is_empty()
                     && !find_all::<CommandCall>(&fact.item.body).is_empty()
-            }) && !self.is_column(name)
+            })
         };
         if let Some(name) = find_all::<Spanned<Expression>>(value)
             .into_iter()

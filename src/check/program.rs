@@ -70,8 +70,8 @@ pub struct Program {
     pub(crate) picking_sorts: BTreeSet<(Span, bool)>,
     /// The values in texts that may not be a whole row, which would be written as `name value`.
     pub(crate) rowless: BTreeSet<Span>,
-    /// The measured texts that name a node to leave out. An empty one would leave out nobody.
-    pub(crate) exclusions: BTreeSet<Span>,
+    /// The measured texts that are unknown if they are empty.
+    pub(crate) nonempty: BTreeMap<Span, EmptyMeaning>,
     /// Where a parameter names a file for `rm` and its like.
     pub(super) file_parameters: Vec<(String, Span)>,
     /// Where a parameter of type `command` is read by two shells.
@@ -144,6 +144,23 @@ pub struct FactDefinition {
     pub doc: Option<String>,
     /// Where it is declared.
     pub span: Span,
+}
+
+/// What an empty text would mean at its place.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum EmptyMeaning {
+    ExcludesNobody,
+    MatchesEverything,
+}
+
+impl EmptyMeaning {
+    pub(crate) fn describe(self, name: &str) -> String {
+        let name = format!("`${name}`");
+        match self {
+            EmptyMeaning::ExcludesNobody => crate::messages::empty_as_node(&name),
+            EmptyMeaning::MatchesEverything => crate::messages::empty_pattern(&name),
+        }
+    }
 }
 
 impl Program {

@@ -65,6 +65,8 @@ pub(super) struct Scope {
     pub(super) counted: HashSet<String>,
     /// For each name of a text, the places of the values that went into it and may be rows.
     pub(super) text_parts: HashMap<Span, BTreeSet<Span>>,
+    /// The names of tables from `columns` and `csv`, whose type only the run knows.
+    pub(super) read_tables: HashSet<Span>,
     pub(super) flow: ArgumentFlow,
 }
 
@@ -131,7 +133,8 @@ impl Scope {
         }
     }
 
-    /// The places of the values in a text, also in the texts that it is made of. A declared table is meant as it prints.
+    /// The places of the values in a text, also in the texts that it is made of. A table that is not from JSON may be meant
+    /// as it prints.
     pub(super) fn parts_of(&self, written: &Expression) -> BTreeSet<Span> {
         let template = match written {
             Expression::Variable(variable) => return self.parts_behind(variable),
@@ -144,12 +147,19 @@ impl Scope {
                 continue;
             };
             let kind = self.get(&variable.name.node).map(|it| &it.kind);
-            if !matches!(kind, Some(Type::Table(_) | Type::String | Type::Int)) {
+            if !matches!(kind, Some(Type::String | Type::Int)) && !self.is_table(variable) {
                 parts.insert(part.span);
             }
             parts.extend(self.parts_behind(variable));
         }
         parts
+    }
+
+    pub(super) fn is_table(&self, variable: &Variable) -> bool {
+        let binding = self
+            .get(&variable.name.node)
+            .filter(|_| variable.fields.is_empty());
+        binding.is_some_and(|it| matches!(it.kind, Type::Table(_)) || self.read_tables.contains(&it.span))
     }
 
     pub(super) fn parts_behind(&self, variable: &Variable) -> BTreeSet<Span> {

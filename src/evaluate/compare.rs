@@ -3,6 +3,7 @@ use std::sync::Arc;
 
 use super::{Context, EvaluateError, Polarity, Stop};
 use crate::diagnostic::Span;
+use crate::inventory::{NodeName, NodeSet};
 use crate::library::{read_regex, show_line};
 use crate::messages;
 use crate::syntax::CompareOperator;
@@ -46,6 +47,21 @@ impl Context<'_> {
         }
         if let Some(why) = unknown_of(left).or_else(|| unknown_of(right)) {
             return Ok(Truth::Unknown(why));
+        }
+        // Beside a set, a list that names some of its nodes is a set, too.
+        if let (Value::Nodes(nodes), Value::List(items), Is | IsNot | In | NotIn) = (left, right, operator) {
+            let is_listed = |node: &&NodeName| {
+                self.contained(&Value::Node((*node).clone()), right, at)
+                    .is_ok_and(|it| it.holds())
+            };
+            let shared = NodeSet::from_iter(nodes.iter().filter(is_listed).cloned());
+            let is_whole = !shared.is_empty() && shared.len() == nodes.len();
+            if is_whole && (matches!(operator, In | NotIn) || items.len() == nodes.len()) {
+                return Ok(Truth::from(matches!(operator, Is | In)));
+            }
+            if !shared.is_empty() && operator == NotIn {
+                return Ok(Truth::Unknown(messages::partly_in(&shared).into()));
+            }
         }
         let (mut same, others) = match (operator, right) {
             (Is | IsNot, _) => (self.equal(left, right), std::slice::from_ref(right)),
@@ -139,7 +155,9 @@ impl Context<'_> {
         }
         for (text, other) in [(left, right), (right, left)] {
             if let (Some(text), Value::Node(node)) = (text_of(text), other)
-                && text.split('\n').any(|it| it.eq_ignore_ascii_case(node.as_str()))
+                && text
+                    .split(['\n', '\t', ' ', ','])
+                    .any(|it| it.eq_ignore_ascii_case(node.as_str()))
                 && self.inventory.find(text).is_none()
             {
                 return Truth::Unknown(messages::nearly_node(&show_line(text), node).into());
@@ -168,6 +186,11 @@ impl Context<'_> {
             match (one, other) {
                 (Value::Table(table), Value::List(items)) if items.is_empty() => {
                     return Truth::from(table.rows.is_empty());
+                }
+                (Value::Row(row), _)
+                    if is_single(other) && row.cells.iter().any(|it| self.equal(it, other).holds()) =>
+                {
+                    return Truth::Unknown(messages::row_for_cell(other).into());
                 }
                 (Value::List(_) | Value::Table(_), _) if is_single(other) => {
                     return Truth::Unknown(messages::several_for_one(&show_line(&one.to_string())).into());
@@ -212,6 +235,9 @@ impl Context<'_> {
                     {
                         Truth::Unknown(messages::one_of_its_lines(&show_line(&left.to_string())).into())
                     }
+                    Value::Text(text) if text_of(left).is_some_and(|it| differs_in_zeros(it, text)) => {
+                        Truth::Unknown(messages::padded_number(left, text).into())
+                    }
                     _ => self.equal(left, value),
                 }))
             }),
@@ -250,6 +276,17 @@ fn equal_texts(left: &str, right: &str) -> Truth {
         return Truth::Unknown(messages::spelled_truth(&left, &right).into());
     }
     Truth::from(left == right)
+}
+
+/// The items of a list are words, but `[1 2 12]` may be meant as numbers.
+fn differs_in_zeros(left: &str, right: &str) -> bool {
+    left != right && unpadded(left).is_some() && unpadded(left) == unpadded(right)
+}
+
+/// Digits without their leading zeros.
+pub(super) fn unpadded(text: &str) -> Option<&str> {
+    let is_number = !text.is_empty() && text.bytes().all(|it| it.is_ascii_digit());
+    is_number.then(|| text.trim_start_matches('0'))
 }
 
 /// The number in `90%`, `v1.28.3` or `1GiB`.
@@ -379,6 +416,9 @@ fn matches_expression(left: &Value, right: &Value, doubts_anchors: bool, at: Spa
         && compiled.is_match(&holds.to_string())
     {
         return Ok(Truth::Unknown(messages::spelled_truth(&text, holds).into()));
+    }
+    if doubts_anchors && matches!(right, Value::Text(_)) && text.contains(&**expression) {
+        return Ok(Truth::Unknown(messages::literal_match(expression).into()));
     }
     // A row prints without the quotes of its JSON.
     if matches!(left, Value::Row(_) | Value::Table(_)) && expression.contains('"') {

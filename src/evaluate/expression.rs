@@ -235,11 +235,9 @@ impl Context<'_> {
             value = self.field(value, &field.node, field.span)?;
         }
         if matches!(&value, Value::Text(text) if text.trim().is_empty())
-            && self.program.exclusions.contains(&variable.name.span)
+            && let Some(meaning) = self.program.nonempty.get(&variable.name.span)
         {
-            return Ok(Value::unknown(crate::messages::empty_as_node(&format!(
-                "`${name}`"
-            ))));
+            return Ok(Value::unknown(meaning.describe(name)));
         }
         Ok(value)
     }

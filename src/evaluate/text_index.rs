@@ -6,14 +6,16 @@ use std::sync::Arc;
 
 use foldhash::HashSet;
 
-use crate::value::Value;
+use super::compare::unpadded;
+use crate::value::{Value, text_of};
 
 /// A shorter list is searched faster than it is indexed.
 const SHORTEST: usize = 16;
 const MOST_KEPT: usize = 8;
 
-/// A list, which is kept so that no other gets its address, and its texts unless it has other values.
-type Index = (Arc<Vec<Value>>, Option<HashSet<Arc<str>>>);
+/// A list, which is kept so that no other gets its address; its texts unless it has other values; and its numbers
+/// without their leading zeros.
+type Index = (Arc<Vec<Value>>, Option<HashSet<Arc<str>>>, HashSet<String>);
 
 /// The indexes of the lists that were searched last.
 #[derive(Debug, Default)]
@@ -25,15 +27,23 @@ impl TextIndexes {
             return None;
         }
         let mut indexes = self.0.borrow_mut();
-        let at = indexes.iter().position(|(known, _)| Arc::ptr_eq(known, list));
+        let at = indexes.iter().position(|(known, ..)| Arc::ptr_eq(known, list));
         if at.is_none() {
             let texts = list.iter().map(|value| match value {
                 Value::Text(text) if crate::value::bare_text(text) == &**text => Some(text.clone()),
                 _ => None,
             });
             indexes.truncate(MOST_KEPT - 1);
-            indexes.push_front((list.clone(), texts.collect()));
+            let numbers = list
+                .iter()
+                .filter_map(|it| Some(unpadded(text_of(it)?)?.to_owned()));
+            indexes.push_front((list.clone(), texts.collect(), numbers.collect()));
         }
-        Some(indexes[at.unwrap_or(0)].1.as_ref()?.contains(text))
+        let (_, texts, numbers) = &indexes[at.unwrap_or(0)];
+        let is_there = texts.as_ref()?.contains(text);
+        if !is_there && unpadded(text).is_some_and(|it| numbers.contains(it)) {
+            return None;
+        }
+        Some(is_there)
     }
 }

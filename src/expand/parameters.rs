@@ -104,17 +104,27 @@ impl Expander<'_> {
                     .read
                     .push(format!("warn_unchecked {name} \"${variable}\" {}", single(&text)));
             }
-            let doubtful = self.plan.program.doubtful_values(name);
-            if !doubtful.is_empty() && matches!(definition.kind, Type::String | Type::Path) {
-                let patterns = doubtful.join(" | ");
-                parameters.read.push(format!(
-                    "case ${variable} in {patterns}) warn_of_path {name} ;; esac"
-                ));
-            }
             if definition.kind.is_list_of_texts() {
                 parameters
                     .read
                     .push(format!("warn_of_spaced_item {name} \"${variable}\""));
+            }
+            parameters.read.push(format!(
+                "read_value_file {variable} \"${variable}\" {name}= {}",
+                single(if text.starts_with('@') && !is_secret_default {
+                    &text
+                } else {
+                    ""
+                })
+            ));
+            let doubtful = self.plan.program.doubtful_values(name);
+            let has_texts =
+                matches!(definition.kind, Type::String | Type::Path) || definition.kind.is_list_of_texts();
+            if !doubtful.is_empty() && has_texts {
+                let patterns = doubtful.join(" | ");
+                parameters.read.push(format!(
+                    "case ${variable} in {patterns}) warn_of_path {name} ;; esac"
+                ));
             }
             let question = self.questions.add("put_value", &format!("parse {name}"), &code);
             let one = if is_single(&definition.kind) { "yes" } else { "''" };

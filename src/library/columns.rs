@@ -235,6 +235,8 @@ impl Layout<'_> {
         let is_marked = self.mark.is_some_and(|mark| take_mark(&mut words, mark));
         let mut cells = match self.wide {
             _ if self.is_shifted(line, words.len()) => None,
+            // The wide cell would hide that a bullet is one word too many.
+            Some(_) if words.len() > self.width && ["●", "○", "×"].contains(&words[0]) => None,
             Some(place) => self.read_wide(&words, place),
             None if self.ends_with_phrase => self.read_phrase(line, &words),
             None if self.is_last_there(line, words.len()) => None,

@@ -215,7 +215,13 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
                 .unwrap_or_default()
                 .trim_matches([' ', '\t', '\r'])
                 .is_empty();
+        // In `url=a?b=c`, the key ends at the first sign.
+        let is_long_key = after.starts_with('=')
+            && all.end > part.end()
+            && part.as_str().contains('=')
+            && !part.as_str().contains([' ', '\t']);
         let is_cut = is_path_cut
+            || is_long_key
             || has_decimal_comma
             || (index == 1 && template.has_open_start && is_cut_before)
             || (index == last && template.has_open_end && is_cut_after);

@@ -20,6 +20,11 @@ messages! {
     not_words(name) = "`${name}` is a row or a table, and no text; name one of its fields inside the braces";
     matches_no_json(pattern) = "/{pattern}/ is written for JSON, but this value has been parsed; compare a field, or match the output before `| json`";
     masked_value(name) = "`{name}` has `***` where the host may have printed a secret, so it would not arrive unchanged; edit the text on the host, or pass the secret itself";
+    file_endings() = "asc bak cer cert cfg cnf conf crt csr csv dat env gz hosts html ini j2 json jsonl key keyring list log lst md out pem properties pub py runbook secret sh sql text tmp tmpl token toml tsv txt xml yaml yml";
+    empty_pattern(name) = "{name} is empty, and as a pattern it would match everything; test for that first with `if`";
+    literal_match(pattern) = "the text contains `{pattern}`, which does not match as a regular expression; compare with `is`, or escape its signs";
+    padded_number(left, right) = "`{left}` and `{right}` are one number, but different words; read the text as an `int` first";
+    row_for_cell(value) = "a whole row is compared with `{value}`, which is one of its fields; name that field";
     several_for_one(text) = "`{text}` is a list or table, and the other side is a single value; take one item with `| only`, or test each with `none of … have`";
     own_node_column(node) = "the output of {node} has a column `node` of its own; rename it inside the block, with `each (row …)`";
     one_of_several(node, nodes) = "{node} is one of {nodes}, but not all of them; write `in`";
@@ -27,7 +32,7 @@ messages! {
     empty_as_node(what) = "{what} is an empty text, which names no node; if it may be empty, make a list of it with `| lines`";
     no_rows_to_judge() = "the table has no rows; if that is as good as a yes, add `or none`, and otherwise test its `count` first";
     spaced_item(name) = "`{name}` is split at spaces and commas, its outer brackets are removed, and quotes and ranges are not interpreted; for such items, declare a `string` and use `| lines`";
-    nearly_node(text, node) = "`{text}` differs from `{node}` only in case or by further lines; use the exact name, or `in` with `| lines`";
+    nearly_node(text, node) = "`{text}` differs from `{node}` only in case or by further words; use the exact name, or `in` with `| lines`";
     one_of_its_lines(text) = "`{text}` is only one line of an item of the list; make a list of that item with `| lines`";
     foreign_truth(text) = "`{text}` may mean the same as `yes` or `no`; compare it with a text, as in `is \"{text}\"`";
     spelled_truth(one, two) = "`{one}` and `{two}` are different texts, but the same truth; compare with `yes` or `no`, without quotes";

@@ -90,8 +90,6 @@ impl ValueFiles {
 
 /// Whether a name was surely meant as a file, although there is none.
 fn looks_like_file(name: &str) -> bool {
-    const ENDINGS: &str = "asc bak cer cert cfg cnf conf crt csr csv dat env gz hosts html ini j2 json jsonl key \
-        keyring list log lst md out pem properties pub py runbook secret sh sql text tmp tmpl token toml tsv txt xml yaml yml";
     let path = Path::new(name);
     let has_ending = |ending: &str| path.extension().is_some_and(|it| it.eq_ignore_ascii_case(ending));
     ["/", "./", "../", "~"]
@@ -100,7 +98,9 @@ fn looks_like_file(name: &str) -> bool {
         || name
             .rsplit_once('/')
             .is_some_and(|(folder, _)| Path::new(folder).is_dir())
-        || ENDINGS.split_ascii_whitespace().any(has_ending)
+        || crate::messages::file_endings()
+            .split_ascii_whitespace()
+            .any(has_ending)
 }
 
 /// The text of a file as `--set` takes a value of a type.

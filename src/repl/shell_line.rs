@@ -18,6 +18,8 @@ pub(super) struct Destination {
     pub written: String,
     /// The `cd` commands that lead to the current folder.
     pub folder: Option<String>,
+    /// Those that lead to the folder before it, for `cd -`.
+    pub previous: Option<String>,
 }
 
 impl Destination {
@@ -40,6 +42,7 @@ impl Destination {
             nodes: read.nodes,
             written,
             folder: None,
+            previous: None,
         })
     }
 
@@ -58,12 +61,16 @@ impl Destination {
     /// Where a `cd` leads from here.
     pub fn after(&self, cd: &str) -> Destination {
         let is_absolute = cd == "cd" || cd["cd".len()..].trim_start().starts_with(['/', '~']);
-        let folder = match is_absolute {
-            true => cd.to_owned(),
-            false => self.in_folder(cd),
+        let folder = if cd["cd".len()..].trim() == "-" {
+            self.previous.clone()
+        } else if is_absolute {
+            Some(cd.to_owned())
+        } else {
+            Some(self.in_folder(cd))
         };
         Destination {
-            folder: Some(folder),
+            folder,
+            previous: self.folder.clone(),
             ..self.clone()
         }
     }
@@ -268,4 +275,23 @@ pub(super) fn escape_for_shell(text: &str, background: &Background) -> Option<St
 
 fn pattern(text: &str) -> Regex {
     Regex::new(text).expect("it is tested")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cd_with_a_dash_returns_to_the_previous_folder() {
+        let home = Destination {
+            nodes: NodeSet::default(),
+            written: "web".to_owned(),
+            folder: None,
+            previous: None,
+        };
+        let there = home.after("cd /etc").after("cd /srv").after("cd -");
+        assert_eq!(there.in_folder("ls"), "cd /etc && ls");
+        assert_eq!(there.after("cd -").in_folder("ls"), "cd /srv && ls");
+        assert_eq!(home.after("cd /etc").after("cd -").in_folder("ls"), "ls");
+    }
 }

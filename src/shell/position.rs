@@ -174,6 +174,7 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             placement.needs_item =
                 (tests_operand && role == WordRole::Argument) || starts == mark.to_string();
             placement.needs_one_line = takes_names && role != WordRole::Assigned;
+            placement.is_loop = matches!(statement.command, Command::Compound(CompoundCommand::For(_)));
             placement.needs_bare_line = !is_echo && program != "printf" && role != WordRole::Assigned;
             placement.is_search = program.ends_with("grep")
                 && role == WordRole::Argument
@@ -276,7 +277,7 @@ fn relay_name<'s>(statement: &Stmt, source: &'s str) -> Option<&'s str> {
 }
 
 /// All that a statement has in `$(( ))` and `(( ))`.
-fn arithmetic_text(statement: &Stmt, source: &str) -> String {
+pub(super) fn arithmetic_text(statement: &Stmt, source: &str) -> String {
     fn collect(parts: &[WordPartNode], source: &str, text: &mut String) {
         for part in parts {
             match &part.kind {

@@ -7,9 +7,10 @@ use shuck_ast::{AssignmentValue, Command, CompoundCommand, HeredocBodyPart, Stmt
 
 use super::is_mark;
 use super::outcome::wrapped_program;
+use super::position::arithmetic_text;
 use super::read::parse_strictly;
 use super::tree::{
-    WordRole, all_statements, assignments, here_documents, program_name, words, written_arguments,
+    WordRole, all_statements, assignments, children, here_documents, program_name, words, written_arguments,
 };
 
 /// The variables that a text sets in a loop, by `read`, or to something other than a value, and never expands.
@@ -50,11 +51,23 @@ fn loop_variables<'s>(statement: &Stmt, source: &'s str) -> Vec<&'s str> {
 pub(crate) fn find_outer_variables(text: &str) -> Vec<String> {
     static USE: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"\$\{?([A-Za-z_][\w-]*\w|[A-Za-z_])").expect("it is tested"));
+    if !text.contains('$') && !text.contains("((") {
+        return Vec::new();
+    }
     let Ok(body) = parse_strictly(text) else {
         return Vec::new();
     };
     let (mut used, mut set) = (Vec::new(), Vec::new());
     for (statement, _) in all_statements(&body) {
+        // Arithmetic needs no `$` before a name, and may set one.
+        let arithmetic = arithmetic_text(statement, text);
+        let names = arithmetic.split(|it: char| !it.is_ascii_alphanumeric() && it != '_');
+        let is_set = |name: &str| text.contains(&format!("{name}=")) || text.contains(&format!("{name} = "));
+        used.extend(
+            names
+                .filter(|it| it.starts_with(char::is_alphabetic) && !is_set(it))
+                .map(str::to_owned),
+        );
         set.extend(assignments(statement).iter().map(|it| it.target.name.as_str()));
         set.extend(loop_variables(statement, text));
         let documents = here_documents(statement).map(|it| it.body.span);
@@ -91,22 +104,94 @@ pub(crate) fn expands_unset_in_document(text: &str) -> bool {
         })
 }
 
-/// The values that would name a whole folder if they were empty, by way of a variable that nothing tests.
+/// The values that would name a whole folder if they were empty, by way of a variable or an argument that nothing tests.
 pub(super) fn find_held_in_paths(statements: &[(&Stmt, bool)], source: &str) -> Vec<char> {
     let mut found = Vec::new();
     for assignment in statements.iter().flat_map(|(it, _)| assignments(it)) {
         let AssignmentValue::Scalar(word) = &assignment.value else {
             continue;
         };
-        let mut letters = word.span.slice(source).chars();
-        let (Some(mark), None) = (letters.next().filter(|it| is_mark(*it)), letters.next()) else {
+        let Some(mark) = lone_mark(word.span.slice(source)) else {
             continue;
         };
         if is_untested_part_of_path(assignment.target.name.as_str(), statements, source) {
             found.push(mark);
         }
     }
+    for (statement, _) in statements {
+        let arguments = written_arguments(statement, source);
+        if let Command::Compound(CompoundCommand::For(_)) = &statement.command {
+            let names = loop_variables(statement, source);
+            if names
+                .iter()
+                .any(|it| is_untested_part_of_path(it, statements, source))
+            {
+                let items = words(statement).into_iter().map(|(_, it)| it.span.slice(source));
+                found.extend(items.filter_map(lone_mark));
+            }
+        }
+        // `sh -c CODE NAME ARGUMENTS`, perhaps behind `env NAME=VALUE`.
+        if let Some(at) = arguments.iter().position(|it| *it == "-c")
+            && let Some(code) = arguments
+                .get(at + 1)
+                .and_then(|it| it.strip_prefix('\'')?.strip_suffix('\''))
+            && let Ok(body) = parse_strictly(code)
+        {
+            let inner = all_statements(&body);
+            found.extend(find_positional(
+                arguments.get(at + 3..).unwrap_or_default(),
+                &inner,
+                code,
+            ));
+            let own = assignments(statement).into_iter().map(|it| it.span.slice(source));
+            let exported = own
+                .chain(arguments[..at].iter().copied())
+                .filter_map(|it| it.split_once('='));
+            for (name, value) in exported {
+                found.extend(lone_mark(value).filter(|_| is_untested_part_of_path(name, &inner, code)));
+            }
+        }
+        let program = program_name(statement, source).unwrap_or_default();
+        if let ("set", ["--", rest @ ..]) = (program.as_str(), &arguments[..]) {
+            found.extend(find_positional(rest, statements, source));
+        }
+        for (definition, _) in statements {
+            if let Command::Function(function) = &definition.command
+                && function
+                    .header
+                    .entries
+                    .iter()
+                    .any(|it| it.word.span.slice(source) == program)
+            {
+                let mut inside = vec![(&*function.body, false)];
+                let mut next = 0;
+                while let Some((inner, _)) = inside.get(next).copied() {
+                    inside.extend(children(inner).into_iter().map(|it| (it, false)));
+                    next += 1;
+                }
+                found.extend(find_positional(&arguments, &inside, source));
+            }
+        }
+    }
     found
+}
+
+/// The values among `$1`, `$2` and so on that these statements put into a path.
+fn find_positional(arguments: &[&str], statements: &[(&Stmt, bool)], source: &str) -> Vec<char> {
+    let numbered = arguments.iter().zip(1..10);
+    numbered
+        .filter_map(|(word, number)| {
+            lone_mark(word).filter(|_| is_untested_part_of_path(&number.to_string(), statements, source))
+        })
+        .collect()
+}
+
+/// The value that is a whole word.
+fn lone_mark(word: &str) -> Option<char> {
+    let mut letters = word.chars();
+    letters
+        .next()
+        .filter(|it| is_mark(*it) && letters.next().is_none())
 }
 
 fn is_untested_part_of_path(name: &str, statements: &[(&Stmt, bool)], source: &str) -> bool {
@@ -144,4 +229,4 @@ const CHANGE_FILES: [&str; 10] = [
 ];
 
 static EXPANSION: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\$\{?([A-Za-z_]\w*)\}?").expect("it is tested"));
+    LazyLock::new(|| Regex::new(r"\$\{?([A-Za-z_]\w*|[1-9])\}?").expect("it is tested"));

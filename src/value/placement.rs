@@ -31,6 +31,8 @@ pub(crate) struct Placement {
     pub is_joined: bool,
     /// Whether an empty value would name a whole folder.
     pub needs_text: bool,
+    /// Whether it is in the list of a `for`, where no item means no turn.
+    pub is_loop: bool,
     /// Whether it touches another value, which may end with the `/` of that folder.
     pub touches_value: bool,
     /// Whether bash may evaluate it through a variable or an argument. It would run the substitution in `a[$(…)]`.
@@ -155,8 +157,10 @@ impl Placement {
         if self.is_joined && items.len() != 1 {
             return Err(messages::list_touches_text(&name, &items.len()));
         }
-        let needs_text = self.needs_text || (self.needs_item && matches!(value, Value::List(_)));
-        if needs_text && items.concat().is_empty() && self.default.as_deref() != Some("") {
+        let lacks_item = self.needs_item && matches!(value, Value::List(_)) && items.concat().is_empty();
+        let lacks_text =
+            self.needs_text && (items.iter().any(String::is_empty) || (items.is_empty() && !self.is_loop));
+        if (lacks_item || lacks_text) && self.default.as_deref() != Some("") {
             return Err(messages::empty_in_path(&name));
         }
         if self.needs_bare_line

@@ -12,9 +12,9 @@ pub const SHELLS: [&str; 3] = ["dash", "bash", "busybox"];
 const NODES: &str = r#"
 variables.port = 80
 groups = { web = "a,b,c", db = "c" }
-nodes.a = { connection = "local", role = "web", wave = 3 }
-nodes.b = { connection = "local", role = "web", wave = 1, port = 81 }
-nodes.c = { connection = "local", role = "db", wave = 2 }
+nodes.a = { connection = "local", role = "web", wave = 3, data = "/srv" }
+nodes.b = { connection = "local", role = "web", wave = 1, port = 81, data = "/srv" }
+nodes.c = { connection = "local", role = "db", wave = 2, data = "" }
 "#;
 
 #[derive(Debug, Clone, Copy, PartialEq)]

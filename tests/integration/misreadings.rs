@@ -9,6 +9,21 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    ("url=a?b=c", r#"$v | match "{k}={w}" | get k"#, None),
+    (
+        "url=a?b=c",
+        r#"$v | match "{k: string}={w}" | get w"#,
+        Some("[a?b=c]"),
+    ),
+    (
+        "UNIT STATE DESCRIPTION\n● web failed A server",
+        "$v | columns wide=DESCRIPTION | get state",
+        None,
+    ),
+    ("", r#"[a b] | where it matches $v"#, None),
+    ("1+2", r#"["1+2" b] | where it matches $v | count"#, None),
+    ("1.2", r#"["1.2" b] | where it matches $v | count"#, Some("[1]")),
+    ("*.log", r#"["a.log"] | where it matches $v | count"#, None),
     ("\u{a0} à\u{202f}\u{3000}", "$v | trim", Some("[à]")),
     (
         "msg,id\nok,1\n5 rows in settings,2",
@@ -318,6 +333,44 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < let l = probe "echo a,b"; require ($node is not $l); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let t = "k,v\n1,2" | csv; run "dd of=saved" input="$t\n" >"#,
+        Some("K  V\n1  2\n"),
+    ),
+    (
+        r#"on a < let j = probe "echo '{\"l\": [1, 2]}'" | json; run "dd of=saved" input="${j.l}\n" >"#,
+        None,
+    ),
+    (r#"on a < require (web not in [a b]); run "save x" >"#, None),
+    (r#"on a < require (db not in [a b]); run "save x" >"#, Some("[x]")),
+    (
+        r#"on a < let j = probe "echo '[\"c\", \"a\", \"b\"]'" | json; require (web is $j and db in $j); run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"let l = [1 2]; on a < require ((probe "echo 01") not in $l); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"let l = [1 2]; on a < require ((probe "echo 10") not in $l); run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let j = probe "echo '{\"h\": {\"s\": \"bad\"}}'" | json; require ($j.h is not "bad"); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let j = probe "echo '{\"h\": {\"s\": 1}}'" | json; require ($j.h is not "none"); run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let j = probe "echo '{\"h\": {\"s\": 1}}'" | json; run "dd of=saved" input=$j.h >"#,
+        None,
+    ),
     (
         r#"on a < run "set -e\nS=\nbody=\$(fails; echo x)\n\$S save \$body" >"#,
         None,
@@ -959,6 +1012,38 @@ fn value_file_is_read_alike_by_run_and_script() {
 }
 
 #[test]
+fn value_file_that_cannot_be_read_is_never_the_value() {
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        host.write("binary", "a\0b");
+        for (given, saved) in [
+            ("@./missing", None),
+            ("@/missing", None),
+            ("@~/missing", None),
+            ("@missing.pem", None),
+            ("@bin/missing", None),
+            ("@binary", None),
+            ("@daily", Some("[@daily]")),
+            ("@list", Some("[@list]")),
+            ("@8.8.8.8", Some("[@8.8.8.8]")),
+            ("@scope/name", Some("[@scope/name]")),
+        ] {
+            let ran = host.run_with(
+                "param d: string = x",
+                r#"run "save $d""#,
+                &[&format!("d={given}")],
+            );
+            let found = (ran.status.success(), host.take("saved"));
+            assert_eq!(
+                (found.0, found.1.as_deref()),
+                (saved.is_some(), saved),
+                "{:?} {given}",
+                host.way
+            );
+        }
+    }
+}
+
+#[test]
 fn secret_of_several_lines_keeps_its_last_line_end() {
     for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
         for (file, sent) in [
@@ -980,6 +1065,56 @@ fn secret_of_several_lines_keeps_its_last_line_end() {
                 told(&ran)
             );
         }
+    }
+}
+
+#[test]
+fn empty_value_reaches_no_path_through_the_shell() {
+    let commands = [
+        r#"set -e; for r in $v; do rm -r old/\$r; done"#,
+        r#"set -e; for r in $list; do rm -r old/\$r; done"#,
+        r#"sh -c 'rm -r \"old/\$1\"' sh $v"#,
+        r#"env R=$v sh -c 'rm -r old/\$R'"#,
+        r#"R=$v sh -c 'rm -r old/\$R'"#,
+        r#"set -- $v && rm -r old/\$1"#,
+        r#"drop() { rm -r \"old/\$2\"; } && drop x $v"#,
+    ];
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        for (command, value) in commands.iter().flat_map(|it| [(it, ""), (it, "r1")]) {
+            fs::create_dir_all(host.file("old/r1")).expect("the folder is writable");
+            host.write("value", value);
+            let ran = host.run(&format!(
+                "let v = probe \"cat value\"\nlet list = [$v]\nrun \"{command}\""
+            ));
+            let found = (ran.status.success(), host.file("old").exists());
+            assert_eq!(
+                found,
+                (!value.is_empty(), true),
+                "{:?} {command}: {}",
+                host.way,
+                told(&ran)
+            );
+        }
+    }
+}
+
+#[test]
+fn value_behind_an_escaped_dollar_is_reported() {
+    let host = Host::new("dash", Way::Run);
+    for (command, is_reported) in [
+        (r"save \$((days * 24))", true),
+        (r"save \${days%0}", true),
+        (r"save \$days", true),
+        (r"days=$days && save \$((days * 24))", false),
+        (r"save \$(($days * 24))", false),
+        (r"for days in 1; do save \$days || exit; done", false),
+    ] {
+        let found = host.findings(&format!("let days = 30\nnote $days\nrun \"{command}\""));
+        assert_eq!(
+            found.contains(&"escaped_value".to_owned()),
+            is_reported,
+            "{command}"
+        );
     }
 }
 
@@ -1021,15 +1156,20 @@ fn script_keeps_a_daemon_out_of_later_output() {
 }
 
 #[test]
-fn script_refuses_to_split_at_a_nul() {
+fn script_refuses_a_nul_that_it_would_lose() {
     for (way, saved) in [(Way::Run, Some("[a][b]")), (Way::Script, None)] {
         let host = Host::new("dash", way);
         host.write("value", "a\0b");
-        let ran = host.run(r#"let l = probe "cat value" | split "\0"; run "save $l""#);
-        assert_eq!(
-            (ran.status.success(), host.take("saved").as_deref()),
-            (saved.is_some(), saved)
-        );
+        for block in [
+            r#"let l = probe "cat value" | split "\0"; run "save $l""#,
+            r#"run "xargs -0 save" input="a\0b""#,
+        ] {
+            let ran = host.run(block);
+            assert_eq!(
+                (ran.status.success(), host.take("saved").as_deref()),
+                (saved.is_some(), saved)
+            );
+        }
     }
 }
 
@@ -1163,6 +1303,32 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"run "mail root" input="$t\n""#,
+        r#"let r = "$t"; run "mail root" input="$r\n""#,
+    ),
+    (
+        r#"let l = $v | lines | each "$it*"; run "rm -f $l""#,
+        r#"for l in ($v | lines) < run "rm -f $l*" >"#,
+    ),
+    ("show ($v | trim | columns)", "show ($v | columns)"),
+    (
+        "show ($v matches /[:digit:]/)",
+        "show ($v matches /[^[:digit:]]/)",
+    ),
+    (r#"run "wc -l" input=$v"#, r#"run "wc -l" input="$v\n""#),
+    (
+        r#"run "sed s/a/b/ >f" input=$v"#,
+        r#"run "sed s/a/b/ >/dev/null" input=$v"#,
+    ),
+    (
+        r#"run "chown -R app ${node.data}/""#,
+        r#"run "chown -R app ${node.role}/""#,
+    ),
+    (
+        r#"show [(probe "date") (probe "date")]"#,
+        r#"let w = probe "date"; show [$w (probe "date")]"#,
+    ),
     (
         r#"let j = $v | json; show ($j.used * 80%)"#,
         r#"let j = $v | json; show ($j.used * 80 / 100)"#,
@@ -1418,6 +1584,14 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"verb v(a: string, b: string) < note "$a $b" >; on a < v (probe "date") (probe "date") >"#,
+        r#"verb v(a: string, b: string) < note "$a $b" >; on a < v (probe "date") (probe "id") >"#,
+    ),
+    (
+        r#"fact me(): string < probe "id" >; on a < show (web | each me()) >"#,
+        r#"fact me(n: node): string < probe "id $n" >; on a < show (web | each me($it)) >"#,
+    ),
     (
         r#"fact load: int < probe "id" >; on a < show (web | each load | max) >"#,
         r#"fact load: int < probe "id" >; on a < let own = load; show (web | each $own | max) >"#,

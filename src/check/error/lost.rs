@@ -159,11 +159,24 @@ pub(in crate::check) enum ShellWarning {
     #[diagnostic(
         code(check::value_in_single_quotes),
         severity(Warning),
-        help("put the command in double quotes; there, `\\${name}` is the shell's variable")
+        help("put the command in double quotes; if the shell has such a variable, rename the value")
     )]
     SingleQuoted {
         name: String,
         #[label("quorate puts nothing in here")]
+        at: Span,
+    },
+    #[error("`{name}` is a variable of the host's shell here, and this command does not set it")]
+    #[diagnostic(
+        code(check::escaped_value),
+        severity(Warning),
+        help(
+            "begin the command with `{name}=${name} &&`; if the shell has such a variable, rename the value"
+        )
+    )]
+    EscapedValue {
+        name: String,
+        #[label("the runbook's value is not put in")]
         at: Span,
     },
 }

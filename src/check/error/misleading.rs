@@ -84,6 +84,10 @@ pub(in crate::check) enum Misreading {
     UnawaitedOutput,
     UndoEndsWithTurn,
     ExpandedTooEarly,
+    TrimmedColumns,
+    BareClass,
+    EmptyInPath,
+    TableInInput,
 }
 
 impl Misreading {
@@ -145,6 +149,22 @@ impl Misreading {
             Self::TrimmedInput => (
                 "`trim` has removed the indentation of each line, and this command writes the text to a file",
                 "remove `trim`; if the lines are to be trimmed, write `input=\"$name\\n\"`",
+            ),
+            Self::TrimmedColumns => (
+                "`trim` moves each line to the left, so `columns` cannot see an empty first cell or a sign before a row",
+                "remove `trim`; `columns` trims each cell",
+            ),
+            Self::BareClass => (
+                "this matches the colon and the letters of its name, not the class",
+                "double the brackets, as in `[[:digit:]]`",
+            ),
+            Self::EmptyInPath => (
+                "this variable is empty on a node, so the path names another folder there",
+                "give it a value; if the empty one is meant, name the path first, as in `let path = \"${node.root}/etc\"`",
+            ),
+            Self::TableInInput => (
+                "this is a table, so the command gets it with its header and all its columns",
+                "take one cell with `| only | get COLUMN`; for the whole table, name it first: `let report = \"$name\"`",
             ),
             Self::OrAsDefault => (
                 "after `get`, this is the default for a missing key, not a second condition",
@@ -359,7 +379,7 @@ impl Misreading {
                 "read the build too, as in `{v: version}-{build: int}`; to ignore it, end the template with `-`",
             ),
             Self::RepeatedProbe => (
-                "a fact, guard or row sends equal probes once, so this one gets the earlier answer",
+                "a fact, guard or expression sends equal probes once, so this one gets the earlier answer",
                 "measure twice in a verb or an `on` block, with a `let` for each",
             ),
             Self::EchoEscape => (

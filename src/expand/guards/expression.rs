@@ -326,8 +326,8 @@ impl Expander<'_> {
             self.variables.names.insert(field.node.clone());
             code = format!("field({code}, {})", awk_string(&field.node));
         }
-        if self.plan.program.exclusions.contains(&variable.name.span) {
-            code = format!("as_exclusion({code}, {})", awk_string(&format!("`${name}`")));
+        if let Some(meaning) = self.plan.program.nonempty.get(&variable.name.span) {
+            code = format!("nonempty({code}, {})", awk_string(&meaning.describe(name)));
         }
         Ok(code)
     }

@@ -280,6 +280,15 @@ impl Expander<'_> {
                 });
             }
         }
+        let has_nul = |part: &&TemplatePart| matches!(part, TemplatePart::Text(text) if text.contains('\0'));
+        let constant = self.constant(&context.scope, written).map(|it| it.to_string());
+        if constant.is_some_and(|it| it.contains('\0')) || find_all(written).iter().any(has_nul) {
+            return Err(ExpandError::CannotBeSaid {
+                what: "a NUL in `input=`".to_owned(),
+                help: "let `printf` write it on the host, or use `input-file=`".to_owned(),
+                at: written.span,
+            });
+        }
         let secret_in = |part: &Spanned<TemplatePart>| match &part.node {
             TemplatePart::Variable(variable) => secret(variable),
             TemplatePart::Text(_) => None,
@@ -326,7 +335,7 @@ impl Expander<'_> {
             |it, function, context| {
                 let code = it.input_code(function, &context.scope, written)?;
                 Ok(format!(
-                    "say_add(\"t\", known_text({code}, {}))",
+                    "say_add(\"t\", known_input({code}, {}))",
                     awk_string(&what)
                 ))
             },

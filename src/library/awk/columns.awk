@@ -132,7 +132,8 @@ function read_row(line, width, mark, place, begins,    words, count, at, marked,
     }
     count -= first - 1
     last = place ? count - (width - place) : 0
-    if (is_shifted(line, count, width, place))
+    # The wide cell would hide that a bullet is one word too many.
+    if (is_shifted(line, count, width, place) || (place && count > width && words[first] ~ /^(\342\227[\217\213]|\303\227)$/))
         why = "?" (count == width || (place && count > width) ? @shifted_row(show_line(trim(line))) : uneven(line, count, width, place, begins))
     else if (!place && ends_with_phrase && count + 1 >= width) {
         # The rest of the line belongs to the last but one header.

@@ -83,6 +83,9 @@ function read_field_value(piece,    text, v) {
     # The first comma in "0,52," may be a decimal comma, even if the template ends with a comma.
     if (piece == piece_count - 1 && piece_text[piece_count] == "," && field_kind[piece] == "f" && text !~ /[.]/ && substr(match_text, field_end[piece], 2) ~ /^,[0-9]/)
         return "?" @part_of_longer(show_line(text))
+    # In "url=a?b=c", the key ends at the first sign.
+    if (piece < piece_count && substr(match_text, field_end[piece], 1) == "=" && index(text, "=") && text !~ /[ \t]/)
+        return "?" @part_of_longer(show_line(text))
     # The space may be a part of the path.
     if (piece == piece_count && field_kind[piece] == "p" && substr(match_text, field_end[piece], 200) ~ /^[ \t\r]*[^ \t\r\n]/)
         return "?" @part_of_longer(show_line(text))

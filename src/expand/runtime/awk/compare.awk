@@ -39,7 +39,9 @@ function not_compared(a, b) {
 
 # a is b
 function is(a, b) {
-    return not_compared(a, b) != "" ? not_compared(a, b) : equal(a, b)
+    if (not_compared(a, b) != "") return not_compared(a, b)
+    if (a ~ /^N./ && b ~ /^L/ && listed_nodes(a, b) == a && item_count(b) == item_count(items(a))) return "byes"
+    return equal(a, b)
 }
 
 # a is not b
@@ -128,10 +130,31 @@ function is_in(a, b,    tag, found, count, at) {
         return failed(a) ? a : yes_or_no(nodes_difference(a, b) == "N")
     }
     if (tag != "L") return "!f" show(b) " is not a list"
+    if (a ~ /^N./ && listed_nodes(a, b) == a) return "byes"
     found = "bno"
     count = item_count(b)
     for (at = 1; at <= count; at++) found = either(found, is_item(a, item(b, at)))
     return found
+}
+
+# Whether a single value is one of the cells of a row.
+function is_field_of(row, v,    cells, count, at) {
+    if (!index("tpSn", substr(v, 1, 1)) && !is_amount(v)) return 0
+    count = split(substr(row, index(row, "\036") + 1), cells, "\037")
+    for (at = 1; at <= count; at++) if (equal(unesc(cells[at]), v) == "byes") return 1
+    return 0
+}
+
+# The nodes of a set that a list names.
+function listed_nodes(set, list,    names, count, at, found) {
+    count = split(substr(set, 2), names, " ")
+    for (at = 1; at <= count; at++) if (is_in("n" names[at], list) == "byes") found = found (found == "" ? "" : " ") names[at]
+    return "N" found
+}
+
+# Digits without their leading zeros, after a 0; empty for any other value.
+function unpadded(v) {
+    return v ~ /^[tpS][0-9]+$/ && sub(/^.0*/, "0", v) ? v "" : ""
 }
 
 # Compares a value with an item of a list. A list in the list counts with its items.
@@ -140,6 +163,7 @@ function is_item(a, v) {
     if (v ~ /^[LN]/) return is_in(a, v)
     if (v ~ /^t/ && index(v, "\n") && !index(show(a), "\n") && index("\n" substr(v, 2) "\n", "\n" show(a) "\n"))
         return "?" @one_of_its_lines(show_line(show(a)))
+    if (v ~ /^t/ && unpadded(a) != "" && unpadded(a) == unpadded(v) && substr(a, 2) != substr(v, 2) "") return "?" @padded_number(show(a), show(v))
     return equal(a, v)
 }
 
@@ -151,6 +175,7 @@ function not_in(a, b) {
 # Negates an `in`; unknown if only some of several nodes are in the set.
 function outside(is_inside, a, b,    shared) {
     shared = is_inside == "bno" && b ~ /^N/ ? nodes_intersection(as_nodes(a, "this node"), b) : "N"
+    if (is_inside != "byes" && a ~ /^N/ && b ~ /^L/ && !failed(is_inside)) shared = listed_nodes(a, b)
     return shared == "N" || failed(shared) ? negate(is_inside) : "?" @partly_in(show(shared))
 }
 
@@ -167,8 +192,10 @@ function matches(a, b,    word) {
 }
 
 # a matches b in a user's text. An operator who knows grep may mean each line by ^; unknown if that matters.
-function surely_matches(a, b,    found, lines, count, at) {
+function surely_matches(a, b,    found, lines, count, at, is_inside) {
+    is_inside = b ~ /^t./ && index(show(a), substr(b, 2))
     found = matches(a, b = as_pattern(b))
+    if (found == "bno" && is_inside) return "?" @literal_match(written_pattern(b))
     if (found ~ /^b/ && doubt_bytes(show(a), b) != "") return doubt_bytes(show(a), b)
     if (found != "bno" || index(written_pattern(b), "\\A") || index(written_pattern(b), "\\z")) return found
     count = split(a ~ /^L/ ? item_lines(flat_list("L", a)) : show(a), lines, "\n")
@@ -179,9 +206,11 @@ function surely_matches(a, b,    found, lines, count, at) {
     return found
 }
 
-# Unknown if a text is no node's name, but matches this one apart from case or on one of its lines; otherwise empty.
-function doubt_node(text, node) {
-    if (text !~ /^[tpS]/ || !index("\n" tolower(show(text)) "\n", "\n" tolower(show(node)) "\n")) return ""
+# Unknown if a text is no node's name, but matches this one apart from case or as one of its words; otherwise empty.
+function doubt_node(text, node,    words) {
+    words = tolower(show(text))
+    gsub(/[\n\t,]/, " ", words)
+    if (text !~ /^[tpS]/ || !index(" " words " ", " " tolower(show(node)) " ")) return ""
     return find_node(show(text)) == "" ? "?" @nearly_node(show_line(show(text)), show(node)) : ""
 }
 
@@ -227,6 +256,8 @@ function equal(a, b,    tag, other, count, at, found) {
     if (tag == "b" && is_foreign_truth(b, a)) return "?" @foreign_truth(trim(show(b)))
     if (other == "b" && is_foreign_truth(a, b)) return "?" @foreign_truth(trim(show(a)))
     if ((tag == "T" && b == "L") || (other == "T" && a == "L")) return yes_or_no(!row_count(tag == "T" ? a : b))
+    if (tag == "R" && is_field_of(a, b)) return "?" @row_for_cell(show(b))
+    if (other == "R" && is_field_of(b, a)) return "?" @row_for_cell(show(a))
     if (index("LT", tag) && (index("tpSn", other) || is_amount(b))) return "?" @several_for_one(show_line(show(a)))
     if (index("LT", other) && (index("tpSn", tag) || is_amount(a))) return "?" @several_for_one(show_line(show(b)))
     return "bno"

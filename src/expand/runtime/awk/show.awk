@@ -63,7 +63,7 @@ function as_pattern(v,    rest, piece, before, written, extended) {
         else if (piece == "[" && match(rest, /^.([^][]|\[:[a-z]+:\])+\]/)) piece = substr(rest, 1, RLENGTH)
         # Whether a repetition is lazy does not change what matches.
         if (piece == "?" && before ~ /^[*+?}]$/) continue
-        if ((written = extended_piece(piece)) == "")
+        if ((written = extended_piece(piece)) == "" || (piece ~ /^[*+?]$/ && before ~ /^([(|]|[(][?]:)?$/))
             return "!fawk reads the " piece " in /" substr(v, 2) "/ differently; use `quorate run`"
         extended = extended written
     }

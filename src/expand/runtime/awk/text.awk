@@ -31,6 +31,7 @@ function word_list(v,    tag, count, at, words) {
 #   s  it could become syntax       o  it stands among operators    n  it follows a name
 #   a  it stands in arithmetic      e  bash may evaluate it         g  it is a statement among others
 #   r  grep searches for it         m  it may have a mask           q  the whole command is in quotes
+#   f  it is the list of a loop
 function placed_words(v, name, rules, place, help, special,    list, count, at, text, word, words) {
     v = known_words(v, name)
     if (failed(v)) return v
@@ -42,10 +43,11 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
     count = item_count(list)
     if (index(rules, "m") && has_mask(v)) return "!f" @masked_value(name)
     if (index(rules, "j") && count != 1) return "!f" @list_touches_text(name, count)
-    if ((index(rules, "t") || (index(rules, "i") && v ~ /^L/)) && show(v) == "") return "!f" @empty_in_path(name)
+    if ((index(rules, "i") || (index(rules, "t") && !index(rules, "f"))) && v ~ /^L/ && show(v) == "") return "!f" @empty_in_path(name)
     if (index(rules, "l") && v !~ /^L/ && index(show(v), "\n")) return "!f" @lines_as_one_word(name)
     for (at = 1; at <= count; at++) {
         text = show(item(list, at)) ""
+        if (index(rules, "t") && text == "") return "!f" @empty_in_path(name)
         if ((index(rules, "b") && has_stray_line_end(text)) || (index(rules, "r") && text ~ /\n$/)) return "!f" @ended_line(name)
         if (index(rules, "p") && text ~ /[*]|^~\//) return "!f" @quoted_pattern(name)
         if (index(rules, "e") && text ~ /[A-Za-z0-9_]\[[^]]*(\$[({]|`)/) return "!f" @evaluated_value(name)
@@ -72,6 +74,12 @@ function known_words(v, name) {
     v = known_text(v, name)
     if (v ~ /^L/ && index(v, "\036L")) return flat_list("L", v)
     return v ~ /^[RT]/ ? "!f" @not_words(name) : v
+}
+
+# Returns a value if it can be the input of a command, otherwise an error.
+function known_input(v, name) {
+    v = known_text(v, name)
+    return v ~ /^[LRT]/ ? "!f" @is_not(show_line(show(v)), "text") : v
 }
 
 # Returns a value if it is known and none of its bytes was lost, otherwise an error.
@@ -126,9 +134,9 @@ function unmasked(v, name) {
     return !failed(v) && has_mask(v) ? "?" @masked_value(name) : v
 }
 
-# A text that names nodes to leave out. It is unknown if it is empty.
-function as_exclusion(v, name) {
-    return v ~ /^t/ && trim(substr(v, 2)) == "" ? "?" @empty_as_node(name) : v
+# A text that is unknown, for this reason, if it is empty.
+function nonempty(v, why) {
+    return v ~ /^t/ && trim(substr(v, 2)) == "" ? "?" why : v
 }
 
 # A command with one text for the inside of another command, and one for when it runs by itself.

@@ -121,18 +121,18 @@ run_here() {
     fi
     ({
         trap '' HUP TERM
-        cat >"$answer.err" <"$2" &
-        cat >"$answer.out" <"$1" || echo "cannot save the output in $work" >&2
-    } >/dev/null 3<&- 2>"$3" &)
+        cat >"$answer.err" <"$answer.2" &
+        cat >"$answer.out" <"$answer.1" || echo "cannot save the output in $work" >&2
+    } >/dev/null 3<&- 2>"$answer.end" &)
     {
         send_input | (
             set -- "$outer_locale" "$limit" "$command"
             command eval "$outer_variables" 2>/dev/null
             LC_ALL=$1 exec timeout -k 1 "$2" sh -c "$3"
-        ) >"$1" 2>"$2" 4<&-
+        ) >"$answer.1" 2>"$answer.2" 4<&-
         outcome=$?
         unsaved=$(timeout 1 cat <&4)
-    } 4<"$3"
+    } 4<"$answer.end"
     if [ -n "$unsaved" ]; then outcome=unknown why=$unsaved; fi
     rm -f "$@"
 }

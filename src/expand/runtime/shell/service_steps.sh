@@ -56,20 +56,20 @@ end_stop() {
 start_next() {
     is_due "$1" || return 0
     needs_of "$1" || return 1
-    check_start note_has_run "$1" || return 1 # on real hosts
+    command_of "$1" started && note_has_run "$1" "$service_command" # on real hosts
     command_of "$1" status
     unless_running "$1" "$service_command" || return 1
     if begins "$1"; then run_command "$@" || return 1; fi
     [ -n "$starting" ] || return 0
     bind "of_$1" L && has_started "$1" || return 1
-    check_start confirm_start "$1" # on real hosts
+    command_of "$1" started && confirm_start "$1" "$service_command" # on real hosts
 }
 
 # Restarts one of them. If a guard refuses and the service is stopped already, starts it instead.
 restart_next() {
     is_due "$1" || return 0
     needs_of "$1" || return 1
-    check_start note_has_run "$1" || return 1 # on real hosts
+    command_of "$1" started && note_has_run "$1" "$service_command" # on real hosts
     enter_if_guarded "$1"
     if take_away "$1"; then
         is_due "$1" && run_command "$@"
@@ -81,13 +81,7 @@ restart_next() {
         [ -n "$is_down" ] && is_due "$1" && act "$node" "$service_command"
     fi
     end_section "$?" && bind "of_$1" L && has_started "$1" || return 1
-    check_start confirm_start "$1" # on real hosts
-}
-
-# Calls a function with the status command of a service, if nothing else checks its start.
-check_start() {
-    command_of "$2" started
-    [ -z "$service_command" ] || "$1" "$2" "$service_command"
+    command_of "$1" started && confirm_start "$1" "$service_command" # on real hosts
 }
 
 # Enters the critical section if one of these services has a budget or a guard.

@@ -142,10 +142,11 @@ begins() {
     acting_for=$1
 }
 
-# Records whether a service has run before the start that follows. One that is stuck may not answer.
+# Records whether a service has run before the start that follows. One that is stuck may not answer. A service with
+# `after start` comes without a status command.
 note_has_run() {
     has_run=''
-    is_leaving "$1" && [ -z "$outage" ] || return 0
+    [ -n "${2-}" ] && is_leaving "$1" && [ -z "$outage" ] || return 0
     for file in "$work/stopped/$node"@*; do
         if [ -s "$file" ] && [ "$(sed -n '1p;3p' "$file" | tr -d '\n')" = "$1$instance" ]; then has_run=yes; fi
     done
@@ -158,7 +159,7 @@ note_has_run() {
 # Waits for a service without `after start` that ran before. One that did not may simply have no `status`. A later step
 # may still bring it up, so only the end of the script fails.
 confirm_start() {
-    is_leaving "$1" && [ -z "$outage" ] || return 0
+    [ -n "${2-}" ] && is_leaving "$1" && [ -z "$outage" ] || return 0
     now
     confirming_since=$now
     while :; do

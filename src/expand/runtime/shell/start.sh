@@ -133,25 +133,41 @@ fail_for_cleanups() {
     esac
 }
 
+# As for `--set`, `@FILE` is the text of that file. Arguments: a parameter's variable, its text, its name followed by `=`,
+# and the text that was written into this script.
+read_value_file() {
+    case $2 in "$4" | [!@]* | @ | '') return 0 ;; esac
+    set -- "$1" "$2" "${3%=}"
+    file=${2#@}
+    case $file in \~/*) file=$HOME${file#?} ;; esac
+    if [ ! -f "$file" ]; then
+        endings=' @file_endings() '
+        case $endings in *" ${file##*.} "*) [ "$file" = "${file##*.}" ] || file=./$file ;; esac
+        case $file in */*) [ ! -d "${file%/*}" ] || file=./$file ;; esac
+        case $file in - | /* | ./* | ../* | \~*) refuse_parameter "$3" "cannot read the file ${2#@}" ;; esac
+        say "warning: $3 stays the text $2, because no such file exists" >&2
+        return 0
+    fi
+    [ "$(decode_text <"$file" | tr -dc '\000' | wc -c)" -eq 0 ] || refuse_parameter "$3" "${2#@} has a NUL"
+    value=$(decode_text <"$file" && printf .) || refuse_parameter "$3" "cannot read the file ${2#@}"
+    value=${value%.}
+    value=${value%"$newline"}
+    value=${value%"$(printf '\r')"}
+    # A failed export leaves an empty file.
+    [ -n "$value" ] || say "warning: the file for $3 is empty" >&2
+    eval "$1=\$value"
+}
+
+refuse_parameter() {
+    printf '%s\n' "parameter $1: $2" >&2
+    exit 2
+}
+
 # Parses a parameter. Arguments: its variable, its text, the expression that parses it, whether it is
 # one word, and its name followed by `=`.
 read_parameter() {
-    # As for `--set`, `@FILE` is the text of that file.
-    case $2 in @?*) if [ -f "${2#@}" ]; then
-        set -- "$1" "$(decode_text <"${2#@}" && printf .)" "$3" "$4" "$5"
-        set -- "$1" "${2%.}" "$3" "$4" "$5"
-        set -- "$1" "${2%"$newline"}" "$3" "$4" "$5"
-        set -- "$1" "${2%"$(printf '\r')"}" "$3" "$4" "$5"
-        # A failed export leaves an empty file.
-        [ -n "$2" ] || say "warning: the file for ${5%=} is empty" >&2
-    fi ;; esac
-    if ! ask_about "$2" || ! evaluate "$3"; then
-        printf '%s\n' "parameter ${5%=}: $trouble" >&2
-        exit 2
-    fi
-    if ! bind "$1" "$value" || { [ -n "$4" ] && ! words "$1" "$1"; }; then
-        printf '%s\n' "parameter ${5%=}: $trouble" >&2
-        exit 2
+    if ! ask_about "$2" || ! evaluate "$3" || ! bind "$1" "$value" || { [ -n "$4" ] && ! words "$1" "$1"; }; then
+        refuse_parameter "${5%=}" "$trouble"
     fi
 }
 
