@@ -33,7 +33,7 @@ impl Checker<'_, '_> {
         self.refuse_rows(&input.node);
         self.refuse_masks(input);
         if let Some(at) = find_table(&input.node, &self.scope) {
-            self.warn_misleading(Misreading::TableInInput, at);
+            self.warn_misleading(Misreading::TableAsText, at);
         }
         let Expression::Text(command) = &call.command.node else {
             return;

@@ -247,7 +247,7 @@ pub(super) fn judge(
         if losses.checks_do_not_fit {
             warnings.push(ShellWarning::unchecked(whole));
         }
-        if purpose == Purpose::Act && changes_only_its_shell(&reading) {
+        if purpose == Purpose::Act && (changes_only_its_shell(&reading) || only_assigns(text.text())) {
             warnings.push(ShellWarning::IdleCommand { at: whole });
         }
         judged.extend(warnings.into_iter().map(Judged::Shell));
@@ -346,6 +346,15 @@ fn hidden_status(sign: &'static str, at: Span) -> CommandError {
         "replace `;` with `&&`, or write two statements"
     };
     CommandError::HiddenStatus { sign, at, help }
+}
+
+/// `OLD=1`, which the next command will not see.
+fn only_assigns(text: &str) -> bool {
+    let Some((name, value)) = text.trim().split_once('=') else {
+        return false;
+    };
+    let is_name = !name.is_empty() && name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_');
+    is_name && !value.contains(|it: char| it.is_whitespace() || "(`;&|<>".contains(it))
 }
 
 /// Whether all that a text does ends with its shell.

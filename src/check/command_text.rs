@@ -87,9 +87,14 @@ impl Checker<'_, '_> {
             .partition(|(name, _)| call.acts && name.node == "preview");
         // The text of `input=` is never shown, so a secret may be a part of it.
         let mut named = named;
+        let splits_input = self
+            .declared
+            .hints
+            .text_at(call.command.span)
+            .is_some_and(|it| it.contains("xargs"));
         for (name, value) in &mut named {
             if let ("input", Expression::Text(template)) = (name.node.as_str(), &mut value.node) {
-                self.judge_input_lists(template);
+                self.judge_input_lists(template, splits_input);
                 template.parts.retain(|part| !self.takes_secret(&part.node));
             }
         }
@@ -291,7 +296,12 @@ impl Checker<'_, '_> {
         }
         let is_value = |name: &String| name == "node" || self.scope.get(name).is_some();
         let is_single = template.quoting == Quoting::Single;
-        if (is_single || !is_standard)
+        // A file that the command reads may set the variable.
+        let is_sourced = text
+            .text()
+            .split_whitespace()
+            .any(|it| [".", "source", "eval"].contains(&it));
+        if (is_single || !(is_standard || is_sourced))
             && let Some(name) = find_outer_variables(text.text()).into_iter().find(is_value)
         {
             // One finding: the value is not called unused on top.
@@ -418,7 +428,8 @@ impl Checker<'_, '_> {
         placement.refuses_pattern =
             placement.names_file && placement.needs_one_line && self.may_be_written_pattern(variable);
         // A mask may be shown.
-        placement.refuses_mask &= placement.echo != Echo::Plain || text.contains(['>', '|']);
+        placement.refuses_mask &=
+            placement.echo != Echo::Plain || text.replace(">&2", "").contains(['>', '|']);
         placement.may_be_evaluated &= provenance != Provenance::Written && is_text;
         if !is_text || provenance == Provenance::Written {
             placement.echo = Echo::Own;

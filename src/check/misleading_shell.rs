@@ -7,6 +7,7 @@ use regex::Regex;
 use super::error::misleading::Misreading;
 use crate::shell::{
     CommandText, expands_unset_in_document, has_doubtful_echo, has_escape, has_unawaited_output,
+    may_evaluate_braces, needs_bash,
 };
 use crate::value::{Echo, Placement, Type};
 
@@ -50,6 +51,9 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
     }
     if has_doubtful_echo(text) && !text.starts_with("#!") {
         return Some(Misreading::EchoEscape);
+    }
+    if may_evaluate_braces(text) && !needs_bash(text) {
+        return Some(Misreading::EvaluatedBraces);
     }
     // The whole text is the command line of the shell that runs it.
     let finds_itself = |search: &str| {

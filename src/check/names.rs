@@ -255,7 +255,7 @@ impl Checker<'_, '_> {
     }
 
     /// A list in the text of `input=` becomes one line of words. Only the run knows whether a field of JSON is one.
-    pub(super) fn judge_input_lists(&mut self, template: &Template) {
+    pub(super) fn judge_input_lists(&mut self, template: &Template, splits_input: bool) {
         for part in template.parts.iter().filter(|_| !self.is_built_in) {
             let TemplatePart::Variable(variable) = &part.node else {
                 continue;
@@ -267,7 +267,7 @@ impl Checker<'_, '_> {
             if self.is_list(variable, &binding.kind) {
                 self.findings
                     .push_overridable(ShellWarning::ListInInput { name, at });
-            } else if binding.kind == Type::Any && !variable.fields.is_empty() {
+            } else if binding.kind == Type::Any && !variable.fields.is_empty() && !splits_input {
                 self.learned.placements.entry(at).or_default().is_joined = true;
             }
         }

@@ -92,7 +92,19 @@ impl Checker<'_, '_> {
             }
             _ => None,
         };
-        if matches!(origin, Some(Origin::Ordered(_)))
+        let listed = match &on.nodes.node {
+            NodeExpression::Value(variable) if on.mode.is_some() => {
+                let is_list = self
+                    .scope
+                    .get(&variable.name.node)
+                    .is_none_or(|it| matches!(it.kind, Type::List(_)));
+                self.known_words(variable).filter(|_| is_list)
+            }
+            _ => None,
+        };
+        let nodes: Option<Vec<_>> =
+            listed.and_then(|words| words.iter().map(|it| self.inventory.find(it)).collect());
+        if (matches!(origin, Some(Origin::Ordered(_))) || nodes.is_some_and(|it| !it.is_sorted()))
             && !on.mode.as_ref().is_some_and(|it| it.node == Mode::InParallel)
         {
             self.warn_misleading(Misreading::LostOrder, on.nodes.span);

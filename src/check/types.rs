@@ -334,6 +334,12 @@ impl Checker<'_, '_> {
             _ => "",
         };
         let is_word = !(0..template.parts.len()).any(|index| text_at(index).contains(char::is_whitespace));
+        if let Some(at) = super::misleading::find_table(written, &self.scope)
+            && is_word
+            && template.parts.len() > 1
+        {
+            self.warn_misleading(Misreading::TableAsText, at);
+        }
         let signs: &[char] = if is_word { &['/', '*'] } else { &['/'] };
         for (index, part) in template.parts.iter().enumerate() {
             let TemplatePart::Variable(variable) = &part.node else {
@@ -379,8 +385,10 @@ impl Checker<'_, '_> {
                 Some(_) => Type::Any,
             });
         }
-        // If every item is a list, the nesting is intentional.
-        if let Some(at) = inner_lists.first().filter(|_| inner_lists.len() < items.len()) {
+        // If every item is a list in brackets or parentheses, the nesting is intentional.
+        let is_meant = inner_lists.len() == items.len()
+            && !items.iter().any(|it| matches!(it.node, Expression::Variable(_)));
+        if let Some(at) = inner_lists.first().filter(|_| !is_meant && !self.is_built_in) {
             self.warn_misleading(Misreading::NestedList, *at);
         }
         Type::List(Box::new(kind.unwrap_or(Type::Any)))

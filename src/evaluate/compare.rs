@@ -48,6 +48,9 @@ impl Context<'_> {
         if let Some(why) = unknown_of(left).or_else(|| unknown_of(right)) {
             return Ok(Truth::Unknown(why));
         }
+        if let (Value::List(_), Value::Nodes(_), Is | IsNot) = (left, right, operator) {
+            return self.compare_at(right, operator, left, polarity, at);
+        }
         // Beside a set, a list that names some of its nodes is a set, too.
         if let (Value::Nodes(nodes), Value::List(items), Is | IsNot | In | NotIn) = (left, right, operator) {
             let is_listed = |node: &&NodeName| {
@@ -155,9 +158,7 @@ impl Context<'_> {
         }
         for (text, other) in [(left, right), (right, left)] {
             if let (Some(text), Value::Node(node)) = (text_of(text), other)
-                && text
-                    .split(['\n', '\t', ' ', ','])
-                    .any(|it| it.eq_ignore_ascii_case(node.as_str()))
+                && self.lists_node(text, node)
                 && self.inventory.find(text).is_none()
             {
                 return Truth::Unknown(messages::nearly_node(&show_line(text), node).into());
@@ -188,7 +189,9 @@ impl Context<'_> {
                     return Truth::from(table.rows.is_empty());
                 }
                 (Value::Row(row), _)
-                    if is_single(other) && row.cells.iter().any(|it| self.equal(it, other).holds()) =>
+                    if is_single(other)
+                        && text_of(other).is_none_or(|it| !it.is_empty())
+                        && row.cells.iter().any(|it| self.equal(it, other).holds()) =>
                 {
                     return Truth::Unknown(messages::row_for_cell(other).into());
                 }
@@ -199,6 +202,14 @@ impl Context<'_> {
             }
         }
         Truth::No
+    }
+
+    /// Whether a node's name, in any case, is a line of a text, or one of several names on a line.
+    fn lists_node(&self, text: &str, node: &NodeName) -> bool {
+        let is_it = |name: &str| name.eq_ignore_ascii_case(node.as_str());
+        let mut words = text.split(['\n', '\t', ' ', ',']).filter(|it| !it.is_empty());
+        text.split('\n').any(is_it)
+            || (words.clone().any(is_it) && words.all(|it| self.inventory.find(it).is_some()))
     }
 
     /// Whether a text means a value that has no order, such as a node by its address. A node may be called `7`.
@@ -417,7 +428,11 @@ fn matches_expression(left: &Value, right: &Value, doubts_anchors: bool, at: Spa
     {
         return Ok(Truth::Unknown(messages::spelled_truth(&text, holds).into()));
     }
-    if doubts_anchors && matches!(right, Value::Text(_)) && text.contains(&**expression) {
+    if doubts_anchors
+        && matches!(right, Value::Text(_))
+        && !expression.starts_with('^')
+        && text.contains(&**expression)
+    {
         return Ok(Truth::Unknown(messages::literal_match(expression).into()));
     }
     // A row prints without the quotes of its JSON.

@@ -225,12 +225,7 @@ pub(crate) fn describe_demand(operator: CompareOperator) -> &'static str {
 }
 
 fn describe_variable(variable: &Variable) -> String {
-    let mut text = format!("${}", variable.name.node);
-    for field in &variable.fields {
-        text.push('.');
-        text.push_str(&field.node);
-    }
-    text
+    format!("${}", variable.full_name())
 }
 
 fn describe_template(template: &Template) -> String {

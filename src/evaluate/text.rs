@@ -60,7 +60,7 @@ impl Context<'_> {
             }
             let needs_words = template.has_dot_after(index) || self.program.rowless.contains(&part.span);
             if needs_words && matches!(value, Value::Row(_) | Value::Table(_)) {
-                return Ok(Value::unknown(crate::messages::not_words(&variable.name.node)));
+                return Ok(Value::unknown(crate::messages::not_words(&variable.full_name())));
             }
             if let Value::Secret(_) = value {
                 has_secret = true;
@@ -69,7 +69,7 @@ impl Context<'_> {
             if let Some(placement) = self.program.placements.get(&part.span)
                 && let Err(why) = placement
                     .beside(self.neighbours(frame, template, part.span)?)
-                    .words(&value, &variable.name.node)
+                    .words(&value, &variable.full_name())
             {
                 return Ok(Value::unknown(why));
             }
@@ -138,7 +138,7 @@ impl Context<'_> {
                     let words = match placement {
                         Some(placement) => placement
                             .beside(self.neighbours(frame, template, part.span)?)
-                            .words(&value, &variable.name.node)
+                            .words(&value, &variable.full_name())
                             .map_err(|why| EvaluateError::Said { why, at: part.span })?,
                         None => command_words(&value),
                     };

@@ -140,7 +140,7 @@ pub(super) fn placed(
             .filter(|(applies, _)| *applies)
             .map(|(_, letter)| letter),
     );
-    let mut arguments = vec![variable.name.node.clone(), rules];
+    let mut arguments = vec![variable.full_name(), rules];
     if let Some(hazard) = &placement.hazard {
         let (place, help) = hazard.describe();
         let special = match (hazard, default) {

@@ -215,13 +215,7 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
                 .unwrap_or_default()
                 .trim_matches([' ', '\t', '\r'])
                 .is_empty();
-        // In `url=a?b=c`, the key ends at the first sign.
-        let is_long_key = after.starts_with('=')
-            && all.end > part.end()
-            && part.as_str().contains('=')
-            && !part.as_str().contains([' ', '\t']);
         let is_cut = is_path_cut
-            || is_long_key
             || has_decimal_comma
             || (index == 1 && template.has_open_start && is_cut_before)
             || (index == last && template.has_open_end && is_cut_after);
@@ -321,8 +315,12 @@ fn compile_template(written: &str) -> Result<Template, String> {
                 } else {
                     ""
                 };
+                // In `url=a?b=c`, the key ends at the first sign.
+                let is_key = matches!(field.kind, None | Some(Type::Path | Type::Service))
+                    && matches!(parts.get(index + 1), Some(Part::Text(next)) if next.starts_with('='));
+                let lazily = if is_key { "?" } else { "" };
                 pattern.push_str(&format!(
-                    "({}{fraction})",
+                    "({}{lazily}{fraction})",
                     field_pattern(field.kind.as_ref(), is_last)
                 ));
                 let kind = field.kind.clone().unwrap_or(Type::String);

@@ -63,7 +63,7 @@ messages! {
     matching_row(row) = "offending row: {row}";
     more_failures(first, second, count) = "{first}\n    {second}\n    the query also failed on {count} of the other nodes";
     list_touches_text(name, count) = "the list `${name}` has {count} items, and touches other text in the command; use `each` to give that text to every item, or `join` to make one word";
-    empty_in_path(name) = "`${name}` is empty, so the command would mean another file or a whole folder; test for that first with `if`";
+    empty_in_path(name) = "`${name}` is empty, so the command would mean another file, or all of them; test for that first with `if`";
     evaluated_value(name) = "`${name}` has a substitution in brackets, which bash would run if this command took the value for a number or a name; pass it as `input=`";
     lost_bytes(text) = "`{text}` is not UTF-8, so the two texts may differ in the bytes that were replaced; compare them with `cmp` or by a checksum";
     quoted_pattern(name) = "`${name}` has a `*` or `~` that would stay a plain character; write that sign in the command itself";

@@ -90,6 +90,11 @@ static STATUS_IN_SUBSTITUTION: LazyLock<Regex> =
 
 /// Whether a command uses anything that bash has and a POSIX shell lacks.
 pub(crate) fn needs_bash(text: &str) -> bool {
+    needs_bash_for(text, true)
+}
+
+/// With `is_whole`, it is enough that dash might give another result. Code inside `eval` or `trap` needs bash's syntax.
+fn needs_bash_for(text: &str, is_whole: bool) -> bool {
     // Only the parser knows whether a `.*` is in quotes.
     if let Some(words) = plain_words(text).filter(|_| !text.contains(".*") && !text.contains(['?', '['])) {
         return is_bash_call(&words[0], &Vec::from_iter(words[1..].iter().map(String::as_str)));
@@ -108,7 +113,8 @@ pub(crate) fn needs_bash(text: &str) -> bool {
     // dash passes `set -e` on to a substitution, and would leave it before it reads `$?`.
     let loses_status = sets_errexit(&body, text) && STATUS_IN_SUBSTITUTION.is_match(text);
     let may_differ = loses_status || statements.iter().any(|(it, _)| may_differ_in_dash(it, text));
-    may_differ && !has_doubtful_echo(text)
+    // `check` asks the author about these.
+    is_whole && may_differ && !has_doubtful_echo(text) && !may_evaluate_braces(text)
 }
 
 fn sets_errexit(body: &StmtSeq, source: &str) -> bool {
@@ -117,16 +123,31 @@ fn sets_errexit(body: &StmtSeq, source: &str) -> bool {
     })
 }
 
-/// What bash must run first, so that `set -e` reaches into `$( )` as it does in `sh`. A text that names bash or
-/// `pipefail`, or reads `$?` there, expects that it does not.
+/// What bash must run first, so that `set -e` reaches into `$( )` as it does in `sh`. A text that names bash or sets
+/// `pipefail` was written without that.
 pub(crate) fn errexit_option(text: &str) -> &'static str {
-    let is_for_bash =
-        text.starts_with("#!") || text.contains("pipefail") || STATUS_IN_SUBSTITUTION.is_match(text);
-    let has_substitution = text.contains("$(") || text.contains('`');
-    if has_substitution && !is_for_bash && parse_strictly(text).is_ok_and(|body| sets_errexit(&body, text)) {
-        return "shopt -s inherit_errexit 2>/dev/null; ";
+    if text.starts_with("#!") || !(text.contains("$(") || text.contains('`')) {
+        return "";
     }
-    ""
+    let Ok(body) = parse_strictly(text) else {
+        return "";
+    };
+    let statements = all_statements(&body);
+    let has_pipefail = statements
+        .iter()
+        .any(|(it, _)| written_arguments(it, text).contains(&"pipefail"));
+    if has_pipefail || !sets_errexit(&body, text) {
+        return "";
+    }
+    "shopt -s inherit_errexit 2>/dev/null; "
+}
+
+/// Whether an `eval` may get braces in quotes, which only bash would expand.
+pub(crate) fn may_evaluate_braces(text: &str) -> bool {
+    static BRACES: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#"[^$]\{[^\s{}"',]*(,|\.\.)[^\s{}"']*\}"#).expect("it is tested"));
+    static COMPUTED: LazyLock<Regex> = LazyLock::new(|| Regex::new(r#"\beval "?\$"#).expect("it is tested"));
+    text.contains("eval ") && COMPUTED.is_match(text) && BRACES.is_match(text)
 }
 
 /// Whether a statement is valid in dash, but has another result there for some data.
@@ -268,7 +289,7 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
                 .and_then(|it| it.strip_suffix(['\'', '"']));
             matches!(*it, "ERR" | "DEBUG" | "RETURN")
                 || it.starts_with("SIG")
-                || needs_bash(code.unwrap_or(it))
+                || needs_bash_for(code.unwrap_or(it), false)
         }),
         "printf" => {
             let mut words = operands.iter().skip_while(|it| **it == "--");

@@ -103,6 +103,8 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         placement.follows_name &= !is_unquotable;
         placement.needs_text |=
             (placement.follows_name && placement.names_file) || held_in_paths.contains(&mark);
+        // `shift` walks through arguments as a loop does.
+        placement.is_loop |= held_in_paths.contains(&mark) && source.contains("shift");
         placement.may_be_evaluated = evaluates_text;
         placement.is_pattern = before.trim_end().ends_with(" =~");
         let is_open = |opening: &str, closing: &str| before.rfind(opening) > before.rfind(closing);

@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use regex::Regex;
-use shuck_ast::{AssignmentValue, Command, CompoundCommand, HeredocBodyPart, Stmt};
+use shuck_ast::{Command, CompoundCommand, HeredocBodyPart, Stmt};
 
 use super::is_mark;
 use super::outcome::wrapped_program;
@@ -107,83 +107,81 @@ pub(crate) fn expands_unset_in_document(text: &str) -> bool {
 /// The values that would name a whole folder if they were empty, by way of a variable or an argument that nothing tests.
 pub(super) fn find_held_in_paths(statements: &[(&Stmt, bool)], source: &str) -> Vec<char> {
     let mut found = Vec::new();
-    for assignment in statements.iter().flat_map(|(it, _)| assignments(it)) {
-        let AssignmentValue::Scalar(word) = &assignment.value else {
-            continue;
-        };
-        let Some(mark) = lone_mark(word.span.slice(source)) else {
-            continue;
-        };
-        if is_untested_part_of_path(assignment.target.name.as_str(), statements, source) {
-            found.push(mark);
-        }
-    }
     for (statement, _) in statements {
+        let mut reaches_path = |word: &str, name: &str, statements: &[(&Stmt, bool)], source: &str| {
+            found.extend(
+                lone_mark(word).filter(|_| is_untested_part_of_path(name, statements, source, MOST_HOPS)),
+            );
+        };
         let arguments = written_arguments(statement, source);
+        let assigned = assignments(statement).into_iter().map(|it| it.span.slice(source));
+        // `env NAME=VALUE` assigns, too.
+        for (name, value) in assigned
+            .chain(
+                arguments
+                    .iter()
+                    .copied()
+                    .filter(|_| inner_program(&arguments).is_some()),
+            )
+            .filter_map(|it| it.split_once('='))
+        {
+            reaches_path(value, name, statements, source);
+        }
         if let Command::Compound(CompoundCommand::For(_)) = &statement.command {
-            let names = loop_variables(statement, source);
-            if names
-                .iter()
-                .any(|it| is_untested_part_of_path(it, statements, source))
-            {
-                let items = words(statement).into_iter().map(|(_, it)| it.span.slice(source));
-                found.extend(items.filter_map(lone_mark));
+            for name in loop_variables(statement, source) {
+                for (_, item) in words(statement) {
+                    reaches_path(item.span.slice(source), name, statements, source);
+                }
             }
         }
-        // `sh -c CODE NAME ARGUMENTS`, perhaps behind `env NAME=VALUE`.
-        if let Some(at) = arguments.iter().position(|it| *it == "-c")
-            && let Some(code) = arguments
-                .get(at + 1)
-                .and_then(|it| it.strip_prefix('\'')?.strip_suffix('\''))
+        let mut pass = |arguments: &[&str], statements: &[(&Stmt, bool)], source: &str| {
+            for (word, number) in arguments.iter().zip(1..10) {
+                reaches_path(word, &number.to_string(), statements, source);
+            }
+        };
+        if let Some((code, [_name, rest @ ..])) = inner_program(&arguments)
             && let Ok(body) = parse_strictly(code)
         {
-            let inner = all_statements(&body);
-            found.extend(find_positional(
-                arguments.get(at + 3..).unwrap_or_default(),
-                &inner,
-                code,
-            ));
-            let own = assignments(statement).into_iter().map(|it| it.span.slice(source));
-            let exported = own
-                .chain(arguments[..at].iter().copied())
-                .filter_map(|it| it.split_once('='));
-            for (name, value) in exported {
-                found.extend(lone_mark(value).filter(|_| is_untested_part_of_path(name, &inner, code)));
-            }
+            pass(rest, &all_statements(&body), code);
         }
         let program = program_name(statement, source).unwrap_or_default();
         if let ("set", ["--", rest @ ..]) = (program.as_str(), &arguments[..]) {
-            found.extend(find_positional(rest, statements, source));
+            pass(rest, statements, source);
         }
-        for (definition, _) in statements {
-            if let Command::Function(function) = &definition.command
-                && function
-                    .header
-                    .entries
-                    .iter()
-                    .any(|it| it.word.span.slice(source) == program)
-            {
-                let mut inside = vec![(&*function.body, false)];
-                let mut next = 0;
-                while let Some((inner, _)) = inside.get(next).copied() {
-                    inside.extend(children(inner).into_iter().map(|it| (it, false)));
-                    next += 1;
-                }
-                found.extend(find_positional(&arguments, &inside, source));
-            }
+        if arguments.iter().any(|it| lone_mark(it).is_some()) {
+            pass(&arguments, &function_body(&program, statements, source), source);
         }
     }
     found
 }
 
-/// The values among `$1`, `$2` and so on that these statements put into a path.
-fn find_positional(arguments: &[&str], statements: &[(&Stmt, bool)], source: &str) -> Vec<char> {
-    let numbered = arguments.iter().zip(1..10);
-    numbered
-        .filter_map(|(word, number)| {
-            lone_mark(word).filter(|_| is_untested_part_of_path(&number.to_string(), statements, source))
-        })
-        .collect()
+/// The code of `sh -c 'CODE'`, and the words after it.
+fn inner_program<'a, 's>(arguments: &'a [&'s str]) -> Option<(&'s str, &'a [&'s str])> {
+    let at = arguments.iter().position(|it| *it == "-c")?;
+    let code = arguments.get(at + 1)?.strip_prefix('\'')?.strip_suffix('\'')?;
+    Some((code, &arguments[at + 2..]))
+}
+
+/// All statements of the functions with this name.
+fn function_body<'t>(name: &str, statements: &[(&'t Stmt, bool)], source: &str) -> Vec<(&'t Stmt, bool)> {
+    let mut inside = Vec::new();
+    for (statement, _) in statements {
+        if let Command::Function(function) = &statement.command
+            && function
+                .header
+                .entries
+                .iter()
+                .any(|it| it.word.span.slice(source) == name)
+        {
+            inside.push((&*function.body, false));
+        }
+    }
+    let mut next = 0;
+    while let Some((inner, _)) = inside.get(next).copied() {
+        inside.extend(children(inner).into_iter().map(|it| (it, false)));
+        next += 1;
+    }
+    inside
 }
 
 /// The value that is a whole word.
@@ -194,9 +192,25 @@ fn lone_mark(word: &str) -> Option<char> {
         .filter(|it| is_mark(*it) && letters.next().is_none())
 }
 
-fn is_untested_part_of_path(name: &str, statements: &[(&Stmt, bool)], source: &str) -> bool {
+/// How often a value is followed from one variable or shell into the next.
+const MOST_HOPS: usize = 3;
+
+fn is_untested_part_of_path(name: &str, statements: &[(&Stmt, bool)], source: &str, hops: usize) -> bool {
     let mut is_in_path = false;
     for (statement, _) in statements {
+        for copy in assignments(statement).into_iter().filter(|_| hops > 0) {
+            let written = copy.span.slice(source).replace(['"', '{', '}'], "");
+            is_in_path |= written.split_once("=$").is_some_and(|(target, value)| {
+                value == name && is_untested_part_of_path(target, statements, source, hops - 1)
+            });
+        }
+        if let Some((code, _)) = inner_program(&written_arguments(statement, source))
+            && hops > 0
+            && name.parse::<u8>().is_err()
+            && let Ok(body) = parse_strictly(code)
+        {
+            is_in_path |= is_untested_part_of_path(name, &all_statements(&body), code, hops - 1);
+        }
         let program = wrapped_program(statement, source).unwrap_or_default();
         let is_test = ["[", "test"].contains(&program.as_str())
             || matches!(

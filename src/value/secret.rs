@@ -44,9 +44,9 @@ pub(crate) fn note_masked_output() {
     IS_OUTPUT_MASKED.store(true, Ordering::Relaxed);
 }
 
-/// Whether a measured text may have `***` in place of a secret. A longer row of stars is a ruler.
+/// Whether a measured text may have `***` in place of a secret.
 pub(crate) fn has_mask(text: &str) -> bool {
-    IS_OUTPUT_MASKED.load(Ordering::Relaxed) && text.split(|it| it != '*').any(|it| it == MASK)
+    IS_OUTPUT_MASKED.load(Ordering::Relaxed) && text.contains(MASK)
 }
 
 /// The shell code that sets the variable of a secret on its node.

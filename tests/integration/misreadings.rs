@@ -9,7 +9,7 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
-    ("url=a?b=c", r#"$v | match "{k}={w}" | get k"#, None),
+    ("url=a?b=c", r#"$v | match "{k}={w}" | get k"#, Some("[url]")),
     (
         "url=a?b=c",
         r#"$v | match "{k: string}={w}" | get w"#,
@@ -334,6 +334,26 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < run "set -e\n# pipefail\nr=\$(true; echo \$?)\nv=\$(fails; echo x)\nsave \$r \$v" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "true"; run "set -e; d=old; echo d=$v; rm -f \$d/x; save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let v = probe "true" | lines; run "set -e; set -- $v; while [ \$# -gt 0 ]; do rm old/\$1; shift; done; save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let j = probe "echo '{\"l\": [1, 2]}'" | json; run "xargs save" input="${j.l}\n" >"#,
+        Some("[1][2]"),
+    ),
+    (
+        r#"on a < require ((probe "echo a is up") is not $node); run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
         r#"on a < let l = probe "echo a,b"; require ($node is not $l); run "save x" >"#,
         None,
     ),
@@ -348,7 +368,7 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (r#"on a < require (web not in [a b]); run "save x" >"#, None),
     (r#"on a < require (db not in [a b]); run "save x" >"#, Some("[x]")),
     (
-        r#"on a < let j = probe "echo '[\"c\", \"a\", \"b\"]'" | json; require (web is $j and db in $j); run "save x" >"#,
+        r#"on a < let j = probe "echo '[\"c\", \"a\", \"b\"]'" | json; require (web is $j and $j is (web + db) and db in $j); run "save x" >"#,
         Some("[x]"),
     ),
     (
@@ -433,7 +453,7 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     ),
     (
         r#"on a < run "c='save x{1,2}' && eval \"\$c\"" >"#,
-        Some("[x1][x2]"),
+        Some("[x{1,2}]"),
     ),
     (
         r#"on a < run ": >saved && n='save?' && echo x >\$n" >"#,
@@ -1020,6 +1040,8 @@ fn value_file_that_cannot_be_read_is_never_the_value() {
             ("@/missing", None),
             ("@~/missing", None),
             ("@missing.pem", None),
+            ("@MISSING.PEM", None),
+            ("@/dev/null", Some("[]")),
             ("@bin/missing", None),
             ("@binary", None),
             ("@daily", Some("[@daily]")),
@@ -1076,6 +1098,9 @@ fn empty_value_reaches_no_path_through_the_shell() {
         r#"sh -c 'rm -r \"old/\$1\"' sh $v"#,
         r#"env R=$v sh -c 'rm -r old/\$R'"#,
         r#"R=$v sh -c 'rm -r old/\$R'"#,
+        r#"export R=$v && sh -c 'rm -r old/\$R'"#,
+        r#"a=$v && b=\$a && rm -r old/\$b"#,
+        r#"drop() { local r=\"\$1\" && rm -r old/\$r; } && drop $v"#,
         r#"set -- $v && rm -r old/\$1"#,
         r#"drop() { rm -r \"old/\$2\"; } && drop x $v"#,
     ];
@@ -1303,6 +1328,12 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    ("let l = [x y]; show [$l $l]", "let l = [x y]; show [($l) ($l)]"),
+    (
+        r#"run "c='touch x{1,2}' && eval \"\$c\"""#,
+        r##"run "#!/bin/bash\nc='touch x{1,2}' && eval \"\$c\"""##,
+    ),
+    (r#"let u = "key-$t"; show $u"#, r#"let u = "keys: $t"; show $u"#),
     (
         r#"run "mail root" input="$t\n""#,
         r#"let r = "$t"; run "mail root" input="$r\n""#,
@@ -1584,6 +1615,10 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        "let l = [c a]\non $l serially < run \"id\" >",
+        "let l = [a c]\non $l serially < run \"id\" >",
+    ),
     (
         r#"verb v(a: string, b: string) < note "$a $b" >; on a < v (probe "date") (probe "date") >"#,
         r#"verb v(a: string, b: string) < note "$a $b" >; on a < v (probe "date") (probe "id") >"#,

@@ -87,7 +87,8 @@ pub(in crate::check) enum Misreading {
     TrimmedColumns,
     BareClass,
     EmptyInPath,
-    TableInInput,
+    TableAsText,
+    EvaluatedBraces,
 }
 
 impl Misreading {
@@ -162,9 +163,13 @@ impl Misreading {
                 "this variable is empty on a node, so the path names another folder there",
                 "give it a value; if the empty one is meant, name the path first, as in `let path = \"${node.root}/etc\"`",
             ),
-            Self::TableInInput => (
-                "this is a table, so the command gets it with its header and all its columns",
+            Self::TableAsText => (
+                "this is a table, so the text gets its header and all its columns",
                 "take one cell with `| only | get COLUMN`; for the whole table, name it first: `let report = \"$name\"`",
+            ),
+            Self::EvaluatedBraces => (
+                "`eval` expands `{a,b}` where `sh` is bash, and keeps it where `sh` is dash",
+                "begin the command with `#!/bin/bash` to expand it, or put it in quotes once more",
             ),
             Self::OrAsDefault => (
                 "after `get`, this is the default for a missing key, not a second condition",
@@ -264,7 +269,7 @@ impl Misreading {
             ),
             Self::NestedList => (
                 "this list is one item of the list around it, so `count`, `join`, `each` and `for` take it whole",
-                "join the lists with `+`, as in `$names + [other]`",
+                "join the lists with `+`, as in `$names + [other]`; for a list of lists, write `[($a) ($b)]`",
             ),
             Self::PatternInList => (
                 "in a list this is one word, not a pattern or a range",

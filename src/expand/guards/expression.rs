@@ -214,7 +214,7 @@ impl Expander<'_> {
             let piece = match &part.node {
                 TemplatePart::Text(text) => awk_string(&format!("t{text}")),
                 TemplatePart::Variable(variable) => {
-                    let (program, name) = (&self.plan.program, awk_string(&variable.name.node));
+                    let (program, name) = (&self.plan.program, awk_string(&variable.full_name()));
                     let refuses_row = add == "text_add"
                         && (template.has_dot_after(index) || program.rowless.contains(&part.span));
                     let placement = program.placements.get(&part.span);

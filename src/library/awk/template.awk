@@ -83,9 +83,6 @@ function read_field_value(piece,    text, v) {
     # The first comma in "0,52," may be a decimal comma, even if the template ends with a comma.
     if (piece == piece_count - 1 && piece_text[piece_count] == "," && field_kind[piece] == "f" && text !~ /[.]/ && substr(match_text, field_end[piece], 2) ~ /^,[0-9]/)
         return "?" @part_of_longer(show_line(text))
-    # In "url=a?b=c", the key ends at the first sign.
-    if (piece < piece_count && substr(match_text, field_end[piece], 1) == "=" && index(text, "=") && text !~ /[ \t]/)
-        return "?" @part_of_longer(show_line(text))
     # The space may be a part of the path.
     if (piece == piece_count && field_kind[piece] == "p" && substr(match_text, field_end[piece], 200) ~ /^[ \t\r]*[^ \t\r\n]/)
         return "?" @part_of_longer(show_line(text))
@@ -254,10 +251,12 @@ function match_pieces(piece, at,    kind, end, least, rest, ends, count, next_en
         return match_down(piece, at + 1, at + 1, run_end(at + 1, "[[:space:]]"))
     }
     field_start[piece] = at
-    if (kind == "word") return match_down(piece, at, at + 1, run_end(at, "[^[:space:],;()]"))
+    # In "url=a?b=c", the key ends at the first sign.
+    if (kind == "word" && !(piece < piece_count && piece_kind[piece + 1] == "=" && piece_text[piece + 1] ~ /^=/))
+        return match_down(piece, at, at + 1, run_end(at, "[^[:space:],;()]"))
     if (kind == "greedy") return match_down(piece, at, at + 1, run_end(at, "[^\r\n]"))
-    if (kind == "lazy") {
-        least = run_end(at, "[^\r\n]")
+    if (kind == "lazy" || kind == "word") {
+        least = run_end(at, kind == "word" ? "[^[:space:],;()]" : "[^\r\n]")
         for (end = at + 1; end <= least; end++) {
             found = match_pieces(piece + 1, end)
             if (found) return match_ends(piece, at, end, found)

@@ -123,6 +123,14 @@ pub struct Variable {
     pub fields: Vec<Spanned<String>>,
 }
 
+impl Variable {
+    /// `row.column`, without the `$`.
+    pub(crate) fn full_name(&self) -> String {
+        let names = std::iter::once(&self.name).chain(&self.fields);
+        Vec::from_iter(names.map(|it| it.node.as_str())).join(".")
+    }
+}
+
 /// A text with places for values.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Template {

@@ -40,6 +40,7 @@ function not_compared(a, b) {
 # a is b
 function is(a, b) {
     if (not_compared(a, b) != "") return not_compared(a, b)
+    if (a ~ /^L/ && b ~ /^N/) return is(b, a)
     if (a ~ /^N./ && b ~ /^L/ && listed_nodes(a, b) == a && item_count(b) == item_count(items(a))) return "byes"
     return equal(a, b)
 }
@@ -139,7 +140,7 @@ function is_in(a, b,    tag, found, count, at) {
 
 # Whether a single value is one of the cells of a row.
 function is_field_of(row, v,    cells, count, at) {
-    if (!index("tpSn", substr(v, 1, 1)) && !is_amount(v)) return 0
+    if (v == "t" || (!index("tpSn", substr(v, 1, 1)) && !is_amount(v))) return 0
     count = split(substr(row, index(row, "\036") + 1), cells, "\037")
     for (at = 1; at <= count; at++) if (equal(unesc(cells[at]), v) == "byes") return 1
     return 0
@@ -193,7 +194,7 @@ function matches(a, b,    word) {
 
 # a matches b in a user's text. An operator who knows grep may mean each line by ^; unknown if that matters.
 function surely_matches(a, b,    found, lines, count, at, is_inside) {
-    is_inside = b ~ /^t./ && index(show(a), substr(b, 2))
+    is_inside = b ~ /^t[^^]/ && index(show(a), substr(b, 2))
     found = matches(a, b = as_pattern(b))
     if (found == "bno" && is_inside) return "?" @literal_match(written_pattern(b))
     if (found ~ /^b/ && doubt_bytes(show(a), b) != "") return doubt_bytes(show(a), b)
@@ -206,11 +207,15 @@ function surely_matches(a, b,    found, lines, count, at, is_inside) {
     return found
 }
 
-# Unknown if a text is no node's name, but matches this one apart from case or as one of its words; otherwise empty.
-function doubt_node(text, node,    words) {
-    words = tolower(show(text))
-    gsub(/[\n\t,]/, " ", words)
-    if (text !~ /^[tpS]/ || !index(" " words " ", " " tolower(show(node)) " ")) return ""
+# Unknown if a text is no node's name, but matches this one apart from case, as a line or among other names; otherwise empty.
+function doubt_node(text, node,    words, count, at, is_listed, has_other) {
+    if (text !~ /^[tpS]/ || !index(tolower(show(text)), tolower(show(node)))) return ""
+    count = split(show(text), words, /[\n\t ,]+/)
+    for (at = 1; at <= count; at++) {
+        if (tolower(words[at]) == tolower(show(node))) is_listed = 1
+        if (words[at] != "" && find_node(words[at]) == "") has_other = 1
+    }
+    if ((!is_listed || has_other) && !index("\n" tolower(show(text)) "\n", "\n" tolower(show(node)) "\n")) return ""
     return find_node(show(text)) == "" ? "?" @nearly_node(show_line(show(text)), show(node)) : ""
 }
 

@@ -125,7 +125,7 @@ function bare_line(v, name) {
 
 # Whether a value has three stars, after the script has replaced a secret by them.
 function has_mask(v) {
-    if (unsure(v) != "" || (" " show(v) " ") !~ /[^*][*][*][*][^*]/) return 0
+    if (unsure(v) != "" || !index(show(v), "***")) return 0
     return read_lines(ENVIRON["QUORATE_WORK"] "/masked") != ""
 }
 

@@ -140,16 +140,17 @@ read_value_file() {
     set -- "$1" "$2" "${3%=}"
     file=${2#@}
     case $file in \~/*) file=$HOME${file#?} ;; esac
-    if [ ! -f "$file" ]; then
+    if [ ! -e "$file" ] || [ -d "$file" ]; then
         endings=' @file_endings() '
-        case $endings in *" ${file##*.} "*) [ "$file" = "${file##*.}" ] || file=./$file ;; esac
+        case $endings in *" $(printf %s "${file##*.}" | tr '[:upper:]' '[:lower:]') "*) [ "$file" = "${file##*.}" ] || file=./$file ;; esac
         case $file in */*) [ ! -d "${file%/*}" ] || file=./$file ;; esac
         case $file in - | /* | ./* | ../* | \~*) refuse_parameter "$3" "cannot read the file ${2#@}" ;; esac
         say "warning: $3 stays the text $2, because no such file exists" >&2
         return 0
     fi
-    [ "$(decode_text <"$file" | tr -dc '\000' | wc -c)" -eq 0 ] || refuse_parameter "$3" "${2#@} has a NUL"
-    value=$(decode_text <"$file" && printf .) || refuse_parameter "$3" "cannot read the file ${2#@}"
+    decode_text <"$file" >"$work/given" || refuse_parameter "$3" "cannot read the file ${2#@}"
+    [ "$(tr -dc '\000' <"$work/given" | wc -c)" -eq 0 ] || refuse_parameter "$3" "${2#@} has a NUL"
+    value=$(cat "$work/given" && printf .)
     value=${value%.}
     value=${value%"$newline"}
     value=${value%"$(printf '\r')"}
