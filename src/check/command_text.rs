@@ -435,6 +435,7 @@ impl Checker<'_, '_> {
             placement.echo = Echo::Own;
         }
         placement.may_become_syntax &= *kind != Type::Command;
+        placement.is_wrapped &= *kind == Type::Command;
         placement.is_statement &= *kind == Type::Command && placement.hazard.is_none();
         self.keep_placement(variable, at, placement);
     }

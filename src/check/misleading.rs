@@ -1,7 +1,6 @@
 //! Finds text that is valid, and probably means something other than its author thinks.
 
 use std::any::Any;
-use std::collections::HashSet;
 use std::sync::LazyLock;
 
 use regex::Regex;
@@ -10,13 +9,14 @@ use super::error::misleading::{Misleading, Misreading};
 use super::findings::Findings;
 use super::hints::Hints;
 use super::listed_words::constant_text;
+use super::repeated_probes::find_repeated_probes;
 use super::scope::Scope;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeName, NodeSet};
 use crate::syntax::{
-    ABSENT, Arguments, ArithmeticOperator, Block, CommandCall, CompareOperator, Expression, Fact, FilterCall,
+    ABSENT, ArithmeticOperator, Block, CommandCall, CompareOperator, Expression, Fact, FilterCall,
     FilterForm, Guard, Mode, NodeExpression, On, OnOption, Quantifier, SimpleWord, Simulate, Statement,
-    TemplatePart, Tree, Variable, VerbCall, find_all,
+    TemplatePart, Tree, Variable, find_all,
 };
 
 /// The part of `none of T have A and B` that says nothing about a row. `is_column` judges a bare name.
@@ -426,49 +426,6 @@ fn find_in_calls(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
         }
         if OCTAL.is_match(&unescaped) {
             found.push(Misreading::OctalEscape.at(input.span));
-        }
-    }
-}
-
-/// One evaluation sends equal probes once: in a fact, in a guard, and in an expression.
-fn find_repeated_probes(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
-    let facts = find_all::<Fact>(root).into_iter().map(|it| &it.body);
-    let bodies = facts.chain(find_all::<Guard>(root).into_iter().map(|it| &it.body));
-    let mut evaluations: Vec<Vec<&Spanned<Expression>>> = Vec::new();
-    for body in bodies {
-        let values = body.iter().filter_map(|it| match &it.node {
-            Statement::Let { value, .. } => Some(&**value),
-            _ => None,
-        });
-        evaluations.push(values.collect());
-    }
-    for expression in find_all::<Expression>(root) {
-        match expression {
-            Expression::Row(cells) => evaluations.push(cells.iter().map(|(_, cell)| cell).collect()),
-            Expression::List(items) | Expression::Call { arguments: items, .. } => {
-                evaluations.push(items.iter().collect());
-            }
-            Expression::Arithmetic { left, right, .. } | Expression::Compare { left, right, .. } => {
-                evaluations.push(vec![left, right]);
-            }
-            _ => {}
-        }
-    }
-    for Arguments {
-        positional, named, ..
-    } in find_all::<VerbCall>(root).into_iter().map(|it| &it.arguments)
-    {
-        evaluations.push(positional.iter().chain(named.iter().map(|(_, it)| it)).collect());
-    }
-    for values in evaluations {
-        let mut seen = HashSet::new();
-        let measured = values
-            .into_iter()
-            .filter(|it| !find_all::<CommandCall>(*it).is_empty());
-        for value in measured {
-            if hints.text_at(value.span).is_some_and(|text| !seen.insert(text)) {
-                found.push(Misreading::RepeatedProbe.at(value.span));
-            }
         }
     }
 }

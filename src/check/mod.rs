@@ -41,6 +41,7 @@ mod pipeline;
 mod program;
 mod provenance;
 mod reading;
+mod repeated_probes;
 mod safety;
 mod scope;
 mod services;

@@ -127,6 +127,7 @@ pub(super) fn placed(
         (placement.needs_bare_line && placement.is_search, 'r'),
         (placement.may_be_evaluated, 'e'),
         (placement.is_statement, 'g'),
+        (placement.is_wrapped, 'w'),
         (placement.stands_among_operators, 'o'),
         (placement.refuses_pattern, 'p'),
         (placement.refuses_mask, 'm'),

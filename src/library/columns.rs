@@ -124,9 +124,11 @@ fn ends_with_phrase(headers: &str) -> bool {
             .is_some_and(is_lower)
 }
 
-/// Where each word of a line stands, in characters. A tab begins a new field, far to the right.
+/// How far to the right a tab begins the next field.
+const FIELD: usize = 100_000;
+
+/// Where each word of a line stands, in characters.
 fn find_words(line: &str) -> Vec<Range<usize>> {
-    const FIELD: usize = 100_000;
     let (mut words, mut at) = (Vec::<Range<usize>>::new(), 0);
     for letter in line.chars() {
         match words.last_mut() {
@@ -316,7 +318,9 @@ impl Layout<'_> {
                 return false;
             };
             let lines_up = |other: &Range<usize>| other.start == word.start || other.end == word.end;
-            (word.end < own.start || word.start > own.end) && headers.iter().any(lines_up)
+            let is_in_other_field = self.tabs + 1 == self.width && word.start / FIELD != own.start / FIELD;
+            is_in_other_field
+                || ((word.end < own.start || word.start > own.end) && headers.iter().any(lines_up))
         })
     }
 

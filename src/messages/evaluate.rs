@@ -25,6 +25,7 @@ messages! {
     literal_match(pattern) = "the text contains `{pattern}`, which does not match as a regular expression; compare with `is`, or escape its signs";
     padded_number(left, right) = "`{left}` and `{right}` are one number, but different words; read the text as an `int` first";
     row_for_cell(value) = "a whole row is compared with `{value}`, which is one of its fields; name that field";
+    wrapped_parts(name) = "`${name}` is several commands, and the program before it would get only the first; send it to a shell there as `input=`";
     several_for_one(text) = "`{text}` is a list or table, and the other side is a single value; take one item with `| only`, or test each with `none of … have`";
     own_node_column(node) = "the output of {node} has a column `node` of its own; rename it inside the block, with `each (row …)`";
     one_of_several(node, nodes) = "{node} is one of {nodes}, but not all of them; write `in`";

@@ -89,6 +89,21 @@ impl Destination {
     }
 }
 
+/// The user that an `ssh` line names.
+pub(super) fn ssh_user(text: &str) -> Option<&str> {
+    static USER: LazyLock<Regex> =
+        LazyLock::new(|| pattern(r"(?:^|do )ssh(?: +-[Fpio] *(?:'[^']*'|\S+))* +(?:-l *(\S+)|([^-\s]\S*)@)"));
+    let found = USER.captures(text.trim())?;
+    Some(found.get(1).or(found.get(2))?.as_str())
+}
+
+/// A file of this machine that an `ssh` line names after a pipe. A shell would read it here.
+pub(super) fn local_file_after_ssh(text: &str) -> Option<String> {
+    let words = shlex::split(text).filter(|it| it.first().is_some_and(|it| it == "ssh"))?;
+    let mut later = words.into_iter().skip_while(|it| it != "|").skip(2);
+    later.find(|it| std::path::Path::new(it).is_file())
+}
+
 /// A line, taken apart as a command and its nodes.
 pub(super) struct ShellLine {
     /// The nodes that the line itself names.
@@ -105,6 +120,8 @@ impl ShellLine {
                 r#"^(?:for (\w+) in ([^;]+); *do +)?ssh(?: +-[Fpilo] *(?:'[^']*'|\S+))* +(?:\S+@)?("?\$\w+"?|[^-\s]\S*) +(.+?)(; *done)?$"#,
             )
         });
+        // The operator's shell removes these quotes, so that the host's shell reads the word.
+        static FOR_REMOTE_SHELL: LazyLock<Regex> = LazyLock::new(|| pattern(r" '(&&|\$[A-Z_]+)'"));
         let text = text.trim();
         let plain = SSH.captures(text).and_then(|found| {
             let (hosts, command) = match (found.get(1), found.get(5)) {
@@ -143,7 +160,7 @@ impl ShellLine {
             }
             ("ssh", Some([quoted])) => quoted.clone(),
             ("ssh", _) if command.is_empty() => return None,
-            ("ssh", _) => command.to_owned(),
+            ("ssh", _) => FOR_REMOTE_SHELL.replace_all(command, " $1").into_owned(),
             _ => {
                 return Some(ShellLine {
                     destination: None,
@@ -280,6 +297,26 @@ fn pattern(text: &str) -> Regex {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn user_of_an_ssh_line_is_found() {
+        for (line, user) in [
+            ("ssh app@w1 id", Some("app")),
+            ("ssh -p 22 -l app w1 id", Some("app")),
+            ("for h in a b; do ssh app@$h id; done", Some("app")),
+            ("ssh w1 grep a@b file", None),
+        ] {
+            assert_eq!(ssh_user(line), user, "{line}");
+        }
+    }
+
+    #[test]
+    fn local_file_counts_only_after_the_pipe() {
+        let file = Some("Cargo.toml".to_owned());
+        assert_eq!(local_file_after_ssh("ssh w1 cat f | diff - Cargo.toml"), file);
+        assert_eq!(local_file_after_ssh("ssh w1 cat Cargo.toml | wc -l"), None);
+        assert_eq!(local_file_after_ssh("ssh w1 'cat f | diff - Cargo.toml'"), None);
+    }
 
     #[test]
     fn cd_with_a_dash_returns_to_the_previous_folder() {

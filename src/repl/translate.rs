@@ -2,7 +2,7 @@
 
 use super::conversation::Conversation;
 use super::session::{CheckedLine, Done};
-use super::shell_line::{Destination, ShellLine, escape_for_shell};
+use super::shell_line::{Destination, ShellLine, escape_for_shell, local_file_after_ssh, ssh_user};
 use super::speech::{say, write_out};
 use super::suggest::{suggest_for_service, suggest_statement};
 use crate::report::neutralise_text;
@@ -53,6 +53,25 @@ impl Conversation {
                 .is_none_or(|known| known.nodes != named.nodes)
         {
             self.destination = Some(named);
+        }
+        if let Some(file) = local_file_after_ssh(text) {
+            say!(
+                "warning: the whole pipe runs on the host, so `{}` is the host's file",
+                neutralise_text(&file)
+            );
+        }
+        if let Some(user) = ssh_user(text) {
+            let mut logins = self
+                .session
+                .inventory()
+                .nodes()
+                .map(|it| it.login.user.as_deref());
+            if logins.any(|it| it != Some(user)) {
+                say!(
+                    "warning: quorate logs in as the inventory says, which may not be `{}`",
+                    neutralise_text(user)
+                );
+            }
         }
         let folder = self.destination.as_ref().and_then(|it| it.folder.as_deref());
         if let Some(folder) = folder.filter(|it| text.contains(" run ") && !text.contains(it)) {

@@ -176,6 +176,7 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             placement.needs_item =
                 (tests_operand && role == WordRole::Argument) || starts == mark.to_string();
             placement.needs_one_line = takes_names && role != WordRole::Assigned;
+            placement.is_wrapped = role == WordRole::Argument && program.starts_with(mark);
             placement.is_loop = matches!(statement.command, Command::Compound(CompoundCommand::For(_)));
             placement.needs_bare_line = !is_echo && program != "printf" && role != WordRole::Assigned;
             placement.is_search = program.ends_with("grep")

@@ -65,6 +65,8 @@ pub(crate) struct Placement {
     pub is_pattern: bool,
     /// Whether it is a whole statement among others, so that a `command` with several parts needs braces.
     pub is_statement: bool,
+    /// Whether it follows a wrapper such as `sudo`, which would get only the first part of a `command`.
+    pub is_wrapped: bool,
     /// Whether it is the whole program of a second shell.
     pub is_program: bool,
     /// The `echo` that would print it unchanged.
@@ -112,6 +114,7 @@ impl Placement {
             || self.refuses_mask
             || self.touches_value
             || self.is_statement
+            || self.is_wrapped
             || self.stands_among_operators
             || self.may_be_evaluated
             || self.may_become_syntax
@@ -132,6 +135,9 @@ impl Placement {
         let items = match value {
             Value::Command(_) => {
                 let text = value.command_words();
+                if self.is_wrapped && has_second_statement(&text) {
+                    return Err(messages::wrapped_parts(&name));
+                }
                 let has_parts = text.contains("&&") || text.contains("||") || text.contains([';', '#', '\n']);
                 return Ok(if self.is_statement && has_parts {
                     // Braces need a statement.
@@ -224,6 +230,14 @@ impl Placement {
 fn has_stray_line_end(text: &str) -> bool {
     let line = text.trim_matches(['\r', '\n']);
     !line.is_empty() && line.len() < text.len() && !line.contains('\n')
+}
+
+fn has_second_statement(command: &str) -> bool {
+    static QUOTED: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"'[^']*'|"([^"\\]|\\.)*"|\\(?s:.)|\$\([^)]*\)"#).expect("it is tested")
+    });
+    let bare = QUOTED.replace_all(command.trim(), "x");
+    ["&&", "||", ";", "\n"].iter().any(|it| bare.contains(it))
 }
 
 fn has_active_subscript(text: &str) -> bool {

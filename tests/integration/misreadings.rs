@@ -9,6 +9,16 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    (
+        "name\tnote\tlag\na\tx y\t\nb\tz\t3",
+        "$v | columns | get lag",
+        None,
+    ),
+    (
+        "name\tnote\tlag\na\tx y\t1",
+        "$v | columns wide=note | get lag",
+        Some("[1]"),
+    ),
     ("url=a?b=c", r#"$v | match "{k}={w}" | get k"#, Some("[url]")),
     (
         "url=a?b=c",
@@ -333,6 +343,14 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"verb v(c: command) < run "nice $c" >; on a < v "true && save x" >"#,
+        None,
+    ),
+    (
+        r#"verb v(c: command) < run "nice $c" >; on a < v "save 'a; b' | cat" >"#,
+        Some("[a; b]"),
+    ),
     (
         r#"on a < run "set -e\n# pipefail\nr=\$(true; echo \$?)\nv=\$(fails; echo x)\nsave \$r \$v" >"#,
         None,
@@ -1615,6 +1633,14 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"fact c: int < probe "id" >; fact rate: int < let x = c; let y = c; $y - $x >; on a < show rate >"#,
+        r#"fact c: int < probe "id" >; on a < let x = c; let y = c; show ($y - $x) >"#,
+    ),
+    (
+        r#"guard up < for i in [1 2] < check (succeeds "id") else "try $i" > >; on a < require up >"#,
+        r#"guard up < for i in [1 2] < check (succeeds "id $i") else "try $i" > >; on a < require up >"#,
+    ),
     (
         "let l = [c a]\non $l serially < run \"id\" >",
         "let l = [a c]\non $l serially < run \"id\" >",

@@ -95,6 +95,7 @@ function is_shifted(line, cells, width, place,    starts, ends, marks, at, word,
         if (starts[marks + at] == header_start[place] && starts[marks + at] > ends[marks + at - 1] + 1) return 1
     for (at = 1; at <= width - ends_with_phrase && at <= cells; at++) {
         word = marks + at + (place && at > place && cells > width ? cells - width : 0)
+        if (header_tabs + 1 == width && int(starts[word] / 100000) != int(header_start[at] / 100000)) return 1
         if (ends[word] >= header_start[at] && starts[word] <= header_end[at]) continue
         for (other = 1; other <= width; other++)
             if (header_start[other] == starts[word] || header_end[other] == ends[word]) return 1

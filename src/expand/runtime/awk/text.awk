@@ -31,11 +31,12 @@ function word_list(v,    tag, count, at, words) {
 #   s  it could become syntax       o  it stands among operators    n  it follows a name
 #   a  it stands in arithmetic      e  bash may evaluate it         g  it is a statement among others
 #   r  grep searches for it         m  it may have a mask           q  the whole command is in quotes
-#   f  it is the list of a loop
+#   f  it is the list of a loop     w  it follows a wrapper
 function placed_words(v, name, rules, place, help, special,    list, count, at, text, word, words) {
     v = known_words(v, name)
     if (failed(v)) return v
     if (substr(v, 1, 1) == "c") {
+        if (index(rules, "w") && has_second_statement(v)) return "!f" @wrapped_parts(name)
         text = index(rules, "g") && show(v) ~ /&&|[|][|]|[;#\n]/ ? "{ " (show(v) ~ /^[ \t\n]*#/ ? ":\n" : "") show(v) "\n}" : show(v)
         return "c" (index(rules, "q") ? quote(text) : text)
     }
@@ -62,6 +63,13 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
         words = words (at > 1 ? " " : "") word
     }
     return "c" (index(rules, "q") ? quote(words) : words)
+}
+
+# Whether a command, as it is written, has several statements.
+function has_second_statement(v,    text) {
+    text = trim(show(v))
+    gsub(/'[^']*'|"([^"\\]|\\.)*"|\\.|[$][(][^)]*[)]/, "x", text)
+    return text ~ /&&|[|][|]|[;\n]/
 }
 
 # A part of a text before something like `.name`. It is unknown if it is a row or a table.

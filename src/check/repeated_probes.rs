@@ -1,0 +1,86 @@
+//! Finds probes that are written as several measurements, and sent only once.
+
+use std::collections::HashSet;
+
+use super::error::misleading::{Misleading, Misreading};
+use super::hints::Hints;
+use crate::diagnostic::Spanned;
+use crate::syntax::{
+    Arguments, Block, CommandCall, Expression, Fact, Guard, On, Statement, Tree, Variable, VerbCall, find_all,
+};
+
+/// One evaluation sends equal probes once: in a fact, in a guard, and in an expression.
+pub(super) fn find_repeated_probes(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
+    let facts = find_all::<Fact>(root).into_iter().map(|it| &it.body);
+    let bodies = facts.chain(find_all::<Guard>(root).into_iter().map(|it| &it.body));
+    let mut evaluations: Vec<Vec<&Spanned<Expression>>> = Vec::new();
+    for body in bodies {
+        let values = body.iter().filter_map(|it| match &it.node {
+            Statement::Let { value, .. } => Some(&**value),
+            _ => None,
+        });
+        evaluations.push(values.collect());
+        find_in_loops(body, found);
+    }
+    let body_count = evaluations.len();
+    for expression in find_all::<Expression>(root) {
+        match expression {
+            Expression::Row(cells) => evaluations.push(cells.iter().map(|(_, cell)| cell).collect()),
+            Expression::List(items) | Expression::Call { arguments: items, .. } => {
+                evaluations.push(items.iter().collect());
+            }
+            Expression::Arithmetic { left, right, .. } | Expression::Compare { left, right, .. } => {
+                evaluations.push(vec![left, right]);
+            }
+            _ => {}
+        }
+    }
+    for Arguments {
+        positional, named, ..
+    } in find_all::<VerbCall>(root).into_iter().map(|it| &it.arguments)
+    {
+        evaluations.push(positional.iter().chain(named.iter().map(|(_, it)| it)).collect());
+    }
+    for (index, values) in evaluations.into_iter().enumerate() {
+        let is_body = index < body_count;
+        let mut seen = HashSet::new();
+        let measured = values
+            .into_iter()
+            .filter(|it| !find_all::<CommandCall>(*it).is_empty() || (is_body && is_fact(&it.node)));
+        for value in measured {
+            if hints.text_at(value.span).is_some_and(|text| !seen.insert(text)) {
+                found.push(Misreading::RepeatedProbe.at(value.span));
+            }
+        }
+    }
+}
+
+fn is_fact(written: &Expression) -> bool {
+    match written {
+        Expression::Pipeline { source, .. } | Expression::Group(source) => is_fact(&source.node),
+        other => matches!(other, Expression::Name(_) | Expression::Call { .. }),
+    }
+}
+
+/// A loop in a fact or guard whose commands are the same in every turn.
+fn find_in_loops(body: &Block, found: &mut Vec<Misleading>) {
+    for statement in find_all::<Spanned<Statement>>(body) {
+        let Statement::For { body, .. } = &statement.node else {
+            continue;
+        };
+        let mut commands = Vec::<&dyn Tree>::new();
+        commands.extend(
+            find_all::<CommandCall>(body)
+                .into_iter()
+                .map(|it| it as &dyn Tree),
+        );
+        let tests = find_all::<Expression>(body)
+            .into_iter()
+            .filter(|it| matches!(it, Expression::Succeeds(_)));
+        commands.extend(tests.map(|it| it as &dyn Tree));
+        let is_constant = |it: &&dyn Tree| find_all::<Variable>(*it).is_empty();
+        if !commands.is_empty() && commands.iter().all(is_constant) && find_all::<On>(body).is_empty() {
+            found.push(Misreading::RepeatedProbe.at(statement.span));
+        }
+    }
+}
