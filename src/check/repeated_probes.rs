@@ -20,9 +20,9 @@ pub(super) fn find_repeated_probes(root: &dyn Tree, hints: &Hints, found: &mut V
             _ => None,
         });
         evaluations.push(values.collect());
+        find_repeated_facts(body, hints, found);
         find_in_loops(body, found);
     }
-    let body_count = evaluations.len();
     for expression in find_all::<Expression>(root) {
         match expression {
             Expression::Row(cells) => evaluations.push(cells.iter().map(|(_, cell)| cell).collect()),
@@ -41,16 +41,33 @@ pub(super) fn find_repeated_probes(root: &dyn Tree, hints: &Hints, found: &mut V
     {
         evaluations.push(positional.iter().chain(named.iter().map(|(_, it)| it)).collect());
     }
-    for (index, values) in evaluations.into_iter().enumerate() {
-        let is_body = index < body_count;
+    for values in evaluations {
         let mut seen = HashSet::new();
         let measured = values
             .into_iter()
-            .filter(|it| !find_all::<CommandCall>(*it).is_empty() || (is_body && is_fact(&it.node)));
+            .filter(|it| !find_all::<CommandCall>(*it).is_empty());
         for value in measured {
             if hints.text_at(value.span).is_some_and(|text| !seen.insert(text)) {
                 found.push(Misreading::RepeatedProbe.at(value.span));
             }
+        }
+    }
+}
+
+/// A fact that is read again after a command, such as a `sleep`. Without one, nobody expects a new answer.
+fn find_repeated_facts(body: &Block, hints: &Hints, found: &mut Vec<Misleading>) {
+    let (mut recent, mut earlier) = (Vec::new(), HashSet::new());
+    for statement in body {
+        if !find_all::<CommandCall>(statement).is_empty() {
+            earlier.extend(recent.drain(..));
+        } else if let Statement::Let { value, .. } = &statement.node
+            && is_fact(&value.node)
+            && let Some(text) = hints.text_at(value.span)
+        {
+            if earlier.contains(text) {
+                found.push(Misreading::RepeatedProbe.at(value.span));
+            }
+            recent.push(text);
         }
     }
 }

@@ -1,6 +1,7 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
+use super::text_index::unpadded;
 use super::{Context, EvaluateError, Polarity, Stop};
 use crate::diagnostic::Span;
 use crate::inventory::{NodeName, NodeSet};
@@ -292,12 +293,6 @@ fn equal_texts(left: &str, right: &str) -> Truth {
 /// The items of a list are words, but `[1 2 12]` may be meant as numbers.
 fn differs_in_zeros(left: &str, right: &str) -> bool {
     left != right && unpadded(left).is_some() && unpadded(left) == unpadded(right)
-}
-
-/// Digits without their leading zeros.
-pub(super) fn unpadded(text: &str) -> Option<&str> {
-    let is_number = !text.is_empty() && text.bytes().all(|it| it.is_ascii_digit());
-    is_number.then(|| text.trim_start_matches('0'))
 }
 
 /// The number in `90%`, `v1.28.3` or `1GiB`.

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use foldhash::HashSet;
 
-use super::compare::unpadded;
 use crate::value::{Value, text_of};
 
 /// A shorter list is searched faster than it is indexed.
@@ -46,4 +45,10 @@ impl TextIndexes {
         }
         Some(is_there)
     }
+}
+
+/// Digits without their leading zeros.
+pub(super) fn unpadded(text: &str) -> Option<&str> {
+    let is_number = !text.is_empty() && text.bytes().all(|it| it.is_ascii_digit());
+    is_number.then(|| text.trim_start_matches('0'))
 }

@@ -11,7 +11,7 @@ use super::echo::{has_sure_echo, relies_on_echo};
 use super::outcome::{numeric_operands, wrapped_program};
 use super::read::{parse_strictly, read_command};
 use super::tree::{
-    WordRole, all_statements, arithmetic_head, assignments, children, has_option, here_documents, patterns,
+    WordRole, all_statements, arithmetic_text, assignments, children, has_option, here_documents, patterns,
     program_name, words, written_arguments,
 };
 use super::variables::find_held_in_paths;
@@ -277,25 +277,6 @@ fn relay_name<'s>(statement: &Stmt, source: &'s str) -> Option<&'s str> {
         }
     }
     None
-}
-
-/// All that a statement has in `$(( ))` and `(( ))`.
-pub(super) fn arithmetic_text(statement: &Stmt, source: &str) -> String {
-    fn collect(parts: &[WordPartNode], source: &str, text: &mut String) {
-        for part in parts {
-            match &part.kind {
-                WordPart::ArithmeticExpansion { expression, .. } => text.push_str(expression.slice(source)),
-                WordPart::DoubleQuoted { parts, .. } => collect(parts, source, text),
-                _ => {}
-            }
-        }
-    }
-    let head = arithmetic_head(statement).and_then(|at| source.get(at));
-    let mut text = head.unwrap_or_default().to_owned();
-    words(statement)
-        .iter()
-        .for_each(|(_, word)| collect(&word.parts, source, &mut text));
-    text
 }
 
 fn place_in_word(word: &Word, source: &str) -> Vec<(char, Placement)> {

@@ -231,7 +231,7 @@ pub(super) fn hidden_substitutions(statement: &Stmt, source: &str) -> Vec<usize>
 }
 
 /// Where `(( ))`, or the head of a `for (( ))`, stands.
-pub(super) fn arithmetic_head(statement: &Stmt) -> Option<Range<usize>> {
+fn arithmetic_head(statement: &Stmt) -> Option<Range<usize>> {
     match &statement.command {
         Command::Compound(CompoundCommand::Arithmetic(it)) => Some(range(it.span)),
         Command::Compound(CompoundCommand::ArithmeticFor(it)) => {
@@ -361,4 +361,23 @@ pub(super) fn runs_computed_code(statement: &Stmt, source: &str) -> bool {
         return written_arguments(statement, source).concat().contains(['$', '`']);
     }
     name.trim_start_matches('"').starts_with('$') && !name.contains('/')
+}
+
+/// All that a statement has in `$(( ))` and `(( ))`.
+pub(super) fn arithmetic_text(statement: &Stmt, source: &str) -> String {
+    fn collect(parts: &[WordPartNode], source: &str, text: &mut String) {
+        for part in parts {
+            match &part.kind {
+                WordPart::ArithmeticExpansion { expression, .. } => text.push_str(expression.slice(source)),
+                WordPart::DoubleQuoted { parts, .. } => collect(parts, source, text),
+                _ => {}
+            }
+        }
+    }
+    let head = arithmetic_head(statement).and_then(|at| source.get(at));
+    let mut text = head.unwrap_or_default().to_owned();
+    words(statement)
+        .iter()
+        .for_each(|(_, word)| collect(&word.parts, source, &mut text));
+    text
 }

@@ -7,10 +7,10 @@ use shuck_ast::{Command, CompoundCommand, HeredocBodyPart, Stmt};
 
 use super::is_mark;
 use super::outcome::wrapped_program;
-use super::position::arithmetic_text;
 use super::read::parse_strictly;
 use super::tree::{
-    WordRole, all_statements, assignments, children, here_documents, program_name, words, written_arguments,
+    WordRole, all_statements, arithmetic_text, assignments, children, here_documents, program_name, words,
+    written_arguments,
 };
 
 /// The variables that a text sets in a loop, by `read`, or to something other than a value, and never expands.

@@ -1634,7 +1634,7 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
-        r#"fact c: int < probe "id" >; fact rate: int < let x = c; let y = c; $y - $x >; on a < show rate >"#,
+        r#"fact c: int < probe "id" >; fact rate: int < let x = c; probe "sleep 1"; let y = c; $y - $x >; on a < show rate >"#,
         r#"fact c: int < probe "id" >; on a < let x = c; let y = c; show ($y - $x) >"#,
     ),
     (
