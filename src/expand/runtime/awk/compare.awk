@@ -141,7 +141,7 @@ function is_in(a, b,    tag, found, count, at) {
 # Whether a single value is one of the cells of a row.
 function is_field_of(row, v,    cells, count, at) {
     if (v == "t" || (!index("tpSn", substr(v, 1, 1)) && !is_amount(v))) return 0
-    count = split(substr(row, index(row, "\036") + 1), cells, "\037")
+    count = split(cells_of(row), cells, "\037")
     for (at = 1; at <= count; at++) if (equal(unesc(cells[at]), v) == "byes") return 1
     return 0
 }
