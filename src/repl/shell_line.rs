@@ -89,21 +89,6 @@ impl Destination {
     }
 }
 
-/// The user that an `ssh` line names.
-pub(super) fn ssh_user(text: &str) -> Option<&str> {
-    static USER: LazyLock<Regex> =
-        LazyLock::new(|| pattern(r"(?:^|do )ssh(?: +-[Fpio] *(?:'[^']*'|\S+))* +(?:-l *(\S+)|([^-\s]\S*)@)"));
-    let found = USER.captures(text.trim())?;
-    Some(found.get(1).or(found.get(2))?.as_str())
-}
-
-/// A file of this machine that an `ssh` line names after a pipe. A shell would read it here.
-pub(super) fn local_file_after_ssh(text: &str) -> Option<String> {
-    let words = shlex::split(text).filter(|it| it.first().is_some_and(|it| it == "ssh"))?;
-    let mut later = words.into_iter().skip_while(|it| it != "|").skip(2);
-    later.find(|it| std::path::Path::new(it).is_file())
-}
-
 /// A line, taken apart as a command and its nodes.
 pub(super) struct ShellLine {
     /// The nodes that the line itself names.
@@ -297,26 +282,6 @@ fn pattern(text: &str) -> Regex {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn user_of_an_ssh_line_is_found() {
-        for (line, user) in [
-            ("ssh app@w1 id", Some("app")),
-            ("ssh -p 22 -l app w1 id", Some("app")),
-            ("for h in a b; do ssh app@$h id; done", Some("app")),
-            ("ssh w1 grep a@b file", None),
-        ] {
-            assert_eq!(ssh_user(line), user, "{line}");
-        }
-    }
-
-    #[test]
-    fn local_file_counts_only_after_the_pipe() {
-        let file = Some("Cargo.toml".to_owned());
-        assert_eq!(local_file_after_ssh("ssh w1 cat f | diff - Cargo.toml"), file);
-        assert_eq!(local_file_after_ssh("ssh w1 cat Cargo.toml | wc -l"), None);
-        assert_eq!(local_file_after_ssh("ssh w1 'cat f | diff - Cargo.toml'"), None);
-    }
 
     #[test]
     fn cd_with_a_dash_returns_to_the_previous_folder() {

@@ -2,8 +2,9 @@
 
 use super::conversation::Conversation;
 use super::session::{CheckedLine, Done};
-use super::shell_line::{Destination, ShellLine, escape_for_shell, local_file_after_ssh, ssh_user};
+use super::shell_line::{Destination, ShellLine, escape_for_shell};
 use super::speech::{say, write_out};
+use super::ssh_line::find_differences;
 use super::suggest::{suggest_for_service, suggest_statement};
 use crate::report::neutralise_text;
 
@@ -54,24 +55,8 @@ impl Conversation {
         {
             self.destination = Some(named);
         }
-        if let Some(file) = local_file_after_ssh(text) {
-            say!(
-                "warning: the whole pipe runs on the host, so `{}` is the host's file",
-                neutralise_text(&file)
-            );
-        }
-        if let Some(user) = ssh_user(text) {
-            let mut logins = self
-                .session
-                .inventory()
-                .nodes()
-                .map(|it| it.login.user.as_deref());
-            if logins.any(|it| it != Some(user)) {
-                say!(
-                    "warning: quorate logs in as the inventory says, which may not be `{}`",
-                    neutralise_text(user)
-                );
-            }
+        for difference in find_differences(text, self.session.inventory()) {
+            say!("warning: {}", neutralise_text(&difference.describe()));
         }
         let folder = self.destination.as_ref().and_then(|it| it.folder.as_deref());
         if let Some(folder) = folder.filter(|it| text.contains(" run ") && !text.contains(it)) {

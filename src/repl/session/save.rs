@@ -206,8 +206,13 @@ impl Part {
     }
 
     fn statement(text: String) -> Part {
+        // At the prompt, a `finally` has run at once. In a file it would run last.
+        let block = text
+            .trim()
+            .strip_prefix("finally")
+            .and_then(|it| it.trim_start().strip_prefix('<')?.strip_suffix('>'));
         Part {
-            text,
+            text: block.map_or(text.clone(), |it| it.trim().to_owned()),
             is_declaration: false,
             refused: None,
         }
