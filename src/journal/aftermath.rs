@@ -1,10 +1,13 @@
 //! What a run has left behind, as its events show it. A replay does not reach this for steps that it will try again.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use foldhash::{HashMap, HashSet};
 
+use super::attempts::Attempts;
 use super::away::{AwayMembers, Member};
+use super::row::Row;
 use super::{DebtKind, EventKind, Record};
 use crate::inventory::NodeName;
 use crate::transport::StepPath;
@@ -29,12 +32,14 @@ pub(crate) struct Aftermath {
     pub caught: HashSet<StepPath>,
     /// Steps that start again because an `undo` or `finally` has reverted them.
     pub begun_anew: HashSet<StepPath>,
+    pub attempts: Attempts,
     /// The hosts of `resume --skip`, each with the bodies that had ended by then.
     pub left_out: HashMap<NodeName, HashSet<StepPath>>,
 }
 
 impl Aftermath {
-    pub(super) fn take(&mut self, record: &Record) {
+    pub(super) fn take(&mut self, order: usize, record: &Record) {
+        self.attempts.take(order, &record.what);
         self.away.take(&record.what);
         match (&record.what, &record.debt) {
             (EventKind::Branch { place, .. }, Some(debt))
@@ -71,6 +76,11 @@ impl Aftermath {
             (EventKind::NodeStarted { path, .. }, _) => _ = self.begun.insert(path.clone()),
             _ => {}
         }
+    }
+
+    pub(super) fn begin_anew(&mut self, path: &StepPath, rows: &[Arc<Row>]) {
+        self.attempts.begin_again(path, rows);
+        self.begun_anew.insert(path.clone());
     }
 
     /// The services that the run has taken down and not brought back.

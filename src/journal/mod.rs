@@ -5,6 +5,7 @@
 
 mod account;
 mod aftermath;
+mod attempts;
 mod away;
 pub(crate) use away::AwayMembers;
 mod archive;

@@ -169,13 +169,13 @@ impl RunHistory {
 
     /// Forgets all that was done in a step or a body.
     pub(crate) fn begin_anew(&mut self, path: &StepPath) {
+        self.aftermath.begin_anew(path, &self.rows);
         self.rows.retain(|row| !row.path.is_in(path) || row.is_baseline());
         self.ended_well.retain(|body| !body.is_in(path));
         // What belongs to no step has no path.
         self.debts
             .retain(|(at, ..), _| at.as_str().is_empty() || !at.is_in(path));
         self.told.retain(|(at, _), _| !at.is_in(path));
-        self.aftermath.begun_anew.insert(path.clone());
         if path.is_cleanup() {
             // Nothing follows the failure any more, so its step is tried again.
             self.forget_what_nothing_followed();
@@ -275,7 +275,7 @@ impl RunHistory {
     fn take_record(&mut self, order: usize, record: &Record) {
         let at = record.at_ms;
         self.last_at = self.last_at.max(at);
-        self.aftermath.take(record);
+        self.aftermath.take(order, record);
         if let Some(place) = record.what.told_by() {
             let teller = (place.path.clone(), place.node.clone());
             *self.told.entry(teller).or_default() += 1;

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
+use super::resume::repeated::RepeatedBlock;
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
 use crate::journal::{CaughtBy, EventKind, RunFailureKind};
@@ -24,13 +25,21 @@ impl Executor<'_> {
         value: &Written,
         source: Option<&[Step]>,
     ) -> StepOutcome {
-        let inner = self.watching(&context.keeping_replies(), value);
+        // After a question about this value, the next resume must see what a person has repaired.
+        let first = RepeatedBlock(self).first_value(context, value);
+        let inner = match first {
+            Some(_) => self.watching(context, value),
+            None => self.watching(&context.keeping_replies(), value),
+        };
         let found = self.measure_named(&inner, value, source).await;
         let found = self.value_or_assume(&inner, value, (found, Value::text("")))?;
         if inner.is_assumed() {
             *context = context.with_assumed(name);
         }
         let shown = found.to_string();
+        if let Some(first) = first {
+            Box::pin(RepeatedBlock(self).compare_value(context, name, [first, &shown])).await?;
+        }
         self.record(EventKind::Named {
             place: context.place(),
             name: name.to_owned(),
@@ -156,6 +165,15 @@ impl Executor<'_> {
                 })
             }
         }
+    }
+
+    pub(super) async fn end_branch(&self, context: &ExecutionContext, step: &Step) -> Result<(), Interrupt> {
+        RepeatedBlock(self).compare_branch(context, step).await
+    }
+
+    pub(super) async fn skip(&self, context: &ExecutionContext, why: String) -> StepOutcome {
+        RepeatedBlock(self).compare_skip(context).await?;
+        Err(Interrupt::Skipped(why))
     }
 
     async fn measure_turns(

@@ -253,6 +253,7 @@ impl Executor<'_> {
             }
             self.check_interrupt(context)?;
             context.path = path.clone();
+            self.resume.note_progress(path);
             if self.skip_on_finished_host(context, step) {
                 continue;
             }
@@ -299,6 +300,9 @@ impl Executor<'_> {
                     outcome => break outcome?,
                 }
             };
+            if matches!(step.kind, StepKind::If { .. } | StepKind::For { .. }) {
+                Box::pin(self.end_branch(context, step)).await?;
+            }
         }
         context.path = enclosing;
         Ok(last)
@@ -401,7 +405,7 @@ impl Executor<'_> {
                 return Ok(self.hold_back(context, step));
             }
             SimpleWord::Fail => return Err(context.fail(RunFailureKind::Failed, shown)),
-            SimpleWord::Skip => return Err(Interrupt::Skipped(shown)),
+            SimpleWord::Skip => return Box::pin(self.skip(context, shown)).await,
         }
         Ok(Value::text(""))
     }

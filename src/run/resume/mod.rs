@@ -4,6 +4,7 @@ mod edited;
 pub(super) mod journaled;
 pub(super) mod left_out;
 mod opening_guards;
+pub(super) mod repeated;
 mod restore;
 pub(super) mod resumed;
 pub(super) mod settle;
@@ -13,6 +14,7 @@ use std::rc::Rc;
 
 use crate::inventory::NodeName;
 use crate::journal::{Replay, RunHistory, SharedReplies};
+use crate::transport::StepPath;
 use state_comparison::StateComparison;
 
 /// What a run with a journal knows about its earlier attempts.
@@ -49,6 +51,21 @@ impl<'w> Resume<'w> {
         self.comparison.is_due.set(true);
         self.comparison.has_measured_running.set(false);
         self.comparison.settled.borrow_mut().clear();
+    }
+
+    /// Notes a step on the way to the one at which its block has failed before.
+    pub fn note_progress(&self, step: &StepPath) {
+        if self.failed_at(step).is_some_and(|it| it.is_in(step)) {
+            self.comparison.entered.borrow_mut().push(step.clone());
+        }
+    }
+
+    fn failed_at(&self, step: &StepPath) -> Option<&StepPath> {
+        let failed_at = &self.past()?.aftermath.attempts.failed_at;
+        if failed_at.is_empty() {
+            return None;
+        }
+        failed_at.get(&step.bodies().next()?)
     }
 
     /// A service that the run stops must be found stopped again. `key` includes its instances.

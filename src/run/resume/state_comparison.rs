@@ -22,8 +22,11 @@ pub(super) const START_AGAIN: &str = "start-again";
 pub(super) const OWN_WORK: &str = "own-work";
 /// Whether to take a step at another place than the runbook gives it.
 pub(in crate::run) const OUT_OF_ORDER: &str = "out-of-order";
+/// Whether a block that starts again may go on with another value, or by another branch.
+pub(super) const MEASURED_AGAIN: &str = "measured-again";
 /// The questions that quorate adds to those of a runbook.
-pub(crate) const RESUME_QUESTIONS: [&str; 4] = [STOP_AGAIN, START_AGAIN, OWN_WORK, OUT_OF_ORDER];
+pub(crate) const RESUME_QUESTIONS: [&str; 5] =
+    [STOP_AGAIN, START_AGAIN, OWN_WORK, OUT_OF_ORDER, MEASURED_AGAIN];
 
 /// How far a resume has compared its journal with the hosts.
 #[derive(Default)]
@@ -49,6 +52,8 @@ pub(in crate::run) struct StateComparison {
     pub left_running: RefCell<NodeSet>,
     /// The hosts on which a step may run before others that are done.
     pub out_of_order: RefCell<NodeSet>,
+    /// The steps that have begun on the way to one at which an earlier attempt has failed.
+    pub entered: RefCell<Vec<StepPath>>,
     /// Whether this process has made a change, not only replayed one.
     pub has_changed: Cell<bool>,
 }

@@ -509,6 +509,70 @@ fn refusal_in_a_hook_points_to_the_stop() {
         .complains("refused here on node1 (in site.runbook:5)");
 }
 
+/// A place in which `block` has failed after its change of `mode`, and the cause is gone.
+fn after_failed_block(name: &str, block: &str) -> Place {
+    let change = r#"run "echo fast > mode"; copy "new" to "target"; run "test -e fine""#;
+    let place = Place::new();
+    place.write("cluster.toml", this_machine(name));
+    for (file, text) in [("mode", "slow\n"), ("new", "new\n"), ("target", "old\n")] {
+        place.write(file, text);
+    }
+    place.write(
+        "a.runbook",
+        format!("on web < {} >\n", block.replace("CHANGE", change)),
+    );
+    place.run(&["run", "a.runbook"]).ends(1);
+    place.write("fine", "");
+    place
+}
+
+#[test]
+fn repeated_block_does_not_take_its_own_change_for_the_state_before() {
+    let blocks = [
+        (r#"if (probe "cat mode") is "slow" < CHANGE >"#, 9),
+        (r#"if (probe "cat mode") is "fast" < skip "done" >; CHANGE"#, 9),
+        (
+            r#"for m in (probe "cat mode" | lines | where it is "slow") < note $m; CHANGE >"#,
+            9,
+        ),
+        (
+            r#"run "touch flag"; let m = probe "cat mode"; CHANGE; note $m"#,
+            9,
+        ),
+        (
+            r#"finally < run "true" >; on web < let m = probe "cat mode"; CHANGE; note $m >"#,
+            9,
+        ),
+        (
+            r#"let m = probe "cat new"; if $m is "new" < CHANGE >; skip "done""#,
+            0,
+        ),
+        (r#"let time = probe "date +%N"; CHANGE; note $time"#, 0),
+        (
+            r#"copy "new" to "target"; if not (succeeds "test -e fine") < run "id"; fail "no" >"#,
+            0,
+        ),
+    ];
+    for (block, code) in blocks {
+        let place = after_failed_block("repeated-block", block);
+        place.run(&["resume", "--yes"]).ends(code);
+        if code != 0 {
+            place.run(&["resume", "--answer", "measured-again=yes"]).ends(0);
+        }
+    }
+}
+
+#[test]
+fn repeated_block_sees_a_repair_by_hand() {
+    let block = r#"let m = probe "cat mode"; CHANGE; run "echo $m > mode""#;
+    let place = after_failed_block("repaired-block", block);
+    place.run(&["resume", "--yes"]).ends(9);
+    place.write("mode", "slow\n");
+    place.run(&["resume"]).ends(0);
+    let mode = std::fs::read_to_string(place.folder.path().join("mode"));
+    assert_eq!(mode.expect("it was written"), "slow\n");
+}
+
 #[test]
 fn resume_questions_take_new_and_former_names() {
     let place = Place::new();

@@ -1,0 +1,62 @@
+//! What is known of an attempt at a host's block after its cleanups have run. They may have reverted only a part of it,
+//! so the next attempt can measure what the first one has changed.
+
+use std::sync::Arc;
+
+use foldhash::HashMap;
+
+use super::row::{Row, What};
+use super::{EventKind, StepResult};
+use crate::inventory::MASK;
+use crate::transport::StepPath;
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Attempts {
+    /// For each block that has not ended well: each `let`, its place in the journal, and its value.
+    named: HashMap<StepPath, Vec<(StepPath, usize, String)>>,
+    /// The values that a change has followed.
+    pub first_values: HashMap<StepPath, String>,
+    /// Where each block was when it failed.
+    pub failed_at: HashMap<StepPath, StepPath>,
+}
+
+impl Attempts {
+    pub(super) fn take(&mut self, order: usize, event: &EventKind<impl Sized>) {
+        match event {
+            EventKind::Named { place, value, .. } if place.node.is_some() && value != MASK => {
+                let outermost = place.path.bodies().next().unwrap_or_default();
+                let named = self.named.entry(outermost).or_default();
+                named.push((place.path.clone(), order, value.clone()));
+            }
+            EventKind::NodeEnded {
+                path,
+                result: StepResult::Done,
+                ..
+            } => _ = self.named.remove(path),
+            _ => {}
+        }
+    }
+
+    /// Keeps what the next attempt at `body` is compared with. `rows` are those of the whole run.
+    pub(super) fn begin_again(&mut self, body: &StepPath, rows: &[Arc<Row>]) {
+        let named = self.named.remove(body).unwrap_or_default();
+        let rows = Vec::from_iter(rows.iter().filter(|row| row.path.is_in(body)));
+        if !rows.iter().any(|row| matches!(row.what, What::CleaningUp { .. })) {
+            return;
+        }
+        let mut work = rows.iter().filter(|row| {
+            row.is_answer() && !row.path.is_cleanup() && !StepPath::is_repair(row.path.as_str())
+        });
+        let Some(last_change) = work.clone().rfind(|row| row.is_weighty()) else {
+            return;
+        };
+        for (path, _, value) in named
+            .into_iter()
+            .filter(|(_, order, _)| *order < last_change.order)
+        {
+            self.first_values.insert(path, value);
+        }
+        self.failed_at
+            .extend(work.next_back().map(|row| (body.clone(), row.path.clone())));
+    }
+}
