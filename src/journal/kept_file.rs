@@ -38,6 +38,12 @@ pub fn output_folder_of(journal: &Path, run: &str) -> PathBuf {
     journal.join(FOLDER).join(run)
 }
 
+/// What a command itself has printed, if its output ends with the note of a cut.
+pub(crate) fn before_cut(output: &str) -> Option<&str> {
+    let (kept, note) = output.rsplit_once("\n[")?;
+    note.contains(NOTE).then_some(kept)
+}
+
 /// The files that an entry about to be written names.
 pub(super) fn find_files(journal: &Path, run: &str, entry: &Entry) -> Vec<KeptFile> {
     let Entry::Replied(replied) = entry else {

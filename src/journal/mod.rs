@@ -63,6 +63,7 @@ pub(crate) use hash::fingerprint;
 pub(crate) use heading::RunHeading;
 pub use journal_store::{JournalStore, MemoryPages};
 pub use journaling_recorder::JournalingRecorder;
+pub(crate) use kept_file::before_cut;
 pub use kept_file::output_folder_of;
 pub use manner::{CaughtBy, FanOut};
 pub(crate) use masking::ask_for_old_value;

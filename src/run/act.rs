@@ -10,7 +10,7 @@ use crate::check::Origin;
 use crate::diagnostic::Spanned;
 use crate::evaluate::{ExecutionTarget, error_summary};
 use crate::inventory::NodeName;
-use crate::journal::{CaughtBy, EventKind, RunFailureKind, StepResult};
+use crate::journal::{CaughtBy, EventKind, RunFailureKind, StepResult, before_cut};
 use crate::library::Observation;
 use crate::messages;
 use crate::plan::{ServiceTarget, Step, describe_step};
@@ -453,6 +453,10 @@ impl Executor<'_> {
                     self.note_not_judged(format!("{} expect=/{expected}/", act.what));
                     Ok(outcome)
                 }
+                Some(expected) if is_beyond_cut(expected, &outcome) => {
+                    let message = messages::not_measured(&format!("expect=/{expected}/"), &CUT);
+                    Err(context.fail(RunFailureKind::Failed, message))
+                }
                 Some(expected) if !is_expected(expected, &outcome.output) => {
                     let message = messages::output_differs(&act.command, &expected)
                         + &error_summary(&outcome.errors, &outcome.output);
@@ -519,6 +523,14 @@ impl Executor<'_> {
             _ => Ok(()),
         }
     }
+}
+
+/// Whether the answer depends on output that was too long to keep.
+fn is_beyond_cut(expected: &regex::Regex, outcome: &Outcome) -> bool {
+    let Some(kept) = before_cut(&outcome.output).filter(|_| outcome.is_cut) else {
+        return false;
+    };
+    expected.shortest_match(kept).is_none_or(|end| end == kept.len())
 }
 
 /// `$` also fits before the final newline, which the value of a command lacks.
