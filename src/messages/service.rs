@@ -22,6 +22,7 @@ messages! {
     crashes(service, node) = "{service} has crashed on {node} since this run started it";
     read_its_log(node) = "see `journalctl` on {node}; to continue anyway, pass --override crash-loop=WHY";
     down_after_losing(service, node) = "{service} is not running on {node} at the end of the `losing` block";
+    status_may_not_tell() = "if its status command ends with 0 for a stopped service too, say in `after stop` how to tell";
     start_unconfirmed(service, node) = "warning: after the start, the status command does not show {service} running on {node}";
     start_and_resume(service, node) = "find out in the log of {node} why {service} is down, start it, then resume the run";
     start_inside_losing(service) = "start it inside the block: start {service}";

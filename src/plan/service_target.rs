@@ -44,6 +44,13 @@ impl super::step::Plan {
         !self.inventory.is_simulated && service.after_start.is_empty()
     }
 
+    /// The same for a stop. The commands of the standard modules return only when the service has stopped.
+    pub(crate) fn confirms_stop(&self, service: &ServiceDefinition) -> bool {
+        !self.inventory.is_simulated
+            && service.after_stop.is_empty()
+            && !self.program.origin(service.span).is_standard()
+    }
+
     /// Whether the inventory puts a service of a real node into a container.
     pub(crate) fn is_container(
         &self,

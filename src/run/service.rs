@@ -301,6 +301,7 @@ impl Executor<'_> {
                 outage.stopped.borrow_mut().push((one.clone(), node.clone()));
                 self.prove_stopped(context, node, one).await?;
             }
+            Box::pin(self.confirm_stop(context, node, one)).await?;
         }
         drop(section);
         if context.outage.is_some() {

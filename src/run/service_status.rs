@@ -19,8 +19,8 @@ use crate::transport::StepPath;
 const STARTING_EVERY: Duration = Duration::from_secs(1);
 /// How long after a boot a container may take to appear. Its engine starts it, so systemd has no job for it.
 const CONTAINER_GRACE: Duration = Duration::from_secs(60);
-/// How long a service without `after start` may take to report that it runs.
-const START_GRACE: Duration = Duration::from_secs(120);
+/// How long a service without `after start` or `after stop` may take to report its new state.
+const STATUS_GRACE: Duration = Duration::from_secs(120);
 
 impl Executor<'_> {
     /// Whether a service runs; `None` if that is unknown, or its instances differ.
@@ -120,7 +120,7 @@ impl Executor<'_> {
             if !has_run || !matches!(state, UnitState::Stopped | UnitState::Changing) {
                 break;
             }
-            if self.now() >= began + START_GRACE {
+            if self.now() >= began + STATUS_GRACE {
                 self.owe_start(target, node, (context, ServiceAction::Stop), false);
                 break;
             }
@@ -130,6 +130,32 @@ impl Executor<'_> {
         }
         let (place, text) = (context.place(), messages::start_unconfirmed(&name, &node));
         self.record(EventKind::Note { place, text });
+        Ok(())
+    }
+
+    /// Waits until a service without `after stop` no longer says that it runs. The next step may work on its files.
+    pub(super) async fn confirm_stop(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+    ) -> Result<(), Interrupt> {
+        let (name, began) = (target.name(), self.now());
+        if !self.plan.confirms_stop(&target.service) || self.is_dry_run() {
+            return Ok(());
+        }
+        let Some(checks) = self.added_checks(context, &format!("stop of {name}")) else {
+            return Ok(());
+        };
+        while let Ok(UnitState::Running) = self.measure_unit(&checks, node, target).await {
+            if self.now() >= began + STATUS_GRACE {
+                let failure = checks.fail(RunFailureKind::Failed, messages::still_running(&name, &node));
+                return Err(failure.with_help(messages::status_may_not_tell()));
+            }
+            let pause = self.pause(&checks, STARTING_EVERY);
+            self.wait_unless_interrupted(&checks, &name, pause).await?;
+            self.check_deadline(&checks)?;
+        }
         Ok(())
     }
 

@@ -478,10 +478,14 @@ impl Expander<'_> {
         for one in uses {
             let mut lines = self.act(context, one, "stop")?;
             let stopped = self.about_state(context, one, "has_stopped")?;
-            lines.extend(all_of(vec![
+            let mut after = vec![
                 stopped,
                 self.call_with_commands(context, one, "owe_start", "start")?,
-            ]));
+            ];
+            if self.plan.confirms_stop(&one.service) {
+                after.push(self.about_state(context, one, "confirm_stop")?);
+            }
+            lines.extend(all_of(after));
             section.push(block(&format!("if is_due {}; then", one.name), lines, "fi"));
         }
         let mut lines = block("{", all_of(section), "}");

@@ -66,6 +66,9 @@ impl Expander<'_> {
         if action != ServiceAction::Stop && self.plan.confirms_start(service) {
             needed.push(("started", needed[0].1, "status"));
         }
+        if action == ServiceAction::Stop && self.plan.confirms_stop(service) {
+            needed.push(("stopped", needed[0].1, "status"));
+        }
         if action != ServiceAction::Start {
             needed.push((
                 "start",

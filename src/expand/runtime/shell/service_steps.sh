@@ -42,6 +42,8 @@ stop_next() {
     has_stopped "$1" "$service_command" || end_section 1 || return 1
     command_of "$1" start
     owe_start "$1" "$service_command"
+    command_of "$1" stopped # on real hosts
+    confirm_stop "$1" "$service_command" || end_section 1 # on real hosts
 }
 
 # Waits until the cluster has noticed the stops.

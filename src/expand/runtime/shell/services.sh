@@ -182,6 +182,24 @@ confirm_start() {
     say "  $node: @start_unconfirmed($name, $node)"
 }
 
+# Waits until a service without `after stop` no longer says that it runs. The next step may work on its files.
+confirm_stop() {
+    [ -n "${2-}" ] && [ -z "$outage" ] || return 0
+    now
+    confirming_since=$now
+    while :; do
+        state_of "$@" || kind='' state=''
+        [ "$state" = running ] || return 0
+        now
+        [ "$((now - confirming_since))" -lt 120 ] || break
+        sleep 1
+        time_is_left || return 1
+    done
+    about_service "$1"
+    name=$name${instance:+ $instance}
+    halt failed "@still_running($name, $node)" "@status_may_not_tell()"
+}
+
 # `status`: prints the state of a service.
 tell_state() {
     is_due "$1" || return 0
