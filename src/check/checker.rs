@@ -33,6 +33,8 @@ pub(super) struct Checker<'a, 'p> {
     pub(super) is_asked: bool,
     /// How the status of the command that is written now is used.
     pub(super) usage: Usage,
+    /// The names whose no lets the runbook go on.
+    pub(super) denied: std::collections::HashSet<String>,
     /// Sets of nodes that are written out, read once.
     pub(super) sets: HashMap<String, Option<NodeSet>>,
 }
@@ -207,22 +209,7 @@ impl Checker<'_, '_> {
         self.bind_words(name, kind, role, None);
     }
 
-    /// Gives a name to what an expression yields, or to each of its items.
-    pub(super) fn bind_value(
-        &mut self,
-        name: &Spanned<String>,
-        (kind, words): (Type, Option<Arc<Vec<String>>>),
-        role: Role,
-        written: &Spanned<crate::syntax::Expression>,
-    ) {
-        let provenance = Provenance::of(written, |it| self.provenance(it));
-        self.bind_words(name, kind, role, words);
-        if let Some(binding) = self.scope.newest() {
-            binding.provenance = provenance;
-        }
-    }
-
-    fn bind_words(
+    pub(super) fn bind_words(
         &mut self,
         name: &Spanned<String>,
         kind: Type,
@@ -262,6 +249,7 @@ impl Checker<'_, '_> {
         }
         self.name_value(text, &kind, name.span);
         self.scope.add(Binding {
+            given: Vec::new(),
             name: name.node.clone(),
             kind,
             span: name.span,
@@ -277,6 +265,7 @@ impl Checker<'_, '_> {
     /// Lends a name that the language gives: `$it`, `$action`.
     pub(super) fn lend(&mut self, name: &str, kind: Type, at: Span) {
         self.scope.add(Binding {
+            given: Vec::new(),
             name: name.to_owned(),
             kind,
             span: at,

@@ -289,11 +289,6 @@ impl Checker<'_, '_> {
             self.findings
                 .push_overridable(ShellWarning::ContinuedComment { at });
         }
-        if let Some(misreading) =
-            misread_command(&text, purpose == Purpose::Look("`probe`")).filter(|_| !is_standard)
-        {
-            self.warn_misleading(misreading, at);
-        }
         let is_value = |name: &String| name == "node" || self.scope.get(name).is_some();
         let is_single = template.quoting == Quoting::Single;
         // A file that the command reads may set the variable.
@@ -311,6 +306,10 @@ impl Checker<'_, '_> {
             } else {
                 ShellWarning::EscapedValue { name, at }
             });
+        } else if !is_standard
+            && let Some(misreading) = misread_command(&text, purpose == Purpose::Look("`probe`"))
+        {
+            self.warn_misleading(misreading, at);
         }
         let usage = Usage {
             is_standard,
@@ -400,17 +399,7 @@ impl Checker<'_, '_> {
                 at,
             });
         }
-        if let Some(binding) = self
-            .scope
-            .get(&name)
-            .filter(|it| it.role == Role::Parameter && provenance == Provenance::Given)
-        {
-            let needs_text = placement.needs_text && binding.default.as_deref() != Some("");
-            self.learned.path_parameters.push((name.clone(), at, needs_text));
-            if placement.names_file {
-                self.learned.file_parameters.push((name.clone(), at));
-            }
-        }
+        self.note_given(variable, at, placement.needs_text, placement.names_file);
         // A rule that no value of the type can break would only lengthen an expanded script.
         let is_text = matches!(item, Type::String | Type::Path | Type::Any);
         placement.hazard.take_if(|it| {

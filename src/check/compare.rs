@@ -130,7 +130,7 @@ impl Checker<'_, '_> {
     pub(super) fn compare(&mut self, left: &Written, operator: &Spanned<CompareOperator>, right: &Written) {
         use CompareOperator as O;
         let words = operator.node.words();
-        let one = self.infer(left);
+        let one = self.infer_denied(left, super::denied::denies(operator.node, &right.node));
         if !self.rows.is_empty() && compares_constants(&left.node, right) {
             self.warn_misleading(Misreading::QuotedColumn, left.span);
         }

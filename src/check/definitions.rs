@@ -44,6 +44,7 @@ pub(super) fn check_bodies(
         },
         is_asked: false,
         usage: Default::default(),
+        denied: super::denied::denied_names(&main.script.statements),
         sets: HashMap::new(),
     };
     checker.constants();
@@ -91,7 +92,9 @@ impl Checker<'_, '_> {
             self.defaults(&entry.item.parameters);
             let mark = self.scope.mark();
             self.bind_parameters(&entry.item.parameters);
+            self.usage.accepts_no = self.denied.contains(&entry.name);
             let kind = self.block_value(&entry.item.body);
+            self.usage.accepts_no = false;
             if let Some(Statement::Value(value)) = entry.item.body.last().map(|it| &it.node) {
                 self.findings
                     .push_value(warn_of_quotient(value, &entry.item.kind, &self.scope));
@@ -127,7 +130,9 @@ impl Checker<'_, '_> {
             self.defaults(&entry.item.parameters);
             let mark = self.scope.mark();
             self.bind_parameters(&entry.item.parameters);
+            self.usage.accepts_no = self.denied.contains(&entry.name);
             self.block(&entry.item.body);
+            self.usage.accepts_no = false;
             self.judge_holds(&entry.item.body);
             self.close(mark);
         }

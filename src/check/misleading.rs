@@ -9,6 +9,7 @@ use super::error::misleading::{Misleading, Misreading};
 use super::findings::Findings;
 use super::hints::Hints;
 use super::listed_words::constant_text;
+use super::misleading_order::{collect_own, find_in_blocks};
 use super::repeated_probes::find_repeated_probes;
 use super::scope::Scope;
 use crate::diagnostic::{Span, Spanned};
@@ -258,7 +259,7 @@ pub(super) fn find_inline<T: Tree>(root: &dyn Tree) -> Vec<&T> {
 /// Reports what shows in the text alone, without types.
 pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut Findings) {
     let mut found = Vec::new();
-    find_in_expressions(root, &mut found);
+    find_in_expressions(root, hints, &mut found);
     find_in_waits(root, hints, &mut found);
     find_in_blocks(root, &mut found);
     find_in_calls(root, hints, &mut found);
@@ -269,7 +270,7 @@ pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut F
     }
 }
 
-fn find_in_expressions(root: &dyn Tree, found: &mut Vec<Misleading>) {
+fn find_in_expressions(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
     for written in find_all::<Spanned<Expression>>(root) {
         if matches!(&written.node, Expression::Regex(pattern) if GREP_ALTERNATIVE.is_match(pattern)) {
             found.push(Misreading::GrepAlternative.at(written.span));
@@ -282,6 +283,15 @@ fn find_in_expressions(root: &dyn Tree, found: &mut Vec<Misleading>) {
             Expression::Locally(body) => body.last(),
             _ => None,
         };
+        if let (Expression::On(on), Some(Statement::Value(value))) = (&written.node, last.map(|it| &it.node))
+            && on.any
+            && matches!(value.node, Expression::Succeeds(_))
+            && hints
+                .text_at(value.span)
+                .is_some_and(|it| ABOUT_HOST.is_match(it))
+        {
+            found.push(Misreading::FirstAnswer.at(value.span));
+        }
         if let Some(last) = last.filter(|it| has_no_value(&it.node)) {
             found.push(Misreading::ValueOfLastStep.at(last.span));
         }
@@ -371,20 +381,6 @@ fn find_in_waits(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
     }
 }
 
-fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
-    for block in find_all::<Block>(root)
-        .into_iter()
-        .chain((root as &dyn Any).downcast_ref())
-    {
-        for statement in block.iter().rev().skip(1) {
-            if let Statement::Within { body, .. } | Statement::Locally(body) = &statement.node {
-                let finally = body.iter().find(|it| matches!(it.node, Statement::Finally(_)));
-                found.extend(finally.map(|it| Misreading::LateFinally.at(it.span)));
-            }
-        }
-    }
-}
-
 fn find_in_calls(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
     for call in find_all::<CommandCall>(root) {
         let is_quoted = |it: &&str| it.starts_with('"');
@@ -455,6 +451,10 @@ fn find_in_facts(root: &dyn Tree, found: &mut Vec<Misleading>) {
 /// `a\|b`, `[a]\+` and `\{3\}`, as basic `grep` writes them.
 static GREP_ALTERNATIVE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"[A-Za-z]{2}\\\|[A-Za-z]{2}|\]\\\+|\\\{[0-9,]+\\\}").expect("it is tested"));
+/// A question whose answer differs from host to host.
+static ABOUT_HOST: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"["'](test|\[|pgrep|pidof|systemctl|mountpoint|grep) |\$node"#).expect("it is tested")
+});
 /// `[:digit:]` outside of brackets.
 static BARE_CLASS: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^([^\[]|\\\[)*\[:[a-z]{5,6}:\]").expect("it is tested"));
@@ -507,16 +507,6 @@ fn loses_nesting(written: &str) -> bool {
     let opens_block = lines.next().is_some_and(|it| it.trim_end().ends_with(':'));
     let rest = Vec::from_iter(lines);
     opens_block && !rest.is_empty() && rest.iter().all(|it| it.starts_with([' ', '\t']))
-}
-
-/// The statements of a block, without those of another `on`.
-fn collect_own<'b>(block: &'b [Spanned<Statement>], found: &mut Vec<&'b Spanned<Statement>>) {
-    for statement in block.iter().filter(|it| !matches!(it.node, Statement::On(_))) {
-        found.push(statement);
-        for inner in statement.node.blocks() {
-            collect_own(inner, found);
-        }
-    }
 }
 
 /// The nodes of a set that names each of them, as they are written.

@@ -6,8 +6,8 @@ use regex::Regex;
 
 use super::error::misleading::Misreading;
 use crate::shell::{
-    CommandText, expands_unset_in_document, has_doubtful_echo, has_escape, has_unawaited_output,
-    may_evaluate_braces, needs_bash,
+    CommandText, expands_unset, has_doubtful_echo, has_escape, has_unawaited_output, may_evaluate_braces,
+    needs_bash,
 };
 use crate::value::{Echo, Placement, Type};
 
@@ -18,8 +18,10 @@ static PROCESS_SEARCH: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// A comparison with `true` or `false`, and a variable for another program.
-static WANTS_TRUE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r#"= *['"]?(true|false)\b|\b[A-Z][A-Z_]+=\p{Co}"#).expect("it is tested"));
+static WANTS_TRUE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"= *['"]?(true|false)\b|\b[A-Z][A-Z_]+=\p{Co}|\bcase \p{Co} in\s+(true|false)\)"#)
+        .expect("it is tested")
+});
 
 /// Options on a `#!` line.
 static IGNORED_INTERPRETER: LazyLock<Regex> =
@@ -29,8 +31,10 @@ static IGNORED_INTERPRETER: LazyLock<Regex> =
 static SHELL_PATTERN: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"[*?]|\[[\w-]+\]|\{\w*,[\w,]*\}").expect("it is tested"));
 
-static COMPARED_WITH_TRUE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r#"\p{Co} [=!]?= ['"]?(true|false)\b"#).expect("it is tested"));
+static COMPARED_WITH_TRUE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"\p{Co} [=!]?= ['"]?(true|false)\b|\bcase \p{Co} in\s+(true|false)\)"#)
+        .expect("it is tested")
+});
 
 /// `echo "export PATH=…$PATH…" >> file`, with both names.
 static SAVED_ASSIGNMENT: LazyLock<Regex> = LazyLock::new(|| {
@@ -77,7 +81,7 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
     if BRACED_RANGE.is_match(text) {
         return Some(Misreading::ValueInRange);
     }
-    (text.contains("<<") && expands_unset_in_document(text)).then_some(Misreading::UnsetInDocument)
+    expands_unset(text).then_some(Misreading::UnsetVariable)
 }
 
 /// Whether a text looks as if a shell should complete it, as `backup-$(date +%F)` and `$HOME/backup` do.

@@ -1,8 +1,11 @@
+use std::sync::Arc;
+
 use super::checker::{Checker, Definition, RowNames};
 use super::collect::Found;
 use super::error::lost::ShellWarning;
 use super::error::misleading::Misreading;
 use super::error::{CommandError, NameError};
+use super::given::{given_parts, parts_given_to};
 use super::misleading::uses_row;
 use super::number_origin::Origin;
 use super::scope::{Provenance, Role};
@@ -269,6 +272,37 @@ impl Checker<'_, '_> {
                     .push_overridable(ShellWarning::ListInInput { name, at });
             } else if binding.kind == Type::Any && !variable.fields.is_empty() && !splits_input {
                 self.learned.placements.entry(at).or_default().is_joined = true;
+            }
+        }
+    }
+
+    /// Gives a name to what an expression yields, or to each of its items.
+    pub(super) fn bind_value(
+        &mut self,
+        name: &Spanned<String>,
+        (kind, words): (Type, Option<Arc<Vec<String>>>),
+        role: Role,
+        written: &Spanned<Expression>,
+    ) {
+        let provenance = Provenance::of(written, |it| self.provenance(it));
+        let given = given_parts(&written.node, &self.scope);
+        self.bind_words(name, kind, role, words);
+        if let Some(binding) = self.scope.newest() {
+            (binding.provenance, binding.given) = (provenance, given);
+        }
+    }
+
+    /// Notes a place where a given value may be wrong: by a leading `~/`, by being empty, or by a `*`.
+    pub(super) fn note_given(&mut self, variable: &Variable, at: Span, needs_text: bool, names_file: bool) {
+        for given in parts_given_to(variable, &self.scope) {
+            if given.is_first {
+                let needs_text = needs_text && given.is_whole && !given.may_be_empty;
+                self.learned
+                    .path_parameters
+                    .push((given.name.clone(), at, needs_text));
+            }
+            if names_file {
+                self.learned.file_parameters.push((given.name, at));
             }
         }
     }

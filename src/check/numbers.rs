@@ -255,6 +255,17 @@ pub(super) fn warn_of_order(
     use CompareOperator as O;
     let is_order = matches!(operator, O::AtLeast | O::AtMost | O::MoreThan | O::LessThan);
     let [left, right] = sides;
+    // 1.9 is more than 1, and its whole part is not. Beside a larger number, such as a percentage, that hardly matters.
+    let (quotient, bound) = match operator {
+        O::MoreThan | O::AtMost => (left.0, right.0),
+        _ => (right.0, left.0),
+    };
+    if is_order
+        && matches!(bound.node, Expression::Literal(Literal::Int(0..10)))
+        && origin(quotient, scope) == Some(Origin::Quotient)
+    {
+        return Some(ValueFinding::WholeQuotient { at: quotient.span });
+    }
     for ((side, _), (other, its_type)) in [(right, left), (left, right)] {
         let is_declared = is_numeric(its_type) && origin(other, scope) != Some(Origin::Untyped);
         let may_be_read = matches!(its_type, Type::String | Type::Any | Type::Number);

@@ -1,6 +1,9 @@
 //! Finds probes that are written as several measurements, and sent only once.
 
 use std::collections::HashSet;
+use std::sync::LazyLock;
+
+use regex::Regex;
 
 use super::error::misleading::{Misleading, Misreading};
 use super::hints::Hints;
@@ -22,6 +25,9 @@ pub(super) fn find_repeated_probes(root: &dyn Tree, hints: &Hints, found: &mut V
         evaluations.push(values.collect());
         find_repeated_facts(body, hints, found);
         find_in_loops(body, found);
+    }
+    for fact in find_all::<Fact>(root) {
+        find_random_probes(fact, hints, found);
     }
     for expression in find_all::<Expression>(root) {
         match expression {
@@ -50,6 +56,23 @@ pub(super) fn find_repeated_probes(root: &dyn Tree, hints: &Hints, found: &mut V
             if hints.text_at(value.span).is_some_and(|text| !seen.insert(text)) {
                 found.push(Misreading::RepeatedProbe.at(value.span));
             }
+        }
+    }
+}
+
+/// A probe that makes something new each time, and is the same for all arguments of its fact.
+fn find_random_probes(fact: &Fact, hints: &Hints, found: &mut Vec<Misleading>) {
+    static RANDOM: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"/dev/u?random|RANDOM|\b(rand|uuid(gen|4)|random/uuid|mktemp|pwgen|shuf|genkey)\b")
+            .expect("it is tested")
+    });
+    for call in find_all::<CommandCall>(&fact.body) {
+        let at = call.command.span;
+        if !fact.parameters.is_empty()
+            && find_all::<Variable>(call).is_empty()
+            && hints.text_at(at).is_some_and(|it| RANDOM.is_match(it))
+        {
+            found.push(Misreading::RandomInFact.at(at));
         }
     }
 }

@@ -21,6 +21,16 @@ pub(super) struct Binding {
     /// Of a parameter: its default, where that is a text.
     pub(super) default: Option<String>,
     pub(super) provenance: Provenance,
+    pub(super) given: Vec<GivenPart>,
+}
+
+/// A parameter inside a value.
+#[derive(Debug, Clone)]
+pub(super) struct GivenPart {
+    pub(super) name: String,
+    pub(super) may_be_empty: bool,
+    pub(super) is_first: bool,
+    pub(super) is_whole: bool,
 }
 
 /// Where a value comes from. The author has seen what is written, and nobody has seen what is measured.

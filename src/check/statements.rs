@@ -96,7 +96,7 @@ impl Checker<'_, '_> {
                 self.pass_on_order(value);
             }
             Statement::Let { name, value } => {
-                let kind = self.infer(value);
+                let kind = self.infer_denied(value, self.denied.contains(&name.node));
                 let words = self.words_of(value);
                 self.place_in_path(&value.node);
                 self.bind_value(name, (kind, words), Role::Value, value);

@@ -75,6 +75,14 @@ impl Checker<'_, '_> {
         }
     }
 
+    /// The type of an expression. With `is_denied`, its no counts as a yes.
+    pub(super) fn infer_denied(&mut self, written: &Spanned<Expression>, is_denied: bool) -> Type {
+        self.usage.accepts_no ^= is_denied;
+        let kind = self.infer(written);
+        self.usage.accepts_no ^= is_denied;
+        kind
+    }
+
     fn truth(&mut self, written: &Spanned<Expression>) -> Type {
         match &written.node {
             Expression::Not(inner) => {
@@ -348,6 +356,9 @@ impl Checker<'_, '_> {
             let (before, after) = (text_at(index.wrapping_sub(1)), text_at(index + 1));
             let touches_folder = before.ends_with(signs) || after.starts_with(signs);
             let is_measured = self.provenance(variable) == Provenance::Measured;
+            if touches_folder && is_word && !text_at(0).contains("://") {
+                self.note_given(variable, part.span, true, false);
+            }
             let kind = self.scope.get(&variable.name.node).map(|it| &it.kind);
             let is_joined = touches_folder && is_word && matches!(kind, Some(Type::List(_) | Type::Any));
             let may_be_several = matches!(kind, Some(Type::List(_)))

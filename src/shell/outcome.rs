@@ -10,7 +10,8 @@ use shuck_ast::{
 
 use super::behind::{WrappedCommand, behind, own_name};
 use super::tree::{
-    WordRole, has_option, hidden_substitutions, program_name, range, substitutions, written_arguments,
+    WordRole, children, has_option, hidden_substitutions, program_name, range, substitutions,
+    written_arguments,
 };
 
 /// Commands that do not fail, or whose failure changes nothing for the next one.
@@ -248,7 +249,16 @@ pub(super) fn may_find_nothing(part: &Stmt, source: &str) -> bool {
         .iter()
         .filter(|it| it.fd == Some(2))
         .filter_map(|it| it.word_target());
-    is_test(part, source) || targets.any(|it| it.span.slice(source) == "/dev/null")
+    // A loop ends with the status of its last turn, such as that of `[ … ] && echo`.
+    let ends_with_question = match &part.command {
+        Command::Binary(binary) => binary.op == BinaryOp::And && is_test(&binary.left, source),
+        Command::Compound(CompoundCommand::If(_) | CompoundCommand::Case(_)) => false,
+        Command::Compound(_) => children(part)
+            .last()
+            .is_some_and(|it| may_find_nothing(it, source)),
+        _ => false,
+    };
+    ends_with_question || is_test(part, source) || targets.any(|it| it.span.slice(source) == "/dev/null")
 }
 
 /// Whether a statement asks a question, so that a failure is its answer.

@@ -146,7 +146,8 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
         || (needs_operand && written_arguments(statement, source).contains(&"-n"));
     // These say nothing if several lines arrive as one name.
     let takes_names = matches!(statement.command, Command::Compound(CompoundCommand::For(_)))
-        || (["rm", "mkdir", "touch", "truncate", "[", "test"].contains(&program.as_str()) && !tests_text);
+        || (["rm", "ls", "mkdir", "touch", "truncate", "[", "test"].contains(&program.as_str())
+            && !tests_text);
     let arguments = written_arguments(statement, source);
     let starts = if program == "find" {
         find_starts(&arguments)
@@ -298,7 +299,9 @@ fn place_in_word(word: &Word, source: &str) -> Vec<(char, Placement)> {
             is_joined: letters.len() > 1,
             needs_text: is_item_in_braces
                 || neighbours.iter().flatten().any(|it| matches!(it, ('/' | '*', _))),
-            may_become_syntax: is_descriptor || letters[..index].contains(&('{', false)),
+            may_become_syntax: is_descriptor
+                || letters[..index].contains(&('{', false))
+                || neighbours[0] == Some(('[', false)),
             ..Placement::default()
         };
         found.push((*mark, placement));

@@ -48,7 +48,9 @@ pub(super) fn program_name(statement: &Stmt, source: &str) -> Option<String> {
     let Command::Simple(simple) = &statement.command else {
         return None;
     };
-    Some(own_name(&simple.name.try_static_text(source)?).to_owned())
+    // A backslash before the name only keeps an alias away.
+    let name = simple.name.try_static_text(source)?;
+    Some(own_name(name.trim_start_matches('\\')).to_owned())
 }
 
 /// The arguments of a simple command as they are written.
@@ -361,6 +363,38 @@ pub(super) fn runs_computed_code(statement: &Stmt, source: &str) -> bool {
         return written_arguments(statement, source).concat().contains(['$', '`']);
     }
     name.trim_start_matches('"').starts_with('$') && !name.contains('/')
+}
+
+/// The variables that a statement's own words and here-documents expand as `$name` or `${name}`.
+pub(super) fn expanded_names(statement: &Stmt) -> Vec<&str> {
+    fn accessed(parameter: &ParameterExpansion) -> Option<&str> {
+        match parameter.bourne()? {
+            BourneParameterExpansion::Access { reference } => Some(reference.name.as_str()),
+            _ => None,
+        }
+    }
+    fn collect<'t>(parts: &'t [WordPartNode], names: &mut Vec<&'t str>) {
+        for part in parts {
+            match &part.kind {
+                WordPart::Variable(name) => names.push(name.as_str()),
+                WordPart::Parameter(parameter) => names.extend(accessed(parameter)),
+                WordPart::DoubleQuoted { parts, .. } => collect(parts, names),
+                _ => {}
+            }
+        }
+    }
+    let mut names = Vec::new();
+    for (_, word) in words(statement) {
+        collect(&word.parts, &mut names);
+    }
+    for part in here_documents(statement).flat_map(|it| &it.body.parts) {
+        match &part.kind {
+            HeredocBodyPart::Variable(name) => names.push(name.as_str()),
+            HeredocBodyPart::Parameter(parameter) => names.extend(accessed(parameter)),
+            _ => {}
+        }
+    }
+    names
 }
 
 /// All that a statement has in `$(( ))` and `(( ))`.

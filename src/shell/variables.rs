@@ -3,14 +3,14 @@
 use std::sync::LazyLock;
 
 use regex::Regex;
-use shuck_ast::{Command, CompoundCommand, HeredocBodyPart, Stmt};
+use shuck_ast::{Command, CompoundCommand, Stmt};
 
 use super::is_mark;
 use super::outcome::wrapped_program;
 use super::read::parse_strictly;
 use super::tree::{
-    WordRole, all_statements, arithmetic_text, assignments, children, here_documents, program_name, words,
-    written_arguments,
+    WordRole, all_statements, arithmetic_text, assignments, children, expanded_names, here_documents,
+    program_name, range, words, written_arguments,
 };
 
 /// The variables that a text sets in a loop, by `read`, or to something other than a value, and never expands.
@@ -83,25 +83,57 @@ pub(crate) fn find_outer_variables(text: &str) -> Vec<String> {
     used
 }
 
-/// Whether a here-document expands a variable that is neither set in the text nor, by its capitals, of the environment.
-pub(crate) fn expands_unset_in_document(text: &str) -> bool {
+/// Whether a text expands a variable that nothing sets, and that is not of the environment by its capitals.
+pub(crate) fn expands_unset(text: &str) -> bool {
+    if !text.contains('$') {
+        return false;
+    }
     let Ok(body) = parse_strictly(text) else {
         return false;
     };
     let statements = all_statements(&body);
-    let is_sourced = statements
-        .iter()
-        .any(|(it, _)| matches!(program_name(it, text).as_deref(), Some("." | "source" | "eval")));
-    let outer = find_outer_variables(text);
-    let mut parts = statements
-        .iter()
-        .flat_map(|(it, _)| here_documents(it))
-        .flat_map(|it| &it.body.parts);
-    !is_sourced
-        && parts.any(|part| {
-            matches!(&part.kind, HeredocBodyPart::Variable(name)
-                if name.as_str().starts_with(|it: char| it.is_ascii_lowercase()) && outer.iter().any(|it| it == name.as_str()))
-        })
+    let mut sets_arguments = false;
+    let mut in_functions = Vec::new();
+    for (statement, _) in &statements {
+        match (&statement.command, program_name(statement, text).as_deref()) {
+            (_, Some("." | "source" | "eval")) => return false,
+            (_, Some("set")) => sets_arguments |= sets_positional(&written_arguments(statement, text)),
+            (Command::Function(function), _) => in_functions.push(range(function.span)),
+            _ => {}
+        }
+    }
+    let is_unset = |name: &str, at: usize| {
+        if name.parse::<u8>().is_ok_and(|it| it > 0) {
+            return !sets_arguments && !in_functions.iter().any(|it| it.contains(&at));
+        }
+        name.starts_with(|it: char| it.is_ascii_lowercase())
+            && !name.ends_with("_proxy")
+            && !may_set(text, name)
+    };
+    statements.iter().any(|(statement, _)| {
+        let at = statement.span.start.offset();
+        expanded_names(statement).iter().any(|name| is_unset(name, at))
+    })
+}
+
+/// Whether the arguments of `set` are more than options.
+fn sets_positional(arguments: &[&str]) -> bool {
+    let mut before = "";
+    arguments.iter().any(|it| {
+        let is_option = *it != "--" && (it.starts_with(['-', '+']) || before.ends_with('o'));
+        before = it;
+        !is_option
+    })
+}
+
+/// Many commands set a variable, and each of them has its name without a `$`.
+fn may_set(text: &str, name: &str) -> bool {
+    let is_letter = |it: char| it.is_ascii_alphanumeric() || it == '_';
+    text.match_indices(name).any(|(at, _)| {
+        let (before, after) = (&text[..at], &text[at + name.len()..]);
+        let is_expanded = before.ends_with('$') || (before.ends_with("${") && !after.starts_with([':', '=']));
+        !is_expanded && !before.ends_with(is_letter) && !after.starts_with(is_letter)
+    })
 }
 
 /// The values that would name a whole folder if they were empty, by way of a variable or an argument that nothing tests.

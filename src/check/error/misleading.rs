@@ -49,7 +49,11 @@ pub(in crate::check) enum Misreading {
     QuotedExpansion,
     EscapeInSed,
     FindsItself,
-    UnsetInDocument,
+    UnsetVariable,
+    RandomInFact,
+    FinallyAtEnd,
+    FirstAnswer,
+    CopyBeforeFail,
     EscapeInDocument,
     QuotedWildcard,
     ListAsJson,
@@ -299,9 +303,25 @@ impl Misreading {
                 "this search also finds the shell that runs it, because its pattern stands in that shell's command line",
                 "put a letter in brackets, as in `'[w]orker'`, and use that name nowhere else in the command; or search by name with `pgrep -x`",
             ),
-            Self::UnsetInDocument => (
-                "the shell expands a variable in this here-document that nothing has set",
-                "to keep `$name` in the file, quote the end word, as in `<<'EOF'`",
+            Self::CopyBeforeFail => (
+                "the `fail` below restores the file that this `copy` replaces",
+                "to keep the copy, move it into a verb, or into an `undo`",
+            ),
+            Self::FinallyAtEnd => (
+                "a `finally` counts only once it is reached, so a failure or a `skip` above leaves this one out",
+                "move it above the steps that it cleans up after",
+            ),
+            Self::FirstAnswer => (
+                "`on any` takes the first answer, also a no, and asks no other node",
+                "to ask each node, write `some of (on NODES in parallel < succeeds … >) have value`",
+            ),
+            Self::RandomInFact => (
+                "a fact sends equal probes once, so calls with other arguments get the same random value",
+                "make each value in a `for`, with `let value = probe \"…\"`",
+            ),
+            Self::UnsetVariable => (
+                "the shell expands a variable here that nothing has set: quorate sends `\\$` as `$`",
+                "to keep the `$`, put it in single quotes, or quote the end word of a here-document, as in `<<'EOF'`",
             ),
             Self::EscapeInDocument => (
                 "quorate reads the backslashes in this document before its program does",

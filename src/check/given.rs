@@ -1,0 +1,42 @@
+//! Follows the parameters of a runbook through `let`, so that a given value is judged where it ends up.
+
+use super::scope::{GivenPart, Provenance, Role, Scope};
+use crate::syntax::{Expression, TemplatePart, Variable};
+
+pub(super) fn given_parts(written: &Expression, scope: &Scope) -> Vec<GivenPart> {
+    let template = match written {
+        Expression::Variable(variable) => return parts_given_to(variable, scope),
+        Expression::Group(inner) => return given_parts(&inner.node, scope),
+        Expression::Text(template) => template,
+        _ => return Vec::new(),
+    };
+    let mut found = Vec::<GivenPart>::new();
+    for (index, part) in template.parts.iter().enumerate() {
+        let TemplatePart::Variable(variable) = &part.node else {
+            continue;
+        };
+        for mut given in parts_given_to(variable, scope) {
+            given.is_first &= index == 0;
+            given.is_whole &= template.parts.len() == 1;
+            if found.iter().all(|it| it.name != given.name) {
+                found.push(given);
+            }
+        }
+    }
+    found
+}
+
+pub(super) fn parts_given_to(variable: &Variable, scope: &Scope) -> Vec<GivenPart> {
+    let Some(binding) = scope.get(&variable.name.node) else {
+        return Vec::new();
+    };
+    if binding.role != Role::Parameter || Provenance::of_bound(scope, variable) != Some(Provenance::Given) {
+        return binding.given.clone();
+    }
+    vec![GivenPart {
+        name: binding.name.clone(),
+        may_be_empty: binding.default.as_deref() == Some(""),
+        is_first: true,
+        is_whole: true,
+    }]
+}
