@@ -386,6 +386,25 @@ impl Program {
             .is_some_and(|fact| !is_among_rows || !fact.reads_clock() || fact.parameters.is_empty())
     }
 
+    /// The names that a user's condition compares, and that can only be columns.
+    pub(crate) fn compared_columns<'c>(
+        &self,
+        module: &str,
+        condition: &'c Spanned<Expression>,
+    ) -> Vec<&'c str> {
+        match &condition.node {
+            _ if self.origin(condition.span).is_standard() => Vec::new(),
+            Expression::And(left, right) | Expression::Or(left, right) => {
+                [left, right].map(|it| self.compared_columns(module, it)).concat()
+            }
+            Expression::Group(inner) | Expression::Not(inner) | Expression::Compare { left: inner, .. } => {
+                self.compared_columns(module, inner)
+            }
+            Expression::Name(name) if name != "it" && !self.names_fact(module, name, true) => vec![name],
+            _ => Vec::new(),
+        }
+    }
+
     /// The guard called `name` as seen from `module`.
     pub fn guard(&self, module: &str, name: &str) -> Option<&Arc<GuardDefinition>> {
         look_up(&self.guards, module, name)

@@ -33,7 +33,9 @@ impl Settings {
                     .insert(name.to_owned(), value.to_owned())
                     .is_some()
                 {
-                    return Err(Stop::Usage(format!("{flag} {name} is given twice")));
+                    return Err(Stop::Usage(crate::messages::given_twice(&format!(
+                        "{flag} {name}"
+                    ))));
                 }
                 if may_be_file && value.starts_with('@') {
                     settings.in_files.insert(name.to_owned());

@@ -155,7 +155,9 @@ pub(super) fn read_answers(written: &[String]) -> Result<BTreeMap<String, bool>,
             _ => return Err(Stop::Usage(format!("--answer {text}: write NAME=yes or NAME=no"))),
         };
         if named.insert(name.to_owned(), answer).is_some() {
-            return Err(Stop::Usage(format!("--answer {name} is given twice")));
+            return Err(Stop::Usage(crate::messages::given_twice(&format!(
+                "--answer {name}"
+            ))));
         }
     }
     Ok(named)

@@ -8,7 +8,9 @@ use crate::inventory::{NodeName, NodeSet};
 use crate::library::{read_regex, show_line};
 use crate::messages;
 use crate::syntax::CompareOperator;
-use crate::value::{Reading, Truth, Type, Value, bare_text, readings, text_of, two_readings};
+use crate::value::{
+    Reading, Truth, Type, Value, bare_text, has_mask, readings, text_of, two_readings, unmasked_forms,
+};
 
 use CompareOperator::{AtLeast, AtMost, In, Is, IsNot, LessThan, Matches, MoreThan, NotIn};
 
@@ -205,11 +207,16 @@ impl Context<'_> {
         Truth::No
     }
 
-    /// Whether a node's name, in any case, is a line of a text, or one of several names on a line.
+    /// Whether a node's name, in any case, is a line of a text, one of several names on a line, or the host of a URL.
     fn lists_node(&self, text: &str, node: &NodeName) -> bool {
         let is_it = |name: &str| name.eq_ignore_ascii_case(node.as_str());
         let mut words = text.split(['\n', '\t', ' ', ',']).filter(|it| !it.is_empty());
+        let host = text
+            .rsplit("://")
+            .next()
+            .and_then(|it| it.rsplit('@').next()?.split('/').next());
         text.split('\n').any(is_it)
+            || host.is_some_and(|it| self.inventory.find(it).as_ref() == Some(node))
             || (words.clone().any(is_it) && words.all(|it| self.inventory.find(it).is_some()))
     }
 
@@ -230,6 +237,7 @@ impl Context<'_> {
             && bare_text(text) == &**text
             && truth_of(text).is_none()
             && !text.contains(char::REPLACEMENT_CHARACTER)
+            && !has_mask(text)
             && let Some(is_there) = self.measured.find_text(values, text)
         {
             return Ok(Truth::from(is_there));
@@ -280,6 +288,16 @@ fn equal_texts(left: &str, right: &str) -> Truth {
         && !is_return(right, left)
     {
         return Truth::Unknown(messages::differs_in_wrapping(&show_line(bare_text(left))).into());
+    }
+    let hides = |one: &str, two: &str| {
+        unmasked_forms(one)
+            .iter()
+            .any(|it| bare_text(it) == bare_text(two))
+    };
+    // A whole file that is read twice is more likely to have the same secret.
+    let may_differ = left == right && !left.contains('\n') && unmasked_forms(left).len() > 1;
+    if may_differ || (left != right && (hides(left, right) || hides(right, left))) {
+        return Truth::Unknown(messages::compares_mask().into());
     }
     if left == right && left.contains(char::REPLACEMENT_CHARACTER) {
         return Truth::Unknown(messages::lost_bytes(&show_line(left)).into());
@@ -417,6 +435,9 @@ fn matches_expression(left: &Value, right: &Value, doubts_anchors: bool, at: Spa
     let text = left.to_string();
     if compiled.is_match(&text) {
         return Ok(Truth::Yes);
+    }
+    if unmasked_forms(&text).iter().any(|it| compiled.is_match(it)) {
+        return Ok(Truth::Unknown(messages::compares_mask().into()));
     }
     if let Value::Bool(holds) = left
         && compiled.is_match(&holds.to_string())

@@ -267,7 +267,7 @@ impl Context<'_> {
         };
         let mut counted = Counted {
             total: rows.rows.len(),
-            or_more: rows.or_more.clone(),
+            or_more: self.missing_rows(frame, &rows, condition),
             ..Counted::default()
         };
         let sieve = Sieve::of(self, frame, condition, polarity);

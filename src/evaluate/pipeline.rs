@@ -6,7 +6,7 @@ use crate::diagnostic::{Span, Spanned};
 use crate::library::{Apply, FilterArguments, PICKING_KEYS, find_filter};
 use crate::messages;
 use crate::syntax::{Arguments, Expression, FilterCall, FilterForm};
-use crate::value::{Row, Table, Truth, Value};
+use crate::value::{Column, Row, Table, Truth, Value};
 
 impl Context<'_> {
     /// What comes out of `filters` when `value` flows in.
@@ -127,7 +127,7 @@ impl Context<'_> {
         let mut kept = Table {
             columns: table.columns.clone(),
             rows: Vec::new(),
-            or_more: table.or_more.clone(),
+            or_more: self.missing_rows(frame, &table, condition),
             is_chosen: true,
         };
         let sieve = Sieve::of(self, frame, condition, Polarity::default());
@@ -149,6 +149,23 @@ impl Context<'_> {
             }
         }
         Ok(Value::Table(Arc::new(kept)))
+    }
+
+    /// Why a table may lack rows. A lone header without any column of the condition may be a message, not a table.
+    pub(super) fn missing_rows(
+        &self,
+        frame: &Frame,
+        table: &Table,
+        condition: &Spanned<Expression>,
+    ) -> Option<Arc<str>> {
+        if table.or_more.is_some() || table.is_chosen || !table.rows.is_empty() || table.columns.is_empty() {
+            return table.or_more.clone();
+        }
+        let names = self.program.compared_columns(&frame.module, condition);
+        if names.iter().any(|it| Column::place(&table.columns, it).is_some()) {
+            return None;
+        }
+        Some(messages::header_lacks_column(names.first()?).into())
     }
 
     fn keep_nodes(

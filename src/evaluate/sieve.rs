@@ -3,7 +3,7 @@
 use super::{Context, Frame, Polarity};
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{CompareOperator, Expression, TemplatePart};
-use crate::value::{Row, Truth, Value};
+use crate::value::{Row, Truth, Value, has_mask};
 
 /// The comparison that a condition begins with, where its right side is the same for all rows.
 pub(super) struct Sieve<'w> {
@@ -49,7 +49,7 @@ impl<'w> Sieve<'w> {
     pub fn rules_out(&self, context: &Context<'_>, row: &Row) -> bool {
         match (row.get(self.column), self.operator, &self.value) {
             (Some(Value::Text(cell)), CompareOperator::Is, Value::Text(text))
-                if super::compare::truth_of(text).is_none() =>
+                if super::compare::truth_of(text).is_none() && !has_mask(cell) && !has_mask(text) =>
             {
                 crate::value::bare_text(cell) != crate::value::bare_text(text)
             }

@@ -2,7 +2,7 @@ use super::{Context, EvaluateError, ExecutionTarget, Frame, Stop};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::NodeSet;
 use crate::shell::has_lossy_pipe;
-use crate::syntax::{Expression, Quoting, Template, TemplatePart};
+use crate::syntax::{Expression, Quoting, Template, TemplatePart, Variable};
 use crate::value::{CommandLine, Echo, Privilege, Secret, StatusChecks, Type, Value};
 
 impl Context<'_> {
@@ -17,7 +17,7 @@ impl Context<'_> {
             match &part.node {
                 TemplatePart::Text(piece) => text.push_str(piece),
                 TemplatePart::Variable(variable) => {
-                    text.push_str(&self.variable(frame, variable, part.span)?.to_string());
+                    text.push_str(&self.part_value(frame, template, variable, part.span)?.to_string());
                 }
             }
         }
@@ -35,7 +35,7 @@ impl Context<'_> {
             match &part.node {
                 TemplatePart::Text(piece) => text.push_str(piece),
                 TemplatePart::Variable(variable) => {
-                    let value = self.variable(frame, variable, part.span)?;
+                    let value = self.part_value(frame, template, variable, part.span)?;
                     text.push_str(
                         &value
                             .unsure()
@@ -54,7 +54,7 @@ impl Context<'_> {
             let TemplatePart::Variable(variable) = &part.node else {
                 continue;
             };
-            let value = self.variable(frame, variable, part.span)?;
+            let value = self.part_value(frame, template, variable, part.span)?;
             if let Some(why) = value.unsure() {
                 return Ok(Value::Unknown(why));
             }
@@ -80,6 +80,26 @@ impl Context<'_> {
         self.text(frame, template).map(Value::text)
     }
 
+    /// The value of a part. JSON has its own words for yes and no, and no reader of it takes quorate's.
+    fn part_value(
+        &self,
+        frame: &Frame,
+        template: &Template,
+        variable: &Variable,
+        at: Span,
+    ) -> Result<Value, Stop> {
+        let value = self.variable(frame, variable, at)?;
+        let truth = match &value {
+            Value::Bool(holds) => Some(*holds),
+            Value::Truth(truth) => truth.known(),
+            _ => None,
+        };
+        Ok(match truth {
+            Some(holds) if template.is_json_value(at) => Value::text(holds.to_string()),
+            _ => value,
+        })
+    }
+
     /// The texts of the values right before and after a part; empty where there is none.
     fn neighbours(&self, frame: &Frame, template: &Template, at: Span) -> Result<[String; 2], Stop> {
         let [before, after] = template.values_beside(at).map(|variable| match variable {
@@ -95,10 +115,12 @@ impl Context<'_> {
         for part in &template.parts {
             match &part.node {
                 TemplatePart::Text(piece) => text.push_str(piece),
-                TemplatePart::Variable(variable) => match self.variable(frame, variable, part.span)? {
-                    Value::Secret(secret) => text.push_str(secret.reveal()),
-                    value => text.push_str(&value.to_string()),
-                },
+                TemplatePart::Variable(variable) => {
+                    match self.part_value(frame, template, variable, part.span)? {
+                        Value::Secret(secret) => text.push_str(secret.reveal()),
+                        value => text.push_str(&value.to_string()),
+                    }
+                }
             }
         }
         Ok(Value::Secret(Secret::new(text)))
@@ -130,7 +152,7 @@ impl Context<'_> {
                 TemplatePart::Text(piece) => text.push_str(piece),
                 TemplatePart::Variable(variable) => {
                     let value = self.wholly_known(
-                        self.variable(frame, variable, part.span)?,
+                        self.part_value(frame, template, variable, part.span)?,
                         &variable.name.node,
                         part.span,
                     )?;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use foldhash::HashSet;
 
-use crate::value::{Value, text_of};
+use crate::value::{Value, bare_text, has_mask, text_of};
 
 /// A shorter list is searched faster than it is indexed.
 const SHORTEST: usize = 16;
@@ -29,7 +29,7 @@ impl TextIndexes {
         let at = indexes.iter().position(|(known, ..)| Arc::ptr_eq(known, list));
         if at.is_none() {
             let texts = list.iter().map(|value| match value {
-                Value::Text(text) if crate::value::bare_text(text) == &**text => Some(text.clone()),
+                Value::Text(text) if bare_text(text) == &**text && !has_mask(text) => Some(text.clone()),
                 _ => None,
             });
             indexes.truncate(MOST_KEPT - 1);

@@ -289,6 +289,9 @@ impl Expander<'_> {
             "esac",
         ];
         choices.extend(otherwise.map(str::to_owned));
+        if parameters.named.iter().next().is_some() {
+            choices.push("note_argument \"$argument\"".to_owned());
+        }
         let mut lines = block("for argument in \"$@\"; do", choices, "done");
         lines.push("start".to_owned());
         lines.extend(parameters.read.clone());

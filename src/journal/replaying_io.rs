@@ -446,7 +446,14 @@ impl Transport for ReplayingIo<'_> {
                 .as_ref()
                 .is_ok_and(|it| it.output.contains(crate::inventory::MASK))
             {
-                crate::value::note_masked_output();
+                let unnamed = crate::value::Secret::new(crate::inventory::MASK);
+                for secret in request
+                    .secrets
+                    .iter()
+                    .chain(request.secrets.is_empty().then_some(&unnamed))
+                {
+                    crate::value::note_masked_output(secret);
+                }
             }
             return match (self.replay.lost_output(row), known) {
                 (Some(lost), Ok(it)) => {

@@ -4,6 +4,9 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
+use crate::inventory::MASK;
+use crate::value::has_mask;
+
 /// Whether `-` or `_` joins another word.
 pub(super) fn is_joined(mut outwards: impl Iterator<Item = char>) -> bool {
     matches!(outwards.next(), Some('-' | '_')) && outwards.next().is_some_and(|it| it.is_ascii_alphanumeric())
@@ -20,7 +23,7 @@ pub(super) fn is_exponent(before: &str) -> bool {
 /// `2.0.0-rc1` is older than 2.0.0. `5.14.0-427` is a build of 5.14.0.
 pub(super) fn is_prerelease(after: &str) -> bool {
     static MARK: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"^((?i)[-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+($|[^0-9a-z])))")
+        Regex::new(r"^((?i)(-0)?[-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+($|[^0-9a-z])))")
             .expect("it is tested")
     });
     MARK.is_match(after)
@@ -28,14 +31,14 @@ pub(super) fn is_prerelease(after: &str) -> bool {
 
 /// systemd writes `1 day 3h ago` and `4min 12s ago`.
 pub(super) fn follows_larger_unit(before: &str) -> bool {
-    let word = before.strip_suffix(' ').unwrap_or_default();
+    let word = before.strip_suffix(' ').unwrap_or_default().trim_end_matches(',');
     let after_digits = |unit: &&str| {
         word.strip_suffix(unit)
             .is_some_and(|it| it.ends_with(|it: char| it.is_ascii_digit()))
     };
     let singular = word.strip_suffix('s').unwrap_or(word);
-    ["w", "d", "h", "m", "min"].iter().any(after_digits)
-        || [" day", " week", " month", " year"]
+    ["y", "mo", "w", "d", "h", "m", "min"].iter().any(after_digits)
+        || [" minute", " hour", " day", " week", " month", " year"]
             .iter()
             .any(|it| singular.ends_with(it))
 }
@@ -43,7 +46,7 @@ pub(super) fn follows_larger_unit(before: &str) -> bool {
 /// Whether the letters beside a number carry it on, as in `1,234` and `00:45`.
 pub(super) fn is_grouped(mut outwards: impl Iterator<Item = char>, separator: Option<char>) -> bool {
     let next = outwards.next();
-    matches!(next, Some(',' | ':'))
+    matches!(next, Some(',' | ':' | '_' | '\''))
         && next != separator
         && outwards.next().is_some_and(|it| it.is_ascii_digit())
 }
@@ -51,7 +54,7 @@ pub(super) fn is_grouped(mut outwards: impl Iterator<Item = char>, separator: Op
 /// Whether a point or a sign before a number belongs to it, as in `.5` and `-5GB`, but not in `disk-5GB` or `...5`.
 pub(super) fn has_prefix(before: &str, number: &str) -> bool {
     let mut letters = before.chars().rev();
-    let Some(mark @ ('.' | '-')) = letters.next() else {
+    let Some(mark @ ('.' | '-' | '−' | '–')) = letters.next() else {
         return false;
     };
     let is_joint = |it: char| it == mark || it.is_ascii_alphanumeric() || !it.is_ascii();
@@ -59,6 +62,9 @@ pub(super) fn has_prefix(before: &str, number: &str) -> bool {
 }
 
 pub(super) fn goes_on_before(text: &str) -> bool {
+    if text.ends_with(MASK) && has_mask(MASK) {
+        return true;
+    }
     let mut letters = text.chars().rev();
     match letters.next() {
         Some('.' | '\u{a0}' | '\u{202f}') => letters.next().is_some_and(|letter| letter.is_ascii_digit()),
@@ -68,6 +74,9 @@ pub(super) fn goes_on_before(text: &str) -> bool {
 }
 
 pub(super) fn goes_on_after(text: &str) -> bool {
+    if text.starts_with(MASK) && has_mask(MASK) {
+        return true;
+    }
     let mut letters = text.chars();
     match letters.next() {
         // Some locales group digits with a no-break space.

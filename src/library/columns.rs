@@ -160,10 +160,11 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
             why: messages::mark_without_column().to_owned(),
         });
     }
-    let mut lines = without_legend(&text)
-        .filter(|line| !line.trim().is_empty() && !is_border(line))
-        .peekable();
+    let is_blank = |line: &&str| line.trim().is_empty();
+    let lines = without_legend(&text).filter(|line| !is_border(line));
+    let mut lines = lines.skip_while(is_blank).peekable();
     let headers = lines.next().unwrap_or_default();
+    while lines.next_if(is_blank).is_some() {}
     lines.next_if(|line| is_ruler(line));
     let names = name_columns(&headers.split_whitespace().collect::<Vec<_>>());
     let mut columns: Vec<Column> = names.iter().map(|name| Column::new(name, Type::String)).collect();
@@ -186,13 +187,39 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
         columns.push(Column::new(name.to_lowercase(), Type::Bool));
     }
     let columns = Arc::new(columns);
-    let rows: Vec<Row> = lines
-        .filter(|line| *line != headers && !is_row_count(line))
-        .map(|line| Row {
-            columns: columns.clone(),
-            cells: layout.read_row(line),
-        })
-        .collect();
+    let (mut rows, mut or_more, mut is_apart) = (Vec::new(), None, false);
+    let mut has_labels = false;
+    let mut stated = 0;
+    for line in lines {
+        if is_row_count(line) {
+            stated += line
+                .trim_start_matches('(')
+                .split(' ')
+                .next()
+                .and_then(|it| it.parse().ok())
+                .unwrap_or(0);
+            continue;
+        }
+        if is_blank(&line) || line == headers {
+            is_apart = line != headers && !rows.is_empty();
+            continue;
+        }
+        let cells = layout.read_row(line);
+        let is_label = line.split_whitespace().next().is_some_and(|it| it.ends_with(':'));
+        has_labels |= is_label && rows.is_empty();
+        // A footer or a message must not count as a row.
+        if (is_apart || (is_label && !has_labels)) && cells.first().is_some_and(Value::is_unknown) {
+            or_more.get_or_insert_with(|| messages::perhaps_footer(&show_line(line.trim())).into());
+            continue;
+        }
+        is_apart = false;
+        let columns = columns.clone();
+        rows.push(Row { columns, cells });
+    }
+    // psql prints a blank line for a row that has only a NULL.
+    if stated > rows.len() && layout.width == 1 {
+        or_more.get_or_insert_with(|| messages::fewer_rows(&stated).into());
+    }
     if rows.is_empty() && (!arguments.or_none || is_message(&text)) {
         return Err(FilterError::NothingFound {
             filter: NAME,
@@ -208,6 +235,7 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
     Ok(Value::Table(Arc::new(Table {
         columns,
         rows,
+        or_more,
         ..Table::default()
     })))
 }
@@ -319,7 +347,15 @@ impl Layout<'_> {
             };
             let lines_up = |other: &Range<usize>| other.start == word.start || other.end == word.end;
             let is_in_other_field = self.tabs + 1 == self.width && word.start / FIELD != own.start / FIELD;
+            // The second word of a cell, with nothing under this header.
+            let is_early = index > 0
+                && index <= place
+                && word.end < own.start
+                && word.start == words[index - 1].end + 1
+                && words[index - 1].start == headers[index - 1].start
+                && words.get(index + 1).is_none_or(|next| next.start > own.end);
             is_in_other_field
+                || is_early
                 || ((word.end < own.start || word.start > own.end) && headers.iter().any(lines_up))
         })
     }

@@ -20,6 +20,10 @@ messages! {
     not_words(name) = "`${name}` is a row or a table, and no text; name one of its fields inside the braces";
     matches_no_json(pattern) = "/{pattern}/ is written for JSON, but this value has been parsed; compare a field, or match the output before `| json`";
     masked_value(name) = "`{name}` has `***` where the host may have printed a secret, so it would not arrive unchanged; edit the text on the host, or pass the secret itself";
+    compares_mask() = "the answer depends on a secret that the host has printed, and quorate sees only `***`; compare on the host";
+    header_lacks_column(name) = "the output has one line, and `{name}` is none of its words, so it may be a message and no header";
+    bare_path() = "a path, because of its line end; remove that with `| trim`";
+    given_twice(what) = "{what} is given twice";
     file_endings() = "asc bak cer cert cfg cnf conf crt csr csv dat env gz hosts html ini j2 json jsonl key keyring list log lst md out pem properties pub py runbook secret sh sql text tmp tmpl token toml tsv txt xml yaml yml";
     empty_pattern(name) = "{name} is empty, and as a pattern it would match everything; test for that first with `if`";
     literal_match(pattern) = "the text contains `{pattern}`, which does not match as a regular expression; compare with `is`, or escape its signs";

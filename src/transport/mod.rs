@@ -168,7 +168,7 @@ impl Outcome {
             for text in [&mut self.output, &mut self.errors] {
                 if text.contains(secret.reveal()) {
                     *text = text.replace(secret.reveal(), MASK);
-                    note_masked_output();
+                    note_masked_output(secret);
                 }
             }
         }

@@ -26,7 +26,7 @@ pub(crate) use placement::{Hazard, Placement};
 pub(crate) use quote::{CommandKind, Echo, Privilege, StatusChecks, Transfer, name_command};
 pub use quote::{CommandLine, as_root_anywhere, as_root_text, quote, with_environment};
 pub use secret::Secret;
-pub(crate) use secret::{DECODE_TEXT, has_mask, note_masked_output, receive_secret};
+pub(crate) use secret::{DECODE_TEXT, has_mask, note_masked_output, receive_secret, unmasked_forms};
 pub(crate) use stored::StoredValue;
 pub use table::{Row, Table};
 pub use truth::Truth;

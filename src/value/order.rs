@@ -305,7 +305,7 @@ fn may_end_with_year(one: &str, two: &str, same: usize) -> bool {
 
 /// Whether the letters of two texts, which are in their order, say the same as any number or date in them.
 fn is_surely_before(one: &str, two: &str) -> bool {
-    static FORMS: LazyLock<[Regex; 6]> = LazyLock::new(|| {
+    static FORMS: LazyLock<[Regex; 7]> = LazyLock::new(|| {
         [
             r"^[0-9.,]+( ?[kKMGTP]i?B?[ \t]| (second|minute|hour|day|week|month|year))",
             r"^[^0-9]*$|^[A-Za-z][A-Za-z_-]*[0-9]*$",
@@ -313,10 +313,11 @@ fn is_surely_before(one: &str, two: &str) -> bool {
             r":[0-9.]+([-+][0-9]{2}:?[0-9]{2})$",
             r"(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[a-z]*[-_]?[0-9]|(?i)(^|[^a-z])(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)($|[^a-z])",
             r"^ *-[0-9]|:[0-9]{2} ?[AaPp][Mm]",
+            r"^[0-9.]+ ?([KMGTP])i?B?($|[ \t])",
         ]
         .map(|form| Regex::new(form).expect("it is a regular expression"))
     });
-    let [unit, name, local_date, zone, month, unordered] = &*FORMS;
+    let [unit, name, local_date, zone, month, unordered, size] = &*FORMS;
     let unit = |text| unit.captures(text).map(|it| it[1].to_owned());
     let same = one
         .bytes()
@@ -329,6 +330,7 @@ fn is_surely_before(one: &str, two: &str) -> bool {
             .take_while(|it| it.is_ascii_digit())
             .count()
     };
+    let size_at = |text: &str| size.captures(&text[same..]).map(|it| it[1].to_owned());
     let zone = |text| zone.captures(text).map(|it| it[1].to_owned());
     match (digits(one), digits(two)) {
         _ if one == two => true,
@@ -337,7 +339,7 @@ fn is_surely_before(one: &str, two: &str) -> bool {
         (0, 1..) if same > 0 && one.as_bytes()[same - 1].is_ascii_digit() => true,
         (0, _) | (_, 0) if month.is_match(one) && month.is_match(two) => false,
         (0, _) | (_, 0) => name.is_match(one) && name.is_match(two),
-        _ if may_end_with_year(one, two, same) => false,
+        _ if may_end_with_year(one, two, same) || size_at(one) != size_at(two) => false,
         (first, second) => first <= second && !local_date.is_match(one) && zone(one) == zone(two),
     }
 }

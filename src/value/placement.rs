@@ -4,6 +4,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
+use super::quote::has_stray_line_end;
 use super::{Echo, Type, Value, has_mask, quote};
 use crate::messages;
 
@@ -37,7 +38,8 @@ pub(crate) struct Placement {
     pub touches_value: bool,
     /// Whether bash may evaluate it through a variable or an argument. It would run the substitution in `a[$(…)]`.
     pub may_be_evaluated: bool,
-    /// Whether the shell would take `A=1` for an assignment here, digits for a descriptor, or `a,b` for a list in braces.
+    /// Whether the shell would take `A=1` for an assignment here, digits for a descriptor, `a,b` for a list in braces,
+    /// or `^` for a negation in brackets.
     pub may_become_syntax: bool,
     /// Whether it stands in `${ }` or `[[ ]]`, where a `/`, a `%` or a leading sign is an operator unless it is in quotes.
     pub stands_among_operators: bool,
@@ -210,7 +212,7 @@ impl Placement {
         if let Some(first) = words
             .first_mut()
             .filter(|it| self.may_become_syntax && !it.starts_with('\''))
-            && (first.contains(['=', ','])
+            && (first.contains(['=', ',', '^'])
                 || first.contains("..")
                 || first.bytes().all(|it| it.is_ascii_digit()))
         {
@@ -226,17 +228,12 @@ impl Placement {
     }
 }
 
-/// Whether a text is one line with line ends around it.
-fn has_stray_line_end(text: &str) -> bool {
-    let line = text.trim_matches(['\r', '\n']);
-    !line.is_empty() && line.len() < text.len() && !line.contains('\n')
-}
-
 fn has_second_statement(command: &str) -> bool {
     static QUOTED: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r#"'[^']*'|"([^"\\]|\\.)*"|\\(?s:.)|\$\([^)]*\)"#).expect("it is tested")
     });
     let bare = QUOTED.replace_all(command.trim(), "x");
+    let bare = bare.trim_end_matches(';');
     ["&&", "||", ";", "\n"].iter().any(|it| bare.contains(it))
 }
 

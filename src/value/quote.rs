@@ -3,6 +3,12 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
+/// Whether a text is one line with line ends around it.
+pub(super) fn has_stray_line_end(text: &str) -> bool {
+    let line = text.trim_matches(['\r', '\n']);
+    !line.is_empty() && line.len() < text.len() && !line.contains('\n')
+}
+
 /// Quotes `text` so that a POSIX shell reads it as exactly one word.
 ///
 /// The one quoting function of the project.

@@ -1,6 +1,5 @@
 use std::fmt;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, PoisonError, RwLock};
 
 use super::quote::quote;
 use crate::inventory::{MASK, NodeSecret, SecretSource};
@@ -36,17 +35,29 @@ impl fmt::Display for Secret {
     }
 }
 
-/// Whether any output has lost a secret. The transports and the journal replace secrets, each by itself, and a false
-/// yes can only stop a step.
-static IS_OUTPUT_MASKED: AtomicBool = AtomicBool::new(false);
+/// The secrets that some output has lost. The transports and the journal replace secrets, each by itself, and one too
+/// many can only stop a step.
+static MASKED_SECRETS: RwLock<Vec<Secret>> = RwLock::new(Vec::new());
 
-pub(crate) fn note_masked_output() {
-    IS_OUTPUT_MASKED.store(true, Ordering::Relaxed);
+pub(crate) fn note_masked_output(secret: &Secret) {
+    let mut secrets = MASKED_SECRETS.write().unwrap_or_else(PoisonError::into_inner);
+    if !secrets.contains(secret) {
+        secrets.push(secret.clone());
+    }
+}
+
+/// What the host may have printed, if a measured text has `***` in place of a secret.
+pub(crate) fn unmasked_forms(text: &str) -> Vec<String> {
+    if !text.contains(MASK) {
+        return Vec::new();
+    }
+    let secrets = MASKED_SECRETS.read().unwrap_or_else(PoisonError::into_inner);
+    secrets.iter().map(|it| text.replace(MASK, it.reveal())).collect()
 }
 
 /// Whether a measured text may have `***` in place of a secret.
 pub(crate) fn has_mask(text: &str) -> bool {
-    IS_OUTPUT_MASKED.load(Ordering::Relaxed) && text.contains(MASK)
+    !unmasked_forms(text).is_empty()
 }
 
 /// The shell code that sets the variable of a secret on its node.

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use thiserror::Error;
 
+use super::quote::has_stray_line_end;
 use super::{Decimal, Row, Secret, Table, Truth, Type, Version, unit};
 use crate::inventory::{Names, NodeName, NodeSet, ReadSet};
 use crate::messages;
@@ -203,6 +204,7 @@ impl Value {
         };
         Ok(match wanted {
             Type::String | Type::Any => Value::text(text),
+            Type::Path if has_stray_line_end(text) => return Err(no(messages::bare_path())),
             Type::Path => Value::Path(text.into()),
             Type::Service => Value::Service(text.into()),
             Type::Regex => Value::Regex(text.into()),

@@ -10,6 +10,74 @@ use crate::support::program;
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
     (
+        "A B C\na up 1\n\nb down",
+        r#"$v | columns | where b is "down" | known | count"#,
+        Some("[1]"),
+    ),
+    ("1 day, 2h ago", r#"$v | match "{d: duration} ago" | get d"#, None),
+    ("2y 3d ago", r#"$v | match "{d: duration} ago" | get d"#, None),
+    (
+        "1.2.3-0.rc1",
+        r#"$v | match "{d: version}" | get d | first"#,
+        None,
+    ),
+    ("−5 ms", r#"$v | match "{d: int} ms" | get d"#, None),
+    ("a 5K\na 3G", "$v | lines | max", None),
+    ("a 5G\na 3G", "$v | lines | max", Some("[a 5G]")),
+    (
+        "NAME  STATUS     NOTE  AGE\na     Not Ready        5d",
+        "$v | columns | get status",
+        None,
+    ),
+    (
+        "NAME  LABEL       MOUNT\nsda1  EFI System",
+        "$v | columns | get mount",
+        None,
+    ),
+    (" slot\n------\n a\n \n(2 rows)", "$v | columns | count", None),
+    (
+        " slot\n------\n a\n b\n(2 rows)",
+        "$v | columns | count",
+        Some("[2]"),
+    ),
+    ("lag 1_000", r#"$v | match "lag {n: int}" | get n"#, None),
+    ("1'234 bytes", r#"$v | match "{n: int} bytes" | get n"#, None),
+    ("1_2", r#"$v | match "{a: int}_{b: int}" | get b"#, Some("[2]")),
+    ("A B C\na 1 x\n\nDone", "$v | columns | count", None),
+    (
+        "A B C\na 1 x\nError: no route to host",
+        "$v | columns | count",
+        None,
+    ),
+    (
+        "A B C\na 1 x\n\nDone",
+        "$v | columns | known | count",
+        Some("[1]"),
+    ),
+    ("A B C\n\na 1\nb 2", "$v | columns | count", Some("[2]")),
+    ("A B C\na 1 x\n\nb 2 y\nc 3", "$v | columns | count", Some("[3]")),
+    ("A B C\na: 1 x\nb: 2", "$v | columns | count", Some("[2]")),
+    (
+        "connection refused",
+        r#"$v | columns or none | where state is "bad" | count"#,
+        None,
+    ),
+    (
+        "connection refused",
+        r#"[1] | where none of ($v | csv or none) have state is "bad" or none"#,
+        None,
+    ),
+    (
+        "NAME STATE",
+        r#"$v | columns or none | where state is "bad" | count"#,
+        Some("[0]"),
+    ),
+    (
+        "",
+        r#"$v | columns or none | where state is "bad" | count"#,
+        Some("[0]"),
+    ),
+    (
         "name\tnote\tlag\na\tx y\t\nb\tz\t3",
         "$v | columns | get lag",
         None,
@@ -343,6 +411,70 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < probe "seq 200000 && echo E" expect=/\A[^E]*\z/; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < probe "seq 200000" expect=/[a-z]/; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < probe "seq 200000" expect=/1000/; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let l = probe "echo rabbit@a"; if $node is not $l < run "save x" > >"#,
+        None,
+    ),
+    (
+        r#"on a < let l = probe "echo http://a:2379/"; if $node is not $l < run "save x" > >"#,
+        None,
+    ),
+    (
+        r#"on a < let l = probe "echo rabbit@b"; if $node is not $l < run "save x" > >"#,
+        Some("[x]"),
+    ),
+    (
+        "service app < on db; command \"true $action\" >\non c < within 2s < stop app >; run \"save x\"; start app >",
+        None,
+    ),
+    (
+        r#"on a < let n = probe "true"; run "mkdir -p rel"; run "save x" input-file="rel/$n" >"#,
+        None,
+    ),
+    (
+        r#"on a < let n = probe "true"; run "save x" output-file="./$n/dump" >"#,
+        None,
+    ),
+    (
+        r#"on a < let n = probe "printf 'conf\\r'"; run "save x" output-file=$n >"#,
+        None,
+    ),
+    (
+        r#"on a < let n = probe "printf 'conf\\r'"; copy "value" to $n; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"param n: string = ","; on a < for x in ($n | split ",") < run "rm -f rel/$x && save x" > >"#,
+        None,
+    ),
+    (
+        r#"param n: string = "^a"; on a < run "mkdir -p g && touch g/a g/b && save g/[$n]" >"#,
+        Some("[g/a]"),
+    ),
+    (
+        r#"on a < let j = '{"on": true}' | json; let t = """{"on": ${j.on}}"""; run "save $t ${j.on}" >"#,
+        Some(r#"[{"on": true}][yes]"#),
+    ),
+    (
+        r#"param x: bool = no; on a < run """save $x '{"a":'$x',"b":"'$x'"}' $x""" >"#,
+        Some(r#"[no][{"a":false,"b":"no"}][no]"#),
+    ),
+    (
+        r#"on a < run """x=\$(printf 'a\\\\nb') && \\echo "\$x" >saved""" >"#,
+        Some("a\\nb\n"),
+    ),
     (
         r#"verb v(c: command) < run "nice $c" >; on a < v "true && save x" >"#,
         None,
@@ -1008,12 +1140,38 @@ fn given_path_that_would_mean_other_files_draws_a_warning() {
 }
 
 #[test]
+fn given_path_is_followed_through_let() {
+    let ways = [Way::Run, Way::Script];
+    let parameter = "param n: string = \"v1\"";
+    let values = [("n=", true), ("n=*", true), ("n=v2", false)];
+    for step in [
+        r#"let p = "rel/$n"; run "rm -f $p || true""#,
+        r#"let p = $n; run "rm -f rel/$p || true""#,
+    ] {
+        assert_warns_of_given(&ways, (parameter, step), &values);
+    }
+}
+
+#[test]
 fn given_command_draws_the_warnings_of_a_written_one() {
     assert_warns_of_given(
         &[Way::Run],
         ("param c: command", "run $c"),
         &[("c=echo ab", false), (r"c=echo 'a\nb'", true)],
     );
+}
+
+#[test]
+fn parameter_that_is_given_twice_is_refused() {
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        let ran = host.run_with("param p: string", "run \"save $p\"", &["p=a", "p=b"]);
+        assert_eq!(
+            (ran.status.code(), host.take("saved")),
+            (Some(2), None),
+            "{}",
+            told(&ran)
+        );
+    }
 }
 
 #[test]
@@ -1187,6 +1345,106 @@ fn mask_of_a_secret_is_never_written_back() {
 }
 
 #[test]
+fn mask_of_a_secret_decides_no_comparison() {
+    let filters = [
+        (r#"lines | where it is not "postgres""#, None),
+        (
+            r#"lines | where it not in [postgres a b c d e f g h i j k l m n o p]"#,
+            None,
+        ),
+        (r#"lines | where not (it matches /^post/)"#, None),
+        (r#"columns | where name is "postgres""#, None),
+        (r#"lines | where it is not "shop""#, Some("[2]")),
+        (r#"lines | where it matches /^sh/"#, Some("[1]")),
+    ];
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        host.write("key", "postgres\n");
+        host.write("value", "name\npostgres\nshop");
+        for (filter, saved) in filters {
+            let block = format!("let n = probe \"cat value\" input=$key | {filter} | count\nrun \"save $n\"");
+            let ran = host.run_with("param key: secret", &block, &["key=@key"]);
+            assert_eq!(
+                host.take("saved").as_deref(),
+                saved,
+                "{:?} {filter}: {}",
+                host.way,
+                told(&ran)
+            );
+        }
+    }
+}
+
+#[test]
+fn json_beside_a_secret_gets_its_own_words() {
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        host.write("key", "hunter2\n");
+        let step = r#"run "cat >saved" input="""{"k":"$key","a": $x}""""#;
+        host.run_with("param key: secret\nparam x: bool = no", step, &["key=@key"]);
+        assert_eq!(
+            host.take("saved").as_deref(),
+            Some(r#"{"k":"hunter2","a": false}"#)
+        );
+    }
+}
+
+#[test]
+fn denied_answer_is_followed_through_names() {
+    let host = Host::new("dash", Way::Run);
+    for (head, step, condition) in [
+        ("", "let bad = SEARCH", "$bad"),
+        ("fact bad: bool < SEARCH >", "", "bad"),
+        (r#"guard bad < check (SEARCH) else "clean" >"#, "", "(holds bad)"),
+        ("", "", "(SEARCH)"),
+    ] {
+        for (test, is_lost) in [
+            ("require (not IT)", true),
+            ("require (IT is no)", true),
+            (r#"if IT < fail "bad" >"#, true),
+            ("require (IT)", false),
+        ] {
+            let runbook = format!("{head}\non a <\n{step}\n{}\n>", test.replace("IT", condition));
+            let found =
+                host.findings_of_whole(&runbook.replace("SEARCH", r#"succeeds "cat log | grep -q ERROR""#));
+            assert_eq!(
+                found,
+                Vec::from_iter(is_lost.then_some("lost_status")),
+                "{runbook}"
+            );
+        }
+    }
+}
+
+#[test]
+fn exclusion_in_a_given_set_takes_its_node_out_or_is_refused() {
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        for (given, saved) in [
+            ("p=a,b!a", Some("[b]")),
+            ("p=a,b!a.example.com", Some("[b]")),
+            ("p=a,b!aa", None),
+        ] {
+            let ran = host.run_whole("param p: nodes = a\non $p < run \"save $node\" >", &[given]);
+            assert_eq!(host.take("saved").as_deref(), saved, "{given}: {}", told(&ran));
+        }
+    }
+}
+
+#[test]
+fn step_after_a_stop_waits_until_the_service_has_stopped() {
+    // After its stop, the service says once more that it runs.
+    let control =
+        "case $1 in stop) mv up late ;; start) touch up ;; *) [ -e up ] || rm late 2>/dev/null ;; esac";
+    let runbook = r#"
+        service app < on all_nodes; command "sh control $action" >
+        on a < stop app; run "test ! -e late && save x"; start app >"#;
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        host.write("control", control);
+        host.write("up", "");
+        let ran = host.run_whole(runbook, &[]);
+        assert_eq!(host.take("saved").as_deref(), Some("[x]"), "{}", told(&ran));
+    }
+}
+
+#[test]
 fn script_keeps_a_daemon_out_of_later_output() {
     let host = Host::new("dash", Way::Script);
     let ran = host.run(
@@ -1294,6 +1552,23 @@ fn local_command_of_a_script_sees_the_exported_variables() {
 }
 
 #[test]
+fn rounded_quotient_is_reported_where_its_remainder_decides() {
+    let host = Host::new("dash", Way::Run);
+    for (condition, is_reported) in [
+        ("$lag / 1GB more than 1", true),
+        ("$lag / 1GB at most 1", true),
+        ("1 less than $lag / 1GB", true),
+        ("$lag / 1GB at least 1", false),
+        ("$lag / 1GB less than 1", false),
+        ("2 more than $lag / 1GB", false),
+        ("$lag * 100 / 2GB more than 90", false),
+    ] {
+        let found = host.findings(&format!("let lag = 1900MB\nshow ({condition})"));
+        assert_eq!(!found.is_empty(), is_reported, "{condition}: {found:?}");
+    }
+}
+
+#[test]
 fn rounded_quotient_is_reported_through_each() {
     let host = Host::new("dash", Way::Run);
     let findings = host.findings_of_whole(
@@ -1346,6 +1621,36 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"let j = $v | json; run "case ${j.a} in true) id ;; esac""#,
+        r#"let j = $v | json; run "case ${j.a} in yes) id ;; esac""#,
+    ),
+    (r#"let p = "*.tmp"; run "ls $p""#, r#"run "ls *.tmp""#),
+    (
+        r#"run "touch lock"; finally < run "rm lock" >"#,
+        r#"run "touch lock"; finally < run "rm lock" >; run "id""#,
+    ),
+    (
+        r#"try < run "id" > else < copy "/etc/hostname" to "/a"; fail "undone" >"#,
+        r#"try < run "id" > else < copy "/etc/hostname" to "/a" >"#,
+    ),
+    (
+        r#"run """awk "{print \$2}" f""""#,
+        r#"run """awk '{print \$2}' f""""#,
+    ),
+    (r#"run "echo \${2}""#, r#"run "set -- a b && echo \${2}""#),
+    (
+        r#"run "set -eo pipefail; echo \$1""#,
+        r#"run "set -e; f() { echo \$1; }; f a""#,
+    ),
+    (
+        r#"run "rm -r /srv/\$release""#,
+        r#"run "printf -v release x && rm -r /srv/\$release""#,
+    ),
+    (
+        r#"run "echo \$proxy""#,
+        r#"run "echo \$http_proxy \${proxy:-none} \$HOME""#,
+    ),
     ("let l = [x y]; show [$l $l]", "let l = [x y]; show [($l) ($l)]"),
     (
         r#"run "c='touch x{1,2}' && eval \"\$c\"""#,
@@ -1633,6 +1938,14 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"show (on any all_nodes < succeeds "test -e lock" >)"#,
+        r#"show (some of (on all_nodes in parallel < succeeds "test -e lock" >) have value)"#,
+    ),
+    (
+        r#"fact token(user: string): string < let t = probe "openssl rand -hex 8"; "$user:$t" >; on a < show token("x") >"#,
+        r#"fact token(user: string): string < let t = probe "cat token"; "$user:$t" >; on a < show token("x") >"#,
+    ),
     (
         r#"fact c: int < probe "id" >; fact rate: int < let x = c; probe "sleep 1"; let y = c; $y - $x >; on a < show rate >"#,
         r#"fact c: int < probe "id" >; on a < let x = c; let y = c; show ($y - $x) >"#,

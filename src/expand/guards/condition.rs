@@ -194,6 +194,7 @@ impl Expander<'_> {
         );
         let mut inner = scope.with("it", &it);
         inner.looks_at_rows = true;
+        self.doubt_header(&mut helper, scope, condition);
         helper.line(format!("{counted} = counted_start(table)"));
         helper.line(format!("if (failed({counted})) return {counted}"));
         helper.line(format!(

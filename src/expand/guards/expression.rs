@@ -222,8 +222,8 @@ impl Expander<'_> {
                         && placement.is_some_and(|it| it.needs_text && it.default.as_deref() != Some(""));
                     let needs_bare_line = add == "text_add" && placement.is_some_and(|it| it.needs_bare_line);
                     let mut code = match add {
-                        "text_add" => self.variable_in(scope, template, variable, part.span)?,
-                        _ => self.variable(scope, variable)?,
+                        "say_add" if !template.is_json_value(part.span) => self.variable(scope, variable)?,
+                        _ => self.variable_in(scope, template, variable, part.span)?,
                     };
                     if add == "text_add" && placement.is_some_and(|it| it.is_joined) {
                         code = format!("one_item({code}, {name})");
@@ -335,6 +335,9 @@ impl Expander<'_> {
     /// The same for the part of a template at `at`. It is unknown if it is empty beside the `/` of another value.
     pub fn variable_in(&mut self, scope: &Scope, template: &Template, variable: &Variable, at: Span) -> Code {
         let code = self.variable(scope, variable)?;
+        if template.is_json_value(at) {
+            return Ok(format!("in_json({code})"));
+        }
         let placement = self.plan.program.placements.get(&at);
         if !placement.is_some_and(|it| it.touches_value && it.default.as_deref() != Some("")) {
             return Ok(code);

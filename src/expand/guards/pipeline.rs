@@ -101,6 +101,7 @@ impl Expander<'_> {
         let mut inner = scope.with("it", &it);
         inner.looks_at_rows = true;
         function.line("if (failed(table) || is_unknown(table)) return table");
+        self.doubt_header(&mut function, scope, condition);
         function.line(format!("{items} = choices(table)"));
         function.line(format!("if (failed({items})) return {items}"));
         function.line(format!("{kept} = none_of(table)"));
@@ -118,6 +119,17 @@ impl Expander<'_> {
         function.line(format!("return {kept}"));
         function.comment = format!("where {}", describe(&condition.node));
         Ok(self.close_helper(function, scope, source))
+    }
+
+    /// Marks `table` as incomplete if it is a lone header without any column of the condition.
+    pub(super) fn doubt_header(&self, function: &mut Function, scope: &Scope, condition: &Written) {
+        let names = self.plan.program.compared_columns(&scope.module, condition);
+        if !names.is_empty() {
+            function.line(format!(
+                "table = with_any_column(table, {})",
+                awk_string(&names.join(" "))
+            ));
+        }
     }
 
     /// A call of a function that yields something for each item or row.

@@ -219,7 +219,7 @@ impl Expander<'_> {
                 }
                 "input" => settings.push(self.input(context, written, before)?),
                 "input-file" => {
-                    let word = self.said_word(context, written)?;
+                    let word = self.path_word(context, written)?;
                     before.extend(word.before);
                     before.push(vec![format!("read_file {}", word.text)]);
                 }
@@ -241,7 +241,7 @@ impl Expander<'_> {
                         "mode" => "limit_output",
                         _ => "write_file",
                     };
-                    let word = self.said_word(context, written)?;
+                    let word = self.path_word(context, written)?;
                     before.extend(word.before);
                     before.push(vec![format!("{function} {}", word.text)]);
                 }
@@ -301,17 +301,17 @@ impl Expander<'_> {
         }
         // A secret stays in the shell: awk would get it in its environment.
         let mut word = "input=".to_owned();
-        for part in parts {
-            if let Some(name) = secret_in(part) {
+        for stretch in parts.chunk_by(|one, next| secret_in(one).is_none() && secret_in(next).is_none()) {
+            if let Some(name) = secret_in(&stretch[0]) {
                 word += &format!("\"${name}\"");
                 continue;
             }
             let alone = Expression::Text(Template {
                 quoting: Quoting::Double,
-                parts: vec![part.clone()],
+                parts: stretch.to_vec(),
             });
             let name = self.names.take("input_part");
-            word += &self.input_word(context, &Spanned::new(alone, part.span), &name, before)?;
+            word += &self.input_word(context, &Spanned::new(alone, stretch[0].span), &name, before)?;
         }
         Ok(word)
     }

@@ -171,7 +171,11 @@ impl Expander<'_> {
                 } => (*variable, part.span, *is_requoted),
             };
             let placement = plan.program.placements.get(&at).filter(|it| it.has_rule());
-            let (name, is_usual) = (&variable.name.node, placement.is_none() && !is_requoted);
+            let is_json = template.is_json_value(at);
+            let (name, is_usual) = (
+                &variable.name.node,
+                placement.is_none() && !is_requoted && !is_json,
+            );
             let setting = plan.program.setting(&context.scope.module, name, &plan.inventory);
             if let Some(setting) =
                 setting.filter(|_| is_usual && context.has_node() && context.shell_variable(name).is_none())
@@ -189,10 +193,10 @@ impl Expander<'_> {
                 && variable.fields.is_empty()
                 && context.target == Target::Hand
                 && placement.is_none();
-            let touches_value = placement.is_some_and(|it| it.touches_value);
+            let depends_on_place = is_json || placement.is_some_and(|it| it.touches_value);
             let name = match found
                 .iter()
-                .find(|(known, _)| *known == written && !touches_value)
+                .find(|(known, _)| *known == written && !depends_on_place)
             {
                 _ if is_node => "node".to_owned(),
                 Some((_, name)) => name.clone(),
@@ -205,7 +209,9 @@ impl Expander<'_> {
                         })?,
                     };
                     before.extend(steps);
-                    found.push((written, name.clone()));
+                    if !is_json {
+                        found.push((written, name.clone()));
+                    }
                     name
                 }
             };
@@ -306,6 +312,30 @@ impl Expander<'_> {
         let argument = self.text_word(context, written)?;
         Ok(Word::found(
             vec![vec![format!("text_of {argument}")]],
+            "\"$text\"".to_owned(),
+        ))
+    }
+
+    /// The name of a file as a word. Unlike a message, it must be known, and follows the rules for paths.
+    pub fn path_word(
+        &mut self,
+        context: &CodegenContext,
+        written: &Spanned<Expression>,
+    ) -> Result<Word, ExpandError> {
+        if let Some(text) = self.known_text(context, written) {
+            return Ok(Word::known(&text));
+        }
+        let question = self.ask(
+            context,
+            "put_text",
+            &describe(&written.node),
+            |it, function, context| {
+                let code = it.expression(function, &context.scope, written)?;
+                Ok(format!("file_name({code})"))
+            },
+        )?;
+        Ok(Word::found(
+            vec![vec![format!("text_of {question}")]],
             "\"$text\"".to_owned(),
         ))
     }

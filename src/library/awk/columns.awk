@@ -1,5 +1,5 @@
 # Parses a table with a header line. The lowercased headers become the column names.
-function filter_columns(value, mark, as, wide, or_none,    text, lines, count, at, names, width, header, place, table, row, begins, headers) {
+function filter_columns(value, mark, as, wide, or_none,    text, lines, count, at, names, width, header, place, table, row, begins, headers, is_apart, is_label, has_labels, stated) {
     if (failed(value)) return value
     if (failed(mark)) return mark
     if (failed(as)) return as
@@ -13,7 +13,8 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
         return "!f`columns` " @mark_without_column()
     count = text_lines(substr(value, 2), lines)
     clear_legend(lines, count)
-    for (at = 1; at <= count; at++) if (is_border(lines[at])) lines[at] = ""
+    # A line end stands for a line that is left out.
+    for (at = 1; at <= count; at++) if (is_border(lines[at])) lines[at] = "\n"
     for (at = 1; at <= count && trim(lines[at]) == ""; at++);
     width = at <= count ? split_words(lines[at], names) : 0
     header = name_columns(names, width)
@@ -33,10 +34,28 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     if (at <= count && lines[at] ~ /--|==/ && lines[at] ~ /^[-=+| \t\r]*$/) at++
     for (; at <= count; at++) {
         # psql and mysql end a table with a count.
-        if (trim(lines[at]) == "" || lines[at] "" == headers || lines[at] ~ /^([(][0-9]+ rows?[)]$|[0-9]+ rows? in set( [(]|$))/) continue
+        if (lines[at] ~ /^([(][0-9]+ rows?[)]$|[0-9]+ rows? in set( [(]|$))/) {
+            stated += substr(lines[at], lines[at] ~ /^[(]/ ? 2 : 1)
+            continue
+        }
+        if (lines[at] == "\n") continue
+        if (trim(lines[at]) == "" || lines[at] "" == headers) {
+            is_apart = lines[at] "" != headers && row != ""
+            continue
+        }
+        is_label = lines[at] ~ /^[ \t]*[^ \t]*:([ \t\r]|$)/
+        if (is_label && row == "") has_labels = 1
         row = read_row(lines[at], width, mark, place, begins)
+        # A footer or a message must not count as a row.
+        if ((is_apart || (is_label && !has_labels)) && row ~ /^[?]/) {
+            table = table_or_more(table, "?" @perhaps_footer(show_line(trim(lines[at]))))
+            continue
+        }
+        is_apart = 0
         table = table "\036" row
     }
+    # psql prints a blank line for a row that has only a NULL.
+    if (stated > row_count(table) && width == 1) table = table_or_more(table, "?" @fewer_rows(stated))
     if (row_count(table) || (or_none && value !~ /:[ \t]/)) return table
     return "!f" @finds("columns", ("no " (width ? "rows below the header" : "header line")))
 }
@@ -47,12 +66,12 @@ function is_border(line) {
     return index(line, "\342\224\200\342\224\200") && line ~ /(\342\224[\220\244\230]|\342\225[\256\257])$/
 }
 
-# Empties the legend and the count that follow a table of systemd's tools, such as `2 loaded units listed.`
+# Leaves out the legend and the count that follow a table of systemd's tools, such as `2 loaded units listed.`
 function clear_legend(lines, count,    at, has_count, counts) {
     counts = "^[0-9]+ [a-z ]+ listed[.]"
     for (at = 1; at <= count; at++) if (lines[at] ~ counts) has_count = 1
     for (at = 1; has_count && at <= count; at++)
-        if (lines[at] ~ counts || lines[at] ~ /^((Legend:)? *[A-Z]+ +(=|\342\206\222) |Pass --all |To show )/) lines[at] = ""
+        if (lines[at] ~ counts || lines[at] ~ /^((Legend:)? *[A-Z]+ +(=|\342\206\222) |Pass --all |To show )/) lines[at] = "\n"
 }
 
 # Whether single spaces and wider gaps are mixed: a header may then have several words.
@@ -96,6 +115,8 @@ function is_shifted(line, cells, width, place,    starts, ends, marks, at, word,
     for (at = 1; at <= width - ends_with_phrase && at <= cells; at++) {
         word = marks + at + (place && at > place && cells > width ? cells - width : 0)
         if (header_tabs + 1 == width && int(starts[word] / 100000) != int(header_start[at] / 100000)) return 1
+        # The second word of a cell, with nothing under this header.
+        if (at > 1 && (!place || at <= place) && ends[word] < header_start[at] && starts[word] == ends[word - 1] + 1 && starts[word - 1] == header_start[at - 1] && (at == cells || starts[word + 1] > header_end[at])) return 1
         if (ends[word] >= header_start[at] && starts[word] <= header_end[at]) continue
         for (other = 1; other <= width; other++)
             if (header_start[other] == starts[word] || header_end[other] == ends[word]) return 1

@@ -78,7 +78,7 @@ function read_field_value(piece,    text, v) {
         return "?" @part_of_longer(show_line(text))
     if (piece == 1 && index("ifds%rv", field_kind[piece]) && letters_before(field_start[piece], 3) ~ /[0-9][eE][-+]$/)
         return "?" @part_of_longer(show_line(text))
-    if (piece == piece_count && field_kind[piece] == "v" && tolower(substr(match_text, field_end[piece], 40)) " " ~ /^([-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+[^0-9a-z]))/)
+    if (piece == piece_count && field_kind[piece] == "v" && tolower(substr(match_text, field_end[piece], 40)) " " ~ /^((-0)?[-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+[^0-9a-z]))/)
         return "?" @part_of_longer(show_line(text))
     # The first comma in "0,52," may be a decimal comma, even if the template ends with a comma.
     if (piece == piece_count - 1 && piece_text[piece_count] == "," && field_kind[piece] == "f" && text !~ /[.]/ && substr(match_text, field_end[piece], 2) ~ /^,[0-9]/)
@@ -86,7 +86,7 @@ function read_field_value(piece,    text, v) {
     # The space may be a part of the path.
     if (piece == piece_count && field_kind[piece] == "p" && substr(match_text, field_end[piece], 200) ~ /^[ \t\r]*[^ \t\r\n]/)
         return "?" @part_of_longer(show_line(text))
-    if (piece == 1 && field_kind[piece] == "d" && letters_before(field_start[piece], 9) ~ /( (day|week|month|year)s?|[0-9](w|d|h|m|min)) $/)
+    if (piece == 1 && field_kind[piece] == "d" && letters_before(field_start[piece], 11) ~ /( (minute|hour|day|week|month|year)s?|[0-9](y|mo|w|d|h|m|min)),? $/)
         return "?" @part_of_longer(show_line(text))
     if (index("ifds%rv", field_kind[piece]) && is_part_of_number(piece, text)) return "?" @part_of_longer(show_line(text))
     v = read_value(trim(text), field_kind[piece])
@@ -98,8 +98,8 @@ function is_part_of_number(piece, text,    at, before, after) {
     at = field_start[piece]
     before = piece == 1 ? substr(match_text, at > 2 ? at - 2 : 1, at > 2 ? 2 : at - 1) : ""
     after = piece == piece_count ? substr(match_text, field_end[piece], 2) : ""
-    if (before ~ /^[0-9][,:]$/ && !is_separator(2, substr(before, 2), 3)) return 1
-    if (after ~ /^[,:][0-9]$/ && !is_separator(piece - 1, substr(after, 1, 1), piece - 2)) return 1
+    if (before ~ /^[0-9][,:_']$/ && !is_separator(2, substr(before, 2), 3)) return 1
+    if (after ~ /^[,:_'][0-9]$/ && !is_separator(piece - 1, substr(after, 1, 1), piece - 2)) return 1
     return text !~ /^-/ && before ~ /[-.]$/ && before !~ /^([A-Za-z0-9\200-\377].|--|[.][.])$/
 }
 
@@ -117,12 +117,14 @@ function is_number_kind(kind) {
 # Whether a match starting at this position would begin in the middle of a value.
 function goes_on_before(at,    before) {
     before = substr(match_text, at > 2 ? at - 2 : 1, at > 2 ? 2 : at - 1)
+    if (at > 3 && has_mask("t" substr(match_text, at - 3, 3))) return 1
     return before ~ /[0-9]\.$/ || before ~ /[A-Za-z0-9\200-\377]$/
 }
 
 # Whether a match ending at this position would stop in the middle of a value.
 function goes_on_after(at,    after) {
     after = substr(match_text, at, 2)
+    if (has_mask("t" substr(match_text, at, 3))) return 1
     return after ~ /^\.[0-9]/ || after ~ /^[A-Za-z0-9%\200-\377]/
 }
 

@@ -152,6 +152,23 @@ impl Template {
         })
     }
 
+    /// Whether the part at `at` is the whole value of a JSON key, as in `{"on": $flag}`. A shell's quote may end before it.
+    pub(crate) fn is_json_value(&self, at: Span) -> bool {
+        let Some(index) = self.parts.iter().position(|it| it.span == at) else {
+            return false;
+        };
+        let [before, after] = [index.wrapping_sub(1), index + 1].map(|index| match self.parts.get(index) {
+            Some(Spanned {
+                node: TemplatePart::Text(text),
+                ..
+            }) => text.as_str(),
+            _ => "",
+        });
+        let is_gap = |it: char| it.is_ascii_whitespace() || it == '\'';
+        before.trim_end_matches(is_gap).ends_with("\":")
+            && after.trim_start_matches(is_gap).starts_with([',', '}'])
+    }
+
     /// Whether what follows a part looks like the name of a field, as in `"$row.name"`.
     pub(crate) fn has_dot_after(&self, index: usize) -> bool {
         let Some(TemplatePart::Text(next)) = self.parts.get(index + 1).map(|it| &it.node) else {

@@ -37,6 +37,13 @@ function no_column(name, column) {
     return "!f" @finds_no_column(name, column)
 }
 
+# Marks a lone header as incomplete if it has none of these columns: it may be a message.
+function with_any_column(table, names,    words, at) {
+    if (table !~ /^T/ || is_chosen(table) || row_count(table) || header_of(table) == "") return table
+    for (at = split(names, words, " "); at > 0; at--) if (find_column(header_of(table), words[at])) return table
+    return table_or_more(table, "?" @header_lacks_column(words[1]))
+}
+
 # Whether a table has no rows and no columns; then no column can be missing.
 function is_bare(table) {
     return substr(table, 1, 1) == "T" && header_of(table) == "" && !row_count(table) && or_more(table) == ""

@@ -181,12 +181,13 @@ function outside(is_inside, a, b,    shared) {
 }
 
 # a matches b
-function matches(a, b,    word) {
+function matches(a, b,    word, forms, at) {
     if (not_compared(a, b) != "") return not_compared(a, b)
     if (unsure(a) != "") return "?" unsure(a)
     if (!index("xt", substr(b, 1, 1))) return "!f" @is_not(show(b), @regular_expression())
     if (failed(b = as_pattern(b))) return b
     if (is_match(show(a), b)) return "byes"
+    for (at = unmasked_forms(show(a), forms); at > 0; at--) if (is_match(forms[at], b)) return "?" @compares_mask()
     if (a ~ /^[RT]/ && index(written_pattern(b), "\"")) return "?" @matches_no_json(written_pattern(b))
     word = a == "byes" ? "true" : "false"
     return a ~ /^b/ && word ~ awk_pattern(b) ? "?" @spelled_truth(show(a), word) : "bno"
@@ -207,8 +208,10 @@ function surely_matches(a, b,    found, lines, count, at, is_inside) {
     return found
 }
 
-# Unknown if a text is no node's name, but matches this one apart from case, as a line or among other names; otherwise empty.
-function doubt_node(text, node,    words, count, at, is_listed, has_other) {
+# Unknown if a text is no node's name, but matches this one apart from case, as a line, among other names or in a URL; otherwise empty.
+function doubt_node(text, node,    words, count, at, is_listed, has_other, host) {
+    host = text ~ /^[tpS]/ ? show(text) : ""
+    if (sub(/^.*(:\/\/|@)/, "", host) + sub(/\/.*/, "", host) && find_node(host) == show(node)) return "?" @nearly_node(show_line(show(text)), show(node))
     if (text !~ /^[tpS]/ || !index(tolower(show(text)), tolower(show(node)))) return ""
     count = split(show(text), words, /[\n\t ,]+/)
     for (at = 1; at <= count; at++) {
@@ -220,12 +223,20 @@ function doubt_node(text, node,    words, count, at, is_listed, has_other) {
 }
 
 # Whether two texts are equal. Nobody sees a carriage return, so it must not decide.
-function equal_texts(one, two) {
+function equal_texts(one, two,    forms) {
     if (one "" != two "" && bare_text(one) == bare_text(two) && one two != "\r")
         return "?" @differs_in_wrapping(show_line(bare_text(one)))
     if (one "" != two "" && (one " " two) ~ /^((yes|on|[tT]rue) (yes|on|[tT]rue)|(no|off|[fF]alse) (no|off|[fF]alse))$/)
         return "?" @spelled_truth(one, two)
+    if (one "" != two "" && (hides_text(one, two) || hides_text(two, one))) return "?" @compares_mask()
+    if (one "" == two "" && !index(one, "\n") && unmasked_forms(one, forms) > 1) return "?" @compares_mask()
     return yes_or_no(one "" == two "")
+}
+
+# Whether a text may have been another, before the script replaced a secret in it.
+function hides_text(masked, text,    forms, at) {
+    for (at = unmasked_forms(masked, forms); at > 0; at--) if (bare_text(forms[at]) == bare_text(text)) return 1
+    return 0
 }
 
 # Whether two values are equal; unknown if that depends on an unknown value.

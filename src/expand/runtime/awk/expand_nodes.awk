@@ -68,6 +68,9 @@ function read_term(with_groups,    is_group, parts, letter, names, count, at, se
         for (at = 1; at <= count; at++) {
             found = index(names[at], "*") || index(names[at], "?") ? fitting_nodes(names[at], with_groups) : names[at]
             if (failed(found)) return found
+            # An address or an alias after `!` must take its node out, and a wrong name must not pass there.
+            if (find_node(found) != "") found = find_node(found)
+            else if (!with_groups) return "!f" @nodes_of_inventory()
             set = set " " found
         }
         return "N" sort_nodes(set)

@@ -158,10 +158,15 @@ function is_surely_before(one, two,    at, first, second) {
     second = match(substr(two, at), /^[0-9]+/) ? RLENGTH : 0
     if (!first && second && at > 1 && substr(one, at - 1, 1) ~ /[0-9]/) return 1
     if (!first || !second) return is_plain_name(one) && is_plain_name(two) && !(has_month(one) && has_month(two))
-    if (may_end_with_year(one, two, at)) return 0
+    if (may_end_with_year(one, two, at) || size_unit(substr(one, at)) != size_unit(substr(two, at))) return 0
     if ((" " one " ") ~ "[^0-9][0-9][0-9][-./][0-9][0-9][-./](19|20)[0-9][0-9][^0-9]") return 0
     if ((" " one " ") ~ "[^0-9]([0-3][0-9][0-3][0-9]20[0-9][0-9][^0-9]|[0-9][0-9]?[-_ ]?(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[-_ ]?[0-9])") return 0
     return first <= second && !compare_texts(zone_of(one), zone_of(two))
+}
+
+# The letter of the size with which a text begins.
+function size_unit(text) {
+    return sub(/^[0-9.]+ ?/, "", text) && (text " ") ~ /^[KMGTP]i?B?[ \t]/ ? substr(text, 1, 1) "" : ""
 }
 
 # Whether a text has the name of a month.

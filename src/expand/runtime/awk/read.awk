@@ -10,6 +10,7 @@ function read_value(text, code,    v) {
 function read_plain(text, code,    tag, found) {
     tag = substr(code, 1, 1)
     if (tag == "*") return "t" text
+    if (tag == "p" && has_stray_line_end(text)) return not_read(text, @bare_path())
     if (index("tpSxc", tag)) return tag text
     if (tag == "i") {
         found = read_whole(text)

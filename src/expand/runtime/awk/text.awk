@@ -58,7 +58,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
         if (place != "" && special != "+" show(v) && (word != text || special == "-" text))
             return "!f" @not_text_here(name, place, help)
         if (index(rules, "o") && word == text && text ~ /[%\/]|^[^A-Za-z0-9_]/) word = "'" text "'"
-        if (at == 1 && index(rules, "s") && word == text && text ~ /[=,]|\.\.|^[0-9]+$/) word = "'" text "'"
+        if (at == 1 && index(rules, "s") && word == text && text ~ /[=,^]|\.\.|^[0-9]+$/) word = "'" text "'"
         if (at == 1 && index(rules, "n") && word ~ /^[A-Za-z0-9_]/) word = "'" text "'"
         words = words (at > 1 ? " " : "") word
     }
@@ -69,7 +69,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
 function has_second_statement(v,    text) {
     text = trim(show(v))
     gsub(/'[^']*'|"([^"\\]|\\.)*"|\\.|[$][(][^)]*[)]/, "x", text)
-    return text ~ /&&|[|][|]|[;\n]/
+    return text ~ /&&|[|][|]|;[^;]|\n/
 }
 
 # A part of a text before something like `.name`. It is unknown if it is a row or a table.
@@ -88,6 +88,13 @@ function known_words(v, name) {
 function known_input(v, name) {
     v = known_text(v, name)
     return v ~ /^[LRT]/ ? "!f" @is_not(show_line(show(v)), "text") : v
+}
+
+# Returns a value as a text if it can name a file, otherwise an error.
+function file_name(v) {
+    v = known_input(v, "file")
+    if (!failed(v)) v = read_value(show(v), "p")
+    return failed(v) ? v : "t" show(v)
 }
 
 # Returns a value if it is known and none of its bytes was lost, otherwise an error.
@@ -137,9 +144,27 @@ function has_mask(v) {
     return read_lines(ENVIRON["QUORATE_WORK"] "/masked") != ""
 }
 
+# Fills `forms` with what the host may have printed, if a text has three stars in place of a secret. Returns their number.
+function unmasked_forms(text, forms,    count, at, parts, width, part, secret) {
+    if (!index(text, "***")) return 0
+    count = split(read_lines(ENVIRON["QUORATE_WORK"] "/masked"), forms, "\n")
+    width = split(text, parts, /[*][*][*]/)
+    for (at = 1; at <= count; at++) {
+        secret = forms[at]
+        forms[at] = parts[1]
+        for (part = 2; part <= width; part++) forms[at] = forms[at] secret parts[part]
+    }
+    return count
+}
+
 # The input of a command, or a part of it. It is unknown if it has a mask.
 function unmasked(v, name) {
     return !failed(v) && has_mask(v) ? "?" @masked_value(name) : v
+}
+
+# A value at a place of JSON, which has its own words for yes and no.
+function in_json(v) {
+    return v == "byes" ? "ttrue" : v == "bno" ? "tfalse" : v
 }
 
 # A text that is unknown, for this reason, if it is empty.

@@ -133,6 +133,17 @@ fail_for_cleanups() {
     esac
 }
 
+# Refuses a second value for a parameter. Argument: NAME=VALUE.
+note_argument() {
+    case " ${given_names-} " in
+    *" ${1%%=*} "*)
+        printf '%s\n' "@given_twice(${1%%=*})" >&2
+        exit 2
+        ;;
+    esac
+    given_names="${given_names-} ${1%%=*}"
+}
+
 # As for `--set`, `@FILE` is the text of that file. Arguments: a parameter's variable, its text, its name followed by `=`,
 # and the text that was written into this script.
 read_value_file() {
@@ -220,7 +231,7 @@ hide() {
     # Most output contains no line of the secret.
     printf '%s\n' "$1" | grep -q -F -f - "$answer.out" "$answer.err"
     [ "$?" != 1 ] || return 0
-    echo yes >"$work/masked"
+    printf '%s\n' "$1" | grep -q -s -x -F -f - "$work/masked" || printf '%s\n' "$1" >>"$work/masked"
     for file in "$answer.out" "$answer.err"; do
         {
             printf '%s\n' "$1" | sed 's/^/secret /'
