@@ -31,6 +31,7 @@ impl Conversation {
         if self.move_to(text) {
             return;
         }
+        self.warn_of_differences(text);
         let Some((line, dropped)) = self.read(text) else {
             return;
         };

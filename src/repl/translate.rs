@@ -38,6 +38,20 @@ impl Conversation {
         true
     }
 
+    /// Warns where a line would mean something else in the operator's shell, before it is run or offered.
+    pub fn warn_of_differences(&self, text: &str) {
+        for difference in find_differences(text, self.session.inventory()) {
+            say!("warning: {}", neutralise_text(&difference.describe()));
+        }
+        if text
+            .split([';', '&', '|', '\n'])
+            .next()
+            .is_some_and(|it| it.contains("echo $?"))
+        {
+            say!("warning: each line has a new shell, so `$?` is not the status of the line before");
+        }
+    }
+
     /// Remembers which nodes a typed line names.
     pub fn note_nodes(&mut self, text: &str) {
         let mut words = text.split_whitespace();
@@ -54,9 +68,6 @@ impl Conversation {
                 .is_none_or(|known| known.nodes != named.nodes)
         {
             self.destination = Some(named);
-        }
-        for difference in find_differences(text, self.session.inventory()) {
-            say!("warning: {}", neutralise_text(&difference.describe()));
         }
         let folder = self.destination.as_ref().and_then(|it| it.folder.as_deref());
         if let Some(folder) = folder.filter(|it| text.contains(" run ") && !text.contains(it)) {
