@@ -175,16 +175,33 @@ as_login() {
     stays_login=yes # with become
 }
 
-# Makes the next command read its input from a local file.
+# Makes the next command read its input from a local file. Fails if that cannot be read: the command would get no input.
 read_file() {
     input_file=$1
-    case $1 in \~ | \~/*) input_file=$HOME${1#?} ;; esac
+    case $1 in
+    \~ | \~/*) input_file=$HOME${1#?} ;;
+    # The steps of a script have no standard input.
+    /dev/stdin | /dev/fd/0 | /proc/self/fd/0) input_file='' ;;
+    esac
+    if [ -d "$input_file" ]; then
+        # GNU tar reads no file if it writes to /dev/null.
+        tar -C "$input_file" -cf - . >/dev/zero && return 0
+    elif [ -r "$input_file" ]; then
+        return 0
+    fi
+    halt unreachable "the input $1 is missing or unreadable, so its command did not run"
+    end_settings
+    return 1
 }
 
 # Sends the output of the next command to a local file.
 write_file() {
     output_file=$1
     case $1 in \~/*) output_file=$HOME${1#?} ;; esac
+    [ -z "$1" ] || return 0
+    halt failed 'the name after output-file= is empty'
+    end_settings
+    return 1
 }
 
 # Gives the output file at most this mode.
