@@ -11,7 +11,7 @@ use crate::library::show_line;
 use crate::plan::{Step, StepKind};
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
-use crate::syntax::{CommandCall, SimpleWord, Written, find_all};
+use crate::syntax::{CommandCall, Expression, SimpleWord, Written, find_all};
 use crate::transport::StepPath;
 
 pub(in crate::run) struct RepeatedBlock<'e, 'w>(pub &'e Executor<'w>);
@@ -20,7 +20,8 @@ impl<'e> RepeatedBlock<'e, '_> {
     /// The value that this `let` had in the earlier attempt, unless it differs each time anyway.
     pub fn first_value(&self, context: &ExecutionContext, written: &Written) -> Option<&'e str> {
         static VOLATILE: LazyLock<Regex> = LazyLock::new(|| {
-            Regex::new(r#"^\W*(now\b|probe \W*(date|mktemp|uuidgen|openssl rand)\b)"#).expect("it is tested")
+            Regex::new(r"^\W*now\b|\b(date|mktemp|uuidgen|rand|df|free|uptime|loadavg)\b")
+                .expect("it is tested")
         });
         let first = self
             .0
@@ -31,7 +32,19 @@ impl<'e> RepeatedBlock<'e, '_> {
             .first_values
             .get(&context.path)?;
         let acts = find_all::<CommandCall>(written).iter().any(|it| it.acts);
-        (!acts && !VOLATILE.is_match(&describe(&written.node))).then_some(first)
+        // A value that is only computed differs because another one does.
+        let measures = find_all::<Expression>(written).iter().any(|it| {
+            matches!(
+                it,
+                Expression::Command(_)
+                    | Expression::Succeeds(_)
+                    | Expression::Name(_)
+                    | Expression::Call { .. }
+                    | Expression::On(_)
+                    | Expression::Locally(_)
+            )
+        });
+        (measures && !acts && !VOLATILE.is_match(&describe(&written.node))).then_some(first)
     }
 
     /// Asks if a `let` has another value now.

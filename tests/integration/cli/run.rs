@@ -547,7 +547,10 @@ fn repeated_block_does_not_take_its_own_change_for_the_state_before() {
             r#"let m = probe "cat new"; if $m is "new" < CHANGE >; skip "done""#,
             0,
         ),
-        (r#"let time = probe "date +%N"; CHANGE; note $time"#, 0),
+        (
+            r#"let time = probe "date +%N"; let name = "old-$time"; CHANGE; note $name"#,
+            0,
+        ),
         (
             r#"copy "new" to "target"; if not (succeeds "test -e fine") < run "id"; fail "no" >"#,
             0,
