@@ -250,6 +250,7 @@ impl Checker<'_, '_> {
         self.name_value(text, &kind, name.span);
         self.scope.add(Binding {
             given: Vec::new(),
+            has_escape: false,
             name: name.node.clone(),
             kind,
             span: name.span,
@@ -266,6 +267,7 @@ impl Checker<'_, '_> {
     pub(super) fn lend(&mut self, name: &str, kind: Type, at: Span) {
         self.scope.add(Binding {
             given: Vec::new(),
+            has_escape: false,
             name: name.to_owned(),
             kind,
             span: at,

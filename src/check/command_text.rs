@@ -35,10 +35,10 @@ impl Checker<'_, '_> {
             (false, _) => Purpose::Look(word),
         };
         let ok = call.named.iter().find(|(name, _)| name.node == "ok");
-        let has_ok = ok.is_some();
         let accepted = ok
             .and_then(|(_, it)| self.declared.hints.text_at(it.span))
             .unwrap_or_default();
+        let has_ok = ok.is_some() && !["0", "[0]"].contains(&accepted);
         let usage = Usage {
             accepts_no: has_ok,
             has_ok,
@@ -289,7 +289,13 @@ impl Checker<'_, '_> {
             self.findings
                 .push_overridable(ShellWarning::ContinuedComment { at });
         }
-        let is_value = |name: &String| name == "node" || self.scope.get(name).is_some();
+        // jq has variables of its own.
+        let is_passed = |name: &str| {
+            ["--arg", "--argjson"]
+                .iter()
+                .any(|it| text.text().contains(&format!("{it} {name} ")))
+        };
+        let is_value = |name: &String| (name == "node" || self.scope.get(name).is_some()) && !is_passed(name);
         let is_single = template.quoting == Quoting::Single;
         // A file that the command reads may set the variable.
         let is_sourced = text

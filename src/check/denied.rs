@@ -2,32 +2,54 @@
 
 use std::collections::HashSet;
 
+use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{CompareOperator, Expression, Literal, SimpleWord, Statement, Tree, find_all};
 
-/// The values, facts and guards that stand after `not`, before `is no`, or alone in an `if` that ends its block.
+/// The values, facts and guards whose no passes: after `not`, before `is no`, or in an `if` that ends its block.
 pub(super) fn denied_names(root: &dyn Tree) -> HashSet<String> {
-    let mut denied = Vec::new();
-    for expression in find_all::<Expression>(root) {
-        match expression {
-            Expression::Not(inner) => denied.push(&inner.node),
+    let mut search = Search::default();
+    for statement in find_all::<Statement>(root) {
+        if let Statement::If { condition, body, .. } = statement {
+            let ends = |it: &Spanned<Statement>| {
+                matches!(it.node, Statement::Simple(SimpleWord::Fail | SimpleWord::Skip, _))
+            };
+            search.walk(condition, body.iter().any(ends));
+        }
+    }
+    for written in find_all::<Spanned<Expression>>(root) {
+        search.walk(written, false);
+    }
+    search.denied
+}
+
+#[derive(Default)]
+struct Search {
+    /// A part counts only as its whole condition has it.
+    seen: HashSet<Span>,
+    denied: HashSet<String>,
+}
+
+impl Search {
+    fn walk(&mut self, written: &Spanned<Expression>, is_denied: bool) {
+        if !self.seen.insert(written.span) {
+            return;
+        }
+        match &written.node {
+            Expression::Not(inner) => self.walk(inner, !is_denied),
+            Expression::Group(inner) => self.walk(inner, is_denied),
+            Expression::And(left, right) | Expression::Or(left, right) => {
+                self.walk(left, is_denied);
+                self.walk(right, is_denied);
+            }
             Expression::Compare {
                 left,
                 operator,
                 right,
-            } if denies(operator.node, &right.node) => denied.push(&left.node),
+            } => self.walk(left, is_denied != denies(operator.node, &right.node)),
+            other if is_denied => self.denied.extend(name_of(other)),
             _ => {}
         }
     }
-    for statement in find_all::<Statement>(root) {
-        if let Statement::If { condition, body, .. } = statement
-            && body
-                .iter()
-                .any(|it| matches!(it.node, Statement::Simple(SimpleWord::Fail | SimpleWord::Skip, _)))
-        {
-            denied.push(&condition.node);
-        }
-    }
-    denied.into_iter().filter_map(name_of).collect()
 }
 
 /// `is no` or `is not yes`
@@ -41,7 +63,6 @@ pub(super) fn denies(operator: CompareOperator, right: &Expression) -> bool {
 
 fn name_of(condition: &Expression) -> Option<String> {
     match condition {
-        Expression::Group(inner) => name_of(&inner.node),
         Expression::Variable(variable) => Some(variable.name.node.clone()),
         Expression::Name(name) => Some(name.clone()),
         Expression::Call { name, .. } => Some(name.node.clone()),

@@ -115,7 +115,10 @@ pub(super) fn misread_value(
     if *kind == Type::Nodes && (placement.needs_one_line || !reads_sets) {
         return Some(Misreading::FoldedSet);
     }
-    if placement.names_file && *kind != Type::Command && known.iter().any(|it| SHELL_PATTERN.is_match(it)) {
+    if (placement.names_file || placement.is_glob)
+        && *kind != Type::Command
+        && known.iter().any(|it| SHELL_PATTERN.is_match(it))
+    {
         return Some(Misreading::QuotedWildcard);
     }
     let removes = command.split_whitespace().any(|it| it == "rm");

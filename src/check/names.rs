@@ -8,14 +8,16 @@ use super::error::{CommandError, NameError};
 use super::given::{given_parts, parts_given_to};
 use super::misleading::uses_row;
 use super::number_origin::Origin;
+use super::program::EmptyMeaning;
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::OUTSIDE_LIMIT;
 use crate::messages;
+use crate::shell::has_escape;
 use crate::syntax::{
-    Arguments, Expression, GuardCall, Statement, Template, TemplatePart, Tree, Variable, find_all,
+    Arguments, Expression, GuardCall, Statement, Template, TemplatePart, Tree, Variable, VerbCall, find_all,
 };
-use crate::value::{Column, Placement, Type};
+use crate::value::{Column, Echo, Placement, Type};
 
 impl Checker<'_, '_> {
     /// Whether `name` is a group, or a fact that may give nodes.
@@ -286,10 +288,51 @@ impl Checker<'_, '_> {
     ) {
         let provenance = Provenance::of(written, |it| self.provenance(it));
         let given = given_parts(&written.node, &self.scope);
+        let has_escape = provenance == Provenance::Written
+            && (find_all::<TemplatePart>(written)
+                .iter()
+                .any(|it| matches!(it, TemplatePart::Text(text) if has_escape(text)))
+                || find_all::<Variable>(written)
+                    .iter()
+                    .any(|it| self.has_written_escape(it)));
         self.bind_words(name, kind, role, words);
         if let Some(binding) = self.scope.newest() {
-            (binding.provenance, binding.given) = (provenance, given);
+            (binding.provenance, binding.given, binding.has_escape) = (provenance, given, has_escape);
         }
+    }
+
+    /// `copy` takes an empty `mode=` or `owner=` for none, and `fetch` an empty folder for the root.
+    pub(super) fn judge_file_arguments(&mut self, call: &VerbCall) {
+        if self.is_built_in || !["copy", "fetch"].contains(&call.name.node.as_str()) {
+            return;
+        }
+        for value in &call.arguments.positional {
+            if let Expression::Variable(variable) = &value.node {
+                self.learned
+                    .nonempty
+                    .insert(variable.name.span, EmptyMeaning::NamesAnotherFile);
+            }
+        }
+        for (_, value) in &call.arguments.named {
+            // A verb may pass on its own default.
+            if let Expression::Variable(variable) = &value.node
+                && self
+                    .scope
+                    .get(&variable.name.node)
+                    .is_some_and(|it| it.role != Role::Parameter)
+                && self.provenance(variable) == Provenance::Measured
+            {
+                self.learned
+                    .nonempty
+                    .insert(variable.name.span, EmptyMeaning::KeepsDefault);
+            }
+        }
+    }
+
+    fn has_written_escape(&self, variable: &Variable) -> bool {
+        self.scope
+            .get(&variable.name.node)
+            .is_some_and(|it| it.has_escape)
     }
 
     /// Notes a place where a given value may be wrong: by a leading `~/`, by being empty, or by a `*`.
@@ -316,6 +359,14 @@ impl Checker<'_, '_> {
         at: Span,
     ) {
         self.learned.rowless.extend(self.scope.parts_behind(variable));
+        // `misread_value` sees a text that is written out and printed directly.
+        let is_seen = placement.echo == Echo::Plain && self.known_words(variable).is_some();
+        if (placement.echo == Echo::Plain || (placement.echo == Echo::Bash && placement.is_assigned))
+            && !is_seen
+            && self.has_written_escape(variable)
+        {
+            self.warn_misleading(Misreading::EchoEscape, at);
+        }
         let Some(binding) = self.scope.get(&variable.name.node) else {
             return;
         };

@@ -151,14 +151,18 @@ pub struct FactDefinition {
 pub(crate) enum EmptyMeaning {
     ExcludesNobody,
     MatchesEverything,
+    KeepsDefault,
+    NamesAnotherFile,
 }
 
 impl EmptyMeaning {
     pub(crate) fn describe(self, name: &str) -> String {
-        let name = format!("`${name}`");
+        let (bare, name) = (name, format!("`${name}`"));
         match self {
+            EmptyMeaning::NamesAnotherFile => crate::messages::empty_in_path(&bare),
             EmptyMeaning::ExcludesNobody => crate::messages::empty_as_node(&name),
             EmptyMeaning::MatchesEverything => crate::messages::empty_pattern(&name),
+            EmptyMeaning::KeepsDefault => crate::messages::empty_option(&name),
         }
     }
 }

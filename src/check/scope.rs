@@ -22,6 +22,8 @@ pub(super) struct Binding {
     pub(super) default: Option<String>,
     pub(super) provenance: Provenance,
     pub(super) given: Vec<GivenPart>,
+    /// Whether it is made of a written text with a backslash that `echo` may read.
+    pub(super) has_escape: bool,
 }
 
 /// A parameter inside a value.

@@ -103,7 +103,10 @@ impl Checker<'_, '_> {
                 self.scope.know(&name.node, constant_text(&value.node));
                 super::numbers::remember(name, value, &mut self.scope);
             }
-            Statement::Verb(call) => self.verb_call(call, at),
+            Statement::Verb(call) => {
+                self.judge_file_arguments(call);
+                self.verb_call(call, at);
+            }
             _ => self.compound(written),
         }
     }

@@ -234,7 +234,7 @@ impl Context<'_> {
         for field in &variable.fields {
             value = self.field(value, &field.node, field.span)?;
         }
-        if matches!(&value, Value::Text(text) if text.trim().is_empty())
+        if matches!(&value, Value::Text(text) | Value::Path(text) if text.trim().is_empty())
             && let Some(meaning) = self.program.nonempty.get(&variable.name.span)
         {
             return Ok(Value::unknown(meaning.describe(name)));

@@ -289,7 +289,7 @@ impl Expander<'_> {
             "esac",
         ];
         choices.extend(otherwise.map(str::to_owned));
-        if parameters.named.iter().next().is_some() {
+        if !parameters.named.is_empty() {
             choices.push("note_argument \"$argument\"".to_owned());
         }
         let mut lines = block("for argument in \"$@\"; do", choices, "done");

@@ -25,6 +25,7 @@ messages! {
     bare_path() = "a path, because of its line end; remove that with `| trim`";
     given_twice(what) = "{what} is given twice";
     file_endings() = "asc bak cer cert cfg cnf conf crt csr csv dat env gz hosts html ini j2 json jsonl key keyring list log lst md out pem properties pub py runbook secret sh sql text tmp tmpl token toml tsv txt xml yaml yml";
+    empty_option(name) = "{name} is empty, and `copy` would ignore this option; test for that first with `if`";
     empty_pattern(name) = "{name} is empty, and as a pattern it would match everything; test for that first with `if`";
     literal_match(pattern) = "the text contains `{pattern}`, which does not match as a regular expression; compare with `is`, or escape its signs";
     padded_number(left, right) = "`{left}` and `{right}` are one number, but different words; read the text as an `int` first";

@@ -20,7 +20,7 @@ use super::pipefail::{Wrapping, doubts_answer, is_one_command, pipe_checks};
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::status::follow_statuses;
-use super::tree::{WordRole, assignments, program_name, range, substitutions, words};
+use super::tree::{WordRole, assignments, nested_backticks, program_name, range, substitutions, words};
 use super::{WARNING_MARK, is_mark};
 use crate::value::{CommandLine, Echo, StatusChecks, quote};
 
@@ -96,7 +96,11 @@ pub(super) fn instrument(text: &str, checks_pipes: bool, checks: StatusChecks) -
     let (None, Ok(body)) = (plain_words(text), parse_strictly(text)) else {
         return Some(Cow::Borrowed(text));
     };
-    let statuses = follow_statuses(&body, text);
+    let mut statuses = follow_statuses(&body, text);
+    for nested in nested_backticks(&body, text) {
+        statuses.pipelines.retain(|sign, _| !nested.contains(sign));
+        statuses.sites.retain(|(start, _), _| !nested.contains(start));
+    }
     let mut rewriter = Rewriter {
         text,
         checks,

@@ -9,7 +9,7 @@ use super::outcome::{is_test, may_fail};
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::status::follow_statuses;
-use super::tree::program_name;
+use super::tree::{nested_backticks, program_name};
 use crate::value::StatusChecks;
 
 /// A loop may fail in thousands of turns.
@@ -52,7 +52,7 @@ pub(crate) fn find_losses(text: &str) -> Losses {
         kinds: statuses.losses.into_iter().collect(),
         checked_pipe: statuses.pipelines.keys().next().copied(),
         pipes_do_not_fit: checks_do_not_fit && instrument(text, true, StatusChecks::None).is_none(),
-        checks_do_not_fit,
+        checks_do_not_fit: checks_do_not_fit || !nested_backticks(&body, text).is_empty(),
     }
 }
 

@@ -93,7 +93,7 @@ pub(super) fn pipe_checks<'p>(
 pub(super) fn doubts_answer(pipeline: &LossyPipeline, checks: StatusChecks) -> bool {
     match pipeline.answer {
         Some(Fate::Final) => checks == StatusChecks::Question,
-        Some(Fate::Tested) => checks != StatusChecks::None,
+        Some(Fate::Tested | Fate::Handled) => checks != StatusChecks::None,
         _ => false,
     }
 }

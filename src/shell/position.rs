@@ -39,6 +39,8 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
     };
     let mut found: BTreeMap<char, Placement> = BTreeMap::new();
     let statements = all_statements(&body);
+    let globs = statements.iter().flat_map(|(it, _)| patterns(it));
+    let globs = String::from_iter(globs.map(|it| it.span.slice(source)));
     let relies_on_echo = relies_on_echo(&body, source);
     // A value also reaches `echo` through a variable of the shell.
     let other_echo = if has_sure_echo(&body, source) {
@@ -106,6 +108,7 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         // `shift` walks through arguments as a loop does.
         placement.is_loop |= held_in_paths.contains(&mark) && source.contains("shift");
         placement.may_be_evaluated = evaluates_text;
+        placement.is_glob = globs.contains(mark);
         placement.is_pattern = before.trim_end().ends_with(" =~");
         let is_open = |opening: &str, closing: &str| before.rfind(opening) > before.rfind(closing);
         placement.stands_among_operators = (is_open("${", "}") || is_open("[[ ", " ]]"))
@@ -177,6 +180,7 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             placement.needs_item =
                 (tests_operand && role == WordRole::Argument) || starts == mark.to_string();
             placement.needs_one_line = takes_names && role != WordRole::Assigned;
+            placement.is_assigned = role == WordRole::Assigned;
             placement.is_wrapped = role == WordRole::Argument && program.starts_with(mark);
             placement.is_loop = matches!(statement.command, Command::Compound(CompoundCommand::For(_)));
             placement.needs_bare_line = !is_echo && program != "printf" && role != WordRole::Assigned;

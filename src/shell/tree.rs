@@ -332,6 +332,25 @@ pub(super) fn all_statements(body: &StmtSeq) -> Vec<(&Stmt, bool)> {
     all
 }
 
+/// Where backticks stand inside backticks. Text that is added there would need other escapes.
+pub(super) fn nested_backticks(body: &StmtSeq, source: &str) -> Vec<Range<usize>> {
+    if !source.contains("\\`") {
+        return Vec::new();
+    }
+    let statements = all_statements(body);
+    let outer = statements.iter().filter(|(_, in_backticks)| !in_backticks);
+    let outer = outer
+        .flat_map(|(it, _)| substitutions(it))
+        .filter(|(_, it)| it.has_backticks);
+    let mut pairs = Vec::new();
+    for (_, it) in outer {
+        let text = source.get(it.at.clone()).unwrap_or_default();
+        let signs = Vec::from_iter(text.match_indices("\\`").map(|(at, _)| it.at.start + at));
+        pairs.extend(signs.chunks_exact(2).map(|pair| pair[0]..pair[1] + 2));
+    }
+    pairs
+}
+
 /// Whether a statement is an `if`, a `case` or a loop.
 pub(super) fn is_block(statement: &Stmt) -> bool {
     use CompoundCommand::{ArithmeticFor, Case, For, If, Until, While};

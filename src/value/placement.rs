@@ -65,6 +65,10 @@ pub(crate) struct Placement {
     pub refuses_mask: bool,
     /// Whether it follows `=~`, where quotes turn a regular expression into plain text.
     pub is_pattern: bool,
+    /// Whether it is a pattern of `case` or `[[ ]]`, where quotes turn a `*` into plain text.
+    pub is_glob: bool,
+    /// Whether a variable of the shell gets it.
+    pub is_assigned: bool,
     /// Whether it is a whole statement among others, so that a `command` with several parts needs braces.
     pub is_statement: bool,
     /// Whether it follows a wrapper such as `sudo`, which would get only the first part of a `command`.

@@ -412,6 +412,27 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < run 'x=`cat \`echo missing\` | head -\`echo 1\`` && save x' >"#,
+        None,
+    ),
+    (
+        r#"on a < let m = probe "true"; copy "value" to "private" mode=$m; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"verb v(m: string = "") < copy "value" to "usual" mode=$m >; on a < v; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < run 'x=`y=\`seq 1 | cat\` && echo $y` && save $x || save bad' >"#,
+        Some("[1]"),
+    ),
+    (r#"on a < run 'x=`echo \`seq 1\` | fails` && save $x' >"#, None),
+    (
+        r#"on a < run "ls . nothing 2>&1 | cat | grep -q . && save found || save missing" >"#,
+        None,
+    ),
+    (
         r#"on a < probe "seq 200000 && echo E" expect=/\A[^E]*\z/; run "save x" >"#,
         None,
     ),
@@ -1306,6 +1327,7 @@ fn value_behind_an_escaped_dollar_is_reported() {
         (r"save \$((days * 24))", true),
         (r"save \${days%0}", true),
         (r"save \$days", true),
+        (r"jq -n --arg days $days '\$days'", false),
         (r"days=$days && save \$((days * 24))", false),
         (r"save \$(($days * 24))", false),
         (r"for days in 1; do save \$days || exit; done", false),
@@ -1401,6 +1423,7 @@ fn denied_answer_is_followed_through_names() {
             ("require (IT is no)", true),
             (r#"if IT < fail "bad" >"#, true),
             ("require (IT)", false),
+            (r#"if not IT < fail "good" >"#, false),
         ] {
             let runbook = format!("{head}\non a <\n{step}\n{}\n>", test.replace("IT", condition));
             let found =
@@ -1424,6 +1447,29 @@ fn exclusion_in_a_given_set_takes_its_node_out_or_is_refused() {
         ] {
             let ran = host.run_whole("param p: nodes = a\non $p < run \"save $node\" >", &[given]);
             assert_eq!(host.take("saved").as_deref(), saved, "{given}: {}", told(&ran));
+        }
+    }
+}
+
+#[test]
+fn step_with_a_missing_file_changes_nothing() {
+    let steps = [
+        r#"run "cat >saved" input-file="missing""#,
+        r#"run "cat >saved" input-file=$empty"#,
+        r#"run "cat >saved" input-file=$given"#,
+        r#"probe "id" output-file=$empty"#,
+        r#"copy "it.runbook" to $empty"#,
+    ];
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        for step in steps {
+            let block = format!("let empty = probe \"true\"\nnote \"$empty$given\"\n{step}\nrun \"save x\"");
+            let ran = host.run_whole(&format!("param given: path = x\non a <\n{block}\n>"), &["given="]);
+            assert_eq!(
+                (ran.status.success(), host.take("saved")),
+                (false, None),
+                "{step}: {}",
+                told(&ran)
+            );
         }
     }
 }
@@ -1621,6 +1667,26 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"let x = 'C:\new'; run "y=$x && echo \"\$y\"""#,
+        r#"let x = 'C:\new'; run "y=$x && printf %s \"\$y\"""#,
+    ),
+    (
+        r#"let a = 'C:\new'; let x = "dir=$a"; run "echo $x""#,
+        r#"let a = 'C:\new'; let x = "dir=$a"; run "printf %s $x""#,
+    ),
+    (
+        r#"let r = row p='C:\new'; run "echo ${r.p}""#,
+        r#"let r = row p='C:/new'; run "echo ${r.p}""#,
+    ),
+    (
+        r#"let p = "a*"; run "case $v in $p) id ;; esac""#,
+        r#"let p = "a"; run "case $v in $p*) id ;; esac""#,
+    ),
+    (
+        r#"let p = "a*"; run "[[ $v == $p ]]""#,
+        r#"let p = "a"; run "[[ $v == $p* ]]""#,
+    ),
     (
         r#"let j = $v | json; run "case ${j.a} in true) id ;; esac""#,
         r#"let j = $v | json; run "case ${j.a} in yes) id ;; esac""#,

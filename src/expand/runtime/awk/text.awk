@@ -169,7 +169,7 @@ function in_json(v) {
 
 # A text that is unknown, for this reason, if it is empty.
 function nonempty(v, why) {
-    return v ~ /^t/ && trim(substr(v, 2)) == "" ? "?" why : v
+    return v ~ /^[tp]/ && trim(substr(v, 2)) == "" ? "?" why : v
 }
 
 # A command with one text for the inside of another command, and one for when it runs by itself.
