@@ -266,8 +266,7 @@ impl Checker<'_, '_> {
                 if let Some((_, placement)) = placement {
                     let mut placement = placement.clone();
                     placement.touches_value = template.values_beside(at) != [None, None];
-                    placement.may_widen &= purpose == Purpose::Act;
-                    self.judge_source(variable, &kind, &mut placement, at);
+                    self.judge_source(variable, &kind, &mut placement, (at, purpose == Purpose::Act));
                     self.place_value((variable, &kind, at), placement, text.text());
                 }
             }

@@ -356,7 +356,7 @@ impl Checker<'_, '_> {
         variable: &Variable,
         kind: &Type,
         placement: &mut Placement,
-        at: Span,
+        (at, acts): (Span, bool),
     ) {
         self.learned.rowless.extend(self.scope.parts_behind(variable));
         // `misread_value` sees a text that is written out and printed directly.
@@ -394,7 +394,7 @@ impl Checker<'_, '_> {
         self.judge_vanishing(variable, kind, at);
         // Only the run knows whether a value from JSON is a list, so `check` cannot warn.
         placement.needs_item |=
-            *kind == Type::Any && provenance == Provenance::Measured && !self.is_list(variable, kind);
+            acts && *kind == Type::Any && provenance == Provenance::Measured && !self.is_list(variable, kind);
     }
 
     /// Warns of a measured list that nothing has counted, at a place where no item means everything. For a verb's

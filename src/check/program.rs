@@ -390,6 +390,10 @@ impl Program {
             .is_some_and(|fact| !is_among_rows || !fact.reads_clock() || fact.parameters.is_empty())
     }
 
+    pub(crate) fn is_text_fact(&self, module: &str, name: &str) -> bool {
+        self.fact(module, name).is_some_and(|it| it.kind == Type::String)
+    }
+
     /// The names that a user's condition compares, and that can only be columns.
     pub(crate) fn compared_columns<'c>(
         &self,

@@ -207,7 +207,8 @@ impl Context<'_> {
         Truth::No
     }
 
-    /// Whether a node's name, in any case, is a line of a text, one of several names on a line, or the host of a URL.
+    /// Whether a node's name, in any case, is a line of a text, one of several names on a line or in a range, or the
+    /// host of a URL.
     fn lists_node(&self, text: &str, node: &NodeName) -> bool {
         let is_it = |name: &str| name.eq_ignore_ascii_case(node.as_str());
         let mut words = text.split(['\n', '\t', ' ', ',']).filter(|it| !it.is_empty());
@@ -215,7 +216,11 @@ impl Context<'_> {
             .rsplit("://")
             .next()
             .and_then(|it| it.rsplit('@').next()?.split('/').next());
+        let range = text
+            .contains('[')
+            .then(|| Value::read(text, &Type::Nodes, &|it| self.inventory.find(it)));
         text.split('\n').any(is_it)
+            || matches!(range, Some(Ok(Value::Nodes(nodes))) if nodes.contains(node))
             || host.is_some_and(|it| self.inventory.find(it).as_ref() == Some(node))
             || (words.clone().any(is_it) && words.all(|it| self.inventory.find(it).is_some()))
     }

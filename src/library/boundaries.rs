@@ -51,6 +51,13 @@ pub(super) fn is_grouped(mut outwards: impl Iterator<Item = char>, separator: Op
         && outwards.next().is_some_and(|it| it.is_ascii_digit())
 }
 
+/// Whether a comma and exactly three digits follow.
+pub(super) fn goes_on_with_thousands(after: &str) -> bool {
+    after
+        .strip_prefix(',')
+        .is_some_and(|it| it.bytes().take_while(u8::is_ascii_digit).count() == 3)
+}
+
 /// Whether a point or a sign before a number belongs to it, as in `.5` and `-5GB`, but not in `disk-5GB` or `...5`.
 pub(super) fn has_prefix(before: &str, number: &str) -> bool {
     let mut letters = before.chars().rev();

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use regex::{Captures, Regex};
 
 use super::boundaries::{
-    follows_larger_unit, goes_on_after, goes_on_before, has_prefix, is_exponent, is_grouped, is_joined,
-    is_next_key, is_prerelease,
+    follows_larger_unit, goes_on_after, goes_on_before, goes_on_with_thousands, has_prefix, is_exponent,
+    is_grouped, is_joined, is_next_key, is_prerelease,
 };
 use super::error::{accept_none, keep_lines_first, show_line};
 use super::{
@@ -205,6 +205,12 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
             && !part.as_str().contains('.')
             && after.starts_with(',')
             && is_grouped(after.chars(), None);
+        // So may that in `used 1,234,` be a part of the number. Only `{n: int},` alone reads a list.
+        let has_thousands = all.end == part.end() + 1
+            && all.start < part.start()
+            && is_number
+            && part.len() <= 3
+            && goes_on_with_thousands(after);
         // The space may be a part of the path.
         let is_path_cut = index == last
             && column.kind == Type::Path
@@ -217,6 +223,7 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
                 .is_empty();
         let is_cut = is_path_cut
             || has_decimal_comma
+            || has_thousands
             || (index == 1 && template.has_open_start && is_cut_before)
             || (index == last && template.has_open_end && is_cut_after);
         if is_cut {

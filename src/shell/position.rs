@@ -194,7 +194,7 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             if is_echo && role == WordRole::Argument {
                 placement.echo = Echo::Plain;
             }
-            placement.may_widen = !takes_names
+            placement.may_widen = (!takes_names || program == "ls")
                 && !is_echo
                 && !["printf", "kill", "cp", "mv", "chown", "chmod", "systemctl"].contains(&program.as_str())
                 && written_arguments(statement, source).last() == Some(&mark.to_string().as_str());

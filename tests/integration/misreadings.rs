@@ -10,6 +10,17 @@ use crate::support::program;
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
     (
+        "used 1,234,567, free 5",
+        r#"$v | match "used {n: int}," | get n"#,
+        None,
+    ),
+    (
+        "used 1,2345",
+        r#"$v | match "used {n: int}," | get n"#,
+        Some("[1]"),
+    ),
+    ("1,200,3", r#"$v | split "," | sum"#, Some("[204]")),
+    (
         "A B C\na up 1\n\nb down",
         r#"$v | columns | where b is "down" | known | count"#,
         Some("[1]"),
@@ -1475,6 +1486,18 @@ fn step_with_a_missing_file_changes_nothing() {
 }
 
 #[test]
+fn order_waits_for_a_leader_that_is_an_empty_text() {
+    let runbook = r#"
+        fact leader: string < on any all_nodes < probe "sh ask" > >
+        on a + b serially, leader last < run "echo $node >>saved" >"#;
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        host.write("ask", "if [ -e elected ]; then echo a; else : >elected; fi");
+        let ran = host.run_whole(runbook, &[]);
+        assert_eq!(host.take("saved").as_deref(), Some("b\na\n"), "{}", told(&ran));
+    }
+}
+
+#[test]
 fn step_after_a_stop_waits_until_the_service_has_stopped() {
     // After its stop, the service says once more that it runs.
     let control =
@@ -1667,6 +1690,14 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"let l = $v | lines; run "ls $l | xargs rm""#,
+        r#"for l in ($v | lines) < run "ls $l | xargs rm" >"#,
+    ),
+    (
+        r#"let l = $v | lines; probe "du -s $l""#,
+        r#"for l in ($v | lines) < probe "du -s $l" >"#,
+    ),
     (
         r#"let x = 'C:\new'; run "y=$x && echo \"\$y\"""#,
         r#"let x = 'C:\new'; run "y=$x && printf %s \"\$y\"""#,

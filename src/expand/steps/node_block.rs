@@ -230,7 +230,10 @@ impl Expander<'_> {
                     let written =
                         crate::diagnostic::Spanned::new(Expression::Name(fact.node.clone()), fact.span);
                     let question = self.ask(context, "put_value", &fact.node, |it, function, context| {
-                        let code = it.argument(function, &context.scope, &written, &Type::Nodes)?;
+                        let mut code = it.argument(function, &context.scope, &written, &Type::Nodes)?;
+                        if it.plan.program.is_text_fact(&context.scope.module, &fact.node) {
+                            code = format!("some_nodes({code}, {})", awk_string(&fact.node));
+                        }
                         Ok(format!("unknown_value({code}, {})", awk_string(&fact.node)))
                     })?;
                     let is_strict = self.plan.has_strict_order(&context.scope.module, fact, on);

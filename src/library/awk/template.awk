@@ -83,6 +83,9 @@ function read_field_value(piece,    text, v) {
     # The first comma in "0,52," may be a decimal comma, even if the template ends with a comma.
     if (piece == piece_count - 1 && piece_text[piece_count] == "," && field_kind[piece] == "f" && text !~ /[.]/ && substr(match_text, field_end[piece], 2) ~ /^,[0-9]/)
         return "?" @part_of_longer(show_line(text))
+    # So may that in "used 1,234," be a part of the number. Only `{n: int},` alone reads a list.
+    if (piece > 1 && piece == piece_count - 1 && piece_text[piece_count] == "," && index("ifds%rv", field_kind[piece]) && length(text) <= 3 && substr(match_text, field_end[piece], 5) " " ~ /^,[0-9][0-9][0-9][^0-9]/)
+        return "?" @part_of_longer(show_line(text))
     # The space may be a part of the path.
     if (piece == piece_count && field_kind[piece] == "p" && substr(match_text, field_end[piece], 200) ~ /^[ \t\r]*[^ \t\r\n]/)
         return "?" @part_of_longer(show_line(text))

@@ -135,9 +135,14 @@ impl Executor<'_> {
     ) -> Result<NodeSet, Interrupt> {
         let written = Spanned::new(Expression::Name(fact.node.clone()), fact.span);
         let end = self.now() + ORDER_LIMIT;
+        let is_text = self.plan.program.is_text_fact(&context.frame.module, &fact.node);
         let last = loop {
             // A resume reads it again, unless a change has followed.
-            let read = self.value_as(&context.deciding(), &written, &Type::Nodes).await;
+            let mut read = self.value_as(&context.deciding(), &written, &Type::Nodes).await;
+            // During an election, a client prints no name.
+            if is_text && matches!(&read, Ok(Value::Nodes(nodes)) if nodes.is_empty()) {
+                read = Err(context.fail(RunFailureKind::Failed, messages::empty_as_node(&fact.node)));
+            }
             match read {
                 Ok(Value::Nodes(nodes)) => break nodes,
                 Err(_) | Ok(_) if self.is_dry_run() && self.has_held_back() => break NodeSet::default(),

@@ -211,6 +211,7 @@ function surely_matches(a, b,    found, lines, count, at, is_inside) {
 # Unknown if a text is no node's name, but matches this one apart from case, as a line, among other names or in a URL; otherwise empty.
 function doubt_node(text, node,    words, count, at, is_listed, has_other, host) {
     host = text ~ /^[tpS]/ ? show(text) : ""
+    if (index(host, "[") && index(" " substr(read_plain(host, "N"), 2) " ", " " show(node) " ")) return "?" @nearly_node(show_line(host), show(node))
     if (sub(/^.*(:\/\/|@)/, "", host) + sub(/\/.*/, "", host) && find_node(host) == show(node)) return "?" @nearly_node(show_line(show(text)), show(node))
     if (text !~ /^[tpS]/ || !index(tolower(show(text)), tolower(show(node)))) return ""
     count = split(show(text), words, /[\n\t ,]+/)

@@ -162,6 +162,11 @@ function unmasked(v, name) {
     return !failed(v) && has_mask(v) ? "?" @masked_value(name) : v
 }
 
+# The nodes that a text names. They are unknown if it names none.
+function some_nodes(v, name) {
+    return v == "N" ? "?" @empty_as_node(name) : v
+}
+
 # A value at a place of JSON, which has its own words for yes and no.
 function in_json(v) {
     return v == "byes" ? "ttrue" : v == "bno" ? "tfalse" : v
