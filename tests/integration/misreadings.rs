@@ -19,7 +19,11 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
         r#"$v | match "used {n: int}," | get n"#,
         Some("[1]"),
     ),
-    ("1,200,3", r#"$v | split "," | sum"#, Some("[204]")),
+    (
+        "1,200,3",
+        r#"$v | split "," | join " " | match "{n: int}" | get n | sum"#,
+        Some("[204]"),
+    ),
     (
         "A B C\na up 1\n\nb down",
         r#"$v | columns | where b is "down" | known | count"#,
