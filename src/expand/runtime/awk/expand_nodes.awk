@@ -17,6 +17,7 @@ function expand_nodes(text,    found, names, count, at, set) {
 function expand_written(text, with_groups,    operator, set, term) {
     set_rest = text
     set_left = 1000000
+    set_has_stranger = 0
     sub(/^[[:space:]]+/, "", set_rest)
     set = "N"
     operator = set_rest == "" ? "" : ","
@@ -70,7 +71,7 @@ function read_term(with_groups,    is_group, parts, letter, names, count, at, se
             if (failed(found)) return found
             # An address or an alias after `!` must take its node out, and a wrong name must not pass there.
             if (find_node(found) != "") found = find_node(found)
-            else if (!with_groups) return "!f" @nodes_of_inventory()
+            else set_has_stranger = 1
             set = set " " found
         }
         return "N" sort_nodes(set)

@@ -82,15 +82,10 @@ function read_list(text, code,    words, count, at, list, v) {
 }
 
 # A set of nodes written without groups.
-function read_nodes(text,    found, names, count, at, set) {
+function read_nodes(text,    found) {
     found = expand_written(text, 0)
     if (failed(found)) return not_read(text, @node_set_example())
-    count = split(substr(found, 2), names, " ")
-    for (at = 1; at <= count; at++) {
-        if (find_node(names[at]) == "") return not_read(text, @nodes_of_inventory())
-        set = set " " find_node(names[at])
-    }
-    return "N" sort_nodes(set)
+    return set_has_stranger ? not_read(text, @nodes_of_inventory()) : found
 }
 
 # Parses a 64-bit integer with an optional sign; empty if invalid.
