@@ -23,6 +23,11 @@ pub(crate) struct Word {
 }
 
 impl Word {
+    /// The text that a question gives when the script runs.
+    fn text_of(question: &str) -> Word {
+        Word::found(vec![vec![format!("text_of {question}")]], "\"$text\"".to_owned())
+    }
+
     /// A word of the shell that needs nothing before.
     pub fn plain(text: String) -> Word {
         Word {
@@ -309,11 +314,7 @@ impl Expander<'_> {
         if let Some(text) = self.known_text(context, written) {
             return Ok(Word::known(&text));
         }
-        let argument = self.text_word(context, written)?;
-        Ok(Word::found(
-            vec![vec![format!("text_of {argument}")]],
-            "\"$text\"".to_owned(),
-        ))
+        Ok(Word::text_of(&self.text_word(context, written)?))
     }
 
     /// The name of a file as a word. Unlike a message, it must be known, and follows the rules for paths.
@@ -334,10 +335,7 @@ impl Expander<'_> {
                 Ok(format!("file_name({code})"))
             },
         )?;
-        Ok(Word::found(
-            vec![vec![format!("text_of {question}")]],
-            "\"$text\"".to_owned(),
-        ))
+        Ok(Word::text_of(&question))
     }
 
     /// A number, of a count or of seconds, as a word.
