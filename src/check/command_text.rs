@@ -424,6 +424,7 @@ impl Checker<'_, '_> {
         // A mask may be shown.
         placement.refuses_mask &=
             placement.echo != Echo::Plain || text.replace(">&2", "").contains(['>', '|']);
+        placement.meets_login_shell &= provenance != Provenance::Written && is_text;
         placement.may_be_evaluated &= provenance != Provenance::Written && is_text;
         if !is_text || provenance == Provenance::Written {
             placement.echo = Echo::Own;
@@ -463,6 +464,7 @@ impl Checker<'_, '_> {
             .filter(|it| it.role == Role::Parameter)
         {
             placement.default.clone_from(&binding.default);
+            placement.meets_login_shell &= !binding.default.as_ref().is_some_and(|it| it.contains('$'));
             if self.place.body == Body::Script && placement.hazard.is_some() {
                 self.learned.placed_parameters.push((binding.name.clone(), at));
             }

@@ -3,10 +3,10 @@ use std::sync::Arc;
 use super::sieve::Sieve;
 use super::{Context, EvaluateError, Frame, Polarity, Stop};
 use crate::diagnostic::{Span, Spanned};
-use crate::library::{Apply, FilterArguments, PICKING_KEYS, find_filter};
+use crate::library::{Apply, FilterArguments, FilterError, PICKING_KEYS, find_filter};
 use crate::messages;
 use crate::syntax::{Arguments, Expression, FilterCall, FilterForm};
-use crate::value::{Column, Row, Table, Truth, Value};
+use crate::value::{Column, Row, Table, Truth, Value, masked_secrets, unmasked_value};
 
 impl Context<'_> {
     /// What comes out of `filters` when `value` flows in.
@@ -266,6 +266,25 @@ fn of_rows(values: Vec<Value>) -> Value {
     }
 }
 
+/// A filter's result, or unknown if it would differ with a secret in place of its `***`.
+fn despite_masks(
+    value: Value,
+    filter: impl Fn(Value) -> Result<Value, FilterError>,
+) -> Result<Value, FilterError> {
+    let secrets = masked_secrets();
+    if secrets.is_empty() {
+        return filter(value);
+    }
+    let result = filter(value.clone())?;
+    for secret in &secrets {
+        let printed = unmasked_value(&value, secret);
+        if printed != value && filter(printed).ok() != Some(unmasked_value(&result, secret)) {
+            return Ok(Value::unknown(messages::compares_mask()));
+        }
+    }
+    Ok(result)
+}
+
 fn apply_filter(
     value: Value,
     call: &FilterCall,
@@ -279,7 +298,7 @@ fn apply_filter(
         at: call.name.span,
     })?;
     match filter.apply {
-        Apply::Pure(apply) => apply(value, arguments).map_err(|error| {
+        Apply::Pure(apply) => despite_masks(value, |it| apply(it, arguments)).map_err(|error| {
             let help = miette::Diagnostic::help(&error).map(|help| help.to_string());
             EvaluateError::Filter {
                 filter: name.to_owned(),

@@ -128,6 +128,7 @@ pub(super) fn placed(
         (placement.may_be_evaluated, 'e'),
         (placement.is_statement, 'g'),
         (placement.is_wrapped, 'w'),
+        (placement.meets_login_shell, 'u'),
         (placement.stands_among_operators, 'o'),
         (placement.refuses_pattern, 'p'),
         (placement.refuses_mask, 'm'),

@@ -4,9 +4,6 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use crate::inventory::MASK;
-use crate::value::has_mask;
-
 /// Whether `-` or `_` joins another word.
 pub(super) fn is_joined(mut outwards: impl Iterator<Item = char>) -> bool {
     matches!(outwards.next(), Some('-' | '_')) && outwards.next().is_some_and(|it| it.is_ascii_alphanumeric())
@@ -69,9 +66,6 @@ pub(super) fn has_prefix(before: &str, number: &str) -> bool {
 }
 
 pub(super) fn goes_on_before(text: &str) -> bool {
-    if text.ends_with(MASK) && has_mask(MASK) {
-        return true;
-    }
     let mut letters = text.chars().rev();
     match letters.next() {
         Some('.' | '\u{a0}' | '\u{202f}') => letters.next().is_some_and(|letter| letter.is_ascii_digit()),
@@ -81,9 +75,6 @@ pub(super) fn goes_on_before(text: &str) -> bool {
 }
 
 pub(super) fn goes_on_after(text: &str) -> bool {
-    if text.starts_with(MASK) && has_mask(MASK) {
-        return true;
-    }
     let mut letters = text.chars();
     match letters.next() {
         // Some locales group digits with a no-break space.

@@ -20,6 +20,7 @@ messages! {
     not_words(name) = "`${name}` is a row or a table, and no text; name one of its fields inside the braces";
     matches_no_json(pattern) = "/{pattern}/ is written for JSON, but this value has been parsed; compare a field, or match the output before `| json`";
     masked_value(name) = "`{name}` has `***` where the host may have printed a secret, so it would not arrive unchanged; edit the text on the host, or pass the secret itself";
+    through_login_shell(name) = "`sudo -i` and `sudo -s` would change `{name}`, because it has a `$` or a line break; leave out that option, or pass it as `input=`";
     compares_mask() = "the answer depends on a secret that the host has printed, and quorate sees only `***`; compare on the host";
     header_lacks_column(name) = "the output has one line, and `{name}` is none of its words, so it may be a message and no header";
     bare_path() = "a path, because of its line end; remove that with `| trim`";

@@ -45,6 +45,8 @@ const fn carrier(names: &'static [&'static str], valued: &'static str, operands:
 /// The options of `ssh` that take a value.
 pub(crate) const SSH_VALUED: &str = "BbcDEeFIiJLlmOoPpQRSWw";
 
+const SUDO_VALUED: &str = "ugpCcrtThUDR";
+
 /// As their manual pages have it: sudo(8), util-linux, coreutils, findutils, openssh, pdsh and clush.
 const CARRIERS: [Carrier; 23] = [
     Carrier {
@@ -57,7 +59,7 @@ const CARRIERS: [Carrier; 23] = [
             "--chroot",
             "--close-from",
         ],
-        ..carrier(&["sudo", "doas"], "ugpCcrtThUDR", 0)
+        ..carrier(&["sudo", "doas"], SUDO_VALUED, 0)
     },
     Carrier {
         long: &["--unset", "--chdir"],
@@ -137,6 +139,18 @@ pub(crate) fn behind(words: &[Word]) -> Vec<WrappedCommand> {
                 return Vec::new();
             }
         }
+        // `sg GROUP [-c] TEXT`
+        "sg" => {
+            let text = words[1..].iter().filter(|word| !word[0].starts_with('-')).nth(1);
+            return Vec::from_iter(text.map(|text| WrappedCommand::Text(text.clone(), Dialect::Sh)));
+        }
+        // `env -S` splits its text, and expands variables in it.
+        "env" if words.get(1).is_some_and(|word| word[0].starts_with('-')) => {
+            let options = &words[1..words.len().min(3)];
+            if let Some(text) = after_option(options, "-S", &["--split-string"]) {
+                return vec![WrappedCommand::Text(text, Dialect::Sh)];
+            }
+        }
         // What is done when the shell ends, or a signal comes.
         "trap" => {
             let text = words[1..].iter().find(|word| !word[0].starts_with('-'));
@@ -206,6 +220,26 @@ pub(super) fn logs_in(words: &[Word], behind: &[WrappedCommand]) -> bool {
         }
         _ => false,
     }
+}
+
+/// Whether `sudo -i` or `sudo -s` joins the words of a command to a text for a shell, perhaps behind other wrappers.
+pub(super) fn passes_through_sudo_shell(words: &[Word]) -> bool {
+    let [WrappedCommand::Words(inner)] = &behind(words)[..] else {
+        return false;
+    };
+    let Some(own) = words.len().checked_sub(inner.len()).filter(|it| *it > 0) else {
+        return false;
+    };
+    let asks_for_shell = |word: &Word| match word[0].strip_prefix('-') {
+        Some(long) if long.starts_with('-') => matches!(long, "-login" | "-shell"),
+        Some(short) => {
+            let flags = short.split(|letter| SUDO_VALUED.contains(letter)).next();
+            flags.is_some_and(|it| it.contains(['i', 's']))
+        }
+        None => false,
+    };
+    (own_name(&words[0][0]) == "sudo" && words[1..own].iter().any(asks_for_shell))
+        || passes_through_sudo_shell(inner)
 }
 
 /// The options of `exec` and `run` that take no value, as docker(1), podman(1) and crictl(1) have them.
@@ -407,6 +441,8 @@ mod tests {
             ("flock -n /run/x reboot", "reboot"),
             ("flock /run/x -c reboot", "text reboot"),
             ("su - root -c reboot", "text reboot"),
+            ("sg adm -c reboot", "text reboot"),
+            ("env -S reboot", "text reboot"),
             ("su -lc reboot root", "text reboot"),
             ("runuser -u root -- reboot", "reboot"),
             ("runuser -u postgres -- psql -c x", "psql -c x"),

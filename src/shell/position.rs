@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{Command, CompoundCommand, PatternPart, Stmt, Word, WordPart, WordPartNode};
 
-use super::behind::{WrappedCommand, behind, logs_in};
+use super::behind::{WrappedCommand, behind, logs_in, passes_through_sudo_shell};
 use super::echo::{has_sure_echo, relies_on_echo};
 use super::outcome::{numeric_operands, wrapped_program};
 use super::read::{parse_strictly, read_command};
@@ -159,6 +159,14 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
     };
     let tests_operand =
         needs_operand && program != "find" && arguments.iter().any(|it| it.starts_with('-') && *it != "-z");
+    let name = program_name(statement, source).unwrap_or_default();
+    let command = Vec::from_iter(
+        [&name[..]]
+            .iter()
+            .chain(&arguments)
+            .map(|it| vec![it.to_string()]),
+    );
+    let meets_login_shell = passes_through_sudo_shell(&command);
     let mut operands = String::new();
     if let Command::Compound(CompoundCommand::Conditional(test)) = &statement.command {
         let places = numeric_operands(&test.expression, source);
@@ -175,11 +183,13 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
                 && assignments(statement).is_empty()
                 && source.trim() != mark.to_string()
                 && !source.contains("<<");
-            // `cd ''` succeeds, and stays where it is.
-            placement.needs_text |= is_cd && role == WordRole::Argument && !placement.is_joined;
+            // `cd ''` succeeds, and stays where it is. `sudo -i` drops an empty word.
+            placement.needs_text |=
+                (is_cd || meets_login_shell) && role == WordRole::Argument && !placement.is_joined;
             placement.needs_item =
                 (tests_operand && role == WordRole::Argument) || starts == mark.to_string();
             placement.needs_one_line = takes_names && role != WordRole::Assigned;
+            placement.meets_login_shell = meets_login_shell && role == WordRole::Argument;
             placement.is_assigned = role == WordRole::Assigned;
             placement.is_wrapped = role == WordRole::Argument && program.starts_with(mark);
             placement.is_loop = matches!(statement.command, Command::Compound(CompoundCommand::For(_)));

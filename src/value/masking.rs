@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
-use super::{Row, Value};
-use crate::inventory::InventorySecrets;
+use super::{Row, Secret, Value};
+use crate::inventory::{InventorySecrets, MASK};
 
 /// Measured facts for display, without the inventory's secrets.
 pub(crate) fn masked_facts(
@@ -9,22 +9,29 @@ pub(crate) fn masked_facts(
     secrets: &InventorySecrets,
 ) -> Vec<(String, Value)> {
     if !secrets.is_empty() {
-        facts.iter_mut().for_each(|(_, value)| mask_value(value, secrets));
+        for (_, value) in &mut facts {
+            rewrite_texts(value, &|text| secrets.masked(text.to_owned()));
+        }
     }
     facts
 }
 
-fn mask_value(value: &mut Value, secrets: &InventorySecrets) {
-    let mask_row = |row: &mut Row| row.cells.iter_mut().for_each(|it| mask_value(it, secrets));
+/// The value as it would be with this secret in place of each `***`. It must never be shown or sent.
+pub(crate) fn unmasked_value(value: &Value, secret: &Secret) -> Value {
+    let mut value = value.clone();
+    rewrite_texts(&mut value, &|text| text.replace(MASK, secret.reveal()));
+    value
+}
+
+fn rewrite_texts(value: &mut Value, rewrite: &dyn Fn(&str) -> String) {
+    let rewrite_row = |row: &mut Row| row.cells.iter_mut().for_each(|it| rewrite_texts(it, rewrite));
     match value {
         Value::List(values) => Arc::make_mut(values)
             .iter_mut()
-            .for_each(|it| mask_value(it, secrets)),
-        Value::Row(row) => mask_row(Arc::make_mut(row)),
-        Value::Table(table) => Arc::make_mut(table).rows.iter_mut().for_each(mask_row),
-        Value::Text(text) | Value::Path(text) | Value::Unknown(text) => {
-            *text = secrets.masked(text.to_string()).into();
-        }
+            .for_each(|it| rewrite_texts(it, rewrite)),
+        Value::Row(row) => rewrite_row(Arc::make_mut(row)),
+        Value::Table(table) => Arc::make_mut(table).rows.iter_mut().for_each(rewrite_row),
+        Value::Text(text) | Value::Path(text) | Value::Unknown(text) => *text = rewrite(text).into(),
         _ => {}
     }
 }

@@ -17,7 +17,7 @@ mod unit;
 mod value;
 
 pub(crate) use decimal::Decimal;
-pub(crate) use masking::masked_facts;
+pub(crate) use masking::{masked_facts, unmasked_value};
 pub use order::compare_values;
 pub(crate) use order::{
     Reading, Unordered, bare_text, is_time_of_day, readings, sort_readings, text_of, two_readings,
@@ -26,7 +26,9 @@ pub(crate) use placement::{Hazard, Placement};
 pub(crate) use quote::{CommandKind, Echo, Privilege, StatusChecks, Transfer, name_command};
 pub use quote::{CommandLine, as_root_anywhere, as_root_text, quote, with_environment};
 pub use secret::Secret;
-pub(crate) use secret::{DECODE_TEXT, has_mask, note_masked_output, receive_secret, unmasked_forms};
+pub(crate) use secret::{
+    DECODE_TEXT, has_mask, masked_secrets, note_masked_output, receive_secret, unmasked_forms,
+};
 pub(crate) use stored::StoredValue;
 pub use table::{Row, Table};
 pub use truth::Truth;

@@ -73,6 +73,8 @@ pub(crate) struct Placement {
     pub is_statement: bool,
     /// Whether it follows a wrapper such as `sudo`, which would get only the first part of a `command`.
     pub is_wrapped: bool,
+    /// Whether `sudo -i` or `sudo -s` hands it to a shell. They escape all but `$`, and lose line breaks.
+    pub meets_login_shell: bool,
     /// Whether it is the whole program of a second shell.
     pub is_program: bool,
     /// The `echo` that would print it unchanged.
@@ -121,6 +123,7 @@ impl Placement {
             || self.touches_value
             || self.is_statement
             || self.is_wrapped
+            || self.meets_login_shell
             || self.stands_among_operators
             || self.may_be_evaluated
             || self.may_become_syntax
@@ -182,6 +185,9 @@ impl Placement {
         {
             return Err(messages::ended_line(&name));
         }
+        if self.meets_login_shell && items.iter().any(|it| is_changed_by_login_shell(it)) {
+            return Err(messages::through_login_shell(&name));
+        }
         if self.refuses_pattern && items.iter().any(|it| it.contains('*') || it.starts_with("~/")) {
             return Err(messages::quoted_pattern(&name));
         }
@@ -239,6 +245,11 @@ fn has_second_statement(command: &str) -> bool {
     let bare = QUOTED.replace_all(command.trim(), "x");
     let bare = bare.trim_end_matches(';');
     ["&&", "||", ";", "\n"].iter().any(|it| bare.contains(it))
+}
+
+fn is_changed_by_login_shell(text: &str) -> bool {
+    let begins_name = |it: &str| it.starts_with(|it| is_name_letter(it) || it == '-');
+    text.contains('\n') || text.contains("$$") || text.split('$').skip(1).any(begins_name)
 }
 
 fn has_active_subscript(text: &str) -> bool {

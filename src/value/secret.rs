@@ -51,8 +51,13 @@ pub(crate) fn unmasked_forms(text: &str) -> Vec<String> {
     if !text.contains(MASK) {
         return Vec::new();
     }
+    Vec::from_iter(masked_secrets().iter().map(|it| text.replace(MASK, it.reveal())))
+}
+
+/// The secrets that a `***` in measured text may stand for.
+pub(crate) fn masked_secrets() -> Vec<Secret> {
     let secrets = MASKED_SECRETS.read().unwrap_or_else(PoisonError::into_inner);
-    secrets.iter().map(|it| text.replace(MASK, it.reveal())).collect()
+    secrets.clone()
 }
 
 /// Whether a measured text may have `***` in place of a secret.

@@ -1412,6 +1412,74 @@ fn mask_of_a_secret_decides_no_comparison() {
 }
 
 #[test]
+fn mask_of_a_secret_changes_no_result_of_a_filter() {
+    let cases = [
+        ("lag 20245\nlag 1", r#"match "lag {n: int}" | get n | max"#, None),
+        ("lag 52024\nlag 1", r#"match "lag {n: int}" | get n | max"#, None),
+        ("a 2024\nb 1", r#"match "{host} {n: int}" | count"#, None),
+        ("x2024y", r#"split "0" | count"#, None),
+        ("3\n2024\n1", "lines | sort | first", None),
+        (
+            "pin 2024\nlag 1",
+            r#"match "lag {n: int}" | get n | max"#,
+            Some("[1]"),
+        ),
+        ("pin 2024\nlag 1", "lines | last", Some("[lag 1]")),
+        (
+            "pin=2024\nlag=1",
+            r#"pairs "=" | where key is "lag" | get value"#,
+            Some("[1]"),
+        ),
+        (r#"{"pin": "2024", "lag": 1}"#, "json | get lag", Some("[1]")),
+        ("PIN LAG\n2024 1", "columns | get lag", Some("[1]")),
+    ];
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        host.write("key", "2024\n");
+        for (output, filter, saved) in cases {
+            host.write("value", output);
+            let block = format!("let n = probe \"cat value\" input=$key | {filter}\nrun \"save $n\"");
+            let ran = host.run_with("param key: secret", &block, &["key=@key"]);
+            let context = format!("{:?} {filter}: {}", host.way, told(&ran));
+            assert_eq!(host.take("saved").as_deref(), saved, "{context}");
+            assert_ne!(ran.status.code(), Some(2), "{context}");
+        }
+    }
+}
+
+#[test]
+fn value_behind_a_login_shell_of_sudo_arrives_unchanged_or_stops() {
+    // What sudo 1.9 does with the words after `-i` or `-s`: see parse_args.c.
+    let sudo = r#"#!/bin/sh
+case $1 in -n) shift; exec "$@" ;; esac
+shift
+for word; do text="$text $(printf '%s\n' "$word" | sed 's/[^A-Za-z0-9_$-]/\\&/g; $!s/$/\\/')"; done
+exec sh -c "$text"
+"#;
+    let values = [
+        ("a b'c", true),
+        ("end$", true),
+        ("$(id)", true),
+        ("pa$word", false),
+        ("a$$", false),
+        ("a\nb", false),
+        ("", false),
+    ];
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        host.write("bin/sudo", sudo);
+        fs::set_permissions(host.file("bin/sudo"), fs::Permissions::from_mode(0o755)).expect("it is ours");
+        for wrapper in ["sudo -i", "sudo -iupostgres", "timeout 9 sudo --shell", "sudo -n"] {
+            for (value, survives) in values {
+                host.write("value", value);
+                let block = format!("let v = probe \"cat value\"\nrun \"{wrapper} save $v\"");
+                let ran = host.run_with("", &block, &[]);
+                let wanted = (survives || wrapper == "sudo -n").then(|| format!("[{value}]"));
+                assert_eq!(host.take("saved"), wanted, "{wrapper} {value}: {}", told(&ran));
+            }
+        }
+    }
+}
+
+#[test]
 fn json_beside_a_secret_gets_its_own_words() {
     for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
         host.write("key", "hunter2\n");

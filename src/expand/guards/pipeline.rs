@@ -6,6 +6,7 @@ use crate::evaluate::describe;
 use crate::expand::ExpandError;
 use crate::expand::expander::Expander;
 use crate::syntax::{Arguments, Expression, FilterCall, FilterForm, Written};
+use crate::value::Type;
 
 impl Expander<'_> {
     /// What comes out of filters.
@@ -28,7 +29,7 @@ impl Expander<'_> {
                         .map(|(column, down)| format!("{}{}", if *down { "-" } else { "" }, column.node))
                         .collect();
                     let keys = awk_string(&keys.join("\u{1f}"));
-                    format!("filter_sort({code}, {keys}, 0, {picking_keys})")
+                    self.filter_call("sort", &code, &[keys, "0".to_owned(), picking_keys.to_string()])
                 }
                 FilterForm::Plain(arguments) => {
                     self.plain_filter(function, scope, &code, &filter.node, arguments)?
@@ -48,7 +49,7 @@ impl Expander<'_> {
     ) -> Code {
         let known = crate::library::find_filter(&filter.name.node);
         let parameters = known.map_or(&[][..], |filter| filter.parameters);
-        let mut code = format!("filter_{}({source}", filter.name.node);
+        let mut arguments = Vec::new();
         let mut words = written.positional.iter();
         for parameter in parameters
             .iter()
@@ -80,10 +81,44 @@ impl Expander<'_> {
                     _ => self.expression(function, scope, word)?,
                 },
             };
-            code.push_str(&format!(", {argument}"));
+            arguments.push(argument);
         }
-        code.push_str(&format!(", {})", u8::from(filter.or_none)));
-        Ok(code)
+        arguments.push(u8::from(filter.or_none).to_string());
+        Ok(self.filter_call(&filter.name.node, source, &arguments))
+    }
+
+    /// A call of a filter. If output may be masked, its result must be the same with each secret in place of the mask.
+    fn filter_call(&mut self, name: &str, source: &str, arguments: &[String]) -> String {
+        let takes_secret = self
+            .plan
+            .program
+            .parameters
+            .iter()
+            .any(|it| it.kind == Type::Secret);
+        if !takes_secret && !self.plan.inventory.installation.has_secrets() {
+            return format!("filter_{name}({source}, {})", arguments.join(", "));
+        }
+        let mut function = Function::new(&self.functions.name("unmasked", name));
+        function.parameters = Vec::from_iter((0..=arguments.len()).map(|at| format!("given_{at}")));
+        let passed = function.parameters[1..].join(", ");
+        function.locals = ["made_", "printed_", "expected_", "index_"]
+            .map(str::to_owned)
+            .into();
+        function.line(format!("made_ = filter_{name}(given_0, {passed})"));
+        function.line("if (failed(made_) || is_unknown(made_)) return made_");
+        function.line("for (index_ = unmasked_forms(given_0, printed_); index_ > 0; index_--) {");
+        function.line("if (!unmasked_forms(made_, expected_)) expected_[index_] = made_");
+        function.line(format!(
+            "if (filter_{name}(printed_[index_], {passed}) != expected_[index_]) return hidden_by_mask()"
+        ));
+        function.line("}");
+        function.line("return made_");
+        function.comment = format!("{name}, unless a masked secret changes its result");
+        format!(
+            "{}({source}, {})",
+            self.functions.add_helper(function),
+            arguments.join(", ")
+        )
     }
 
     /// A call of a function that keeps what meets a condition.

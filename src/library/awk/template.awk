@@ -120,14 +120,12 @@ function is_number_kind(kind) {
 # Whether a match starting at this position would begin in the middle of a value.
 function goes_on_before(at,    before) {
     before = substr(match_text, at > 2 ? at - 2 : 1, at > 2 ? 2 : at - 1)
-    if (at > 3 && has_mask("t" substr(match_text, at - 3, 3))) return 1
     return before ~ /[0-9]\.$/ || before ~ /[A-Za-z0-9\200-\377]$/
 }
 
 # Whether a match ending at this position would stop in the middle of a value.
 function goes_on_after(at,    after) {
     after = substr(match_text, at, 2)
-    if (has_mask("t" substr(match_text, at, 3))) return 1
     return after ~ /^\.[0-9]/ || after ~ /^[A-Za-z0-9%\200-\377]/
 }
 

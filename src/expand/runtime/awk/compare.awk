@@ -187,7 +187,7 @@ function matches(a, b,    word, forms, at) {
     if (!index("xt", substr(b, 1, 1))) return "!f" @is_not(show(b), @regular_expression())
     if (failed(b = as_pattern(b))) return b
     if (is_match(show(a), b)) return "byes"
-    for (at = unmasked_forms(show(a), forms); at > 0; at--) if (is_match(forms[at], b)) return "?" @compares_mask()
+    for (at = unmasked_forms(show(a), forms); at > 0; at--) if (is_match(forms[at], b)) return hidden_by_mask()
     if (a ~ /^[RT]/ && index(written_pattern(b), "\"")) return "?" @matches_no_json(written_pattern(b))
     word = a == "byes" ? "true" : "false"
     return a ~ /^b/ && word ~ awk_pattern(b) ? "?" @spelled_truth(show(a), word) : "bno"
@@ -229,8 +229,8 @@ function equal_texts(one, two,    forms) {
         return "?" @differs_in_wrapping(show_line(bare_text(one)))
     if (one "" != two "" && (one " " two) ~ /^((yes|on|[tT]rue) (yes|on|[tT]rue)|(no|off|[fF]alse) (no|off|[fF]alse))$/)
         return "?" @spelled_truth(one, two)
-    if (one "" != two "" && (hides_text(one, two) || hides_text(two, one))) return "?" @compares_mask()
-    if (one "" == two "" && !index(one, "\n") && unmasked_forms(one, forms) > 1) return "?" @compares_mask()
+    if (one "" != two "" && (hides_text(one, two) || hides_text(two, one))) return hidden_by_mask()
+    if (one "" == two "" && !index(one, "\n") && unmasked_forms(one, forms) > 1) return hidden_by_mask()
     return yes_or_no(one "" == two "")
 }
 

@@ -31,7 +31,7 @@ function word_list(v,    tag, count, at, words) {
 #   s  it could become syntax       o  it stands among operators    n  it follows a name
 #   a  it stands in arithmetic      e  bash may evaluate it         g  it is a statement among others
 #   r  grep searches for it         m  it may have a mask           q  the whole command is in quotes
-#   f  it is the list of a loop     w  it follows a wrapper
+#   f  it is the list of a loop     w  it follows a wrapper         u  sudo hands it to a shell
 function placed_words(v, name, rules, place, help, special,    list, count, at, text, word, words) {
     v = known_words(v, name)
     if (failed(v)) return v
@@ -50,6 +50,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
         text = show(item(list, at)) ""
         if (index(rules, "t") && text == "") return "!f" @empty_in_path(name)
         if ((index(rules, "b") && has_stray_line_end(text)) || (index(rules, "r") && text ~ /\n$/)) return "!f" @ended_line(name)
+        if (index(rules, "u") && text ~ /\n|[$][-A-Za-z0-9_$]/) return "!f" @through_login_shell(name)
         if (index(rules, "p") && text ~ /[*]|^~\//) return "!f" @quoted_pattern(name)
         if (index(rules, "e") && text ~ /[A-Za-z0-9_]\[[^]]*(\$[({]|`)/) return "!f" @evaluated_value(name)
         if (index(rules, "a") && item(list, at) ~ /^i/) text = read_whole(text) ""
@@ -155,6 +156,11 @@ function unmasked_forms(text, forms,    count, at, parts, width, part, secret) {
         for (part = 2; part <= width; part++) forms[at] = forms[at] secret parts[part]
     }
     return count
+}
+
+# A result that depends on what a mask hides.
+function hidden_by_mask() {
+    return "?" @compares_mask()
 }
 
 # The input of a command, or a part of it. It is unknown if it has a mask.
