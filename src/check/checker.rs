@@ -145,6 +145,7 @@ pub(super) struct Learned {
     pub(super) passed_sorts: BTreeSet<Span>,
     pub(super) picks_from_any_sort: bool,
     pub(super) rowless: BTreeSet<Span>,
+    pub(super) one_line: BTreeSet<Span>,
     pub(super) nonempty: BTreeMap<Span, super::program::EmptyMeaning>,
     pub(super) file_parameters: Vec<(String, Span)>,
     pub(super) relayed_parameters: Vec<(String, Span)>,

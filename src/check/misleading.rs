@@ -164,10 +164,35 @@ pub(super) fn report_filters(filters: &[Spanned<FilterCall>], findings: &mut Fin
     }
 }
 
+/// The `require` or `fail` in the last statement of a block that only looks. An earlier one may choose the node.
+fn final_refusal<'b>(body: &'b Block, own: &[&'b Spanned<Statement>]) -> Option<&'b Spanned<Statement>> {
+    let only_looks = own.iter().all(|it| match &it.node {
+        Statement::Command(call) => !call.acts,
+        other => matches!(
+            other,
+            Statement::Let { .. } | Statement::If { .. } | Statement::Require { .. } | Statement::Simple(..)
+        ),
+    });
+    let last = body.last().filter(|_| only_looks)?;
+    own.iter().copied().find(|it| {
+        it.span.start >= last.span.start
+            && matches!(
+                it.node,
+                Statement::Require { .. } | Statement::Simple(SimpleWord::Fail, _)
+            )
+    })
+}
+
 /// `set` has the nodes of the `on`, if they are known.
 pub(super) fn report_on(on: &On, set: Option<&NodeSet>, inventory: &Inventory, findings: &mut Findings) {
     let mut own = Vec::new();
     collect_own(&on.body, &mut own);
+    if on.any
+        && set.is_none_or(|it| it.len() > 1)
+        && let Some(guard) = final_refusal(&on.body, &own)
+    {
+        findings.push_overridable(Misreading::RefusalInAny.at(guard.span));
+    }
     for statement in own {
         match &statement.node {
             Statement::Simple(SimpleWord::Skip, _) if on.any => {

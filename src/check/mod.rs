@@ -285,6 +285,7 @@ fn make_program(
         placed_parameters: learned.placed_parameters,
         picking_sorts,
         rowless: learned.rowless,
+        one_line: learned.one_line,
         nonempty: learned.nonempty,
         file_parameters: learned.file_parameters,
         relayed_parameters: learned.relayed_parameters,

@@ -307,6 +307,13 @@ impl Checker<'_, '_> {
             return;
         }
         for value in &call.arguments.positional {
+            if matches!(value.node, Expression::Variable(_) | Expression::Text(_)) {
+                for variable in find_all::<Variable>(value) {
+                    if self.provenance(variable) == Provenance::Measured {
+                        self.learned.one_line.insert(variable.name.span);
+                    }
+                }
+            }
             if let Expression::Variable(variable) = &value.node {
                 self.learned
                     .nonempty

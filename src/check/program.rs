@@ -70,6 +70,8 @@ pub struct Program {
     pub(crate) picking_sorts: BTreeSet<(Span, bool)>,
     /// The values in texts that may not be a whole row, which would be written as `name value`.
     pub(crate) rowless: BTreeSet<Span>,
+    /// The measured texts that name a file, and so are unknown if they have several lines.
+    pub(crate) one_line: BTreeSet<Span>,
     /// The measured texts that are unknown if they are empty.
     pub(crate) nonempty: BTreeMap<Span, EmptyMeaning>,
     /// Where a parameter names a file for `rm` and its like.

@@ -1,6 +1,7 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
+use super::foreign_amount::may_be_amount;
 use super::text_index::unpadded;
 use super::{Context, EvaluateError, Polarity, Stop};
 use crate::diagnostic::Span;
@@ -9,7 +10,8 @@ use crate::library::{read_regex, show_line};
 use crate::messages;
 use crate::syntax::CompareOperator;
 use crate::value::{
-    Reading, Truth, Type, Value, bare_text, has_mask, readings, text_of, two_readings, unmasked_forms,
+    Reading, Truth, Type, Value, bare_text, has_mask, is_local_date, readings, text_of, two_readings,
+    unmasked_forms,
 };
 
 use CompareOperator::{AtLeast, AtMost, In, Is, IsNot, LessThan, Matches, MoreThan, NotIn};
@@ -175,7 +177,7 @@ impl Context<'_> {
             }
             if let Some(text) = text_of(text).map(|it| it.trim())
                 && is_amount(other)
-                && without_unit(text).is_some_and(|it| Some(it) == without_unit(&other.to_string()))
+                && may_be_amount(text, other)
             {
                 return Truth::Unknown(messages::unreadable(&show_line(text), other).into());
             }
@@ -318,15 +320,6 @@ fn differs_in_zeros(left: &str, right: &str) -> bool {
     left != right && unpadded(left).is_some() && unpadded(left) == unpadded(right)
 }
 
-/// The number in `90%`, `v1.28.3` or `1GiB`.
-fn without_unit(text: &str) -> Option<&str> {
-    let text = text.strip_prefix('v').unwrap_or(text);
-    let number = text.trim_end_matches(|it: char| "% kKMGTPiBms".contains(it));
-    number
-        .starts_with(|it: char| it.is_ascii_digit())
-        .then_some(number)
-}
-
 /// An inventory's `true` is the text `yes`.
 pub(super) fn truth_of(text: &str) -> Option<bool> {
     match text {
@@ -414,6 +407,14 @@ fn ordered(left: &Value, operator: CompareOperator, right: &Value, at: Span) -> 
     };
     let mut found = readings(&[left, right]);
     found.retain(Reading::is_of_amounts);
+    // `31.12.2023` reads as a version.
+    let (one, two) = (left.to_string(), right.to_string());
+    if !found.is_empty() && one.trim() != two.trim() && is_local_date(one.trim()) && is_local_date(two.trim())
+    {
+        return Ok(Truth::Unknown(
+            messages::no_sure_order(&one.trim(), &two.trim()).into(),
+        ));
+    }
     answer(&found, left, right, holds).ok_or_else(|| {
         let found = format!("comparing {left} with {right}");
         let wanted = messages::ordered_pair().into();

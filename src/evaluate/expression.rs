@@ -239,6 +239,11 @@ impl Context<'_> {
         {
             return Ok(Value::unknown(meaning.describe(name)));
         }
+        if matches!(&value, Value::Text(text) | Value::Path(text) if text.contains('\n'))
+            && self.program.one_line.contains(&variable.name.span)
+        {
+            return Ok(Value::unknown(messages::lines_as_one_word(&name)));
+        }
         Ok(value)
     }
 

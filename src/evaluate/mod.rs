@@ -13,6 +13,7 @@ mod describe;
 mod error;
 mod expression;
 mod fact;
+mod foreign_amount;
 mod guard;
 mod measured;
 mod nodes;

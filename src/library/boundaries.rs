@@ -20,7 +20,7 @@ pub(super) fn is_exponent(before: &str) -> bool {
 /// `2.0.0-rc1` is older than 2.0.0. `5.14.0-427` is a build of 5.14.0.
 pub(super) fn is_prerelease(after: &str) -> bool {
     static MARK: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"^((?i)(-0)?[-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+($|[^0-9a-z])))")
+        Regex::new(r"^((?i)(-0(\.[0-9]+)*)?[-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+($|[^0-9a-z])))")
             .expect("it is tested")
     });
     MARK.is_match(after)
@@ -38,6 +38,19 @@ pub(super) fn follows_larger_unit(before: &str) -> bool {
         || [" minute", " hour", " day", " week", " month", " year"]
             .iter()
             .any(|it| singular.ends_with(it))
+}
+
+/// `1d 02:03` and `2h 5 min` go on after their first unit.
+pub(super) fn precedes_smaller_unit(duration: &str, after: &str) -> bool {
+    static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
+        [
+            r"^,? [0-9]+ ?(hour|hr|min|sec|[hms]($|[^A-Za-z]))",
+            r"^,? [0-9]+:[0-9]",
+        ]
+        .map(|it| Regex::new(it).expect("it is tested"))
+    });
+    let [unit, clock] = &*PATTERNS;
+    unit.is_match(after) || (duration.ends_with('d') && clock.is_match(after))
 }
 
 /// Whether the letters beside a number carry it on, as in `1,234` and `00:45`.

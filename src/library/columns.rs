@@ -124,6 +124,9 @@ fn ends_with_phrase(headers: &str) -> bool {
             .is_some_and(is_lower)
 }
 
+/// A line that begins so is no header.
+const MESSAGE_LABELS: [&str; 6] = ["error:", "info:", "note:", "notice:", "warn:", "warning:"];
+
 /// How far to the right a tab begins the next field.
 const FIELD: usize = 100_000;
 
@@ -189,7 +192,8 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
     let columns = Arc::new(columns);
     let (mut rows, mut or_more, mut is_apart) = (Vec::new(), None, false);
     let mut has_labels = false;
-    let mut stated = 0;
+    let (mut stated, mut are_aligned, mut has_padding) = (0, true, false);
+    let last_line = text.lines().rev().find(|line| !is_blank(line));
     for line in lines {
         if is_row_count(line) {
             stated += line
@@ -208,11 +212,22 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
         let is_label = line.split_whitespace().next().is_some_and(|it| it.ends_with(':'));
         has_labels |= is_label && rows.is_empty();
         // A footer or a message must not count as a row.
-        if (is_apart || (is_label && !has_labels)) && cells.first().is_some_and(Value::is_unknown) {
+        let is_sentence = Some(line) == last_line
+            && match rows.is_empty() {
+                true => line
+                    .strip_prefix("No ")
+                    .is_some_and(|it| it.starts_with(|it: char| it.is_ascii_lowercase())),
+                false => are_aligned && has_padding && layout.ignores_headers(line),
+            };
+        if is_sentence
+            || ((is_apart || (is_label && !has_labels)) && cells.first().is_some_and(Value::is_unknown))
+        {
             or_more.get_or_insert_with(|| messages::perhaps_footer(&show_line(line.trim())).into());
             continue;
         }
         is_apart = false;
+        are_aligned &= !layout.ignores_headers(line);
+        has_padding |= line.trim().contains("  ");
         let columns = columns.clone();
         rows.push(Row { columns, cells });
     }
@@ -220,10 +235,14 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
     if stated > rows.len() && layout.width == 1 {
         or_more.get_or_insert_with(|| messages::fewer_rows(&stated).into());
     }
-    if rows.is_empty() && (!arguments.or_none || is_message(&text)) {
+    let begins_with_message = !rows.is_empty()
+        && names
+            .first()
+            .is_some_and(|it| MESSAGE_LABELS.contains(&it.to_lowercase().as_str()));
+    if begins_with_message || (rows.is_empty() && (!arguments.or_none || is_message(&text))) {
         return Err(FilterError::NothingFound {
             filter: NAME,
-            what: if layout.width == 0 {
+            what: if layout.width == 0 || begins_with_message {
                 "no header line"
             } else {
                 "no rows below the header"
@@ -290,6 +309,17 @@ impl Layout<'_> {
             cells.push(Value::Bool(is_marked));
         }
         cells
+    }
+
+    /// Whether single spaces part the words of a line, although the second one does not reach its header that way.
+    fn ignores_headers(&self, line: &str) -> bool {
+        if self.tabs > 0 || line.contains('\t') || line.trim().contains("  ") {
+            return false;
+        }
+        match (find_words(line).get(1), self.headers.get(1)) {
+            (Some(word), Some(header)) => word.start < header.start && word.end != header.end,
+            _ => false,
+        }
     }
 
     /// Whether a row with one cell too few has its last cell all the same, so that another one seems to be missing.

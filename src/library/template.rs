@@ -7,7 +7,7 @@ use regex::{Captures, Regex};
 
 use super::boundaries::{
     follows_larger_unit, goes_on_after, goes_on_before, goes_on_with_thousands, has_prefix, is_exponent,
-    is_grouped, is_joined, is_next_key, is_prerelease,
+    is_grouped, is_joined, is_next_key, is_prerelease, precedes_smaller_unit,
 };
 use super::error::{accept_none, keep_lines_first, show_line};
 use super::{
@@ -197,6 +197,7 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
                 && (is_grouped(before.chars().rev(), at_start) || has_prefix(before, part.as_str())));
         let is_cut_after = goes_on_after(after)
             || (column.kind == Type::Version && is_prerelease(after))
+            || (column.kind == Type::Duration && precedes_smaller_unit(part.as_str(), after))
             || (!is_number && is_joined(after.chars()))
             || (is_number && is_grouped(after.chars(), at_end));
         // The first comma in `0,52,` may be a decimal comma, even if the template ends with a comma.

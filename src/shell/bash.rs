@@ -41,7 +41,7 @@ const BUILT_INS: [&str; 12] = [
 ];
 
 /// The commands of every shell, and the letters of the options that mean the same in dash and bash. Any other goes to bash.
-const PORTABLE_OPTIONS: [(&str, &str); 13] = [
+const PORTABLE_OPTIONS: [(&str, &str); 12] = [
     ("cd", "LP"),
     ("command", "pvV"),
     ("exec", ""),
@@ -51,7 +51,6 @@ const PORTABLE_OPTIONS: [(&str, &str); 13] = [
     ("read", "rp"),
     ("set", "aCefnouvx"),
     ("trap", ""),
-    ("type", ""),
     ("umask", "S"),
     ("unset", "fv"),
     ("wait", ""),
@@ -281,6 +280,8 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
         "." => true,
         // In a pipe or a substitution, dash has no jobs.
         "jobs" => true,
+        // dash prints "not found" as output, and ends with 127.
+        "type" => true,
         // dash counts files in blocks of 512 bytes, and has other letters for the rest.
         "ulimit" => !letters.ends_with(['n', 's', 'v', 't', 'l']),
         "trap" | "eval" => arguments.iter().any(|it| {

@@ -63,6 +63,11 @@ pub(super) fn pipe_checks<'p>(
             // Under busybox, a trap comes too late for any redirection but that of `exec`.
             let opening = match number {
                 1 => format!("{{ {save}( {untrap}exec {statuses}>&1; "),
+                // Passes the input on, and reports as part 0 that there is some.
+                _ if number == count && pipeline.needs_input && doubts_answer(pipeline, checks) => format!(
+                    " ( set -- $(dd bs=1 count=1 2>/dev/null | od -An -to1); [ $# = 0 ] || \
+                     {{ echo 0 0 >&{statuses}; printf \"\\\\$1\" && exec cat {statuses}>&-; }} ) | "
+                ),
                 _ => String::new(),
             };
             let retrap = if has_error_trap && runs_shell_code(&text[at.clone()], text) {
@@ -77,7 +82,7 @@ pub(super) fn pipe_checks<'p>(
             if number == count {
                 let [note_answer, doubt, stop] = doubt_of_answer(pipeline, checks, count);
                 after += &format!(
-                    ">&{output} ) | ( n=0 f=0 l={count}; while IFS=' ' read -r i s; do n=$((n+1)); {note_answer}\
+                    ">&{output} ) | ( n=0 f=0 l={count}; while IFS=' ' read -r i s; do {note_answer}n=$((n+1)); \
                      [ $s = 0 ] || [ $s = {PIPE_CLOSED} -a $i != {count} ] || [ $i -gt $l ] || l=$i f=$s; done; \
                      [ $n = {count} ] || f=1; {doubt}exit $f ); {stop}{report}}} {output}>&1 "
                 );
@@ -103,11 +108,17 @@ fn doubt_of_answer(pipeline: &LossyPipeline, checks: StatusChecks, count: usize)
     if !doubts_answer(pipeline, checks) {
         return Default::default();
     }
+    let (note_input, lacks_input) = if pipeline.needs_input {
+        ("[ $i != 0 ] || { _qi=1; continue; }; ", " -o -z \"${_qi-}\"")
+    } else {
+        ("", "")
+    };
     [
-        format!("[ $i != {count} ] || _qa=$s; "),
-        "[ $f = 0 -o \"${_qa-}\" != 0 ] || { echo \"part $l of a pipe ended with $f, although its last part said yes; \
-         if that part may fail, write { PART || true; }\" >&2; kill -s USR2 $$; f=127; }; "
-            .to_owned(),
+        format!("{note_input}[ $i != {count} ] || _qa=$s; "),
+        format!(
+            "[ $f = 0 -o \"${{_qa-}}\" != 0{lacks_input} ] || {{ echo \"part $l of a pipe ended with $f, although its last part said yes; \
+             if that part may fail, write {{ PART || true; }}\" >&2; kill -s USR2 $$; f=127; }}; "
+        ),
         "_qs=$?; [ $_qs != 127 ] || exit 127; (exit $_qs); ".to_owned(),
     ]
 }

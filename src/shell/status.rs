@@ -10,7 +10,7 @@ use shuck_ast::{
 
 use super::fate::{Fate, LossKind, LossyPipeline, Site, Statuses};
 use super::outcome::{
-    ends_badly, find_unfollowed, is_bash_test, is_grep, is_test, may_fail, may_fail_in_pipe,
+    ends_badly, find_unfollowed, is_bash_test, is_grep, is_test, judges_input, may_fail, may_fail_in_pipe,
     may_find_nothing, only_answers, runs_for_each_file, set_option, waits_for_several,
 };
 use super::tree::{
@@ -474,11 +474,13 @@ impl<'t> Scan<'t> {
                     .entry(LossKind::EarlierFallback)
                     .or_insert(signs[0]);
             }
+            let is_sure = only_answers(last, self.source);
             let pipeline = LossyPipeline {
                 rough_start: start,
                 rough_end: last.span.end.offset(),
                 ends_with_block: matches!(last.command, Command::Compound(_)),
-                answer: only_answers(last, self.source).then_some(around.fate),
+                answer: (is_sure || judges_input(&parts, self.source)).then_some(around.fate),
+                needs_input: !is_sure,
                 signs,
             };
             self.found.pipelines.insert(pipeline.signs[0], pipeline);

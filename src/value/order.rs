@@ -345,7 +345,7 @@ fn is_surely_before(one: &str, two: &str) -> bool {
 }
 
 /// Whether a text begins with a date whose year comes last.
-fn is_local_date(text: &str) -> bool {
+pub(crate) fn is_local_date(text: &str) -> bool {
     static DATE: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r"^([0-9]{2}\.[0-9]{2}\.|[0-9]{1,2}[-/][0-9]{1,2}[-/])(19|20)[0-9]{2}($|[^0-9.])|^[0-9]{1,2}([-/. ]+[A-Z][a-z]{2,}[-/. ]|/[0-9]{2}/)[0-9]{2}")
             .expect("it is a regular expression")

@@ -9,6 +9,63 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    ("0.0%", "[1] | where $v is not 0 | count", None),
+    ("0 /dev/null", "[1] | where $v is not 0 | count", None),
+    ("0a3f", "[1] | where $v is not 0 | count", Some("[1]")),
+    ("100.0%", "[1] | where $v is 100 | count", None),
+    ("10.0%", "[1] | where $v is 100 | count", Some("[0]")),
+    ("0.00s", "[1] | where $v is 0s | count", None),
+    ("1min 30s", "[1] | where $v is 90s | count", None),
+    ("1.5s", "[1] | where $v is 1500ms | count", None),
+    ("5min", "[1] | where $v is 30s | count", Some("[0]")),
+    ("1024M", "[1] | where $v is 1GB | count", None),
+    ("1073741824", "[1] | where $v is 1GB | count", None),
+    ("12K", "[1] | where $v is 1GB | count", Some("[0]")),
+    ("v1.2", "[1] | where $v is 1.2.0 | count", None),
+    ("v1.20", "[1] | where $v is 1.2.1 | count", Some("[0]")),
+    ("05.01.2024", "[1] | where $v more than 31.12.2023 | count", None),
+    (
+        "15.0.2000",
+        "[1] | where $v more than 14.0.2027 | count",
+        Some("[1]"),
+    ),
+    (
+        "lag 1d 02:03:04",
+        r#"$v | match "lag {a: duration}" | get a"#,
+        None,
+    ),
+    ("lag 2h 5 min", r#"$v | match "lag {a: duration}" | get a"#, None),
+    (
+        "lag 2h 5 hosts",
+        r#"$v | match "lag {a: duration}" | get a"#,
+        Some("[2h]"),
+    ),
+    (
+        "2.0.0-0.1.rc1",
+        r#"$v | match "{d: version}" | get d | first"#,
+        None,
+    ),
+    ("NAME STATE\nNo entries", "$v | columns or none | count", None),
+    (
+        "Warning: old\nNAME  STATE\na     down",
+        "$v | columns | count",
+        None,
+    ),
+    (
+        "NAME     STATE\na        down\ntotal 1",
+        "$v | columns | count",
+        None,
+    ),
+    (
+        "NAME     STATE\na        down\nlongername up",
+        "$v | columns | count",
+        Some("[2]"),
+    ),
+    (
+        "NAME     STATE\na down\nb up",
+        "$v | columns | count",
+        Some("[2]"),
+    ),
     (
         "used 1,234,567, free 5",
         r#"$v | match "used {n: int}," | get n"#,
@@ -426,6 +483,67 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < let n = probe "seq 2"; run "ln -sfn $n link && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let n = probe "seq 2"; run "echo x >$n && save x" >"#,
+        None,
+    ),
+    (r#"on a < let n = probe "seq 2"; run "save dir/$n" >"#, None),
+    (
+        r#"on a < let n = probe "seq 2"; run "cat <<< $n >/dev/null && save $n" >"#,
+        Some("[1\n2]"),
+    ),
+    (
+        r#"on a < run 't=$(type nosuch 2>/dev/null || true) && save "x$t"' >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < run 'seq 1 >log && tail -f log | awk "{ exit }" && save x' limit=20s >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let f = yes; let t = """{"a" : $f, "b": [$f, "x", $f], "c": "[$f]"}"""; run "save $t [$f]" >"#,
+        Some(r#"[{"a" : true, "b": [true, "x", true], "c": "[yes]"}][[yes]]"#),
+    ),
+    (
+        r#"on a < let n = probe "seq 2"; copy "value" to "copy-$n"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let n = probe "seq 2"; copy "value" to $n; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < if (succeeds "fails | jq -Re true" no=[3]) < run "save y" > else < run "save n" > >"#,
+        None,
+    ),
+    (
+        r#"on a < if (succeeds "fails | awk '/x/ { exit 1 }'" no=[3]) < run "save y" > else < run "save n" > >"#,
+        None,
+    ),
+    (
+        r#"on a < if (succeeds "false | jq -Re true") < run "save y" > else < run "save n" > >"#,
+        Some("[n]"),
+    ),
+    (
+        r#"on a < if (succeeds "fails | jq -Re false" no=[3]) < run "save y" > else < run "save n" > >"#,
+        Some("[n]"),
+    ),
+    (
+        r#"on a < if (succeeds "fails | jq -R ." no=[3]) < run "save y" > else < run "save n" > >"#,
+        Some("[n]"),
+    ),
+    (
+        r#"on a < run 'x=$(seq 3 | awk "{ print } END { exit 0 }") && save $x' >"#,
+        Some("[1][2][3]"),
+    ),
+    (
+        r#"on a < run 'seq 9999999 | awk "{ exit }" && save x' >"#,
+        Some("[x]"),
+    ),
     (
         r#"on a < run 'x=`cat \`echo missing\` | head -\`echo 1\`` && save x' >"#,
         None,
@@ -2107,6 +2225,14 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"on any all_nodes < require ((probe "cat state") is "ok") >"#,
+        r#"require (on any all_nodes < (probe "cat state") is "ok" >)"#,
+    ),
+    (
+        r#"on any all_nodes < if (probe "cat state") is "bad" < fail "bad" > >"#,
+        r#"on any all_nodes < if (probe "cat role") is "spare" < fail "spare" >; probe "cat state" >"#,
+    ),
     (
         r#"show (on any all_nodes < succeeds "test -e lock" >)"#,
         r#"show (some of (on all_nodes in parallel < succeeds "test -e lock" >) have value)"#,

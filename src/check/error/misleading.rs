@@ -53,6 +53,7 @@ pub(in crate::check) enum Misreading {
     RandomInFact,
     FinallyAtEnd,
     FirstAnswer,
+    RefusalInAny,
     CopyBeforeFail,
     EscapeInDocument,
     QuotedWildcard,
@@ -314,6 +315,10 @@ impl Misreading {
             Self::FirstAnswer => (
                 "`on any` takes the first answer, also a no, and asks no other node",
                 "to ask each node, write `some of (on NODES in parallel < succeeds … >) have value`",
+            ),
+            Self::RefusalInAny => (
+                "if this refuses, `on any` tries the next node, so one node that agrees is enough",
+                "to take the first answer, write `require (on any NODES < CONDITION >)`; for any yes, `require (some of (on NODES in parallel < CONDITION >) have value)`",
             ),
             Self::RandomInFact => (
                 "a fact sends equal probes once, so calls with other arguments get the same random value",

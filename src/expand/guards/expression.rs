@@ -326,6 +326,9 @@ impl Expander<'_> {
             self.variables.names.insert(field.node.clone());
             code = format!("field({code}, {})", awk_string(&field.node));
         }
+        if self.plan.program.one_line.contains(&variable.name.span) {
+            code = format!("one_line({code}, {})", awk_string(name));
+        }
         if let Some(meaning) = self.plan.program.nonempty.get(&variable.name.span) {
             code = format!("nonempty({code}, {})", awk_string(&meaning.describe(name)));
         }

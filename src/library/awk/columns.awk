@@ -1,5 +1,5 @@
 # Parses a table with a header line. The lowercased headers become the column names.
-function filter_columns(value, mark, as, wide, or_none,    text, lines, count, at, names, width, header, place, table, row, begins, headers, is_apart, is_label, has_labels, stated) {
+function filter_columns(value, mark, as, wide, or_none,    text, lines, count, at, names, width, header, place, table, row, begins, headers, is_apart, is_label, has_labels, stated, last, is_sentence, is_ragged, has_padding) {
     if (failed(value)) return value
     if (failed(mark)) return mark
     if (failed(as)) return as
@@ -12,6 +12,7 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     if (is_textual(mark) != is_textual(as))
         return "!f`columns` " @mark_without_column()
     count = text_lines(substr(value, 2), lines)
+    for (at = 1; at <= count; at++) if (trim(lines[at]) != "") last = lines[at]
     clear_legend(lines, count)
     # A line end stands for a line that is left out.
     for (at = 1; at <= count; at++) if (is_border(lines[at])) lines[at] = "\n"
@@ -45,19 +46,29 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
         }
         is_label = lines[at] ~ /^[ \t]*[^ \t]*:([ \t\r]|$)/
         if (is_label && row == "") has_labels = 1
+        is_sentence = lines[at] "" == last "" && (row_count(table) ? !is_ragged && has_padding && ignores_headers(lines[at], width) : lines[at] ~ /^No [a-z]/)
         row = read_row(lines[at], width, mark, place, begins)
         # A footer or a message must not count as a row.
-        if ((is_apart || (is_label && !has_labels)) && row ~ /^[?]/) {
+        if (is_sentence || ((is_apart || (is_label && !has_labels)) && row ~ /^[?]/)) {
             table = table_or_more(table, "?" @perhaps_footer(show_line(trim(lines[at]))))
             continue
         }
         is_apart = 0
+        if (ignores_headers(lines[at], width)) is_ragged = 1
+        if (index(trim(lines[at]), "  ")) has_padding = 1
         table = table "\036" row
     }
     # psql prints a blank line for a row that has only a NULL.
     if (stated > row_count(table) && width == 1) table = table_or_more(table, "?" @fewer_rows(stated))
-    if (row_count(table) || (or_none && value !~ /:[ \t]/)) return table
+    if (row_count(table) && tolower(names[1]) ~ /^(error|info|note|notice|warn|warning):$/) width = 0
+    else if (row_count(table) || (or_none && value !~ /:[ \t]/)) return table
     return "!f" @finds("columns", ("no " (width ? "rows below the header" : "header line")))
+}
+
+# Whether single spaces part the words of a line, although the second one does not reach its header that way.
+function ignores_headers(line, width,    starts, ends) {
+    if (width < 2 || header_tabs || index(line, "\t") || index(trim(line), "  ") || find_words(line, starts, ends) < 2) return 0
+    return starts[2] < header_start[2] && ends[2] != header_end[2]
 }
 
 # Whether a line is a part of the box that mysql and etcdctl draw around a table.

@@ -78,7 +78,7 @@ function read_field_value(piece,    text, v) {
         return "?" @part_of_longer(show_line(text))
     if (piece == 1 && index("ifds%rv", field_kind[piece]) && letters_before(field_start[piece], 3) ~ /[0-9][eE][-+]$/)
         return "?" @part_of_longer(show_line(text))
-    if (piece == piece_count && field_kind[piece] == "v" && tolower(substr(match_text, field_end[piece], 40)) " " ~ /^((-0)?[-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+[^0-9a-z]))/)
+    if (piece == piece_count && field_kind[piece] == "v" && tolower(substr(match_text, field_end[piece], 40)) " " ~ /^((-0([.][0-9]+)*)?[-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+[^0-9a-z]))/)
         return "?" @part_of_longer(show_line(text))
     # The first comma in "0,52," may be a decimal comma, even if the template ends with a comma.
     if (piece == piece_count - 1 && piece_text[piece_count] == "," && field_kind[piece] == "f" && text !~ /[.]/ && substr(match_text, field_end[piece], 2) ~ /^,[0-9]/)
@@ -90,6 +90,8 @@ function read_field_value(piece,    text, v) {
     if (piece == piece_count && field_kind[piece] == "p" && substr(match_text, field_end[piece], 200) ~ /^[ \t\r]*[^ \t\r\n]/)
         return "?" @part_of_longer(show_line(text))
     if (piece == 1 && field_kind[piece] == "d" && letters_before(field_start[piece], 11) ~ /( (minute|hour|day|week|month|year)s?|[0-9](y|mo|w|d|h|m|min)),? $/)
+        return "?" @part_of_longer(show_line(text))
+    if (piece == piece_count && field_kind[piece] == "d" && substr(match_text, field_end[piece], 40) " " ~ "^,? [0-9]+( ?(hour|hr|min|sec|[hms][^A-Za-z])" (text ~ /d$/ ? "|:[0-9])" : ")"))
         return "?" @part_of_longer(show_line(text))
     if (index("ifds%rv", field_kind[piece]) && is_part_of_number(piece, text)) return "?" @part_of_longer(show_line(text))
     v = read_value(trim(text), field_kind[piece])

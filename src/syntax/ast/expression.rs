@@ -1,4 +1,7 @@
+use std::sync::LazyLock;
 use std::time::Duration;
+
+use regex::Regex;
 
 use super::{Block, On};
 use crate::diagnostic::{Span, Spanned};
@@ -152,21 +155,19 @@ impl Template {
         })
     }
 
-    /// Whether the part at `at` is the whole value of a JSON key, as in `{"on": $flag}`. A shell's quote may end before it.
+    /// Whether the part at `at` is a whole value in a JSON object, as in `{"on": $flag}` and `{"on": [$flag]}`. A shell's
+    /// quote may end before it.
     pub(crate) fn is_json_value(&self, at: Span) -> bool {
-        let Some(index) = self.parts.iter().position(|it| it.span == at) else {
-            return false;
-        };
-        let [before, after] = [index.wrapping_sub(1), index + 1].map(|index| match self.parts.get(index) {
-            Some(Spanned {
-                node: TemplatePart::Text(text),
-                ..
-            }) => text.as_str(),
-            _ => "",
+        static PLACE: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r#""\s*:\s*(\[(([^\]"]|"[^"]*")*,)?)?[\s']*\x01[\s']*([,}]|\][\s\]]*[,}])"#)
+                .expect("it is tested")
         });
-        let is_gap = |it: char| it.is_ascii_whitespace() || it == '\'';
-        before.trim_end_matches(is_gap).ends_with("\":")
-            && after.trim_start_matches(is_gap).starts_with([',', '}'])
+        let text = String::from_iter(self.parts.iter().map(|part| match &part.node {
+            TemplatePart::Text(text) => text,
+            TemplatePart::Variable(_) if part.span == at => "\x01",
+            TemplatePart::Variable(_) => "0",
+        }));
+        text.contains('"') && PLACE.is_match(&text)
     }
 
     /// Whether what follows a part looks like the name of a field, as in `"$row.name"`.

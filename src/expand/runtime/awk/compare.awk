@@ -336,6 +336,9 @@ function ordered(a, words, b,    tag, other, upwards, sure) {
         return failed(sure) || sure == (upwards ? "bno" : "byes") ? sure : "?" unsure(b)
     }
     sure = answer_of(a, words, b)
+    # 31.12.2023 reads as a version.
+    if (sure != "" && is_local_date("t" show(a)) && is_local_date("t" show(b)) && trim(show(a)) != trim(show(b)) "")
+        return "?" @no_sure_order(trim(show(a)), trim(show(b)))
     return sure != "" ? sure : "!f" @is_not("comparing " show(a) " with " show(b), @ordered_pair())
 }
 
@@ -363,13 +366,38 @@ function doubt_wrapping(v, other,    bare) {
     bare = bare_text(substr(v, 2))
     if ("t" bare != "t" substr(v, 2) && equal("t" bare, other) != "bno") return "?" @differs_in_wrapping(show_line(bare))
     bare = trim(substr(v, 2))
-    if (!is_amount(other) || without_unit(bare) == "" || without_unit(bare) != without_unit(show(other))) return ""
+    if (!is_amount(other) || !may_be_amount(bare, other)) return ""
     return "?" @unreadable(show_line(bare), show(other))
 }
 
-# "t" and the number in 90%, v1.28.3 or 1GiB; empty without one.
-function without_unit(text) {
-    sub(/^v/, "", text)
-    sub(/[% kKMGTPiBms]+$/, "", text)
-    return text ~ /^[0-9]/ ? "t" text : ""
+# Whether a text has the same number as an amount, as "0.0%" and "0 files" have for 0, or as much in other units.
+function may_be_amount(text, v,    units, count, at, sum, part, factor, is_size) {
+    if (leading_number(text) == "") return 0
+    if (leading_number(text) == leading_number(show(v))) return 1
+    v = unspelled(v)
+    if (v !~ /^[ds]/) return 0
+    is_size = v ~ /^s/
+    count = split(is_size ? "k 1024 m 1048576 g 1073741824 t 1099511627776" : "ms 0.001 us 0.000001 m 60 h 3600 d 86400 w 604800", units, " ")
+    text = tolower(text)
+    gsub(/,/, ".", text)
+    while (match(text, /[0-9]+([.][0-9]+)?/)) {
+        part = substr(text, RSTART, RLENGTH)
+        text = substr(text, RSTART + RLENGTH)
+        factor = 1
+        for (at = count - 1; at > 0; at -= 2) if (text ~ "^ ?" units[at]) factor = units[at + 1]
+        sum += part * factor
+    }
+    v = substr(v, 2) / (is_size ? 1 : 1000)
+    return (sum > v ? sum - v : v - sum) <= v * (is_size ? 0.1 : 1e-9)
+}
+
+# "t" and the number in the first word of 90%, v1.28.0 or "1.50GiB free", without the zeros at the end of its fraction.
+function leading_number(text) {
+    if (text " " !~ /^v?[0-9]+([.,][0-9]+)*([%kKMGTPBhms]|[A-Za-z][A-Za-z\/]+)?[ \t\r\n]/) return ""
+    match(text, /[0-9]+([.,][0-9]+)*/)
+    text = substr(text, RSTART, RLENGTH)
+    gsub(/,/, ".", text)
+    sub(/([.]0+)+$/, "", text)
+    if (text ~ /^[0-9]+[.][0-9]+$/) sub(/0+$/, "", text)
+    return "t" text
 }

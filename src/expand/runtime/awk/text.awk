@@ -183,6 +183,11 @@ function nonempty(v, why) {
     return v ~ /^[tp]/ && trim(substr(v, 2)) == "" ? "?" why : v
 }
 
+# A part of a file's name. It is unknown if it has several lines.
+function one_line(v, name) {
+    return v ~ /^[tp]/ && index(v, "\n") ? "?" @lines_as_one_word(name) : v
+}
+
 # A command with one text for the inside of another command, and one for when it runs by itself.
 function command_forms(embedded, whole) {
     if (failed(embedded)) return embedded

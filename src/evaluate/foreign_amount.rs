@@ -1,0 +1,66 @@
+//! Tells whether a text that quorate cannot read may be some amount in another spelling. `may_be_amount` in awk does the same.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+use crate::value::Value;
+
+/// Whether the text has the same number, as `0.0%` and `0 files` have for 0, or as much in other units: `1min` for 60s.
+pub(super) fn may_be_amount(text: &str, amount: &Value) -> bool {
+    let Some(number) = leading_number(text) else {
+        return false;
+    };
+    if Some(number) == leading_number(&amount.to_string()) {
+        return true;
+    }
+    // A tool may round a size, and count in powers of 1000.
+    let (wanted, units, tolerance): (f64, &[(&str, f64)], f64) = match amount.plain() {
+        Value::Duration(time) => (time.as_secs_f64(), &SECONDS, 1e-9),
+        Value::Size(bytes) => (*bytes as f64, &BYTES, 0.1),
+        _ => return false,
+    };
+    (sum_of_parts(text, units) - wanted).abs() <= wanted * tolerance
+}
+
+/// Units by their first letters.
+const SECONDS: [(&str, f64); 6] = [
+    ("ms", 0.001),
+    ("us", 1e-6),
+    ("m", 60.0),
+    ("h", 3600.0),
+    ("d", 86_400.0),
+    ("w", 604_800.0),
+];
+const BYTES: [(&str, f64); 4] = [
+    ("k", 1024.0),
+    ("m", 1_048_576.0),
+    ("g", 1_073_741_824.0),
+    ("t", 1_099_511_627_776.0),
+];
+
+fn sum_of_parts(text: &str, units: &[(&str, f64)]) -> f64 {
+    static PART: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"([0-9]+(?:\.[0-9]+)?) ?([a-z]*)").expect("it is tested"));
+    let mut sum = 0.0;
+    for part in PART.captures_iter(&text.to_ascii_lowercase().replace(',', ".")) {
+        let unit = units.iter().find(|(name, _)| part[2].starts_with(name));
+        sum += part[1].parse().unwrap_or(0.0) * unit.map_or(1.0, |it| it.1);
+    }
+    sum
+}
+
+/// The number in the first word of `90%`, `v1.28.0` or `1.50GiB free`, without the zeros at the end of its fraction.
+fn leading_number(text: &str) -> Option<String> {
+    static WORD: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(
+            r"^v?([0-9]+(?:[.,][0-9]+)*?)(?:[.,]0+)*(?:[%kKMGTPBhms]|[A-Za-z][A-Za-z/]+)?(?:$|[ \t\r\n])",
+        )
+        .expect("it is tested")
+    });
+    let number = WORD.captures(text)?[1].replace(',', ".");
+    if number.matches('.').count() == 1 {
+        return Some(number.trim_end_matches('0').to_owned());
+    }
+    Some(number)
+}
