@@ -408,12 +408,13 @@ fn ordered(left: &Value, operator: CompareOperator, right: &Value, at: Span) -> 
     let mut found = readings(&[left, right]);
     found.retain(Reading::is_of_amounts);
     // `31.12.2023` reads as a version.
-    let (one, two) = (left.to_string(), right.to_string());
-    if !found.is_empty() && one.trim() != two.trim() && is_local_date(one.trim()) && is_local_date(two.trim())
+    let texts = [left, right].map(|it| it.to_string().trim().to_owned());
+    let [one, two] = &texts;
+    if !found.is_empty()
+        && texts.iter().all(|it| is_local_date(it))
+        && one.rsplit('.').lt(two.rsplit('.')) != (one < two)
     {
-        return Ok(Truth::Unknown(
-            messages::no_sure_order(&one.trim(), &two.trim()).into(),
-        ));
+        return Ok(Truth::Unknown(messages::no_sure_order(one, two).into()));
     }
     answer(&found, left, right, holds).ok_or_else(|| {
         let found = format!("comparing {left} with {right}");

@@ -11,15 +11,16 @@ pub(super) fn may_be_amount(text: &str, amount: &Value) -> bool {
     let Some(number) = leading_number(text) else {
         return false;
     };
-    if Some(number) == leading_number(&amount.to_string()) {
-        return true;
-    }
-    // A tool may round a size, and count in powers of 1000.
+    let has_same_number = Some(number) == leading_number(&amount.to_string());
+    // A tool may round a size.
     let (wanted, units, tolerance): (f64, &[(&str, f64)], f64) = match amount.plain() {
         Value::Duration(time) => (time.as_secs_f64(), &SECONDS, 1e-9),
-        Value::Size(bytes) => (*bytes as f64, &BYTES, 0.1),
-        _ => return false,
+        Value::Size(bytes) => (*bytes as f64, &BYTES, 0.03),
+        _ => return has_same_number,
     };
+    if has_same_number && !text.contains(char::is_alphabetic) {
+        return true;
+    }
     (sum_of_parts(text, units) - wanted).abs() <= wanted * tolerance
 }
 

@@ -3,7 +3,7 @@ use std::sync::Arc;
 use super::sieve::Sieve;
 use super::{Context, EvaluateError, Frame, Polarity, Stop};
 use crate::diagnostic::{Span, Spanned};
-use crate::library::{Apply, FilterArguments, FilterError, PICKING_KEYS, find_filter};
+use crate::library::{Apply, FilterArguments, PICKING_KEYS, find_filter};
 use crate::messages;
 use crate::syntax::{Arguments, Expression, FilterCall, FilterForm};
 use crate::value::{Column, Row, Table, Truth, Value, masked_secrets, unmasked_value};
@@ -16,35 +16,47 @@ impl Context<'_> {
     /// As [`Context::evaluate`].
     pub fn pipe(&self, frame: &Frame, value: Value, filters: &[Spanned<FilterCall>]) -> Result<Value, Stop> {
         let mut value = value;
-        for filter in filters {
-            value = match &filter.node.form {
-                FilterForm::Where(condition) => self.keep_where(frame, value, condition, filter.span)?,
-                FilterForm::Each(expression) => self.each(frame, value, expression, filter.span)?,
-                FilterForm::SortBy(keys) => {
-                    let picking_keys = self.program.picking_keys(filter.span, keys);
-                    let keys = keys
-                        .iter()
-                        .map(|(column, down)| (column.node.clone(), *down))
-                        .collect();
-                    let picking = (PICKING_KEYS.to_owned(), Value::Int(picking_keys as i64));
-                    let arguments = FilterArguments {
-                        keys,
-                        named: vec![picking],
-                        or_none: filter.node.or_none,
-                        ..FilterArguments::default()
-                    };
-                    apply_filter(value, &filter.node, &arguments, filter.span)?
-                }
-                FilterForm::Plain(written) => {
-                    let arguments = self.filter_arguments(frame, written, filter.node.or_none)?;
-                    if filter.node.name.node == "known" {
-                        value = self.without_hidden(value);
-                    }
-                    apply_filter(value, &filter.node, &arguments, filter.span)?
-                }
+        for chain in filters.chunk_by(|one, two| one.node.is_pure() && two.node.is_pure()) {
+            let apply = |value| {
+                chain
+                    .iter()
+                    .try_fold(value, |value, filter| self.filter(frame, value, filter))
+            };
+            value = match chain[0].node.is_pure() {
+                true => despite_masks(value, apply)?,
+                false => apply(value)?,
             };
         }
         Ok(value)
+    }
+
+    fn filter(&self, frame: &Frame, mut value: Value, filter: &Spanned<FilterCall>) -> Result<Value, Stop> {
+        match &filter.node.form {
+            FilterForm::Where(condition) => self.keep_where(frame, value, condition, filter.span),
+            FilterForm::Each(expression) => self.each(frame, value, expression, filter.span),
+            FilterForm::SortBy(keys) => {
+                let picking_keys = self.program.picking_keys(filter.span, keys);
+                let keys = keys
+                    .iter()
+                    .map(|(column, down)| (column.node.clone(), *down))
+                    .collect();
+                let picking = (PICKING_KEYS.to_owned(), Value::Int(picking_keys as i64));
+                let arguments = FilterArguments {
+                    keys,
+                    named: vec![picking],
+                    or_none: filter.node.or_none,
+                    ..FilterArguments::default()
+                };
+                apply_filter(value, &filter.node, &arguments, filter.span)
+            }
+            FilterForm::Plain(written) => {
+                let arguments = self.filter_arguments(frame, written, filter.node.or_none)?;
+                if filter.node.name.node == "known" {
+                    value = self.without_hidden(value);
+                }
+                apply_filter(value, &filter.node, &arguments, filter.span)
+            }
+        }
     }
 
     /// Without the rows of members that this run has out and of which nothing is known but who they are:
@@ -266,11 +278,8 @@ fn of_rows(values: Vec<Value>) -> Value {
     }
 }
 
-/// A filter's result, or unknown if it would differ with a secret in place of its `***`.
-fn despite_masks(
-    value: Value,
-    filter: impl Fn(Value) -> Result<Value, FilterError>,
-) -> Result<Value, FilterError> {
+/// What some filters give, or unknown if that would differ with a secret in place of its `***`.
+fn despite_masks(value: Value, filter: impl Fn(Value) -> Result<Value, Stop>) -> Result<Value, Stop> {
     let secrets = masked_secrets();
     if secrets.is_empty() {
         return filter(value);
@@ -298,7 +307,7 @@ fn apply_filter(
         at: call.name.span,
     })?;
     match filter.apply {
-        Apply::Pure(apply) => despite_masks(value, |it| apply(it, arguments)).map_err(|error| {
+        Apply::Pure(apply) => apply(value, arguments).map_err(|error| {
             let help = miette::Diagnostic::help(&error).map(|help| help.to_string());
             EvaluateError::Filter {
                 filter: name.to_owned(),

@@ -96,6 +96,13 @@ pub(super) fn is_row_count(line: &str) -> bool {
     COUNT.is_match(line)
 }
 
+/// `total 2` or `2 items`. A row may look so too, but stands under its headers.
+fn is_total(line: &str) -> bool {
+    static TOTAL: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"^([Tt]otal )?[0-9]+( [a-z()]+)*[.]?\r?$").expect("it is tested"));
+    TOTAL.is_match(line)
+}
+
 /// The lines of a table. systemd's tools follow one with a legend and a count, such as `2 loaded units listed.`
 fn without_legend(text: &str) -> impl Iterator<Item = &str> {
     static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
@@ -217,7 +224,7 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
                 true => line
                     .strip_prefix("No ")
                     .is_some_and(|it| it.starts_with(|it: char| it.is_ascii_lowercase())),
-                false => are_aligned && has_padding && layout.ignores_headers(line),
+                false => are_aligned && has_padding && is_total(line) && layout.ignores_headers(line),
             };
         if is_sentence
             || ((is_apart || (is_label && !has_labels)) && cells.first().is_some_and(Value::is_unknown))

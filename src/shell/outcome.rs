@@ -230,7 +230,7 @@ pub(super) fn only_answers(statement: &Stmt, source: &str) -> bool {
                 .is_some_and(|word| word.span.slice(source) == "/dev/null")
     });
     match wrapped_program(statement, source).as_deref() {
-        Some("grep" | "egrep" | "fgrep") => {
+        Some(name) if name.ends_with("grep") && name != "pgrep" => {
             discards_output
                 || has_option(&arguments, 'q')
                 || arguments.iter().any(|it| ["--quiet", "--silent"].contains(it))
@@ -242,34 +242,12 @@ pub(super) fn only_answers(statement: &Stmt, source: &str) -> bool {
     }
 }
 
-/// Whether the last part of a pipe chooses its own status, which may be a yes even for an empty input.
-pub(super) fn judges_input(parts: &[&Stmt], source: &str) -> bool {
-    let Some((statement, earlier)) = parts.split_last() else {
-        return false;
-    };
+/// Whether a statement is `jq -e`, which may say yes to an empty input. With `-r`, it is run for its output.
+pub(super) fn judges_json(statement: &Stmt, source: &str) -> bool {
     let arguments = written_arguments(statement, source);
-    let program = wrapped_program(statement, source).unwrap_or_default();
-    if ["jq", "yq"].contains(&program.as_str()) {
-        return has_option(&arguments, 'e') || arguments.contains(&"--exit-status");
-    }
-    // `tail -f` ends when its reader does, so nothing may stand between them.
-    let follows = |part: &&Stmt| {
-        let arguments = written_arguments(part, source);
-        "fFwW".chars().any(|it| has_option(&arguments, it))
-            || arguments
-                .iter()
-                .any(|it| it.starts_with("--follow") || it.starts_with("--watch"))
-    };
-    if earlier.iter().any(follows) {
-        return false;
-    }
-    if program.ends_with("grep") || program == "rg" {
-        return has_option(&arguments, 'q');
-    }
-    let mut words = arguments
-        .iter()
-        .flat_map(|it| it.split(|it: char| !it.is_ascii_alphanumeric()));
-    words.any(|it| ["exit", "assert", "die"].contains(&it))
+    matches!(wrapped_program(statement, source).as_deref(), Some("jq" | "yq"))
+        && (has_option(&arguments, 'e') || arguments.contains(&"--exit-status"))
+        && !has_option(&arguments, 'r')
 }
 
 /// Whether a failure of a part of a pipe may be expected: it is a question, or its errors are discarded.

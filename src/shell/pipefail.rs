@@ -65,8 +65,8 @@ pub(super) fn pipe_checks<'p>(
                 1 => format!("{{ {save}( {untrap}exec {statuses}>&1; "),
                 // Passes the input on, and reports as part 0 that there is some.
                 _ if number == count && pipeline.needs_input && doubts_answer(pipeline, checks) => format!(
-                    " ( set -- $(dd bs=1 count=1 2>/dev/null | od -An -to1); [ $# = 0 ] || \
-                     {{ echo 0 0 >&{statuses}; printf \"\\\\$1\" && exec cat {statuses}>&-; }} ) | "
+                    " ( _qb=$(dd bs=1 count=1 2>/dev/null || :; echo .); [ \"$_qb\" = . ] || echo 0 0 >&{statuses}; \
+                     printf %s \"${{_qb%.}}\"; cat || [ $? != 127 ] || kill -s USR2 $$ ) | "
                 ),
                 _ => String::new(),
             };

@@ -203,7 +203,9 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
                 && !matches!(statement.command, Command::Compound(_));
             // These would make a file with a line break in its name, or find none.
             let is_file = ["cp", "find", "install", "ln", "mv", "rsync", "tee"].contains(&program.as_str())
-                || (placement.is_joined && placement.needs_text && placement.needs_bare_line);
+                || (placement.needs_text
+                    && placement.needs_bare_line
+                    && word.span.slice(source).contains('/'));
             placement.needs_one_line |= (is_file && role == WordRole::Argument)
                 || (role == WordRole::Target && !source.contains("<<<"));
             if is_echo && role == WordRole::Argument {

@@ -10,7 +10,7 @@ use shuck_ast::{
 
 use super::fate::{Fate, LossKind, LossyPipeline, Site, Statuses};
 use super::outcome::{
-    ends_badly, find_unfollowed, is_bash_test, is_grep, is_test, judges_input, may_fail, may_fail_in_pipe,
+    ends_badly, find_unfollowed, is_bash_test, is_grep, is_test, judges_json, may_fail, may_fail_in_pipe,
     may_find_nothing, only_answers, runs_for_each_file, set_option, waits_for_several,
 };
 use super::tree::{
@@ -479,7 +479,7 @@ impl<'t> Scan<'t> {
                 rough_start: start,
                 rough_end: last.span.end.offset(),
                 ends_with_block: matches!(last.command, Command::Compound(_)),
-                answer: (is_sure || judges_input(&parts, self.source)).then_some(around.fate),
+                answer: (is_sure || judges_json(last, self.source)).then_some(around.fate),
                 needs_input: !is_sure,
                 signs,
             };

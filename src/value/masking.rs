@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use super::{Row, Secret, Value};
+use super::{Column, Row, Secret, Value};
 use crate::inventory::{InventorySecrets, MASK};
 
 /// Measured facts for display, without the inventory's secrets.
@@ -24,13 +24,27 @@ pub(crate) fn unmasked_value(value: &Value, secret: &Secret) -> Value {
 }
 
 fn rewrite_texts(value: &mut Value, rewrite: &dyn Fn(&str) -> String) {
-    let rewrite_row = |row: &mut Row| row.cells.iter_mut().for_each(|it| rewrite_texts(it, rewrite));
+    let rename = |columns: &mut Arc<Vec<Column>>| {
+        if columns.iter().any(|it| rewrite(&it.name) != it.name) {
+            Arc::make_mut(columns)
+                .iter_mut()
+                .for_each(|it| it.name = rewrite(&it.name));
+        }
+    };
+    let rewrite_row = |row: &mut Row| {
+        rename(&mut row.columns);
+        row.cells.iter_mut().for_each(|it| rewrite_texts(it, rewrite));
+    };
     match value {
         Value::List(values) => Arc::make_mut(values)
             .iter_mut()
             .for_each(|it| rewrite_texts(it, rewrite)),
         Value::Row(row) => rewrite_row(Arc::make_mut(row)),
-        Value::Table(table) => Arc::make_mut(table).rows.iter_mut().for_each(rewrite_row),
+        Value::Table(table) => {
+            let table = Arc::make_mut(table);
+            rename(&mut table.columns);
+            table.rows.iter_mut().for_each(rewrite_row);
+        }
         Value::Text(text) | Value::Path(text) | Value::Unknown(text) => *text = rewrite(text).into(),
         _ => {}
     }

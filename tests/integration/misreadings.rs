@@ -9,6 +9,23 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    ("4 days", "[1] | where $v is 4h | count", Some("[0]")),
+    ("960G", "[1] | where $v is 1TB | count", Some("[0]")),
+    (
+        "15.06.2025",
+        "[1] | where $v more than 01.01.2024 | count",
+        Some("[1]"),
+    ),
+    (
+        "lag 2s, 2 secondaries",
+        r#"$v | match "lag {a: duration}" | get a"#,
+        Some("[2s]"),
+    ),
+    (
+        "  PID   RSS COMMAND\n 7848  1748 sleep\n 7847 208940 python",
+        "$v | columns | count",
+        Some("[2]"),
+    ),
     ("0.0%", "[1] | where $v is not 0 | count", None),
     ("0 /dev/null", "[1] | where $v is not 0 | count", None),
     ("0a3f", "[1] | where $v is not 0 | count", Some("[1]")),
@@ -521,7 +538,7 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        r#"on a < if (succeeds "fails | awk '/x/ { exit 1 }'" no=[3]) < run "save y" > else < run "save n" > >"#,
+        r#"on a < if (succeeds "IFS=, && fails | jq -Re '. == \"word\"'" no=[3]) < run "save y" > else < run "save n" > >"#,
         None,
     ),
     (
@@ -1549,6 +1566,12 @@ fn mask_of_a_secret_changes_no_result_of_a_filter() {
             Some("[1]"),
         ),
         (r#"{"pin": "2024", "lag": 1}"#, "json | get lag", Some("[1]")),
+        (r#"{"2024": 5, "lag": 1}"#, "json | get lag", Some("[1]")),
+        (
+            "u:2024@host/db",
+            r#"split "0" | join "/" | split "/" | last"#,
+            Some("[db]"),
+        ),
         ("PIN LAG\n2024 1", "columns | get lag", Some("[1]")),
     ];
     for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
@@ -1560,6 +1583,25 @@ fn mask_of_a_secret_changes_no_result_of_a_filter() {
             let context = format!("{:?} {filter}: {}", host.way, told(&ran));
             assert_eq!(host.take("saved").as_deref(), saved, "{context}");
             assert_ne!(ran.status.code(), Some(2), "{context}");
+        }
+    }
+}
+
+#[test]
+fn mask_of_several_lines_changes_no_count() {
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        host.write("key", "first\nsecond\n");
+        host.write("value", "start\nfirst\nsecond\nend");
+        for (filter, saved) in [("count", None), ("first", Some("[start]"))] {
+            let block = format!("let n = probe \"cat value\" input=$key | lines | {filter}\nrun \"save $n\"");
+            let ran = host.run_with("param key: secret", &block, &["key=@key"]);
+            assert_eq!(
+                host.take("saved").as_deref(),
+                saved,
+                "{:?}: {}",
+                host.way,
+                told(&ran)
+            );
         }
     }
 }

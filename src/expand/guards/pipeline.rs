@@ -18,35 +18,39 @@ impl Expander<'_> {
         filters: &[Spanned<FilterCall>],
     ) -> Code {
         let mut code = source;
-        for filter in filters {
-            code = match &filter.node.form {
-                FilterForm::Where(condition) => self.where_call(scope, &code, condition)?,
-                FilterForm::Each(expression) => self.each_call(scope, &code, expression)?,
-                FilterForm::SortBy(keys) => {
-                    let picking_keys = self.plan.program.picking_keys(filter.span, keys);
-                    let keys: Vec<String> = keys
-                        .iter()
-                        .map(|(column, down)| format!("{}{}", if *down { "-" } else { "" }, column.node))
-                        .collect();
-                    let keys = awk_string(&keys.join("\u{1f}"));
-                    self.filter_call("sort", &code, &[keys, "0".to_owned(), picking_keys.to_string()])
+        for chain in filters.chunk_by(|one, two| one.node.is_pure() && two.node.is_pure()) {
+            let mut calls = Vec::new();
+            for filter in chain {
+                match &filter.node.form {
+                    FilterForm::Where(condition) => code = self.where_call(scope, &code, condition)?,
+                    FilterForm::Each(expression) => code = self.each_call(scope, &code, expression)?,
+                    FilterForm::SortBy(keys) => {
+                        let picking_keys = self.plan.program.picking_keys(filter.span, keys);
+                        let keys: Vec<String> = keys
+                            .iter()
+                            .map(|(column, down)| format!("{}{}", if *down { "-" } else { "" }, column.node))
+                            .collect();
+                        let keys = awk_string(&keys.join("\u{1f}"));
+                        calls.push(("sort", vec![keys, "0".to_owned(), picking_keys.to_string()]));
+                    }
+                    FilterForm::Plain(arguments) => {
+                        let arguments = self.filter_arguments(function, scope, &filter.node, arguments)?;
+                        calls.push((&filter.node.name.node, arguments));
+                    }
                 }
-                FilterForm::Plain(arguments) => {
-                    self.plain_filter(function, scope, &code, &filter.node, arguments)?
-                }
-            };
+            }
+            code = self.chain_call(code, calls);
         }
         Ok(code)
     }
 
-    fn plain_filter(
+    fn filter_arguments(
         &mut self,
         function: &mut Function,
         scope: &Scope,
-        source: &str,
         filter: &FilterCall,
         written: &Arguments,
-    ) -> Code {
+    ) -> Result<Vec<String>, ExpandError> {
         let known = crate::library::find_filter(&filter.name.node);
         let parameters = known.map_or(&[][..], |filter| filter.parameters);
         let mut arguments = Vec::new();
@@ -84,41 +88,50 @@ impl Expander<'_> {
             arguments.push(argument);
         }
         arguments.push(u8::from(filter.or_none).to_string());
-        Ok(self.filter_call(&filter.name.node, source, &arguments))
+        Ok(arguments)
     }
 
-    /// A call of a filter. If output may be masked, its result must be the same with each secret in place of the mask.
-    fn filter_call(&mut self, name: &str, source: &str, arguments: &[String]) -> String {
+    /// Calls of filters, with their arguments. If output may be masked, their result must be the same with each secret
+    /// in place of the mask.
+    fn chain_call(&mut self, source: String, mut calls: Vec<(&str, Vec<String>)>) -> String {
+        let chain = |source: &str, calls: &[(&str, Vec<String>)]| {
+            calls.iter().fold(source.to_owned(), |code, (name, arguments)| {
+                format!("filter_{name}({code}, {})", arguments.join(", "))
+            })
+        };
         let takes_secret = self
             .plan
             .program
             .parameters
             .iter()
             .any(|it| it.kind == Type::Secret);
-        if !takes_secret && !self.plan.inventory.installation.has_secrets() {
-            return format!("filter_{name}({source}, {})", arguments.join(", "));
+        if calls.is_empty() || (!takes_secret && !self.plan.inventory.installation.has_secrets()) {
+            return chain(&source, &calls);
         }
-        let mut function = Function::new(&self.functions.name("unmasked", name));
-        function.parameters = Vec::from_iter((0..=arguments.len()).map(|at| format!("given_{at}")));
-        let passed = function.parameters[1..].join(", ");
+        let mut function = Function::new(&self.functions.name("unmasked", ""));
+        function.parameters = vec!["table".to_owned()];
+        let mut given = vec![source];
+        for argument in calls.iter_mut().flat_map(|it| &mut it.1) {
+            if !["0", "1", "\"\""].contains(&argument.as_str()) {
+                function.parameters.push(format!("given_{}", given.len()));
+                given.push(std::mem::replace(argument, format!("given_{}", given.len())));
+            }
+        }
         function.locals = ["made_", "printed_", "expected_", "index_"]
             .map(str::to_owned)
             .into();
-        function.line(format!("made_ = filter_{name}(given_0, {passed})"));
+        function.line(format!("made_ = {}", chain("table", &calls)));
         function.line("if (failed(made_) || is_unknown(made_)) return made_");
-        function.line("for (index_ = unmasked_forms(given_0, printed_); index_ > 0; index_--) {");
+        function.line("for (index_ = unmasked_forms(table, printed_); index_ > 0; index_--) {");
         function.line("if (!unmasked_forms(made_, expected_)) expected_[index_] = made_");
         function.line(format!(
-            "if (filter_{name}(printed_[index_], {passed}) != expected_[index_]) return hidden_by_mask()"
+            "if ({} != expected_[index_]) return hidden_by_mask()",
+            chain("printed_[index_]", &calls)
         ));
         function.line("}");
         function.line("return made_");
-        function.comment = format!("{name}, unless a masked secret changes its result");
-        format!(
-            "{}({source}, {})",
-            self.functions.add_helper(function),
-            arguments.join(", ")
-        )
+        "Filters, unless a masked secret changes their result.".clone_into(&mut function.comment);
+        format!("{}({})", self.functions.add_helper(function), given.join(", "))
     }
 
     /// A call of a function that keeps what meets a condition.

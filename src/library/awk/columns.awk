@@ -46,7 +46,7 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
         }
         is_label = lines[at] ~ /^[ \t]*[^ \t]*:([ \t\r]|$)/
         if (is_label && row == "") has_labels = 1
-        is_sentence = lines[at] "" == last "" && (row_count(table) ? !is_ragged && has_padding && ignores_headers(lines[at], width) : lines[at] ~ /^No [a-z]/)
+        is_sentence = lines[at] "" == last "" && (row_count(table) ? !is_ragged && has_padding && lines[at] ~ /^([Tt]otal )?[0-9]+( [a-z()]+)*[.]?\r?$/ && ignores_headers(lines[at], width) : lines[at] ~ /^No [a-z]/)
         row = read_row(lines[at], width, mark, place, begins)
         # A footer or a message must not count as a row.
         if (is_sentence || ((is_apart || (is_label && !has_labels)) && row ~ /^[?]/)) {

@@ -296,6 +296,13 @@ pub struct FilterCall {
     pub or_none: bool,
 }
 
+impl FilterCall {
+    /// Whether its result depends on its input and arguments alone. `where` and `each` may send commands.
+    pub(crate) fn is_pure(&self) -> bool {
+        !matches!(self.form, FilterForm::Where(_) | FilterForm::Each(_))
+    }
+}
+
 /// The argument of `get` that is written `or VALUE`.
 pub const ABSENT: &str = "absent";
 

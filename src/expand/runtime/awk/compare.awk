@@ -337,9 +337,15 @@ function ordered(a, words, b,    tag, other, upwards, sure) {
     }
     sure = answer_of(a, words, b)
     # 31.12.2023 reads as a version.
-    if (sure != "" && is_local_date("t" show(a)) && is_local_date("t" show(b)) && trim(show(a)) != trim(show(b)) "")
+    if (sure != "" && is_local_date("t" show(a)) && is_local_date("t" show(b)) && (year_first(a) < year_first(b)) != (trim(show(a)) "" < trim(show(b)) ""))
         return "?" @no_sure_order(trim(show(a)), trim(show(b)))
     return sure != "" ? sure : "!f" @is_not("comparing " show(a) " with " show(b), @ordered_pair())
+}
+
+# 31.12.2023 as a text that sorts by time.
+function year_first(v) {
+    v = trim(show(v))
+    return "t" substr(v, 7) substr(v, 4, 2) substr(v, 1, 2)
 }
 
 # Whether a value is how psql, mysql or a file in /proc writes yes or no.
@@ -373,7 +379,7 @@ function doubt_wrapping(v, other,    bare) {
 # Whether a text has the same number as an amount, as "0.0%" and "0 files" have for 0, or as much in other units.
 function may_be_amount(text, v,    units, count, at, sum, part, factor, is_size) {
     if (leading_number(text) == "") return 0
-    if (leading_number(text) == leading_number(show(v))) return 1
+    if (leading_number(text) == leading_number(show(v)) && (v !~ /^[ds]/ || text !~ /[A-Za-z]/)) return 1
     v = unspelled(v)
     if (v !~ /^[ds]/) return 0
     is_size = v ~ /^s/
@@ -388,7 +394,7 @@ function may_be_amount(text, v,    units, count, at, sum, part, factor, is_size)
         sum += part * factor
     }
     v = substr(v, 2) / (is_size ? 1 : 1000)
-    return (sum > v ? sum - v : v - sum) <= v * (is_size ? 0.1 : 1e-9)
+    return (sum > v ? sum - v : v - sum) <= v * (is_size ? 0.03 : 1e-9)
 }
 
 # "t" and the number in the first word of 90%, v1.28.0 or "1.50GiB free", without the zeros at the end of its fraction.

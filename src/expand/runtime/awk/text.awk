@@ -152,6 +152,7 @@ function unmasked_forms(text, forms,    count, at, parts, width, part, secret) {
     width = split(text, parts, /[*][*][*]/)
     for (at = 1; at <= count; at++) {
         secret = forms[at]
+        gsub(/\001/, "\n", secret)
         forms[at] = parts[1]
         for (part = 2; part <= width; part++) forms[at] = forms[at] secret parts[part]
     }

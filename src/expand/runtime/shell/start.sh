@@ -231,7 +231,8 @@ hide() {
     # Most output contains no line of the secret.
     printf '%s\n' "$1" | grep -q -F -f - "$answer.out" "$answer.err"
     [ "$?" != 1 ] || return 0
-    printf '%s\n' "$1" | grep -q -s -x -F -f - "$work/masked" || printf '%s\n' "$1" >>"$work/masked"
+    one_line=$(printf %s "$1" | tr '\n' '\001')
+    printf '%s\n' "$one_line" | grep -q -s -x -F -f - "$work/masked" || printf '%s\n' "$one_line" >>"$work/masked"
     for file in "$answer.out" "$answer.err"; do
         {
             printf '%s\n' "$1" | sed 's/^/secret /'
