@@ -7,6 +7,7 @@ use super::error::lost::{ShellWarning, UnquotableParameter, Usage};
 use super::error::misleading::Misreading;
 use super::error::probes::ProbeWarning;
 use super::error::{CheckError, CommandError, EffectError};
+use super::given::begins_with_home;
 use super::misleading_shell::misread_command;
 use super::program::{ParameterDefinition, Program};
 use crate::diagnostic::{Problems, Span};
@@ -80,7 +81,7 @@ impl Program {
     /// Reports a parameter's value that a step would refuse for its place in a command.
     pub(crate) fn report_given_value(&self, parameter: &str, value: &Value, problems: &mut Problems) {
         let text = value.to_string();
-        let is_wrong = |needs_text: bool| text.starts_with("~/") || (needs_text && text.is_empty());
+        let is_wrong = |needs_text: bool| begins_with_home(&text) || (needs_text && text.is_empty());
         let mut uses = self.path_parameters.iter();
         if let Some((name, at, _)) =
             uses.find(|(name, _, needs_text)| name == parameter && is_wrong(*needs_text))

@@ -7,6 +7,7 @@ use super::command_findings::{Judged, Purpose, judge, judge_change, lost_in_seco
 use super::error::CommandError;
 use super::error::lost::{ShellWarning, Usage};
 use super::fit::name_type;
+use super::given::begins_with_home;
 use super::listed_words::constant_text;
 use super::misleading_shell::{misread_command, misread_value};
 use super::scope::{Provenance, Role};
@@ -397,7 +398,7 @@ impl Checker<'_, '_> {
             });
         }
         let known = self.known_words(variable).filter(|_| *kind != Type::Command);
-        if known.is_some_and(|it| it.iter().any(|word| word.starts_with("~/"))) && placement.hazard.is_none()
+        if known.is_some_and(|it| it.iter().any(|word| begins_with_home(word))) && placement.hazard.is_none()
         {
             self.findings.push_overridable(ShellWarning::LiteralTilde {
                 name: name.clone(),

@@ -40,3 +40,15 @@ pub(super) fn parts_given_to(variable: &Variable, scope: &Scope) -> Vec<GivenPar
         is_whole: true,
     }]
 }
+
+/// Whether a shell would begin this path with a home folder: `~`, `~/a`, `~postgres/a` or `$HOME/a`.
+pub(super) fn begins_with_home(text: &str) -> bool {
+    let Some((first, _)) = text.split_once('/') else {
+        return text == "~";
+    };
+    let is_user = |name: &str| {
+        name.chars()
+            .all(|it| it.is_ascii_alphanumeric() || "-_".contains(it))
+    };
+    first.strip_prefix('~').is_some_and(is_user) || ["$HOME", "${HOME}"].contains(&first)
+}

@@ -1,6 +1,7 @@
 //! Finds text that is valid, and probably means something other than its author thinks.
 
 use std::any::Any;
+use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use regex::Regex;
@@ -431,6 +432,9 @@ fn find_in_calls(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
             found.push(Misreading::AsRootYes.at(as_root.span));
         }
         let document = command.and_then(|it| it.split_once("<<")?.1.split_once('\n'));
+        if document.is_some_and(|(_, body)| mixes_indentation(body)) {
+            found.push(Misreading::MixedIndentation.at(call.command.span));
+        }
         if document.is_some_and(|(_, body)| ESCAPE.is_match(&body.replace("\\\\", ""))) {
             found.push(Misreading::EscapeInDocument.at(call.command.span));
         }
@@ -440,6 +444,9 @@ fn find_in_calls(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
         let text = hints.text_at(input.span).filter(is_quoted).unwrap_or_default();
         if loses_nesting(text) {
             found.push(Misreading::LostIndentation.at(input.span));
+        }
+        if mixes_indentation(text) {
+            found.push(Misreading::MixedIndentation.at(input.span));
         }
         let unescaped = text.replace("\\\\", "");
         if unescaped.contains("\\\n") || hints.find_escaped_quote(input.span).is_some() {
@@ -485,9 +492,10 @@ static BARE_CLASS: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^([^\[]|\\\[)*\[:[a-z]{5,6}:\]").expect("it is tested"));
 /// An escape that quorate reads, as it is written.
 static ESCAPE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\[nrt\n]").expect("it is tested"));
-/// `sed '/port/a\timeout'`, whose `\t` is not meant as a tab.
-static SED_TEXT: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\bsed .*[/0-9$] ?[aic]\\[enrt][A-Za-z]").expect("it is tested"));
+/// `sed '/port/a\timeout'`, whose `\t` is not meant as a tab, or such a text with lines that a `\` would join.
+static SED_TEXT: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"\bsed .*[/0-9$] ?[aic](\\[enrt][A-Za-z]|[ \\][^']*[^\s\\'] ?\\\n)").expect("it is tested")
+});
 /// `\033`
 static OCTAL: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\0[0-7]{2}").expect("it is tested"));
 /// A `\` that touches a word, before an indented line.
@@ -532,6 +540,16 @@ fn loses_nesting(written: &str) -> bool {
     let opens_block = lines.next().is_some_and(|it| it.trim_end().ends_with(':'));
     let rest = Vec::from_iter(lines);
     opens_block && !rest.is_empty() && rest.iter().all(|it| it.starts_with([' ', '\t']))
+}
+
+/// Whether all lines are indented, some by a tab and some by spaces, so that the tab goes as if it were a space.
+fn mixes_indentation(written: &str) -> bool {
+    let lines = written
+        .trim_matches('"')
+        .lines()
+        .filter(|it| !it.trim().is_empty());
+    let firsts = BTreeSet::from_iter(lines.filter_map(|it| it.chars().next()));
+    firsts == BTreeSet::from([' ', '\t'])
 }
 
 /// The nodes of a set that names each of them, as they are written.

@@ -126,9 +126,17 @@ impl Checker<'_, '_> {
 
     pub(super) fn note_exclusion(&mut self, variable: &Variable) {
         if !self.is_built_in && self.provenance(variable) == Provenance::Measured {
-            self.learned
-                .nonempty
-                .insert(variable.name.span, EmptyMeaning::ExcludesNobody);
+            // A list of failed nodes may well be empty.
+            let name = variable.full_name().to_lowercase();
+            let meaning = if ["leader", "master", "primary"]
+                .iter()
+                .any(|it| name.ends_with(it))
+            {
+                EmptyMeaning::NamesNoLeader
+            } else {
+                EmptyMeaning::ExcludesNobody
+            };
+            self.learned.nonempty.insert(variable.name.span, meaning);
         }
     }
 

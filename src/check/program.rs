@@ -149,8 +149,10 @@ pub struct FactDefinition {
 }
 
 /// What an empty text would mean at its place.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum EmptyMeaning {
+    /// It also holds for an empty list.
+    NamesNoLeader,
     ExcludesNobody,
     MatchesEverything,
     KeepsDefault,
@@ -158,11 +160,17 @@ pub(crate) enum EmptyMeaning {
 }
 
 impl EmptyMeaning {
+    pub(crate) fn covers_lists(self) -> bool {
+        self == EmptyMeaning::NamesNoLeader
+    }
+
     pub(crate) fn describe(self, name: &str) -> String {
         let (bare, name) = (name, format!("`${name}`"));
         match self {
             EmptyMeaning::NamesAnotherFile => crate::messages::empty_in_path(&bare),
-            EmptyMeaning::ExcludesNobody => crate::messages::empty_as_node(&name),
+            EmptyMeaning::ExcludesNobody | EmptyMeaning::NamesNoLeader => {
+                crate::messages::empty_as_node(&name)
+            }
             EmptyMeaning::MatchesEverything => crate::messages::empty_pattern(&name),
             EmptyMeaning::KeepsDefault => crate::messages::empty_option(&name),
         }

@@ -175,11 +175,15 @@ impl Context<'_> {
             {
                 return Truth::Unknown(messages::differs_in_wrapping(&show_line(bare)).into());
             }
-            if let Some(text) = text_of(text).map(|it| it.trim())
-                && is_amount(other)
-                && may_be_amount(text, other)
+            // JSON has numbers without their units.
+            let lacks_unit = matches!(text.kind(), Type::Int | Type::Number)
+                && matches!(other.kind(), Type::Percent | Type::Size | Type::Duration);
+            if (lacks_unit || (text_of(text).is_some() && is_amount(other)))
+                && may_be_amount(text.to_string().trim(), other)
             {
-                return Truth::Unknown(messages::unreadable(&show_line(text), other).into());
+                return Truth::Unknown(
+                    messages::unreadable(&show_line(text.to_string().trim()), other).into(),
+                );
             }
         }
         if let (Value::Bool(holds), other) | (other, Value::Bool(holds)) = (left, right)

@@ -234,8 +234,12 @@ impl Context<'_> {
         for field in &variable.fields {
             value = self.field(value, &field.node, field.span)?;
         }
-        if matches!(&value, Value::Text(text) | Value::Path(text) if text.trim().is_empty())
-            && let Some(meaning) = self.program.nonempty.get(&variable.name.span)
+        if let Some(meaning) = self.program.nonempty.get(&variable.name.span)
+            && match &value {
+                Value::Text(text) | Value::Path(text) => text.trim().is_empty(),
+                Value::List(items) => items.is_empty() && meaning.covers_lists(),
+                _ => false,
+            }
         {
             return Ok(Value::unknown(meaning.describe(name)));
         }

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use crate::value::Value;
+use crate::value::{Type, Value};
 
 /// Whether the text has the same number, as `0.0%` and `0 files` have for 0, or as much in other units: `1min` for 60s.
 pub(super) fn may_be_amount(text: &str, amount: &Value) -> bool {
@@ -16,6 +16,10 @@ pub(super) fn may_be_amount(text: &str, amount: &Value) -> bool {
     let (wanted, units, tolerance): (f64, &[(&str, f64)], f64) = match amount.plain() {
         Value::Duration(time) => (time.as_secs_f64(), &SECONDS, 1e-9),
         Value::Size(bytes) => (*bytes as f64, &BYTES, 0.03),
+        _ if amount.kind() == Type::Percent && !has_same_number => {
+            let (share, percent) = (text.parse(), amount.to_string().trim_end_matches('%').parse());
+            return matches!((share, percent), (Ok::<f64, _>(share), Ok::<f64, _>(percent)) if (share * 100.0 - percent).abs() < 1e-9);
+        }
         _ => return has_same_number,
     };
     if has_same_number && !text.contains(char::is_alphabetic) {

@@ -137,6 +137,8 @@ impl Context<'_> {
                     .map(|row| Value::Row(std::sync::Arc::new(row.clone())))
                     .collect()
             }
+            // JSON's `{}`.
+            Value::Row(row) if row.cells.is_empty() => Vec::new(),
             single => vec![single],
         })
     }

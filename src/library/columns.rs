@@ -103,6 +103,11 @@ fn is_total(line: &str) -> bool {
     TOTAL.is_match(line)
 }
 
+/// Whether more than single spaces part the words of a line.
+fn is_spaced(line: &str) -> bool {
+    line.trim().contains("  ") || line.trim().contains(['\t', '|'])
+}
+
 /// The lines of a table. systemd's tools follow one with a legend and a count, such as `2 loaded units listed.`
 fn without_legend(text: &str) -> impl Iterator<Item = &str> {
     static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
@@ -226,7 +231,15 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
                     .is_some_and(|it| it.starts_with(|it: char| it.is_ascii_lowercase())),
                 false => are_aligned && has_padding && is_total(line) && layout.ignores_headers(line),
             };
+        // Under a title, such as `Kernel IP routing table`, the real header would be the first row.
+        let is_header = rows.is_empty()
+            && or_more.is_none()
+            && cells.first().is_some_and(Value::is_unknown)
+            && !is_spaced(headers)
+            && is_spaced(line)
+            && !line.contains(|it: char| it.is_ascii_digit());
         if is_sentence
+            || is_header
             || ((is_apart || (is_label && !has_labels)) && cells.first().is_some_and(Value::is_unknown))
         {
             or_more.get_or_insert_with(|| messages::perhaps_footer(&show_line(line.trim())).into());
@@ -406,7 +419,8 @@ impl Layout<'_> {
             before = before.trim_end().strip_suffix(word)?;
         }
         cells.push(Value::text(line[before.len()..].trim_end()));
-        cells.push(Value::unknown(messages::empty_last_cell()));
+        // Both words name this column. An unknown cell would make `known` drop every row.
+        cells.extend(cells.last().cloned());
         (!rest.is_empty()).then_some(cells)
     }
 

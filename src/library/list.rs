@@ -479,6 +479,9 @@ pub(super) static JOIN: Filter = Filter {
         let texts: Vec<String> = match value {
             Value::List(values) => match unsure_of(values.iter()) {
                 Some(unknown) => return Ok(unknown),
+                None if values.iter().any(|it| has_own_parts(it, separator)) => {
+                    return Ok(Value::unknown(messages::joins_parts()));
+                }
                 None => values.iter().map(Value::to_string).collect(),
             },
             Value::Nodes(nodes) => nodes.iter().map(ToString::to_string).collect(),
@@ -488,6 +491,15 @@ pub(super) static JOIN: Filter = Filter {
     }),
     shell: AWK,
 };
+
+/// Whether an item prints with spaces of its own, where the separator has none. One with spaces makes a text for people.
+fn has_own_parts(item: &Value, separator: &str) -> bool {
+    let has_parts = match item {
+        Value::List(inner) => inner.len() > 1,
+        other => matches!(other, Value::Row(_) | Value::Table(_)),
+    };
+    has_parts && !separator.contains([' ', '\n'])
+}
 
 /// The first of some values that is not surely known, as an unknown one: "at least 3" may be 4.
 fn unsure_of<'a>(values: impl IntoIterator<Item = &'a Value>) -> Option<Value> {

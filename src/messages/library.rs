@@ -21,6 +21,7 @@ messages! {
     takes_exactly_one(found) = "the lookup needs exactly one result, but there {found}";
     nothing_to_choose(filter) = "`{filter}` got no rows or values";
     not_the_same(who) = "the values differ: {who}";
+    joins_parts() = "an item is itself a list or a row, so `join` would leave spaces in it; join each first, as in `each (it | join \",\")`, or `get` one field";
     perhaps_footer(line) = "`{line}` does not fit the header, and may be a footer or a message; to drop it, write `| known`";
     fewer_rows(stated) = "the table says that it has {stated} rows, but some are blank; to drop those, write `| known`";
     finds_no_column(filter, column) = "`{filter}` finds no column `{column}`";

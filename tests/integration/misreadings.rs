@@ -9,6 +9,55 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    (
+        "Kernel IP routing table\nDestination  Gateway\n0.0.0.0      10.0.0.1",
+        "$v | columns | count",
+        None,
+    ),
+    (
+        "+ Cluster: shop (7) ---+\n| Member | Role   |\n+--------+--------+\n| db1    | Leader |",
+        "$v | columns | count",
+        None,
+    ),
+    (
+        "NAME STATE NOTE\na up two words\nb up x",
+        "$v | columns | count",
+        Some("[2]"),
+    ),
+    (
+        "Filesystem  Use% Mounted on\n/dev/a       43% /",
+        "$v | columns | known | count",
+        Some("[1]"),
+    ),
+    (
+        r#"{"t": [["a", "b"], ["c"]]}"#,
+        r#"$v | json | get t | join ",""#,
+        None,
+    ),
+    (
+        r#"{"t": [["a"], ["c"]]}"#,
+        r#"$v | json | get t | join ",""#,
+        Some("[a,c]"),
+    ),
+    (
+        r#"{"t": [["a", "b"], ["c"]]}"#,
+        r#"$v | json | get t | each (it | join ",") | join ",""#,
+        Some("[a,b,c]"),
+    ),
+    (
+        r#"{"t": [["a", "b"], ["c"]]}"#,
+        r#"$v | json | get t | each "--p=$it""#,
+        None,
+    ),
+    (
+        r#"[{"a": {"ip": 1, "port": 2}}]"#,
+        r#"$v | json | get a | join ",""#,
+        None,
+    ),
+    (r#"[{"p": 100}]"#, "$v | json | where p is 100% | count", None),
+    (r#"[{"p": 0.95}]"#, "$v | json | where p is 95% | count", None),
+    (r#"[{"p": 300}]"#, "$v | json | where 5m is p | count", None),
+    (r#"[{"p": 30}]"#, "$v | json | where p is 5m | count", Some("[0]")),
     ("4 days", "[1] | where $v is 4h | count", Some("[0]")),
     ("960G", "[1] | where $v is 1TB | count", Some("[0]")),
     (
@@ -500,6 +549,18 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"let leader = on any a < probe "true" | lines or none >; on db - $leader < run "save x" >"#,
+        None,
+    ),
+    (
+        r#"let down = on any a < probe "true" | lines or none >; on db - $down < run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let j = '{"a": {}}' | json; for x in $j.a < run "save turn" >; run "save end" >"#,
+        Some("[end]"),
+    ),
     (
         r#"on a < let n = probe "seq 2"; run "ln -sfn $n link && save x" >"#,
         None,
@@ -1922,6 +1983,18 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"let x = "~postgres/a"; run "mkdir -p $x""#,
+        r#"let x = "a/~postgres"; run "mkdir -p $x""#,
+    ),
+    (
+        "run \"cat >Makefile\" input=\"\"\"\n  all:\n\techo a\n\"\"\"",
+        "run \"cat >Makefile\" input=\"\"\"\n  all:\n  \techo a\n\"\"\"",
+    ),
+    (
+        "run \"sed -i '/x/a \\\n  b=1 \\\n  c=2' f\"",
+        "run \"sed -i 's/a/b/' \\\n  f\"",
+    ),
     (
         r#"let l = $v | lines; run "ls $l | xargs rm""#,
         r#"for l in ($v | lines) < run "ls $l | xargs rm" >"#,

@@ -94,7 +94,7 @@ pub(in crate::check) enum ShellWarning {
         #[label("the backslash is dropped")]
         at: Span,
     },
-    #[error("`${name}` begins with `~`, which stays a plain character because the value is quoted")]
+    #[error("`${name}` begins with `~` or `$HOME`, which stays plain text because the value is quoted")]
     #[diagnostic(
         code(check::literal_tilde),
         severity(Warning),

@@ -54,6 +54,7 @@ pub(in crate::check) enum Misreading {
     FinallyAtEnd,
     FirstAnswer,
     RefusalInAny,
+    MixedIndentation,
     CopyBeforeFail,
     EscapeInDocument,
     QuotedWildcard,
@@ -232,6 +233,10 @@ impl Misreading {
                 "`\\` joins the next line without its indentation, so two words become one",
                 "write a space before the `\\`; for one word, do not indent the next line",
             ),
+            Self::MixedIndentation => (
+                "some lines begin with a tab and others with spaces, and the common indentation takes the tab away",
+                "indent every line alike, and put the tab after that; or write it as `\\t`",
+            ),
             Self::LostIndentation => (
                 "the lines after the first lose their common indentation",
                 "begin the text on the line after its quote",
@@ -353,7 +358,7 @@ impl Misreading {
                 "remove the backslash; for the character itself, write `[|]` or `[+]`",
             ),
             Self::EscapeInSed => (
-                "quorate reads the backslash and the letter after it as one character, before `sed` sees them",
+                "quorate reads the backslash and the letter or line break after it itself, before `sed` sees them",
                 "write the backslash twice",
             ),
             Self::QuotedExpansion => (

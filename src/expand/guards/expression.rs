@@ -330,7 +330,8 @@ impl Expander<'_> {
             code = format!("one_line({code}, {})", awk_string(name));
         }
         if let Some(meaning) = self.plan.program.nonempty.get(&variable.name.span) {
-            code = format!("nonempty({code}, {})", awk_string(&meaning.describe(name)));
+            let why = awk_string(&meaning.describe(name));
+            code = format!("nonempty({code}, {why}, {})", u8::from(meaning.covers_lists()));
         }
         Ok(code)
     }

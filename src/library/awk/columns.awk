@@ -48,6 +48,9 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
         if (is_label && row == "") has_labels = 1
         is_sentence = lines[at] "" == last "" && (row_count(table) ? !is_ragged && has_padding && lines[at] ~ /^([Tt]otal )?[0-9]+( [a-z()]+)*[.]?\r?$/ && ignores_headers(lines[at], width) : lines[at] ~ /^No [a-z]/)
         row = read_row(lines[at], width, mark, place, begins)
+        # Under a title, such as "Kernel IP routing table", the real header would be the first row.
+        if (!row_count(table) && or_more(table) == "" && row ~ /^[?]/ && trim(headers) !~ /  |[\t|]/ && trim(lines[at]) ~ /  |[\t|]/ && lines[at] !~ /[0-9]/)
+            is_sentence = 1
         # A footer or a message must not count as a row.
         if (is_sentence || ((is_apart || (is_label && !has_labels)) && row ~ /^[?]/)) {
             table = table_or_more(table, "?" @perhaps_footer(show_line(trim(lines[at]))))
@@ -172,8 +175,8 @@ function read_row(line, width, mark, place, begins,    words, count, at, marked,
         # The rest of the line belongs to the last but one header.
         v = trim(line)
         for (at = 1; at < width + first - 2; at++) v = trim(substr(v, index(v, words[at]) + length(words[at])))
-        words[width + first - 2] = v
-        count = width - 1
+        words[width + first - 2] = words[width + first - 1] = v
+        count = width
     } else if (place ? last < place : count != width && (count + 1 != width || width < 2 || is_last_there(line, begins)))
         why = "?" uneven(line, count, width, place, begins)
     for (at = 1; at <= width; at++) {

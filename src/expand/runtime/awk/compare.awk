@@ -270,6 +270,9 @@ function equal(a, b,    tag, other, count, at, found) {
     if (found != "") return found
     found = index("tpS", tag) ? doubt_wrapping(a, b) : index("tpS", other) ? doubt_wrapping(b, a) : ""
     if (found != "") return found
+    # JSON has numbers without their units.
+    if (index("if", tag) && index("%sd", other) && may_be_amount(show(a), b)) return "?" @unreadable(show(a), show(b))
+    if (index("if", other) && index("%sd", tag) && may_be_amount(show(b), a)) return "?" @unreadable(show(b), show(a))
     if (tag == "b" && is_foreign_truth(b, a)) return "?" @foreign_truth(trim(show(b)))
     if (other == "b" && is_foreign_truth(a, b)) return "?" @foreign_truth(trim(show(a)))
     if ((tag == "T" && b == "L") || (other == "T" && a == "L")) return yes_or_no(!row_count(tag == "T" ? a : b))
@@ -380,6 +383,7 @@ function doubt_wrapping(v, other,    bare) {
 function may_be_amount(text, v,    units, count, at, sum, part, factor, is_size) {
     if (leading_number(text) == "") return 0
     if (leading_number(text) == leading_number(show(v)) && (v !~ /^[ds]/ || text !~ /[A-Za-z]/)) return 1
+    if (v ~ /^%/) return text ~ /^[0-9]+([.][0-9]+)?$/ && (text * 100 - show(v)) ^ 2 < 1e-18
     v = unspelled(v)
     if (v !~ /^[ds]/) return 0
     is_size = v ~ /^s/
