@@ -8,6 +8,7 @@ use super::error::{NameError, TypeError};
 use super::findings::list_names;
 use super::fit::{example_of, fits, name_type};
 use super::hints::hint_use;
+use super::input::judge_unended;
 use super::listed_words::constant_text;
 use super::listed_words::listed_words;
 use super::misleading::{find_table, uses_row};
@@ -18,7 +19,7 @@ use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned, nearest};
 use crate::messages;
 use crate::syntax::CommandCall;
-use crate::syntax::{Arguments, Expression, GuardCall, KEYWORDS, TAKE_OUT, Template, TemplatePart, VerbCall};
+use crate::syntax::{Arguments, Expression, GuardCall, KEYWORDS, TAKE_OUT, TemplatePart, VerbCall};
 use crate::value::Type;
 
 /// What else a call may be given by name, beside its parameters.
@@ -52,7 +53,7 @@ impl Checker<'_, '_> {
             .windows(2)
             .any(|it| it[0] == "cat" && it[1].starts_with(">>"))
             || (words.contains(&"tee") && words.iter().any(|it| ["-a", "--append"].contains(it)));
-        let Some(has_lines) = self.judge_unended(&input.node) else {
+        let Some(has_lines) = judge_unended(self, &input.node) else {
             return;
         };
         // These programs pass a missing newline on.
@@ -98,41 +99,6 @@ impl Checker<'_, '_> {
             .chain(&self.declared.parameters);
         !self.is_built_in
             && (self.inventory.installation.has_secrets() || parameters.any(|it| it.kind == Type::Secret))
-    }
-
-    /// Whether a value without a final newline may have several lines. `None` if it has one, or needs no warning.
-    fn judge_unended(&self, input: &Expression) -> Option<bool> {
-        let variable = match input {
-            Expression::Variable(variable) => variable,
-            // In `"$cert$key"`, the last line of one value also runs into the first of the next.
-            Expression::Text(Template { parts, .. }) => {
-                let mut values = parts.iter().map(|part| match &part.node {
-                    TemplatePart::Variable(variable) => Some(variable),
-                    TemplatePart::Text(_) => None,
-                });
-                values.next()?.filter(|_| values.all(|it| it.is_some()))?
-            }
-            Expression::Group(inner) => {
-                let Expression::Pipeline { filters, .. } = &inner.node else {
-                    return None;
-                };
-                return (filters.last()?.node.name.node == "join").then_some(true);
-            }
-            _ => return None,
-        };
-        let known = self.known_words(variable).unwrap_or_default();
-        if !known.is_empty() && known.iter().all(|it| it.ends_with('\n')) {
-            return None;
-        }
-        let is_text = self
-            .scope
-            .get(&variable.name.node)
-            .is_some_and(|it| it.kind == Type::String);
-        Some(
-            self.provenance(variable) == Provenance::Measured
-                || (is_text && known.is_empty())
-                || known.iter().any(|it| it.contains('\n')),
-        )
     }
 
     /// Holds what a call gives against what is declared: missing, too many, unknown, of the wrong type.

@@ -81,7 +81,9 @@ impl Program {
     /// Reports a parameter's value that a step would refuse for its place in a command.
     pub(crate) fn report_given_value(&self, parameter: &str, value: &Value, problems: &mut Problems) {
         let text = value.to_string();
-        let is_wrong = |needs_text: bool| begins_with_home(&text) || (needs_text && text.is_empty());
+        let is_wrong = |needs_text: bool| {
+            begins_with_home(&text) || (needs_text && text == "~") || (needs_text && text.is_empty())
+        };
         let mut uses = self.path_parameters.iter();
         if let Some((name, at, _)) =
             uses.find(|(name, _, needs_text)| name == parameter && is_wrong(*needs_text))
@@ -117,10 +119,10 @@ impl Program {
             .peekable();
         let mut patterns = Vec::new();
         if uses.peek().is_some() {
-            patterns.push("\\~/*");
+            patterns.push("\\~/* | \\~[a-z]*/* | \\$HOME/*");
         }
         if uses.any(|(.., needs_text)| *needs_text) {
-            patterns.push("''");
+            patterns.push("'' | \\~");
         }
         if self.file_parameters.iter().any(|(name, _)| name == parameter) {
             patterns.push("*\\**");

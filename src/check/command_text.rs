@@ -3,18 +3,18 @@ use std::sync::Arc;
 use super::bypass::Standpoint;
 use super::checker::{Body, Checker, NodeInHand};
 use super::collect::Found;
-use super::command_findings::{Judged, Purpose, judge, judge_change, lost_in_second_shell};
+use super::command_findings::{Judged, Purpose, judge, judge_change};
 use super::error::CommandError;
 use super::error::lost::{ShellWarning, Usage};
 use super::fit::name_type;
 use super::given::begins_with_home;
+use super::input::judge_program;
 use super::listed_words::constant_text;
 use super::misleading_shell::{misread_command, misread_value};
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::shell::{
-    CommandText, LossKind, NODE, Reading, find_outer_variables, find_unread_variables, place_values,
-    read_command, reads_program,
+    CommandText, NODE, Reading, find_outer_variables, find_unread_variables, place_values, read_command,
 };
 use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable};
 use crate::value::{Echo, Hazard, Placement, Type, quote};
@@ -49,7 +49,7 @@ impl Checker<'_, '_> {
         let outer = std::mem::replace(&mut self.usage, usage);
         self.command_value(&call.command, purpose);
         self.usage = outer;
-        self.program_as_input(call);
+        judge_program(self, call);
         self.judge_input(call);
         if purpose == Purpose::Act {
             self.note_impact(call);
@@ -106,47 +106,6 @@ impl Checker<'_, '_> {
         if let Some(test) = &call.done_when {
             self.test(test);
         }
-    }
-
-    /// `input=` for a shell is that shell's program, and its values are not quoted.
-    fn program_as_input(&mut self, call: &CommandCall) {
-        let input = call.named.iter().find(|(name, _)| name.node == "input");
-        let (Expression::Text(command), Some((_, input)), false) =
-            (&call.command.node, input, self.is_built_in)
-        else {
-            return;
-        };
-        let (Expression::Text(program), true) = (&input.node, reads_program(&self.shell_text(command)))
-        else {
-            return;
-        };
-        let mut warnings = Vec::from_iter(lost_in_second_shell(
-            self.shell_text(program).text(),
-            input.span,
-            |kind| !matches!(kind, LossKind::EarlierAnswer | LossKind::EarlierStatement),
-        ));
-        for part in &program.parts {
-            let TemplatePart::Variable(variable) = &part.node else {
-                continue;
-            };
-            let kind = self.scope.get(&variable.name.node).map(|it| &it.kind);
-            if matches!(
-                kind,
-                Some(Type::String | Type::Path | Type::Any | Type::List(_) | Type::Secret)
-            ) && self.provenance(variable) != Provenance::Written
-            {
-                warnings.push(ShellWarning::UnquotableValue {
-                    name: variable.name.node.clone(),
-                    place: Hazard::SecondShell.describe().0,
-                    help: "pass it as an argument, as in `sh -s $name`, and write `\"\\$1\"` in the program",
-                    consequence: "As it is, that shell splits and expands it",
-                    at: part.span,
-                });
-            }
-        }
-        warnings
-            .into_iter()
-            .for_each(|it| self.findings.push_overridable(it));
     }
 
     fn takes_secret(&mut self, part: &TemplatePart) -> bool {
@@ -398,7 +357,11 @@ impl Checker<'_, '_> {
             });
         }
         let known = self.known_words(variable).filter(|_| *kind != Type::Command);
-        if known.is_some_and(|it| it.iter().any(|word| begins_with_home(word))) && placement.hazard.is_none()
+        let is_path = placement.needs_text || placement.names_file;
+        if known.is_some_and(|it| {
+            it.iter()
+                .any(|word| begins_with_home(word) || (is_path && word == "~"))
+        }) && placement.hazard.is_none()
         {
             self.findings.push_overridable(ShellWarning::LiteralTilde {
                 name: name.clone(),
@@ -432,6 +395,7 @@ impl Checker<'_, '_> {
         }
         placement.may_become_syntax &= *kind != Type::Command;
         placement.is_wrapped &= *kind == Type::Command;
+        placement.is_followed &= *kind == Type::Command && !self.is_built_in;
         placement.is_statement &= *kind == Type::Command && placement.hazard.is_none();
         self.keep_placement(variable, at, placement);
     }

@@ -41,10 +41,10 @@ pub(super) fn parts_given_to(variable: &Variable, scope: &Scope) -> Vec<GivenPar
     }]
 }
 
-/// Whether a shell would begin this path with a home folder: `~`, `~/a`, `~postgres/a` or `$HOME/a`.
+/// Whether a shell would begin this path with a home folder: `~/a`, `~postgres/a` or `$HOME/a`.
 pub(super) fn begins_with_home(text: &str) -> bool {
     let Some((first, _)) = text.split_once('/') else {
-        return text == "~";
+        return false;
     };
     let is_user = |name: &str| {
         name.chars()

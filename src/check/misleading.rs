@@ -423,6 +423,12 @@ fn find_in_calls(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
         if let (Some(_), Some(expected)) = (option(call, "output-file"), option(call, "expect")) {
             found.push(Misreading::OutputTakenAway.at(expected.span));
         }
+        let has_dollar = |it: &str| it.starts_with('\'') && it.contains('$');
+        if let Some(file) =
+            option(call, "output-file").filter(|it| hints.text_at(it.span).is_some_and(has_dollar))
+        {
+            found.push(Misreading::DollarInFileName.at(file.span));
+        }
         if let (Some(_), Some(input)) = (option(call, "input-file"), option(call, "input")) {
             found.push(Misreading::TwoInputs.at(input.span));
         }
@@ -494,7 +500,10 @@ static BARE_CLASS: LazyLock<Regex> =
 static ESCAPE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\[nrt\n]").expect("it is tested"));
 /// `sed '/port/a\timeout'`, whose `\t` is not meant as a tab, or such a text with lines that a `\` would join.
 static SED_TEXT: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"\bsed .*[/0-9$] ?[aic](\\[enrt][A-Za-z]|[ \\][^']*[^\s\\'] ?\\\n)").expect("it is tested")
+    Regex::new(
+        r"\bsed (.*[/0-9$] ?[aic]\\[enrt][A-Za-z]|[^'\n]*'[^']*[/0-9$] ?[aic][ \\][^']*[^\s\\'] ?\\\n)",
+    )
+    .expect("it is tested")
 });
 /// `\033`
 static OCTAL: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\0[0-7]{2}").expect("it is tested"));

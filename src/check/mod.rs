@@ -19,6 +19,7 @@ mod disruption;
 mod impact;
 mod impact_rules;
 mod implied;
+mod input;
 mod late_findings;
 pub(crate) use impact::{Effect, Impact};
 mod error;

@@ -261,7 +261,10 @@ impl Checker<'_, '_> {
 
     /// A list in the text of `input=` becomes one line of words. Only the run knows whether a field of JSON is one.
     pub(super) fn judge_input_lists(&mut self, template: &Template, splits_input: bool) {
-        for part in template.parts.iter().filter(|_| !self.is_built_in) {
+        if self.is_built_in {
+            return;
+        }
+        for part in &template.parts {
             let TemplatePart::Variable(variable) = &part.node else {
                 continue;
             };
@@ -272,6 +275,8 @@ impl Checker<'_, '_> {
             if self.is_list(variable, &binding.kind) {
                 self.findings
                     .push_overridable(ShellWarning::ListInInput { name, at });
+            } else if binding.kind == Type::Nodes && variable.fields.is_empty() {
+                self.warn_misleading(Misreading::FoldedSet, at);
             } else if binding.kind == Type::Any && !variable.fields.is_empty() && !splits_input {
                 self.learned.placements.entry(at).or_default().is_joined = true;
             }

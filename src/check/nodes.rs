@@ -128,9 +128,13 @@ impl Checker<'_, '_> {
         if !self.is_built_in && self.provenance(variable) == Provenance::Measured {
             // A list of failed nodes may well be empty.
             let name = variable.full_name().to_lowercase();
-            let meaning = if ["leader", "master", "primary"]
-                .iter()
-                .any(|it| name.ends_with(it))
+            let is_denied = name
+                .split(['_', '-'])
+                .any(|it| ["no", "non", "not", "old", "lost", "former", "failed"].contains(&it));
+            let meaning = if !is_denied
+                && ["leader", "master", "primary"]
+                    .iter()
+                    .any(|it| name.ends_with(it))
             {
                 EmptyMeaning::NamesNoLeader
             } else {

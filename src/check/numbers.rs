@@ -102,7 +102,11 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
         Expression::On(on) if on.any => return origin_of_block(&on.body, scope),
         Expression::Locally(body) => return origin_of_block(body, scope),
         Expression::Text(template) => {
-            if let [part] = &template.parts[..]
+            let is_option = matches!(&template.parts[..], [first, _] if matches!(&first.node, TemplatePart::Text(it) if it.starts_with('-')));
+            if let Some(part) = template
+                .parts
+                .last()
+                .filter(|_| is_option || template.parts.len() == 1)
                 && let TemplatePart::Variable(variable) = &part.node
             {
                 let origin = scope.origins.get(&scope.get(&variable.name.node)?.span);
@@ -122,6 +126,9 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
         }
         Expression::Pipeline { filters, .. } if filters.last()?.node.name.node == "trim" => {
             return Some(Origin::Trimmed);
+        }
+        Expression::Pipeline { filters, .. } if filters.last()?.node.name.node == "sum" => {
+            filters.last()?.node.name.span
         }
         Expression::Pipeline { source, filters } => {
             if let Some(sort) = find_order(source, filters, scope) {

@@ -304,7 +304,12 @@ impl Checker<'_, '_> {
             other => other,
         };
         match (filter.gives)(flows_in, arguments) {
-            Ok(kind) => kind,
+            Ok(kind) => {
+                if name.node == "sum" && kind == Type::Size {
+                    self.scope.origins.insert(name.span, Origin::ComputedSize);
+                }
+                kind
+            }
             Err(why) => {
                 let why = why.replace(
                     &format!("not {flows_in}"),

@@ -168,9 +168,8 @@ impl EmptyMeaning {
         let (bare, name) = (name, format!("`${name}`"));
         match self {
             EmptyMeaning::NamesAnotherFile => crate::messages::empty_in_path(&bare),
-            EmptyMeaning::ExcludesNobody | EmptyMeaning::NamesNoLeader => {
-                crate::messages::empty_as_node(&name)
-            }
+            EmptyMeaning::NamesNoLeader => crate::messages::no_leader_named(&name),
+            EmptyMeaning::ExcludesNobody => crate::messages::empty_as_node(&name),
             EmptyMeaning::MatchesEverything => crate::messages::empty_pattern(&name),
             EmptyMeaning::KeepsDefault => crate::messages::empty_option(&name),
         }

@@ -360,7 +360,8 @@ impl Checker<'_, '_> {
                 self.note_given(variable, part.span, true, false);
             }
             let kind = self.scope.get(&variable.name.node).map(|it| &it.kind);
-            let is_item = variable.name.node == "it" && template.parts.len() > 1;
+            let is_item =
+                variable.full_name() == "it" && template.parts.len() > 1 && !before.ends_with(['(', '[']);
             let is_joined =
                 (touches_folder || is_item) && is_word && matches!(kind, Some(Type::List(_) | Type::Any));
             let may_be_several = matches!(kind, Some(Type::List(_)))

@@ -1,7 +1,7 @@
 use super::{Context, EvaluateError, ExecutionTarget, Frame, Stop};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::NodeSet;
-use crate::shell::has_lossy_pipe;
+use crate::shell::{checked_text, has_lossy_pipe};
 use crate::syntax::{Expression, Quoting, Template, TemplatePart, Variable};
 use crate::value::{CommandLine, Echo, Privilege, Secret, StatusChecks, Type, Value};
 
@@ -89,6 +89,17 @@ impl Context<'_> {
         at: Span,
     ) -> Result<Value, Stop> {
         let value = self.variable(frame, variable, at)?;
+        if matches!(value, Value::Command(_))
+            && self
+                .program
+                .placements
+                .get(&at)
+                .is_some_and(|it| it.is_input_program)
+        {
+            let mut command = self.own_command(&value.to_string());
+            command.status_checks = StatusChecks::None;
+            return Ok(Value::text(checked_text(&command, command.as_str())));
+        }
         let truth = match &value {
             Value::Bool(holds) => Some(*holds),
             Value::Truth(truth) => truth.known(),

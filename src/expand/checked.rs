@@ -79,6 +79,8 @@ pub(super) enum Form {
     Question,
     /// A value of type `command` inside another command. Only the checks of its pipes fit there.
     Embedded,
+    /// The same inside a text, such as a line of a crontab. It has no checks.
+    Written,
 }
 
 impl Form {
@@ -87,6 +89,7 @@ impl Form {
         match self {
             Form::Step => command = command.into_step(),
             Form::Question => {}
+            Form::Written => return (command.as_str().to_owned(), false),
             Form::Embedded => {
                 command.status_checks = StatusChecks::None;
                 return (checked_text(&command, command.as_str()).into_owned(), false);
@@ -96,12 +99,12 @@ impl Form {
     }
 }
 
-/// Awk code for a value of type `command` that has one text inside another command, and one by itself.
-pub(super) fn both_forms(embedded: String, whole: &str) -> String {
-    if embedded == whole {
+/// Awk code for a value of type `command` that has one text inside another command, one by itself, and one as written.
+pub(super) fn all_forms([embedded, whole, written]: [String; 3]) -> String {
+    if embedded == whole && embedded == written {
         return embedded;
     }
-    format!("command_forms({embedded}, {whole})")
+    format!("command_forms({embedded}, {whole}, {written})")
 }
 
 /// Awk code that applies the rule of a value's place; see `placed_words`.
@@ -128,6 +131,7 @@ pub(super) fn placed(
         (placement.may_be_evaluated, 'e'),
         (placement.is_statement, 'g'),
         (placement.is_wrapped, 'w'),
+        (placement.is_followed, 'c'),
         (placement.meets_login_shell, 'u'),
         (placement.stands_among_operators, 'o'),
         (placement.refuses_pattern, 'p'),

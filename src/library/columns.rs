@@ -67,7 +67,7 @@ struct Layout<'a> {
     tabs: usize,
     /// Where the last header begins, if some headers may belong together. A row that reaches there has its last cell.
     last_begins: Option<usize>,
-    /// Whether the last header only continues the one before it, as in `Mounted on`.
+    /// Whether it ends with the `Mounted on` of df. The `Used by` of lsmod looks alike, and is two columns.
     ends_with_phrase: bool,
 }
 
@@ -121,19 +121,6 @@ fn without_legend(text: &str) -> impl Iterator<Item = &str> {
     let has_count = text.lines().any(|line| count.is_match(line));
     text.lines()
         .filter(move |line| !has_count || !(count.is_match(line) || legend.is_match(line)))
-}
-
-/// Whether a capitalised word, one blank and a word in lower case end the line.
-fn ends_with_phrase(headers: &str) -> bool {
-    let mut words = headers.trim_end().rsplit(' ');
-    let (Some(last), Some(before)) = (words.next(), words.next()) else {
-        return false;
-    };
-    let is_lower = |word: &str| !word.is_empty() && word.bytes().all(|it| it.is_ascii_lowercase());
-    is_lower(last)
-        && before
-            .strip_prefix(|it: char| it.is_ascii_uppercase())
-            .is_some_and(is_lower)
 }
 
 /// A line that begins so is no header.
@@ -195,8 +182,7 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
                 .trim_end_matches(|it: char| !it.is_ascii_whitespace());
             before_last.len()
         }),
-        ends_with_phrase: (has_mixed_gaps(headers) && ends_with_phrase(headers))
-            || headers.trim_end().ends_with("Mounted on"),
+        ends_with_phrase: headers.trim_end().ends_with("Mounted on"),
     };
     if let Some(name) = mark_name {
         columns.push(Column::new(name.to_lowercase(), Type::Bool));
@@ -236,6 +222,9 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
             && or_more.is_none()
             && cells.first().is_some_and(Value::is_unknown)
             && !is_spaced(headers)
+            && headers.contains(|it: char| it.is_ascii_lowercase())
+            && (line.starts_with('|')
+                || find_words(line).get(1).map(|it| it.start) != layout.headers.get(1).map(|it| it.start))
             && is_spaced(line)
             && !line.contains(|it: char| it.is_ascii_digit());
         if is_sentence

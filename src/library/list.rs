@@ -495,10 +495,10 @@ pub(super) static JOIN: Filter = Filter {
 /// Whether an item prints with spaces of its own, where the separator has none. One with spaces makes a text for people.
 fn has_own_parts(item: &Value, separator: &str) -> bool {
     let has_parts = match item {
-        Value::List(inner) => inner.len() > 1,
+        Value::List(_) => item.flat_texts().len() > 1,
         other => matches!(other, Value::Row(_) | Value::Table(_)),
     };
-    has_parts && !separator.contains([' ', '\n'])
+    has_parts && !separator.contains([' ', '\t', '\n'])
 }
 
 /// The first of some values that is not surely known, as an unknown one: "at least 3" may be 4.

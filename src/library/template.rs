@@ -327,8 +327,13 @@ fn compile_template(written: &str) -> Result<Template, String> {
                 let is_key = matches!(field.kind, None | Some(Type::Path | Type::Service))
                     && matches!(parts.get(index + 1), Some(Part::Text(next)) if next.starts_with('='));
                 let lazily = if is_key { "?" } else { "" };
+                let foreign = if index > 0 {
+                    foreign_pattern(field.kind.as_ref())
+                } else {
+                    ""
+                };
                 pattern.push_str(&format!(
-                    "({}{lazily}{fraction})",
+                    "({foreign}{}{lazily}{fraction})",
                     field_pattern(field.kind.as_ref(), is_last)
                 ));
                 let kind = field.kind.clone().unwrap_or(Type::String);
@@ -453,6 +458,17 @@ fn push_text(pattern: &mut String, text: &str) {
 }
 
 /// What a field matches. A text ends where the next part matches, or at the end of its line.
+/// What stands before a field's own pattern, so that a line with `+5`, `1.5s` or `3GiB` is not skipped. The last two give
+/// an unknown cell.
+fn foreign_pattern(kind: Option<&Type>) -> &'static str {
+    match kind {
+        Some(Type::Int | Type::Number | Type::Percent) => r"\+?",
+        Some(Type::Duration) => r"(?:[0-9]+[dhm] ?)*[0-9]+\.[0-9]+(?:ms|[smhd])|",
+        Some(Type::Size) => r"[0-9]+(?:\.[0-9]+)?(?:kB|[KMGTP]i?|[KMGTP]iB)(?-u:\b)|",
+        _ => "",
+    }
+}
+
 fn field_pattern(kind: Option<&Type>, is_last: bool) -> String {
     let pattern = match kind {
         None => r"[^\s,;()]+",

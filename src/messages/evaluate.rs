@@ -21,6 +21,7 @@ messages! {
     matches_no_json(pattern) = "/{pattern}/ is written for JSON, but this value has been parsed; compare a field, or match the output before `| json`";
     masked_value(name) = "`{name}` has `***` where the host may have printed a secret, so it would not arrive unchanged; edit the text on the host, or pass the secret itself";
     through_login_shell(name) = "`sudo -i` and `sudo -s` would change `{name}`, because it has a `$` or a line break; leave out that option, or pass it as `input=`";
+    comment_hides_rest(name) = "`{name}` ends with a comment, which would hide the rest of this line; remove the comment";
     compares_mask() = "the answer depends on a secret that the host has printed, and quorate sees only `***`; compare on the host";
     header_lacks_column(name) = "the output has one line, and `{name}` is none of its words, so it may be a message and no header";
     bare_path() = "a path, because of its line end; remove that with `| trim`";
@@ -36,6 +37,7 @@ messages! {
     own_node_column(node) = "the output of {node} has a column `node` of its own; rename it inside the block, with `each (row …)`";
     one_of_several(node, nodes) = "{node} is one of {nodes}, but not all of them; write `in`";
     partly_in(some) = "only {some} of these nodes are in the set; to demand that none is, write `((… & …) | count) is 0`, and otherwise `not (… in …)`";
+    no_leader_named(what) = "{what} is empty, as it would be during an election; if that is fine, make it a list with another name";
     empty_as_node(what) = "{what} is an empty text, which names no node; if it may be empty, make a list of it with `| lines`";
     no_rows_to_judge() = "the table has no rows; if that is as good as a yes, add `or none`, and otherwise test its `count` first";
     spaced_item(name) = "`{name}` is split at spaces and commas, its outer brackets are removed, and quotes and ranges are not interpreted; for such items, declare a `string` and use `| lines`";

@@ -10,7 +10,7 @@ use shuck_ast::{
 
 use super::behind::{WrappedCommand, behind, own_name};
 use super::tree::{
-    WordRole, children, has_option, hidden_substitutions, program_name, range, substitutions,
+    WordRole, children, has_option, hidden_substitutions, is_block, program_name, range, substitutions,
     written_arguments,
 };
 
@@ -242,12 +242,16 @@ pub(super) fn only_answers(statement: &Stmt, source: &str) -> bool {
     }
 }
 
-/// Whether a statement is `jq -e`, which may say yes to an empty input. With `-r`, it is run for its output.
+/// Whether a statement is `jq -e`, which may say yes to an empty input. With `-r`, it is run for its output; with
+/// `-n`, it may leave before its input ends.
 pub(super) fn judges_json(statement: &Stmt, source: &str) -> bool {
     let arguments = written_arguments(statement, source);
     matches!(wrapped_program(statement, source).as_deref(), Some("jq" | "yq"))
         && (has_option(&arguments, 'e') || arguments.contains(&"--exit-status"))
-        && !has_option(&arguments, 'r')
+        && !"nrR".chars().any(|it| has_option(&arguments, it))
+        && !arguments
+            .iter()
+            .any(|it| it.starts_with("--raw-") || *it == "--null-input")
 }
 
 /// Whether a failure of a part of a pipe may be expected: it is a question, or its errors are discarded.
@@ -296,6 +300,39 @@ pub(super) fn looks_for_program(statement: &Stmt, source: &str) -> bool {
             .is_some_and(|it| has_option(&[it], 'v') || *it == "-V"),
         name => matches!(name, Some("type" | "hash")),
     }
+}
+
+/// Whether the first thing that a statement does is to look at the status before it.
+pub(super) fn reads_status(statement: &Stmt, source: &str) -> bool {
+    let mut first = statement;
+    while let (
+        Command::Binary(_) | Command::Compound(CompoundCommand::If(_) | CompoundCommand::BraceGroup(_)),
+        Some(inner),
+    ) = (&first.command, children(first).first())
+    {
+        first = inner;
+    }
+    let text = match &first.command {
+        Command::Function(_) => return false,
+        Command::Compound(CompoundCommand::Case(case)) => case.word.span.slice(source),
+        _ if is_block(first) => return false,
+        _ => first.span.slice(source),
+    };
+    ["$?", "${?}", "PIPESTATUS"].iter().any(|it| text.contains(it))
+}
+
+/// Whether a part of a pipe may fail, also before its last statement: by `exit 1`, `${name:?}` or `set -e`.
+pub(super) fn part_may_fail(part: &Stmt, source: &str) -> bool {
+    static REQUIRED: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\$\{\w+:?\?").expect("it is tested"));
+    let inner = children(part);
+    let ends_early = |it: &&Stmt| part_may_fail(it, source);
+    may_fail_in_pipe(part, source)
+        || ends_badly(part, source)
+        || (inner.is_empty() && REQUIRED.is_match(part.span.slice(source)))
+        || match &part.command {
+            Command::Binary(binary) => ends_early(&&*binary.right),
+            _ => inner.iter().any(ends_early),
+        }
 }
 
 /// `exit 1`, after which no success can be reported.

@@ -107,6 +107,12 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
             (placement.follows_name && placement.names_file) || held_in_paths.contains(&mark);
         // `shift` walks through arguments as a loop does.
         placement.is_loop |= held_in_paths.contains(&mark) && source.contains("shift");
+        let rest = source[offset + mark.len_utf8()..]
+            .lines()
+            .next()
+            .unwrap_or_default();
+        placement.is_followed =
+            !rest.trim().is_empty() && !placement.is_statement && placement.hazard.is_none();
         placement.may_be_evaluated = evaluates_text;
         placement.is_glob = globs.contains(mark);
         placement.is_pattern = before.trim_end().ends_with(" =~");
@@ -214,7 +220,9 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             placement.may_widen = (!takes_names || program == "ls")
                 && !is_echo
                 && !["printf", "kill", "cp", "mv", "chown", "chmod", "systemctl"].contains(&program.as_str())
-                && written_arguments(statement, source).last() == Some(&mark.to_string().as_str());
+                && (arguments.last() == Some(&mark.to_string().as_str())
+                    // The option would take the next one for its value.
+                    || arguments.windows(3).any(|it| it[0].starts_with('-') && it[1].chars().eq([mark]) && it[2].starts_with('-')));
             if program == "find" {
                 placement.may_widen =
                     !placement.needs_item && starts.contains(mark) && starts.chars().all(is_mark);

@@ -5,13 +5,15 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 use shuck_ast::{
-    BinaryCommand, BinaryOp, Command, CompoundCommand, IfCommand, Stmt, StmtSeq, StmtTerminator,
+    BinaryCommand, BinaryOp, BuiltinCommand, Command, CompoundCommand, IfCommand, Stmt, StmtSeq,
+    StmtTerminator,
 };
 
 use super::fate::{Fate, LossKind, LossyPipeline, Site, Statuses};
 use super::outcome::{
     ends_badly, find_unfollowed, is_bash_test, is_grep, is_test, judges_json, may_fail, may_fail_in_pipe,
-    may_find_nothing, only_answers, runs_for_each_file, set_option, waits_for_several,
+    may_find_nothing, only_answers, part_may_fail, reads_status, runs_for_each_file, set_option,
+    waits_for_several,
 };
 use super::tree::{
     WordRole, all_statements, children, flatten, has_option, is_block, is_pipe, program_name, substitutions,
@@ -64,6 +66,7 @@ pub(super) fn follow_statuses<'t>(body: &'t StmtSeq, source: &'t str) -> Statuse
             .iter()
             .any(|it| is(it, "wait") && written_arguments(it, source).is_empty()),
         functions: HashMap::new(),
+        call: None,
         calls: HashSet::new(),
         found: Statuses::default(),
     };
@@ -128,6 +131,8 @@ struct Scan<'t> {
     has_plain_pipes: bool,
     waits_for_all: bool,
     functions: HashMap<String, &'t Stmt>,
+    /// The fate of the function that is being followed.
+    call: Option<Fate>,
     /// The calls that have been followed.
     calls: HashSet<(String, Surroundings, Options)>,
     found: Statuses<'t>,
@@ -148,7 +153,7 @@ impl<'t> Scan<'t> {
             let own = match (next, statement.terminator) {
                 (_, Some(StmtTerminator::Background(_))) => self.in_background(around, end),
                 (None, _) => around,
-                (Some(next), _) if self.reads_status(next) => around.with(Fate::Handled),
+                (Some(next), _) if reads_status(next, self.source) => around.with(Fate::Handled),
                 (Some(_), _) if fails_anyway && !self.stops(around) => around.with(Fate::Dropped),
                 (Some(_), Some(StmtTerminator::Semicolon)) => {
                     let is_bare =
@@ -202,25 +207,6 @@ impl<'t> Scan<'t> {
         }
     }
 
-    /// Whether the first thing that a statement does is to look at the status before it.
-    fn reads_status(&self, statement: &Stmt) -> bool {
-        let mut first = statement;
-        while let (
-            Command::Binary(_) | Command::Compound(CompoundCommand::If(_) | CompoundCommand::BraceGroup(_)),
-            Some(inner),
-        ) = (&first.command, children(first).first())
-        {
-            first = inner;
-        }
-        let text = match &first.command {
-            Command::Function(_) => return false,
-            Command::Compound(CompoundCommand::Case(case)) => case.word.span.slice(self.source),
-            _ if is_block(first) => return false,
-            _ => first.span.slice(self.source),
-        };
-        ["$?", "${?}", "PIPESTATUS"].iter().any(|it| text.contains(it))
-    }
-
     fn statement(&mut self, statement: &'t Stmt, mut around: Surroundings) {
         let is_denied = statement.negated && around.fate == Fate::Final;
         if statement.negated {
@@ -267,7 +253,9 @@ impl<'t> Scan<'t> {
         around.is_captured |= !statement.redirects.is_empty();
         if let (Some(name), Some(body)) = (name, function) {
             if self.calls.len() < MOST_CALLS && self.calls.insert((name, around, self.options)) {
+                let outer = self.call.replace(around.fate);
                 self.statement(body, around);
+                self.call = outer;
             }
             return;
         }
@@ -290,6 +278,19 @@ impl<'t> Scan<'t> {
                     .filter_map(|it| it.static_name.as_ref())
                 {
                     self.functions.insert(name.as_str().to_owned(), &function.body);
+                }
+            }
+            // `|| exit 1` leaves only a subshell, and `|| return 1` only a function.
+            Command::Builtin(end) if ends_badly(statement, self.source) => {
+                let is_return = matches!(end, BuiltinCommand::Return(_));
+                let left = if is_return { self.call } else { Some(around.shell) };
+                if let Some(Fate::Lost(kind, at)) = left {
+                    let kind = if kind == LossKind::BareSemicolon {
+                        LossKind::Semicolon
+                    } else {
+                        kind
+                    };
+                    self.found.losses.entry(kind).or_insert(at);
                 }
             }
             Command::Decl(_) | Command::Builtin(_) | Command::AnonymousFunction(_) => {}
@@ -410,8 +411,7 @@ impl<'t> Scan<'t> {
         flatten(statement, &mut parts, &mut signs);
         // `grep` fails when the command before it prints nothing. A substitution drops that status.
         let hides = |pair: &[&Stmt]| {
-            may_fail_in_pipe(pair[0], self.source)
-                && (around.is_substituted || !is_grep(pair[1], self.source))
+            part_may_fail(pair[0], self.source) && (around.is_substituted || !is_grep(pair[1], self.source))
         };
         // bash itself passes on the status of each part.
         let is_handled = matches!(around.fate, Fate::Handled | Fate::Ignored);

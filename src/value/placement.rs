@@ -75,6 +75,10 @@ pub(crate) struct Placement {
     pub is_wrapped: bool,
     /// Whether `sudo -i` or `sudo -s` hands it to a shell. They escape all but `$`, and lose line breaks.
     pub meets_login_shell: bool,
+    /// Whether more of the command follows on its line, which a comment in a `command` would hide.
+    pub is_followed: bool,
+    /// Whether it is a `command` in the `input=` of a shell, which gets the checks of its pipes.
+    pub is_input_program: bool,
     /// Whether it is the whole program of a second shell.
     pub is_program: bool,
     /// The `echo` that would print it unchanged.
@@ -123,6 +127,7 @@ impl Placement {
             || self.touches_value
             || self.is_statement
             || self.is_wrapped
+            || self.is_followed
             || self.meets_login_shell
             || self.stands_among_operators
             || self.may_be_evaluated
@@ -144,6 +149,14 @@ impl Placement {
         let items = match value {
             Value::Command(_) => {
                 let text = value.command_words();
+                let last_line = unquoted(&text)
+                    .lines()
+                    .last()
+                    .unwrap_or_default()
+                    .replace('\t', " ");
+                if self.is_followed && last_line.contains(" #") {
+                    return Err(messages::comment_hides_rest(&name));
+                }
                 if self.is_wrapped && has_second_statement(&text) {
                     return Err(messages::wrapped_parts(&name));
                 }
@@ -238,11 +251,16 @@ impl Placement {
     }
 }
 
-fn has_second_statement(command: &str) -> bool {
+/// A command with an `x` for each part in quotes.
+fn unquoted(command: &str) -> String {
     static QUOTED: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r#"'[^']*'|"([^"\\]|\\.)*"|\\(?s:.)|\$\([^)]*\)"#).expect("it is tested")
     });
-    let bare = QUOTED.replace_all(command.trim(), "x");
+    QUOTED.replace_all(command.trim(), "x").into_owned()
+}
+
+fn has_second_statement(command: &str) -> bool {
+    let bare = unquoted(command);
     let bare = bare.trim_end_matches(';');
     ["&&", "||", ";", "\n"].iter().any(|it| bare.contains(it))
 }

@@ -590,6 +590,12 @@ fn check_reports_what_is_lost_or_idle() {
     let host = Host::new("dash", Way::Run);
     let cases = [
         ("a\nb", "lost_status"),
+        ("f() { a || return 1; }\nf\nb", "lost_status"),
+        ("f() { a || return 1; }\nf || exit\nb", ""),
+        ("( a || exit 1; date )\nb", "lost_status"),
+        ("x=$(a || exit 1; echo b)\nb", "lost_status"),
+        ("a || exit 1\nb", ""),
+        ("set -e\n( a || exit 1; date )\nb", ""),
         ("set -e\nfor x in 1 2; do a $x & done\nwait $!", "lost_status"),
         ("set -e\na & b & wait $!", "lost_status"),
         ("set -e\na\nb", ""),

@@ -10,6 +10,61 @@ use crate::support::program;
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
     (
+        "took 1m 12.5s",
+        r#"$v | match "took {n: duration}" | get n"#,
+        None,
+    ),
+    (
+        "off -0.25 s\noff +9.5 s",
+        r#"$v | match "off {n: number} s" | get n | max"#,
+        Some("[+9.5]"),
+    ),
+    (
+        "off -1 s\noff +9 s",
+        r#"$v | match "off {n: int} s" | get n | sum"#,
+        Some("[8]"),
+    ),
+    (
+        "lag 1s a\nlag 1.5s b",
+        r#"$v | match "lag {n: duration} {h}" | get n | max"#,
+        None,
+    ),
+    (
+        "used 1GB\nused 3GiB",
+        r#"$v | match "used {n: size}" | get n | max"#,
+        None,
+    ),
+    (
+        "used 1GB\nused 4G",
+        r#"$v | match "used {n: size}" | get n | max"#,
+        None,
+    ),
+    (
+        "used 1GB\nused 4Trays",
+        r#"$v | match "used {n: size}" | get n | max"#,
+        Some("[1GB]"),
+    ),
+    (
+        "Module   Size  Used by\nstp     16384  1 bridge",
+        "$v | columns | get by",
+        Some("[bridge]"),
+    ),
+    (
+        "STAT COMMAND\nSs   /sbin/init splash\nS    x",
+        "$v | columns | count",
+        Some("[2]"),
+    ),
+    (
+        r#"{"t": [[["a", "b"]], ["c"]]}"#,
+        r#"$v | json | get t | join ",""#,
+        None,
+    ),
+    (
+        r#"[{"n": "A", "t": ["a", "b"]}]"#,
+        r#"$v | json | each "${it.n}=${it.t}""#,
+        Some("[A=a b]"),
+    ),
+    (
         "Kernel IP routing table\nDestination  Gateway\n0.0.0.0      10.0.0.1",
         "$v | columns | count",
         None,
@@ -550,6 +605,43 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < run "{ fails || exit 1; echo done; } | cat && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "{ fine || exit 1; echo done; } | cat && save x" >"#,
+        Some("[x]"),
+    ),
+    (r#"on a < run 'echo "${NOT_SET:?}" | cat && save x' >"#, None),
+    (
+        r#"verb v(c: command) < run "$c 2>&1 | cat" >; on a < v "set -e\nfalse\necho b"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"verb v(c: command) < run "timeout 5 $c && save x" >; on a < v "true # note" >"#,
+        None,
+    ),
+    (
+        r#"verb v(c: command) < run "save x && timeout 5 $c" >; on a < v "true # note" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"verb v(c: command) < run "timeout 5 $c && save x" >; on a < v "true 'a #b'" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"param c: command = "fails | cat"; on a < run "sh" input="$c\n"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"param c: command = "fine | cat"; on a < run "cat >saved" input="0 2 $c\n"; run $c >"#,
+        Some("0 2 fine | cat\n"),
+    ),
+    (
+        r#"on a < let f = no; let t = """[$f, {"b":$f}, $f]"""; run "save $t" >"#,
+        Some(r#"[[false, {"b":false}, false]]"#),
+    ),
+    (
         r#"let leader = on any a < probe "true" | lines or none >; on db - $leader < run "save x" >"#,
         None,
     ),
@@ -595,19 +687,19 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        r#"on a < if (succeeds "fails | jq -Re true" no=[3]) < run "save y" > else < run "save n" > >"#,
+        r#"on a < if (succeeds "{ echo 1 && exit 3; } | jq -e true" no=[3]) < run "save y" > else < run "save n" > >"#,
         None,
     ),
     (
-        r#"on a < if (succeeds "IFS=, && fails | jq -Re '. == \"word\"'" no=[3]) < run "save y" > else < run "save n" > >"#,
+        r#"on a < if (succeeds "IFS=, && { echo 12 && exit 3; } | jq -e '. == 12'" no=[3]) < run "save y" > else < run "save n" > >"#,
         None,
     ),
     (
-        r#"on a < if (succeeds "false | jq -Re true") < run "save y" > else < run "save n" > >"#,
+        r#"on a < if (succeeds "false | jq -e true") < run "save y" > else < run "save n" > >"#,
         Some("[n]"),
     ),
     (
-        r#"on a < if (succeeds "fails | jq -Re false" no=[3]) < run "save y" > else < run "save n" > >"#,
+        r#"on a < if (succeeds "{ echo 1 && exit 3; } | jq -e false" no=[1 3]) < run "save y" > else < run "save n" > >"#,
         Some("[n]"),
     ),
     (
@@ -1366,6 +1458,10 @@ fn given_path_that_would_mean_other_files_draws_a_warning() {
             ("d=old", false),
             ("d=", true),
             ("d=~/old", true),
+            ("d=~", true),
+            ("d=~postgres/old", true),
+            ("d=$HOME/old", true),
+            ("d=old/~a", false),
             ("d=*.log", true),
         ],
     );
@@ -1984,8 +2080,28 @@ fn each_host_gets_its_own_local_probe() {
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
     (
-        r#"let x = "~postgres/a"; run "mkdir -p $x""#,
-        r#"let x = "a/~postgres"; run "mkdir -p $x""#,
+        r#"run "cat >f" input=(probe "cat g")"#,
+        r#"run "cat >f" input="$v\n""#,
+    ),
+    (
+        r#"run "cat >f" input="first\n$v""#,
+        r#"run "cat >f" input="first\n$v\n""#,
+    ),
+    (
+        r#"let l = web; run "cat >f" input="$l\n""#,
+        r#"let l = web | join "\n"; run "cat >f" input="$l\n""#,
+    ),
+    (
+        r#"let l = $v | lines; run "tool --name $l --force""#,
+        r#"for l in ($v | lines) < run "tool --name $l --force" >"#,
+    ),
+    (
+        r#"run "id" output-file='id-$node'"#,
+        r#"run "id" output-file="id-$node""#,
+    ),
+    (
+        r#"let s = $v | match "{s: size}" | get s | sum; let o = "--size=$s"; run "truncate $o f""#,
+        r#"let s = $v | match "{s: size}" | get s | max; let o = "--size=$s"; run "truncate $o f""#,
     ),
     (
         "run \"cat >Makefile\" input=\"\"\"\n  all:\n\techo a\n\"\"\"",

@@ -54,6 +54,7 @@ pub(in crate::check) enum Misreading {
     FinallyAtEnd,
     FirstAnswer,
     RefusalInAny,
+    DollarInFileName,
     MixedIndentation,
     CopyBeforeFail,
     EscapeInDocument,
@@ -236,6 +237,10 @@ impl Misreading {
             Self::MixedIndentation => (
                 "some lines begin with a tab and others with spaces, and the common indentation takes the tab away",
                 "indent every line alike, and put the tab after that; or write it as `\\t`",
+            ),
+            Self::DollarInFileName => (
+                "in single quotes, `$` stays a part of this file's name",
+                "use double quotes, and write `\\$` for the sign itself",
             ),
             Self::LostIndentation => (
                 "the lines after the first lose their common indentation",

@@ -5,7 +5,7 @@ use super::function::Function;
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::{ExecutionTarget, Frame, Polarity, describe};
 use crate::expand::ExpandError;
-use crate::expand::checked::{Form, both_forms};
+use crate::expand::checked::{Form, all_forms};
 use crate::expand::expander::Expander;
 use crate::syntax::{
     ArithmeticOperator, CompareOperator, Expression, FilterForm, NodeExpression, Template, TemplatePart,
@@ -233,6 +233,9 @@ impl Expander<'_> {
                     }
                     if add == "text_add" && placement.is_some_and(|it| it.refuses_mask) {
                         code = format!("unmasked({code}, {name})");
+                    }
+                    if placement.is_some_and(|it| it.is_input_program) {
+                        code = format!("with_pipe_checks({code})");
                     }
                     if refuses_row {
                         code = format!("no_row({code}, {name})");
@@ -479,10 +482,10 @@ impl Expander<'_> {
     ) -> Code {
         match (&written.node, wanted) {
             (Expression::Text(template), Type::Command) => {
-                let embedded = self.command_in_form(scope, template, Form::Embedded)?;
-                let whole = self.command_text(scope, template)?;
-                self.has_command_forms |= embedded != whole;
-                Ok(both_forms(embedded, &whole))
+                let mut code = |form| self.command_in_form(scope, template, form);
+                let forms = [code(Form::Embedded)?, code(Form::Question)?, code(Form::Written)?];
+                self.has_command_forms |= forms.iter().any(|it| *it != forms[0]);
+                Ok(all_forms(forms))
             }
             (Expression::Word(word), Type::Node | Type::Nodes)
                 if self.plan.program.fact(&scope.module, word).is_some()

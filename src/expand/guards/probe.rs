@@ -6,7 +6,7 @@ use super::function::Function;
 use crate::diagnostic::Spanned;
 use crate::evaluate::{ExecutionTarget, Frame};
 use crate::expand::ExpandError;
-use crate::expand::checked::{Form, Sent, both_forms, placed, sent_parts};
+use crate::expand::checked::{Form, Sent, all_forms, placed, sent_parts};
 use crate::expand::expander::Expander;
 use crate::syntax::{CommandCall, Expression, Quoting, Template, TemplatePart};
 use crate::value::{CommandLine, Type, Value};
@@ -101,7 +101,7 @@ impl Expander<'_> {
                     .parts
                     .iter()
                     .filter_map(|it| self.plan.program.placements.get(&it.span));
-                if form != Form::Embedded && !self.plan.inventory.is_simulated {
+                if !matches!(form, Form::Embedded | Form::Written) && !self.plan.inventory.is_simulated {
                     command.echo = placements.map(|it| it.echo).max().unwrap_or_default();
                 }
                 form.of(command)
@@ -117,10 +117,10 @@ impl Expander<'_> {
 
     /// Code that yields a value of type `command`.
     pub fn command_constant(&mut self, text: &str) -> String {
-        let [embedded, whole] = [Form::Embedded, Form::Question]
+        let forms = [Form::Embedded, Form::Question, Form::Written]
             .map(|form| awk_string(&format!("c{}", form.of(self.own_command(text)).0)));
-        self.has_command_forms |= embedded != whole;
-        both_forms(embedded, &whole)
+        self.has_command_forms |= forms.iter().any(|it| *it != forms[0]);
+        all_forms(forms)
     }
 
     /// `probe "command"` as a value.

@@ -23,7 +23,7 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     begins = width && has_mixed_gaps(lines[at]) ? match(lines[at], /[^ \t\r]+[ \t\r]*$/) - 1 : 0
     find_words(lines[at], header_start, header_end)
     header_tabs = count_tabs(lines[at])
-    ends_with_phrase = (begins && lines[at] ~ /(^| )[A-Z][a-z]+ [a-z]+[ \t\r]*$/) || lines[at] ~ /Mounted on[ \t\r]*$/
+    ends_with_phrase = lines[at] ~ /Mounted on[ \t\r]*$/
     if (is_textual(wide)) {
         place = find_column(header, argument_text(wide))
         if (!place && width) return no_column("columns", argument_text(wide))
@@ -49,8 +49,7 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
         is_sentence = lines[at] "" == last "" && (row_count(table) ? !is_ragged && has_padding && lines[at] ~ /^([Tt]otal )?[0-9]+( [a-z()]+)*[.]?\r?$/ && ignores_headers(lines[at], width) : lines[at] ~ /^No [a-z]/)
         row = read_row(lines[at], width, mark, place, begins)
         # Under a title, such as "Kernel IP routing table", the real header would be the first row.
-        if (!row_count(table) && or_more(table) == "" && row ~ /^[?]/ && trim(headers) !~ /  |[\t|]/ && trim(lines[at]) ~ /  |[\t|]/ && lines[at] !~ /[0-9]/)
-            is_sentence = 1
+        if (!row_count(table) && or_more(table) == "" && row ~ /^[?]/ && is_under_title(lines[at], headers, width)) is_sentence = 1
         # A footer or a message must not count as a row.
         if (is_sentence || ((is_apart || (is_label && !has_labels)) && row ~ /^[?]/)) {
             table = table_or_more(table, "?" @perhaps_footer(show_line(trim(lines[at]))))
@@ -66,6 +65,12 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     if (row_count(table) && tolower(names[1]) ~ /^(error|info|note|notice|warn|warning):$/) width = 0
     else if (row_count(table) || (or_none && value !~ /:[ \t]/)) return table
     return "!f" @finds("columns", ("no " (width ? "rows below the header" : "header line")))
+}
+
+# Whether a line looks more like a header than the one above it.
+function is_under_title(line, headers, width,    starts, ends) {
+    if (trim(headers) ~ /  |[\t|]/ || headers !~ /[a-z]/ || trim(line) !~ /  |[\t|]/ || line ~ /[0-9]/) return 0
+    return line ~ /^[|]/ || (find_words(line, starts, ends) > 1 ? starts[2] : 0) != (width > 1 ? header_start[2] : 0)
 }
 
 # Whether single spaces part the words of a line, although the second one does not reach its header that way.

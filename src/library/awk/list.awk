@@ -232,8 +232,8 @@ function filter_join(value, separator, or_none,    tag, between_two, names, coun
     value = items(value)
     count = item_count(value)
     if (unsure(value) != "") return "?" unsure(value)
-    for (at = 1; at <= count && between_two !~ /[ \n]/; at++)
-        if (item(value, at) ~ /^[RT]/ || (item(value, at) ~ /^L/ && item_count(item(value, at)) > 1)) return "?" @joins_parts()
+    for (at = 1; at <= count && between_two !~ /[ \t\n]/; at++)
+        if (item(value, at) ~ /^[RT]/ || (item(value, at) ~ /^L/ && item_count(flat_list("L", item(value, at))) > 1)) return "?" @joins_parts()
     for (at = 1; at <= count; at++) text = text (at > 1 ? between_two : "") show(item(value, at))
     return "t" text
 }

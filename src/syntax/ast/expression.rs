@@ -155,12 +155,14 @@ impl Template {
         })
     }
 
-    /// Whether the part at `at` is a whole value in a JSON object, as in `{"on": $flag}` and `{"on": [$flag]}`. A shell's
+    /// Whether the part at `at` is a whole value in JSON, as in `{"on": $flag}` and `{"on": [$flag]}`. A shell's
     /// quote may end before it.
     pub(crate) fn is_json_value(&self, at: Span) -> bool {
         static PLACE: LazyLock<Regex> = LazyLock::new(|| {
-            Regex::new(r#""\s*:\s*(\[(([^\]"]|"[^"]*")*,)?)?[\s']*\x01[\s']*([,}]|\][\s\]]*[,}])"#)
-                .expect("it is tested")
+            Regex::new(
+                r#"("\s*:\s*|("\s*:|^)\s*\[(([^\]"]|"[^"]*")*,)?)[\s']*\x01[\s']*([,}]|\][\s\]]*([,}]|$))"#,
+            )
+            .expect("it is tested")
         });
         let text = String::from_iter(self.parts.iter().map(|part| match &part.node {
             TemplatePart::Text(text) => text,

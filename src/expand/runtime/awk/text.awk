@@ -5,13 +5,13 @@ function text_add(text, v) {
     if (failed(text) || is_unknown(text)) return text
     if (failed(v)) return v
     if (unsure(v) != "") return "?" unsure(v)
-    return text show(v)
+    return text as_written(v)
 }
 
 # Appends a value to a message for the operator. An unknown value is shown as unknown.
 function say_add(text, v) {
     if (failed(text)) return text
-    return failed(v) ? v : text show(v)
+    return failed(v) ? v : text as_written(v)
 }
 
 # A value as words of a command, quoted.
@@ -32,10 +32,12 @@ function word_list(v,    tag, count, at, words) {
 #   a  it stands in arithmetic      e  bash may evaluate it         g  it is a statement among others
 #   r  grep searches for it         m  it may have a mask           q  the whole command is in quotes
 #   f  it is the list of a loop     w  it follows a wrapper         u  sudo hands it to a shell
+#   c  its line goes on
 function placed_words(v, name, rules, place, help, special,    list, count, at, text, word, words) {
     v = known_words(v, name)
     if (failed(v)) return v
     if (substr(v, 1, 1) == "c") {
+        if (index(rules, "c") && unquoted(v) ~ /[ \t]#[^\n]*$/) return "!f" @comment_hides_rest(name)
         if (index(rules, "w") && has_second_statement(v)) return "!f" @wrapped_parts(name)
         text = index(rules, "g") && show(v) ~ /&&|[|][|]|[;#\n]/ ? "{ " (show(v) ~ /^[ \t\n]*#/ ? ":\n" : "") show(v) "\n}" : show(v)
         return "c" (index(rules, "q") ? quote(text) : text)
@@ -67,10 +69,15 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
 }
 
 # Whether a command, as it is written, has several statements.
-function has_second_statement(v,    text) {
+function has_second_statement(v) {
+    return unquoted(v) ~ /&&|[|][|]|;[^;]|\n/
+}
+
+# A command with an x for each part in quotes.
+function unquoted(v,    text) {
     text = trim(show(v))
     gsub(/'[^']*'|"([^"\\]|\\.)*"|\\.|[$][(][^)]*[)]/, "x", text)
-    return text ~ /&&|[|][|]|;[^;]|\n/
+    return text
 }
 
 # A part of a text before something like `.name`. It is unknown if it is a row or a table.
@@ -189,10 +196,20 @@ function one_line(v, name) {
     return v ~ /^[tp]/ && index(v, "\n") ? "?" @lines_as_one_word(name) : v
 }
 
-# A command with one text for the inside of another command, and one for when it runs by itself.
-function command_forms(embedded, whole) {
+# A command with one text for the inside of another command, one for when it runs by itself, and one as written.
+function command_forms(embedded, whole, written) {
     if (failed(embedded)) return embedded
-    return failed(whole) ? whole : embedded "\034" substr(whole, 2)
+    return failed(whole) ? whole : embedded "\034" substr(whole, 2) "\034" substr(written, 2)
+}
+
+# A value as a part of a text. The checks of a command stay out of it.
+function as_written(v,    forms) {
+    return v ~ /^c/ && split(v, forms, "\034") == 3 ? forms[3] : show(v)
+}
+
+# A command as the program of a second shell, which gets the checks of its pipes.
+function with_pipe_checks(v) {
+    return v ~ /^c/ ? "t" show(v) : v
 }
 
 # Appends a value to a command, which starts as "c". `name` names the value in errors.
@@ -214,8 +231,8 @@ function command_end(command, trims) {
 }
 
 # Returns a value if it is a command, otherwise an error.
-function command_of(v) {
-    if (substr(v, 1, 1) == "c" && index(v, "\034")) return "c" substr(v, index(v, "\034") + 1)
+function command_of(v,    forms) {
+    if (v ~ /^c/ && split(v, forms, "\034") == 3) return "c" forms[2]
     if (failed(v) || substr(v, 1, 1) == "c") return v
     if (is_unknown(v)) return "!f" @not_measured("the command", substr(v, 2))
     return "!f" @is_not(show(v), @declared_command())

@@ -1,0 +1,101 @@
+//! Judges the `input=` of a command.
+
+use super::checker::Checker;
+use super::command_findings::lost_in_second_shell;
+use super::error::lost::ShellWarning;
+use super::scope::Provenance;
+use crate::shell::{LossKind, reads_program};
+use crate::syntax::{CommandCall, Expression, Template, TemplatePart, Variable};
+use crate::value::{Hazard, Type};
+
+/// Whether a value without a final newline may have several lines. `None` if it has one, or needs no warning.
+/// A probe's output has lost its own, and `read` drops such a line.
+pub(super) fn judge_unended(checker: &Checker<'_, '_>, input: &Expression) -> Option<bool> {
+    let variable = match input {
+        Expression::Variable(variable) => variable,
+        Expression::Text(template) => open_end(template)?,
+        Expression::Group(inner) => {
+            let is_unended = match &inner.node {
+                Expression::Pipeline { filters, .. } => {
+                    ["join", "trim"].contains(&filters.last()?.node.name.node.as_str())
+                }
+                Expression::Command(_) | Expression::Name(_) | Expression::Call { .. } => true,
+                _ => false,
+            };
+            return is_unended.then_some(true);
+        }
+        _ => return None,
+    };
+    let known = checker.known_words(variable).unwrap_or_default();
+    if !known.is_empty() && known.iter().all(|it| it.ends_with('\n')) {
+        return None;
+    }
+    let binding = checker.scope.get(&variable.name.node);
+    let is_text = binding.is_some_and(|it| it.kind == Type::String);
+    Some(
+        checker.provenance(variable) == Provenance::Measured
+            || (is_text && known.is_empty())
+            || known.iter().any(|it| it.contains('\n')),
+    )
+}
+
+/// The value that begins the last line of a text, if that line has only values. In `"$cert$key"`, the last line of one
+/// value also runs into the first of the next.
+fn open_end(template: &Template) -> Option<&Variable> {
+    let mut first = None;
+    for part in template.parts.iter().rev() {
+        match &part.node {
+            TemplatePart::Variable(variable) => first = Some(variable),
+            TemplatePart::Text(text) => return first.filter(|_| text.ends_with('\n')),
+        }
+    }
+    first
+}
+
+/// `input=` for a shell is that shell's program, and its values are not quoted.
+pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
+    let input = call.named.iter().find(|(name, _)| name.node == "input");
+    let (Expression::Text(command), Some((_, input)), false) =
+        (&call.command.node, input, checker.is_built_in)
+    else {
+        return;
+    };
+    let (Expression::Text(program), true) = (&input.node, reads_program(&checker.shell_text(command))) else {
+        return;
+    };
+    let mut warnings = Vec::from_iter(lost_in_second_shell(
+        checker.shell_text(program).text(),
+        input.span,
+        |kind| !matches!(kind, LossKind::EarlierAnswer | LossKind::EarlierStatement),
+    ));
+    for part in &program.parts {
+        let TemplatePart::Variable(variable) = &part.node else {
+            continue;
+        };
+        let kind = checker.scope.get(&variable.name.node).map(|it| &it.kind);
+        if kind == Some(&Type::Command) {
+            checker
+                .learned
+                .placements
+                .entry(part.span)
+                .or_default()
+                .is_input_program = true;
+        }
+        if matches!(
+            kind,
+            Some(Type::String | Type::Path | Type::Any | Type::List(_) | Type::Secret)
+        ) && checker.provenance(variable) != Provenance::Written
+        {
+            warnings.push(ShellWarning::UnquotableValue {
+                name: variable.name.node.clone(),
+                place: Hazard::SecondShell.describe().0,
+                help: "pass it as an argument, as in `sh -s $name`, and write `\"\\$1\"` in the program",
+                consequence: "As it is, that shell splits and expands it",
+                at: part.span,
+            });
+        }
+    }
+    warnings
+        .into_iter()
+        .for_each(|it| checker.findings.push_overridable(it));
+}
