@@ -68,12 +68,23 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
         input.span,
         |kind| !matches!(kind, LossKind::EarlierAnswer | LossKind::EarlierStatement),
     ));
-    for part in &program.parts {
+    // The checks fit only around a whole statement, and not into a document or quotes.
+    let text_at = |index: usize| match program.parts.get(index).map(|it| &it.node) {
+        Some(TemplatePart::Text(text)) => text.as_str(),
+        Some(TemplatePart::Variable(_)) => "x",
+        None => "\n",
+    };
+    for (index, part) in program.parts.iter().enumerate() {
         let TemplatePart::Variable(variable) = &part.node else {
             continue;
         };
         let kind = checker.scope.get(&variable.name.node).map(|it| &it.kind);
-        if kind == Some(&Type::Command) {
+        let before = String::from_iter((0..index).map(text_at));
+        let is_statement = (index == 0 || before.ends_with('\n'))
+            && text_at(index + 1).starts_with('\n')
+            && !before.contains("<<")
+            && ['"', '\''].iter().all(|it| before.matches(*it).count() % 2 == 0);
+        if kind == Some(&Type::Command) && is_statement {
             checker
                 .learned
                 .placements

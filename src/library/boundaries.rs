@@ -44,7 +44,7 @@ pub(super) fn follows_larger_unit(before: &str) -> bool {
 pub(super) fn precedes_smaller_unit(duration: &str, after: &str) -> bool {
     static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
         [
-            r"^,? [0-9.]+ ?((hour|hr|min|minute|sec|second)s?|[hms])($|[^A-Za-z])",
+            r"^,? [0-9][0-9.]* ?((hour|hr|min|minute|sec|second)s?|[hms])($|[^A-Za-z])",
             r"^,? [0-9]+:[0-9]",
         ]
         .map(|it| Regex::new(it).expect("it is tested"))

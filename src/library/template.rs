@@ -327,7 +327,11 @@ fn compile_template(written: &str) -> Result<Template, String> {
                 let is_key = matches!(field.kind, None | Some(Type::Path | Type::Service))
                     && matches!(parts.get(index + 1), Some(Part::Text(next)) if next.starts_with('='));
                 let lazily = if is_key { "?" } else { "" };
-                let foreign = if index > 0 {
+                // After a field of several words, such a word may be a part of that field.
+                let follows_words = parts[..index]
+                    .iter()
+                    .any(|it| matches!(it, Part::Field(it) if it.kind == Some(Type::String)));
+                let foreign = if index > 0 && !follows_words {
                     foreign_pattern(field.kind.as_ref())
                 } else {
                     ""

@@ -402,3 +402,9 @@ pub(super) fn wrapped_program(statement: &Stmt, source: &str) -> Option<String> 
     }
     Some(own_name(&words[0][0]).to_owned())
 }
+
+/// Whether this is `grep -c`, which prints 0 for no input. An `|| true` after it is for its own status.
+pub(super) fn counts(statement: &Stmt, source: &str) -> bool {
+    let arguments = written_arguments(statement, source);
+    is_grep(statement, source) && (has_option(&arguments, 'c') || arguments.contains(&"--count"))
+}

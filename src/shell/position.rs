@@ -111,8 +111,14 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
             .lines()
             .next()
             .unwrap_or_default();
-        placement.is_followed =
-            !rest.trim().is_empty() && !placement.is_statement && placement.hazard.is_none();
+        placement.is_followed = !rest
+            .split(" #")
+            .next()
+            .unwrap_or_default()
+            .trim_matches([' ', ';'])
+            .is_empty()
+            && !placement.is_statement
+            && placement.hazard.is_none();
         placement.may_be_evaluated = evaluates_text;
         placement.is_glob = globs.contains(mark);
         placement.is_pattern = before.trim_end().ends_with(" =~");

@@ -11,9 +11,9 @@ use shuck_ast::{
 
 use super::fate::{Fate, LossKind, LossyPipeline, Site, Statuses};
 use super::outcome::{
-    ends_badly, find_unfollowed, is_bash_test, is_grep, is_test, judges_json, may_fail, may_fail_in_pipe,
-    may_find_nothing, only_answers, part_may_fail, reads_status, runs_for_each_file, set_option,
-    waits_for_several,
+    counts, ends_badly, find_unfollowed, is_bash_test, is_grep, is_test, judges_json, may_fail,
+    may_fail_in_pipe, may_find_nothing, only_answers, part_may_fail, reads_status, runs_for_each_file,
+    set_option, waits_for_several,
 };
 use super::tree::{
     WordRole, all_statements, children, flatten, has_option, is_block, is_pipe, program_name, substitutions,
@@ -282,14 +282,12 @@ impl<'t> Scan<'t> {
             }
             // `|| exit 1` leaves only a subshell, and `|| return 1` only a function.
             Command::Builtin(end) if ends_badly(statement, self.source) => {
-                let is_return = matches!(end, BuiltinCommand::Return(_));
-                let left = if is_return { self.call } else { Some(around.shell) };
+                let left = match (end, around.shell) {
+                    (BuiltinCommand::Return(_), _) => self.call,
+                    (_, Fate::Lost(LossKind::BareSemicolon, at)) => Some(Fate::Lost(LossKind::Semicolon, at)),
+                    (_, shell) => Some(shell),
+                };
                 if let Some(Fate::Lost(kind, at)) = left {
-                    let kind = if kind == LossKind::BareSemicolon {
-                        LossKind::Semicolon
-                    } else {
-                        kind
-                    };
                     self.found.losses.entry(kind).or_insert(at);
                 }
             }
@@ -411,7 +409,10 @@ impl<'t> Scan<'t> {
         flatten(statement, &mut parts, &mut signs);
         // `grep` fails when the command before it prints nothing. A substitution drops that status.
         let hides = |pair: &[&Stmt]| {
-            part_may_fail(pair[0], self.source) && (around.is_substituted || !is_grep(pair[1], self.source))
+            // `|| exit 1` would make a failure of the SIGPIPE that `head` causes.
+            let is_head = program_name(pair[1], self.source).as_deref() == Some("head");
+            let may_fail = if is_head { may_fail_in_pipe } else { part_may_fail };
+            may_fail(pair[0], self.source) && (around.is_substituted || !is_grep(pair[1], self.source))
         };
         // bash itself passes on the status of each part.
         let is_handled = matches!(around.fate, Fate::Handled | Fate::Ignored);
@@ -423,7 +424,7 @@ impl<'t> Scan<'t> {
         for (index, part) in parts.iter().enumerate() {
             let fate = match parts.get(index + 1) {
                 Some(next) if !is_checked && !sees_parts => self.before(next, signs[index], around),
-                Some(next) if self.counts(next) && is_handled => Fate::Tested,
+                Some(next) if counts(next, self.source) && is_handled => Fate::Tested,
                 _ => around.fate,
             };
             // Where the status of `grep` is accepted, so is the same status of the part before it.
@@ -487,17 +488,11 @@ impl<'t> Scan<'t> {
         }
     }
 
-    /// Whether this is `grep -c`, which prints 0 for no input. An `|| true` after it is for its own status.
-    fn counts(&self, statement: &Stmt) -> bool {
-        let arguments = written_arguments(statement, self.source);
-        is_grep(statement, self.source) && (has_option(&arguments, 'c') || arguments.contains(&"--count"))
-    }
-
     /// The fate of the part before `next`, in a pipeline that has the status of its last part.
     fn before(&self, next: &Stmt, sign: usize, around: Surroundings) -> Fate {
         let arguments = written_arguments(next, self.source);
         let kind = match around.fate {
-            Fate::Handled | Fate::Ignored if self.counts(next) => LossKind::Grep,
+            Fate::Handled | Fate::Ignored if counts(next, self.source) => LossKind::Grep,
             Fate::Ignored => return Fate::Ignored,
             _ if !is_grep(next, self.source) => LossKind::Pipe,
             Fate::Handled => return Fate::Handled,

@@ -254,7 +254,7 @@ impl Placement {
 /// A command with an `x` for each part in quotes.
 fn unquoted(command: &str) -> String {
     static QUOTED: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#"'[^']*'|"([^"\\]|\\.)*"|\\(?s:.)|\$\([^)]*\)"#).expect("it is tested")
+        Regex::new(r#"'[^']*'|"([^"\\]|\\.)*"|\\(?s:.)|\$\([^)]*\)|\$\{[^}]*\}"#).expect("it is tested")
     });
     QUOTED.replace_all(command.trim(), "x").into_owned()
 }

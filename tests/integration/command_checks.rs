@@ -595,6 +595,8 @@ fn check_reports_what_is_lost_or_idle() {
         ("( a || exit 1; date )\nb", "lost_status"),
         ("x=$(a || exit 1; echo b)\nb", "lost_status"),
         ("a || exit 1\nb", ""),
+        ("f() { a || return 1; }; f; b", "hidden_status"),
+        ("( test -e a || exit 1 ); b", "lost_status"),
         ("set -e\n( a || exit 1; date )\nb", ""),
         ("set -e\nfor x in 1 2; do a $x & done\nwait $!", "lost_status"),
         ("set -e\na & b & wait $!", "lost_status"),

@@ -10,6 +10,11 @@ use crate::support::program;
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
     (
+        "job: delta +5 total 30",
+        r#"$v | match "job: {x: string} {n: int}" | get n"#,
+        Some("[30]"),
+    ),
+    (
         "took 1m 12.5s",
         r#"$v | match "took {n: duration}" | get n"#,
         None,
@@ -604,6 +609,22 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"param c: command = "fine | cat"; on a < run "sh" input="$c >saved\n" >"#,
+        Some("word\n"),
+    ),
+    (
+        r#"param c: command = "fine | cat"; on a < run "sh" input="cat >saved <<'E'\n$c\nE\n" >"#,
+        Some("fine | cat\n"),
+    ),
+    (
+        r#"on a < run "{ seq 999999 || exit 1; echo done; } | head -1 && save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"verb v(c: command) < run "timeout 5 $c # note" >; on a < v "save x # why" >"#,
+        Some("[x]"),
+    ),
     (
         r#"on a < run "{ fails || exit 1; echo done; } | cat && save x" >"#,
         None,

@@ -91,7 +91,7 @@ function read_field_value(piece,    text, v) {
         return "?" @part_of_longer(show_line(text))
     if (piece == 1 && field_kind[piece] == "d" && letters_before(field_start[piece], 11) ~ /( (minute|hour|day|week|month|year)s?|[0-9](y|mo|w|d|h|m|min)),? $/)
         return "?" @part_of_longer(show_line(text))
-    if (piece == piece_count && field_kind[piece] == "d" && substr(match_text, field_end[piece], 40) " " ~ "^,? [0-9.]+( ?((hour|hr|min|minute|sec|second)s?|[hms])[^A-Za-z]" (text ~ /d$/ ? "|:[0-9])" : ")"))
+    if (piece == piece_count && field_kind[piece] == "d" && substr(match_text, field_end[piece], 40) " " ~ "^,? [0-9][0-9.]*( ?((hour|hr|min|minute|sec|second)s?|[hms])[^A-Za-z]" (text ~ /d$/ ? "|:[0-9])" : ")"))
         return "?" @part_of_longer(show_line(text))
     if (index("ifds%rv", field_kind[piece]) && is_part_of_number(piece, text)) return "?" @part_of_longer(show_line(text))
     v = read_value(trim(text), field_kind[piece])
@@ -162,9 +162,12 @@ function read_template(written,    rest, at, brace, why, parts, text, known) {
 }
 
 # Validates the fields together and returns any error. Sets the header and how each field is matched.
-function odd_fields(    piece, count, known) {
+function odd_fields(    piece, count, known, follows_words) {
     template_header = ""
     for (piece = 1; piece <= piece_count; piece++) {
+        # After a field of several words, a word such as +5 may be a part of that field.
+        takes_foreign[piece] = piece > 1 && !follows_words
+        if (piece_kind[piece] == "text") follows_words = 1
         if (!(piece in field_name)) continue
         if (field_name[piece] in known) return @repeated_field(field_name[piece])
         if ((piece + 1) in field_name) return @joined_fields(field_name[piece])
@@ -270,7 +273,7 @@ function match_pieces(piece, at,    kind, end, least, rest, ends, count, next_en
     }
     if (kind == "choice") return match_choice(piece, at)
     # A line with 1.5s or 3GiB gives an unknown cell, and is not skipped.
-    rest = piece > 1 && (kind == "d" || kind == "s") ? substr(match_text, at, 40) " " : ""
+    rest = takes_foreign[piece] && (kind == "d" || kind == "s") ? substr(match_text, at, 40) " " : ""
     if (kind == "d" ? match(rest, /^([0-9]+[dhm] ?)*[0-9]+[.][0-9]+(ms|[smhd])/) : match(rest, /^[0-9]+([.][0-9]+)?(kB|[KMGTP](iB?)?)[^A-Za-z0-9_]/)) {
         end = at + RLENGTH - (kind == "s")
         if (found = match_pieces(piece + 1, end)) return match_ends(piece, at, end, found)
@@ -284,7 +287,7 @@ function match_pieces(piece, at,    kind, end, least, rest, ends, count, next_en
         return 0
     }
     rest = substr(match_text, at, run_end(at, "[-+0-9.,:%eEKMGTPB]") - at)
-    if (piece > 1 && index("if%", kind)) sub(/^[+]/, "-", rest)
+    if (takes_foreign[piece] && index("if%", kind)) sub(/^[+]/, "-", rest)
     if (kind == "s") found = match(rest, /^[0-9]+(\.[0-9]+)?[KMGTP]?B/)
     else if (kind == "%") found = match(rest, /^-?[0-9]+(\.[0-9]+)?%/)
     else if (kind == "i" && piece < piece_count && !(piece_kind[piece + 1] == "=" && piece_text[piece + 1] ~ /^[.,]/))

@@ -76,7 +76,7 @@ function has_second_statement(v) {
 # A command with an x for each part in quotes.
 function unquoted(v,    text) {
     text = trim(show(v))
-    gsub(/'[^']*'|"([^"\\]|\\.)*"|\\.|[$][(][^)]*[)]/, "x", text)
+    gsub(/'[^']*'|"([^"\\]|\\.)*"|\\.|[$][(][^)]*[)]|[$][{][^}]*[}]/, "x", text)
     return text
 }
 
