@@ -81,9 +81,8 @@ impl Program {
     /// Reports a parameter's value that a step would refuse for its place in a command.
     pub(crate) fn report_given_value(&self, parameter: &str, value: &Value, problems: &mut Problems) {
         let text = value.to_string();
-        let is_wrong = |needs_text: bool| {
-            begins_with_home(&text) || (needs_text && text == "~") || (needs_text && text.is_empty())
-        };
+        let is_wrong =
+            |needs_text: bool| begins_with_home(&text) || (needs_text && matches!(text.as_str(), "" | "~"));
         let mut uses = self.path_parameters.iter();
         if let Some((name, at, _)) =
             uses.find(|(name, _, needs_text)| name == parameter && is_wrong(*needs_text))

@@ -325,13 +325,12 @@ pub(super) fn reads_status(statement: &Stmt, source: &str) -> bool {
 pub(super) fn part_may_fail(part: &Stmt, source: &str) -> bool {
     static REQUIRED: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\$\{\w+:?\?").expect("it is tested"));
     let inner = children(part);
-    let ends_early = |it: &&Stmt| part_may_fail(it, source);
     may_fail_in_pipe(part, source)
         || ends_badly(part, source)
         || (inner.is_empty() && REQUIRED.is_match(part.span.slice(source)))
         || match &part.command {
-            Command::Binary(binary) => ends_early(&&*binary.right),
-            _ => inner.iter().any(ends_early),
+            Command::Binary(binary) => part_may_fail(&binary.right, source),
+            _ => inner.iter().any(|it| part_may_fail(it, source)),
         }
 }
 

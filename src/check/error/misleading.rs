@@ -363,7 +363,7 @@ impl Misreading {
                 "remove the backslash; for the character itself, write `[|]` or `[+]`",
             ),
             Self::EscapeInSed => (
-                "quorate reads the backslash and the letter or line break after it itself, before `sed` sees them",
+                "quorate takes this backslash for an escape of its own, so `sed` never sees it",
                 "write the backslash twice",
             ),
             Self::QuotedExpansion => (
