@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 
+use super::command_use::CommandUse;
 use crate::diagnostic::Span;
 
 /// What a call gives a parameter.
@@ -18,6 +19,8 @@ pub(super) enum Argument {
 pub(super) struct ArgumentFlow {
     /// Each parameter, with a place where it stands in a command or a path.
     pub(super) uses: Vec<(Span, Span)>,
+    /// Each parameter of type `command`, with a place where it runs.
+    pub(super) commands: Vec<(Span, CommandUse)>,
     pub(super) arguments: Vec<(Span, Argument)>,
 }
 

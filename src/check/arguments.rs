@@ -14,6 +14,7 @@ use super::listed_words::listed_words;
 use super::misleading::{find_table, uses_row};
 use super::number_origin::Origin;
 use super::numbers::origin;
+use super::passed_command::judge_argument;
 use super::program::ParameterDefinition;
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned, nearest};
@@ -316,6 +317,10 @@ impl Checker<'_, '_> {
         let usage = self.scope.origins.get(&parameter.span).copied();
         if usage == Some(Origin::SentSize) && origin(value, &self.scope) == Some(Origin::ComputedSize) {
             self.warn_misleading(Misreading::ComputedSize, value.span);
+        }
+        judge_argument(self, value, parameter.span);
+        if usage == Some(Origin::Looped) {
+            super::lost_order::judge_ordered_argument(self, value);
         }
         if usage != Some(Origin::MayWiden) {
             return;

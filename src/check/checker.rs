@@ -149,6 +149,8 @@ pub(super) struct Learned {
     pub(super) nonempty: BTreeMap<Span, super::program::EmptyMeaning>,
     pub(super) file_parameters: Vec<(String, Span)>,
     pub(super) relayed_parameters: Vec<(String, Span)>,
+    /// Parameters of type `command` with each place where they run.
+    pub(super) command_parameters: Vec<(String, Span, super::command_use::CommandUse)>,
     pub(super) path_parameters: Vec<(String, Span, bool)>,
     /// The `run` steps that affect services, or may with the values of parameters.
     pub(super) commands: BTreeMap<Span, super::impact::KnownCommand>,

@@ -66,6 +66,7 @@ impl Program {
                 at: *at,
             });
         }
+        self.report_uses(parameter, text, problems);
         if let Some(misreading) = misread_command(&CommandText::given(text, base), false) {
             problems.push(misreading.at(Span::new(base, base + text.len() as u32)));
         }
@@ -78,9 +79,29 @@ impl Program {
         }
     }
 
+    /// Judges a given command or program at each place where it runs.
+    fn report_uses(&self, parameter: &str, text: &str, problems: &mut Problems) {
+        for (_, at, place) in self
+            .command_parameters
+            .iter()
+            .filter(|(name, ..)| name == parameter)
+        {
+            if let Some(misreading) = place.misread(text) {
+                problems.push(misreading.at(*at));
+            }
+        }
+    }
+
+    /// Whether a parameter of type `command` is a part of another command.
+    pub(crate) fn embeds_command(&self, parameter: &str) -> bool {
+        let mut uses = self.command_parameters.iter();
+        uses.any(|(name, _, place)| name == parameter && !place.is_whole())
+    }
+
     /// Reports a parameter's value that a step would refuse for its place in a command.
     pub(crate) fn report_given_value(&self, parameter: &str, value: &Value, problems: &mut Problems) {
         let text = value.to_string();
+        self.report_uses(parameter, &text, problems);
         let is_wrong =
             |needs_text: bool| begins_with_home(&text) || (needs_text && matches!(text.as_str(), "" | "~"));
         let mut uses = self.path_parameters.iter();
@@ -222,13 +243,7 @@ pub(super) fn judge(
     let is_refused = !found.is_empty();
     let mut judged: Vec<Judged> = found.into_iter().map(Judged::Finding).collect();
     if !is_refused && !usage.is_standard {
-        let is_lost = |kind: &LossKind| match kind {
-            LossKind::GrepLines => usage.accepts_no || !usage.is_test,
-            LossKind::GrepAnswer => usage.accepts_no,
-            LossKind::EarlierAnswer => usage.is_test,
-            LossKind::EarlierStatement => usage.accepts_one,
-            _ => true,
-        };
+        let is_lost = |kind: &LossKind| usage.loses(kind);
         let own = losses.kinds.iter().filter(|(kind, _)| is_lost(kind));
         let mut warnings = Vec::from_iter(own.map(|(kind, at)| ShellWarning::lost(*kind, false, sign(*at))));
         let mut programs = reading.inner_texts.iter();

@@ -6,16 +6,16 @@ use super::collect::Found;
 use super::command_findings::{Judged, Purpose, judge, judge_change};
 use super::error::CommandError;
 use super::error::lost::{ShellWarning, Usage};
+use super::error::misleading::Misreading;
 use super::fit::name_type;
 use super::given::begins_with_home;
 use super::input::judge_program;
 use super::listed_words::constant_text;
 use super::misleading_shell::{misread_command, misread_value};
+use super::passed_command::place_all;
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
-use crate::shell::{
-    CommandText, NODE, Reading, find_outer_variables, find_unread_variables, place_values, read_command,
-};
+use crate::shell::{CommandText, NODE, Reading, find_outer_variables, find_unread_variables, read_command};
 use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable};
 use crate::value::{Echo, Hazard, Placement, Type, quote};
 
@@ -209,7 +209,7 @@ impl Checker<'_, '_> {
         let text = self.shell_text(template);
         let is_standard = self.is_built_in || self.declared.hints.is_copy_of(&self.module, at);
         if !is_standard {
-            let placements = place_values(&text);
+            let placements = place_all(self, &text, &values);
             let unread = if values.is_empty() {
                 Vec::new()
             } else {
@@ -339,6 +339,13 @@ impl Checker<'_, '_> {
                 at,
             });
         }
+        if placement.may_reach_shell
+            && placement.hazard.is_none()
+            && !is_plain
+            && provenance != Provenance::Written
+        {
+            self.warn_misleading(Misreading::ReachesSecondShell, at);
+        }
         if let Some(misreading) = misread_value(
             &placement,
             (kind, is_plain, words.is_some()),
@@ -378,6 +385,9 @@ impl Checker<'_, '_> {
         });
         placement.needs_item &= matches!(kind, Type::List(_) | Type::Any);
         placement.is_joined &= matches!(kind, Type::List(_) | Type::Any);
+        // An empty pattern matches every line.
+        let is_parameter = self.scope.get(&name).is_some_and(|it| it.role == Role::Parameter);
+        placement.needs_text |= placement.is_whole_pattern && !is_parameter && *kind == Type::String;
         placement.needs_text &= provenance == Provenance::Measured && (is_text || *kind == Type::Nodes);
         placement.needs_one_line &=
             provenance == Provenance::Measured && matches!(kind, Type::String | Type::Path | Type::Any);

@@ -32,6 +32,14 @@ impl Checker<'_, '_> {
         {
             self.scope.origins.insert(operator.span, Origin::Quotient);
         }
+        let is_literal = |it: &Written| matches!(it.node.plain_literal(), Some(Literal::Int(_)));
+        if operator.node == O::Divide
+            && is_literal(left)
+            && is_literal(right)
+            && right.span.start == left.span.end + 1
+        {
+            self.warn_misleading(Misreading::TightSlash, left.span.join(right.span));
+        }
         if operator.node == O::Multiply {
             self.findings
                 .push_value(warn_of_product(left, right, &self.scope));
@@ -86,6 +94,9 @@ impl Checker<'_, '_> {
             }
             _ => None,
         };
+        if result == Some(Type::Nodes) {
+            super::lost_order::judge_set_operation(self, left, operator, right);
+        }
         if result == Some(Type::Size) || (operator == O::Multiply && [&one, &two].contains(&&Type::Size)) {
             self.scope.origins.insert(sign, Origin::ComputedSize);
         }

@@ -98,6 +98,7 @@ impl Checker<'_, '_> {
             if let Some(Statement::Value(value)) = entry.item.body.last().map(|it| &it.node) {
                 self.findings
                     .push_value(warn_of_quotient(value, &entry.item.kind, &self.scope));
+                super::numbers::remember_fact(&entry.name, value, &mut self.scope);
             }
             // Rows as they come are read as the declared columns; other shapes are a slip.
             let is_shape = !matches!(kind, Type::Table(_) | Type::List(_) | Type::Row(_));
@@ -114,6 +115,7 @@ impl Checker<'_, '_> {
             {
                 self.warn_misleading(Misreading::TextAsList, last.span);
             }
+            super::passed_command::judge_fact(self, &entry.item);
             self.close(mark);
         }
     }

@@ -7,6 +7,16 @@ pub(super) fn given_parts(written: &Expression, scope: &Scope) -> Vec<GivenPart>
     let template = match written {
         Expression::Variable(variable) => return parts_given_to(variable, scope),
         Expression::Group(inner) => return given_parts(&inner.node, scope),
+        Expression::List(items) => return items.iter().flat_map(|it| given_parts(&it.node, scope)).collect(),
+        Expression::Row(cells) => {
+            return cells
+                .iter()
+                .flat_map(|(_, it)| given_parts(&it.node, scope))
+                .collect();
+        }
+        Expression::Pipeline { source, filters } if filters.iter().all(|it| it.node.name.node == "trim") => {
+            return given_parts(&source.node, scope);
+        }
         Expression::Text(template) => template,
         _ => return Vec::new(),
     };

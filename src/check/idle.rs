@@ -195,11 +195,11 @@ pub(super) fn report_idle_waits(module: &Module, declared: &Declared, findings: 
             declared,
             seen: HashSet::new(),
         };
-        if !is_pause(&test.node)
-            && !search.finds(&module.name, test)
-            && !search.finds(&module.name, as_long_as)
-        {
+        let is_watched = search.finds(&module.name, as_long_as);
+        if !is_watched && !is_pause(&test.node) && !search.finds(&module.name, test) {
             findings.push_overridable(IdleWarning::Wait { at: test.span });
+        } else if let Some(fixed) = as_long_as.as_ref().filter(|_| !is_watched) {
+            findings.push_overridable(Misreading::FixedWhile.at(fixed.span));
         }
     }
 }

@@ -2,7 +2,9 @@
 
 use super::checker::Checker;
 use super::command_findings::lost_in_second_shell;
+use super::command_use::CommandUse;
 use super::error::lost::ShellWarning;
+use super::passed_command::judge_use;
 use super::scope::Provenance;
 use crate::shell::{LossKind, reads_program};
 use crate::syntax::{CommandCall, Expression, Template, TemplatePart, Variable};
@@ -52,6 +54,11 @@ fn open_end(template: &Template) -> Option<&Variable> {
     first
 }
 
+fn is_command(checker: &Checker<'_, '_>, variable: &Variable) -> bool {
+    let binding = checker.scope.get(&variable.name.node);
+    binding.is_some_and(|it| it.kind == Type::Command)
+}
+
 /// `input=` for a shell is that shell's program, and its values are not quoted.
 pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
     let input = call.named.iter().find(|(name, _)| name.node == "input");
@@ -68,6 +75,9 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
         input.span,
         |kind| !matches!(kind, LossKind::EarlierAnswer | LossKind::EarlierStatement),
     ));
+    let has_pipefail = [command, program]
+        .iter()
+        .any(|it| checker.shell_text(it).text().contains("pipefail"));
     // The checks fit only around a whole statement, and not into a document or quotes.
     let text_at = |index: usize| match program.parts.get(index).map(|it| &it.node) {
         Some(TemplatePart::Text(text)) => text.as_str(),
@@ -78,20 +88,26 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
         let TemplatePart::Variable(variable) = &part.node else {
             continue;
         };
-        let kind = checker.scope.get(&variable.name.node).map(|it| &it.kind);
         let before = String::from_iter((0..index).map(text_at));
         let is_statement = (index == 0 || before.ends_with('\n'))
             && text_at(index + 1).starts_with('\n')
             && !before.contains("<<")
             && ['"', '\''].iter().all(|it| before.matches(*it).count() % 2 == 0);
-        if kind == Some(&Type::Command) && is_statement {
+        if is_command(checker, variable) && is_statement {
             checker
                 .learned
                 .placements
                 .entry(part.span)
                 .or_default()
                 .is_input_program = true;
+        } else if is_command(checker, variable) && !before.contains("<<") && !has_pipefail {
+            let place = CommandUse {
+                is_unchecked_input: true,
+                ..CommandUse::default()
+            };
+            judge_use(checker, variable, &place, part.span);
         }
+        let kind = checker.scope.get(&variable.name.node).map(|it| &it.kind);
         if matches!(
             kind,
             Some(Type::String | Type::Path | Type::Any | Type::List(_) | Type::Secret)

@@ -13,6 +13,7 @@ use super::listed_words::constant_text;
 use super::misleading_order::{collect_own, find_in_blocks};
 use super::repeated_probes::find_repeated_probes;
 use super::scope::Scope;
+use super::skipped_lines::find_skipped_lines;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeName, NodeSet};
 use crate::syntax::{
@@ -291,6 +292,7 @@ pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut F
     find_in_calls(root, hints, &mut found);
     find_in_facts(root, &mut found);
     find_repeated_probes(root, hints, &mut found);
+    find_skipped_lines(root, &mut found);
     for warning in found {
         findings.push_overridable(warning);
     }

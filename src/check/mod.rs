@@ -11,6 +11,7 @@ mod checker;
 mod collect;
 mod command_findings;
 mod command_text;
+mod command_use;
 mod compare;
 pub(crate) mod conventions;
 mod definitions;
@@ -29,6 +30,7 @@ mod given;
 mod hints;
 mod idle;
 mod listed_words;
+mod lost_order;
 mod misleading;
 mod misleading_order;
 mod misleading_shell;
@@ -40,6 +42,7 @@ mod number_origin;
 mod numbers;
 mod observed;
 mod origin;
+mod passed_command;
 mod pattern;
 mod pipeline;
 mod program;
@@ -51,6 +54,7 @@ mod scope;
 mod services;
 mod settings;
 mod shadows;
+mod skipped_lines;
 mod statements;
 mod symbol_table;
 mod types;
@@ -290,6 +294,7 @@ fn make_program(
         nonempty: learned.nonempty,
         file_parameters: learned.file_parameters,
         relayed_parameters: learned.relayed_parameters,
+        command_parameters: learned.command_parameters,
         commands: learned.commands,
         opacity: learned.opacity,
         suggested: declared.visibility.suggested.clone(),

@@ -197,6 +197,13 @@ impl Checker<'_, '_> {
             named: Vec::new(),
         };
         self.fill_asked(&format!("fact `{}`", name.node), &fact.parameters, &given, at);
+        for (_, argument) in arguments
+            .iter()
+            .enumerate()
+            .filter(|(it, _)| fact.takes_command(*it))
+        {
+            super::passed_command::keep_unquoted(self, argument);
+        }
         self.call(Definition::Fact(index), name.span);
         fact.kind.clone()
     }
@@ -264,10 +271,13 @@ impl Checker<'_, '_> {
         if self.is_built_in {
             return;
         }
-        for part in &template.parts {
+        for (index, part) in template.parts.iter().enumerate() {
             let TemplatePart::Variable(variable) = &part.node else {
                 continue;
             };
+            // A size in a sentence is for people.
+            let next = template.parts.get(index + 1).map(|it| &it.node);
+            let is_prose = matches!(next, Some(TemplatePart::Text(it)) if it.starts_with([' ', '.']));
             let (name, at) = (variable.name.node.clone(), part.span);
             let Some(binding) = self.scope.get(&name) else {
                 continue;
@@ -277,6 +287,8 @@ impl Checker<'_, '_> {
                     .push_overridable(ShellWarning::ListInInput { name, at });
             } else if binding.kind == Type::Nodes && variable.fields.is_empty() {
                 self.warn_misleading(Misreading::FoldedSet, at);
+            } else if self.scope.origins.get(&binding.span) == Some(&Origin::ComputedSize) && !is_prose {
+                self.warn_misleading(Misreading::ComputedSize, at);
             } else if binding.kind == Type::Any && !variable.fields.is_empty() && !splits_input {
                 self.learned.placements.entry(at).or_default().is_joined = true;
             }

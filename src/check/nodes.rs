@@ -113,13 +113,19 @@ impl Checker<'_, '_> {
 
     /// Warns of a loop over a parameter that has lost the order in which it was given.
     pub(super) fn judge_turns(&mut self, list: &Spanned<Expression>) {
-        if let Expression::Variable(variable) = &list.node
-            && self.place.body == Body::Script
-            && self
-                .scope
-                .get(&variable.name.node)
-                .is_some_and(|it| it.role == Role::Parameter && it.kind == Type::Nodes)
-        {
+        let Expression::Variable(variable) = &list.node else {
+            return;
+        };
+        let binding = self.scope.get(&variable.name.node);
+        let Some(parameter) = binding
+            .filter(|it| it.role == Role::Parameter && it.kind == Type::Nodes)
+            .map(|it| it.span)
+        else {
+            return;
+        };
+        // A verb's caller gets the warning.
+        self.scope.origins.insert(parameter, Origin::Looped);
+        if self.place.body == Body::Script {
             self.warn_misleading(Misreading::ParameterOrder, list.span);
         }
     }

@@ -29,4 +29,6 @@ pub(super) enum Origin {
     SentSize,
     /// A list parameter that, if empty, may make a command apply to everything.
     MayWiden,
+    /// A parameter of type `nodes` that a `for` goes through.
+    Looped,
 }

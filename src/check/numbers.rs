@@ -87,6 +87,12 @@ pub(super) fn may_bring_order(written: &Spanned<Expression>, scope: &Scope) -> b
     }
 }
 
+pub(super) fn remember_fact(name: &str, value: &Spanned<Expression>, scope: &mut Scope) {
+    if origin(value, scope) == Some(Origin::ComputedSize) {
+        scope.size_facts.insert(name.to_owned());
+    }
+}
+
 /// Lets a `row` pass on a quotient. The latest row with a column of that name counts.
 pub(super) fn remember_column(name: &str, cell: &Spanned<Expression>, scope: &mut Scope) {
     if origin(cell, scope) == Some(Origin::Quotient) {
@@ -146,6 +152,13 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
             let names = Vec::from_iter(filters.iter().map(|it| it.node.name.node.as_str()));
             return matches!(names[..], [.., "where" | "csv" | "columns", "get" | "each"])
                 .then_some(Origin::Column);
+        }
+        Expression::Name(name)
+        | Expression::Call {
+            name: Spanned { node: name, .. },
+            ..
+        } if scope.size_facts.contains(name) => {
+            return Some(Origin::ComputedSize);
         }
         Expression::Name(name) if scope.quotient_columns.contains(name) => return Some(Origin::Quotient),
         Expression::Variable(variable)

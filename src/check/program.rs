@@ -78,6 +78,8 @@ pub struct Program {
     pub(super) file_parameters: Vec<(String, Span)>,
     /// Where a parameter of type `command` is read by two shells.
     pub(super) relayed_parameters: Vec<(String, Span)>,
+    /// Parameters of type `command` with each place where they run.
+    pub(super) command_parameters: Vec<(String, Span, super::command_use::CommandUse)>,
     /// Where such a parameter is a word of a command, and whether an empty one would name a whole folder.
     pub(super) path_parameters: Vec<(String, Span, bool)>,
     /// The `run` steps that affect services, or may with the values of parameters.
@@ -205,6 +207,15 @@ impl Program {
 pub(super) const CLOCK_FACTS: [&str; 2] = ["now", "age"];
 
 impl FactDefinition {
+    /// Whether the argument at this position is a command, whose values get quotes.
+    pub(crate) fn takes_command(&self, index: usize) -> bool {
+        let rest = self.parameters.last().filter(|it| it.is_rest);
+        self.parameters
+            .get(index)
+            .or(rest)
+            .is_some_and(|it| it.kind.holds_commands())
+    }
+
     /// Whether it is `now` or `age` of `base`. Only these are measured on the operator's machine inside `locally`.
     pub(crate) fn reads_clock(&self) -> bool {
         self.module == "base" && CLOCK_FACTS.contains(&self.name.as_str())

@@ -73,6 +73,8 @@ pub(super) struct Scope {
     pub(super) origins: HashMap<Span, super::number_origin::Origin>,
     /// The columns of a `row` that hold a division without its remainder.
     pub(super) quotient_columns: HashSet<String>,
+    /// The facts whose value is a size with a unit of quorate's choice.
+    pub(super) size_facts: HashSet<String>,
     /// The lists that the runbook has counted, and so may know to be empty.
     pub(super) counted: HashSet<String>,
     /// For each name of a text, the places of the values that went into it and may be rows.
@@ -87,6 +89,7 @@ impl Scope {
     pub(super) fn clear(&mut self) {
         *self = Scope {
             origins: std::mem::take(&mut self.origins),
+            size_facts: std::mem::take(&mut self.size_facts),
             flow: std::mem::take(&mut self.flow),
             ..Scope::default()
         };

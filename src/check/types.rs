@@ -139,7 +139,7 @@ impl Checker<'_, '_> {
     pub(super) fn expect(&mut self, written: &Spanned<Expression>, wanted: &Type, what: &str) -> Type {
         let at = written.span;
         match (&written.node, wanted) {
-            (Expression::Group(inner), _) => return self.expect(inner, wanted, what),
+            (Expression::Group(inner), _) => return self.expect_inner(inner, wanted, what),
             (Expression::Text(template), Type::Command) => {
                 let is_look = self.is_asked || self.place.body.only_looks();
                 let purpose = if is_look {
@@ -148,6 +148,7 @@ impl Checker<'_, '_> {
                     Purpose::Act
                 };
                 self.command_text(template, purpose, at);
+                super::passed_command::refuse_backslashes(self, template);
                 return Type::Command;
             }
             (Expression::Word(_) | Expression::Text(_), _) => {
@@ -164,7 +165,7 @@ impl Checker<'_, '_> {
             }
             (Expression::List(items), Type::List(inner)) => {
                 items.iter().for_each(|item| {
-                    self.expect(item, inner, what);
+                    self.expect_inner(item, inner, what);
                 });
                 return wanted.clone();
             }
@@ -198,6 +199,15 @@ impl Checker<'_, '_> {
             .push_value(super::numbers::warn_of_quotient(written, wanted, &self.scope));
         if !fits(&kind, wanted) && kind != Type::Secret {
             self.wrong_type(what, &show_type(wanted), &kind, at, help_for(&kind, wanted));
+        }
+        kind
+    }
+
+    /// The same for what stands in brackets.
+    fn expect_inner(&mut self, written: &Spanned<Expression>, wanted: &Type, what: &str) -> Type {
+        let kind = self.expect(written, wanted, what);
+        if *wanted == Type::Command {
+            super::passed_command::keep_unquoted(self, written);
         }
         kind
     }

@@ -15,7 +15,7 @@ use crate::inventory::{ALL_NODES, NodeSet};
 use crate::project::{InventoryChoice, Project, ProjectError, read_limit};
 use crate::report::NodeAnswers;
 use crate::run::RunOptions;
-use crate::shell::{CommandText, find_disruptions, read_command};
+use crate::shell::{CommandText, find_disruptions, has_lossy_pipe, read_command};
 use crate::transport::{Answers, PIPED_INPUT};
 use crate::value::write_duration;
 
@@ -69,6 +69,12 @@ pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> 
     if flags.acts() || flags.dry_run {
         check_budgets(flags, &nodes, color)?;
         return act(flags, runbook, opened, (&pipes, nodes), color);
+    }
+    // As with ssh, a pipe has the status of its last part here. Nobody reads the output that goes to a file.
+    if (pipes.is_streaming() || flags.output.is_some()) && has_lossy_pipe(&flags.command.join(" ")) {
+        say(
+            "warning: only the last part of this pipe can fail the command; to check all, begin with `set -o pipefail;`\n",
+        );
     }
     let style = error_style(color);
     let request = PlanRequest {

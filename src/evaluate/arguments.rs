@@ -134,14 +134,23 @@ impl Context<'_> {
         self.coerce(value, wanted, written.span)
     }
 
-    fn evaluate_loosely(
+    pub(super) fn evaluate_loosely(
         &self,
         frame: &Frame,
         written: &Spanned<Expression>,
         wanted: &Type,
     ) -> Result<Value, Stop> {
         match (&written.node, wanted) {
-            (Expression::Text(template), Type::Command) => self.command_value(frame, template),
+            (Expression::Text(template), _) if wanted.holds_commands() => self.command_value(frame, template),
+            (Expression::Group(inner), _) if wanted.holds_commands() => {
+                self.evaluate_loosely(frame, inner, wanted)
+            }
+            (Expression::List(items), _) if wanted.holds_commands() => {
+                let commands = items
+                    .iter()
+                    .map(|it| self.evaluate_loosely(frame, it, &Type::Command));
+                Ok(Value::list(commands.collect::<Result<Vec<_>, _>>()?))
+            }
             (Expression::Word(word), Type::Nodes | Type::Node)
                 if self
                     .groups

@@ -23,11 +23,15 @@ impl Context<'_> {
             Expression::Name(name) => self.name(frame, name, at)?,
             Expression::Variable(variable) => self.variable(frame, variable, at)?,
             Expression::Call { name, arguments } => {
-                let values: Result<Vec<Value>, Stop> = arguments
-                    .iter()
-                    .map(|argument| self.evaluate(frame, argument))
-                    .collect();
-                self.fact(frame, &name.node, values?, name.span)?
+                let fact = self.program.fact(&frame.module, &name.node);
+                let mut values = Vec::new();
+                for (index, argument) in arguments.iter().enumerate() {
+                    values.push(match fact.is_some_and(|it| it.takes_command(index)) {
+                        true => self.evaluate_loosely(frame, argument, &Type::Command)?,
+                        false => self.evaluate(frame, argument)?,
+                    });
+                }
+                self.fact(frame, &name.node, values, name.span)?
             }
             Expression::List(items) => {
                 let values: Result<Vec<Value>, Stop> =

@@ -136,6 +136,8 @@ pub(super) fn placed(
         (placement.stands_among_operators, 'o'),
         (placement.refuses_pattern, 'p'),
         (placement.refuses_mask, 'm'),
+        (placement.is_unquoted, 'x'),
+        (placement.refuses_backslash, 'k'),
         (placement.is_loop && placement.needs_text, 'f'),
         (placement.needs_item && default != Some(""), 'i'),
         (is_requoted, 'q'),

@@ -55,6 +55,8 @@ pub(crate) struct Expander<'a> {
     pub leaves_daemons: bool,
     /// Whether some value of type `command` has a text of its own for when it runs by itself.
     pub has_command_forms: bool,
+    /// The facts that give a command, which the script runs without checks.
+    pub command_facts: Vec<String>,
     /// Whether the statement at hand names instances of a service.
     pub names_instances: bool,
     /// Whether a plain command stops or restarts a service.
@@ -103,6 +105,7 @@ impl<'a> Expander<'a> {
             turns: BTreeSet::new(),
             leaves_daemons: false,
             has_command_forms: false,
+            command_facts: Vec::new(),
             names_instances: false,
             has_plain_stops: false,
             restarted_units: BTreeSet::new(),
@@ -224,10 +227,7 @@ const LIBRARY_QUESTIONS: [(&str, &str); 4] = [
         "words",
         "put_words(import_value(ENVIRON[\"QUORATE_VALUE\"]), ENVIRON[\"QUORATE_NAME\"])",
     ),
-    (
-        "output",
-        "put_value(\"t\" read_lines(ENVIRON[\"QUORATE_VALUE\"]))",
-    ),
+    ("output", "put_value(step_output(ENVIRON[\"QUORATE_VALUE\"]))"),
     ("gathered", "put_gathered(ENVIRON[\"QUORATE_VALUE\"])"),
     ("folded", "put(fold_nodes(ENVIRON[\"QUORATE_VALUE\"]))"),
 ];

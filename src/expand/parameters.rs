@@ -100,9 +100,18 @@ impl Expander<'_> {
                 if checked != written {
                     code = format!("({code} == {written} ? {checked} : {code})");
                 }
+                // Inside another command, even the default has only the checks of its pipes.
+                let is_checked = !self.plan.program.embeds_command(name) || !self.needs_own_shell(&text);
+                let checked = single(if is_checked { &text } else { "" });
+                // There, any other command counts as one of several parts.
+                let rest = if self.plan.program.embeds_command(name) {
+                    " ';'"
+                } else {
+                    ""
+                };
                 parameters
                     .read
-                    .push(format!("warn_unchecked {name} \"${variable}\" {}", single(&text)));
+                    .push(format!("warn_unchecked {name} \"${variable}\" {checked}{rest}"));
             }
             if definition.kind.is_list_of_texts() {
                 parameters

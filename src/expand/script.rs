@@ -295,6 +295,11 @@ impl Expander<'_> {
         let mut lines = block("for argument in \"$@\"; do", choices, "done");
         lines.push("start".to_owned());
         lines.extend(parameters.read.clone());
+        for fact in &self.command_facts {
+            lines.push(format!(
+                "say 'warning: this script has no checks for the command that the fact {fact} gives' >&2"
+            ));
+        }
         let title = self.plan.program.title.clone().unwrap_or_default();
         let simulated = if inventory.is_simulated { "  SIMULATED" } else { "" };
         let heading = format!("cluster {}{simulated}  runbook {title}", inventory.name);

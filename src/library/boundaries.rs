@@ -61,11 +61,58 @@ pub(super) fn is_grouped(mut outwards: impl Iterator<Item = char>, separator: Op
         && outwards.next().is_some_and(|it| it.is_ascii_digit())
 }
 
+/// Whether a number is the second of `2/5`, but not of `10.0.0.5/24`.
+pub(super) fn is_below_line(before: &str) -> bool {
+    let Some(start) = before.strip_suffix('/') else {
+        return false;
+    };
+    let outside = start.trim_end_matches(|it: char| it.is_ascii_digit());
+    outside.len() < start.len()
+        && !outside.ends_with(|it: char| it.is_ascii_alphabetic() || ".:/-".contains(it))
+}
+
 /// Whether a comma and exactly three digits follow.
 pub(super) fn goes_on_with_thousands(after: &str) -> bool {
     after
         .strip_prefix(',')
         .is_some_and(|it| it.bytes().take_while(u8::is_ascii_digit).count() == 3)
+}
+
+/// Whether a word is the first of a list such as `n1,n2` or `10.0.0.1,10.0.0.2`: the next one differs only in digits.
+pub(super) fn has_sibling(word: &str, after: &str) -> bool {
+    let Some(rest) = after.strip_prefix(',') else {
+        return false;
+    };
+    let next = rest
+        .split(|it: char| it.is_whitespace() || ",;()".contains(it))
+        .next()
+        .unwrap_or_default();
+    let is_digit = |it: char| it.is_ascii_digit();
+    next.contains(is_digit) && word.replace(is_digit, "") == next.replace(is_digit, "")
+}
+
+/// Whether a comma joins another word, as in `Ready,SchedulingDisabled`, and not a key, as in `up,since=5`.
+pub(super) fn goes_on_with_word(after: &str) -> bool {
+    let rest = after
+        .split_whitespace()
+        .next()
+        .filter(|_| after.starts_with(','))
+        .unwrap_or_default();
+    rest.get(1..)
+        .is_some_and(|it| it.starts_with(|it: char| it.is_ascii_alphabetic()))
+        && !rest.contains(['=', ':'])
+}
+
+/// Whether a word of the text begins with this key. Then `jmx.port=` is another key than `port=`; otherwise it may be meant.
+pub(super) fn has_whole_key(text: &str, key: &str) -> bool {
+    key.starts_with(|it: char| it.is_ascii_alphabetic())
+        && text.split_ascii_whitespace().any(|it| it.starts_with(key))
+}
+
+pub(super) fn follows_dotted_word(before: &str) -> bool {
+    before
+        .strip_suffix('.')
+        .is_some_and(|it| it.ends_with(|it: char| it.is_ascii_alphanumeric()))
 }
 
 /// Whether a point or a sign before a number belongs to it, as in `.5` and `-5GB`, but not in `disk-5GB` or `...5`.

@@ -229,6 +229,7 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
             && !line.contains(|it: char| it.is_ascii_digit());
         if is_sentence
             || is_header
+            || (rows.is_empty() && or_more.is_none() && is_title(headers, line))
             || ((is_apart || (is_label && !has_labels)) && cells.first().is_some_and(Value::is_unknown))
         {
             or_more.get_or_insert_with(|| messages::perhaps_footer(&show_line(line.trim())).into());
@@ -488,6 +489,16 @@ fn tell_apart(names: impl Iterator<Item = String>) -> Vec<String> {
         known.push(free);
     }
     known
+}
+
+/// Whether a line such as `Cluster members` stands above a header in capitals.
+fn is_title(line: &str, next: &str) -> bool {
+    let is_lower = |it: char| it.is_ascii_lowercase() || it == ' ';
+    let words = line.trim_end().strip_prefix(|it: char| it.is_ascii_uppercase());
+    words.is_some_and(|it| it.contains(' ') && !it.contains("  ") && it.chars().all(is_lower))
+        && next
+            .chars()
+            .all(|it| it.is_ascii_uppercase() || " \t\r_-".contains(it))
 }
 
 #[cfg(test)]

@@ -22,6 +22,7 @@ mod shipped;
 mod stdlib;
 mod table;
 mod template;
+mod template_pattern;
 mod text;
 mod time;
 mod unit;

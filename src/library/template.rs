@@ -6,10 +6,12 @@ use std::sync::Arc;
 use regex::{Captures, Regex};
 
 use super::boundaries::{
-    follows_larger_unit, goes_on_after, goes_on_before, goes_on_with_thousands, has_prefix, is_exponent,
-    is_grouped, is_joined, is_next_key, is_prerelease, precedes_smaller_unit,
+    follows_dotted_word, follows_larger_unit, goes_on_after, goes_on_before, goes_on_with_thousands,
+    goes_on_with_word, has_prefix, has_sibling, has_whole_key, is_below_line, is_exponent, is_grouped,
+    is_joined, is_next_key, is_prerelease, precedes_smaller_unit,
 };
 use super::error::{accept_none, keep_lines_first, show_line};
+use super::template_pattern::{field_pattern, foreign_pattern, push_text};
 use super::{
     Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
 };
@@ -90,6 +92,8 @@ struct Template {
     /// beginning of a longer one: the 13 of `13.5`.
     has_open_start: bool,
     has_open_end: bool,
+    /// Whether a space follows the first field.
+    has_word_after_start: bool,
     /// The `,` or `:` that alone stands between the first field, and the last one, and its neighbour. More of the
     /// same may follow: `{a: int},{b: int}` reads a list, not a number.
     separators: [Option<char>; 2],
@@ -132,16 +136,21 @@ fn find_matches(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
         lines
             .map(|line| match regex.captures(line) {
                 Some(found) if found.get(0).is_some_and(|all| all.start() == 0) => {
-                    read_match(&template, &found, line)
+                    read_match(&template, &found, line, true)
                 }
-                _ => unknown_row(&template, line),
+                _ => unknown_row(&template, messages::unexpected_line(&show_line(line))),
             })
             .collect()
     } else {
-        let matches = regex.captures_iter(&text);
-        matches
-            .map(|found| read_match(&template, &found, &text))
-            .collect()
+        let key = written.split(['{', ' ']).next().unwrap_or_default();
+        let has_key = has_whole_key(&text, key);
+        let read = |found: Captures<'_>| match found.get(0) {
+            Some(all) if has_key && follows_dotted_word(&text[..all.start()]) => {
+                unknown_row(&template, messages::part_of_longer(&show_line(all.as_str())))
+            }
+            _ => read_match(&template, &found, &text, false),
+        };
+        regex.captures_iter(&text).map(read).collect()
     };
     if rows.is_empty() {
         let what = messages::nothing_like(&show_line(written));
@@ -163,15 +172,15 @@ fn is_strict(arguments: &FilterArguments) -> Result<bool, String> {
     }
 }
 
-fn unknown_row(template: &Template, line: &str) -> Row {
-    let cell = Value::unknown(messages::unexpected_line(&show_line(line)));
+fn unknown_row(template: &Template, why: String) -> Row {
+    let cell = Value::unknown(why);
     Row {
         columns: template.columns.clone(),
         cells: template.columns.iter().map(|_| cell.clone()).collect(),
     }
 }
 
-fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
+fn read_match(template: &Template, found: &Captures<'_>, text: &str, is_strict: bool) -> Row {
     let last = template.columns.len();
     let in_word = found
         .get(0)
@@ -195,6 +204,8 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
             || (is_number && is_exponent(before))
             || (is_number
                 && (is_grouped(before.chars().rev(), at_start) || has_prefix(before, part.as_str())));
+        // In `2/5 up`, the word belongs to both numbers.
+        let is_denominator = is_number && template.has_word_after_start && is_below_line(before);
         let is_cut_after = goes_on_after(after)
             || (column.kind == Type::Version && is_prerelease(after))
             || (column.kind == Type::Duration && precedes_smaller_unit(part.as_str(), after))
@@ -222,10 +233,17 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
                 .unwrap_or_default()
                 .trim_matches([' ', '\t', '\r'])
                 .is_empty();
+        // A template without text before its word finds the next item by itself.
+        let is_list_cut = column.kind == Type::String
+            && all.end == part.end()
+            && all.start < part.start()
+            && !before.ends_with(',')
+            && (has_sibling(part.as_str(), after) || (is_strict && goes_on_with_word(after)));
         let is_cut = is_path_cut
+            || is_list_cut
             || has_decimal_comma
             || has_thousands
-            || (index == 1 && template.has_open_start && is_cut_before)
+            || (index == 1 && template.has_open_start && (is_cut_before || is_denominator))
             || (index == last && template.has_open_end && is_cut_after);
         if is_cut {
             let shown = show_line(part.as_str());
@@ -363,6 +381,7 @@ fn compile_template(written: &str) -> Result<Template, String> {
     };
     let template = Template {
         separators: [separator(Some(1)), separator(parts.len().checked_sub(2))],
+        has_word_after_start: matches!(parts.get(1), Some(Part::Text(it)) if it.starts_with(' ')),
         has_open_start: is_number(parts.first()),
         has_open_end: is_number(parts.last()),
         pattern,
@@ -437,64 +456,6 @@ fn read_kind(written: &str) -> Result<Type, String> {
         None => format!("there are {}", KINDS.map(|(name, _)| name).join(", ")),
     };
     Err(messages::no_such_field_type(&written, &help))
-}
-
-/// Text as written, but any blanks match any others, and a line may continue on an indented one.
-fn push_text(pattern: &mut String, text: &str) {
-    let mut rest = text;
-    while let Some(letter) = rest.chars().next() {
-        let (piece, after) = if letter.is_whitespace() {
-            let after = rest.trim_start();
-            let blanks = &rest[..rest.len() - after.len()];
-            let any = if blanks.contains('\n') {
-                r"[ \t\r]*\n\s*"
-            } else {
-                r"(?:[ \t]+|[ \t\r]*\n[ \t]+)"
-            };
-            (any.to_owned(), after)
-        } else {
-            let end = rest.find(char::is_whitespace).unwrap_or(rest.len());
-            (regex::escape(&rest[..end]), &rest[end..])
-        };
-        pattern.push_str(&piece);
-        rest = after;
-    }
-}
-
-/// What a field matches. A text ends where the next part matches, or at the end of its line.
-/// What stands before a field's own pattern, so that a line with `+5`, `1.5s` or `3GiB` is not skipped. The last two give
-/// an unknown cell.
-fn foreign_pattern(kind: Option<&Type>) -> &'static str {
-    match kind {
-        Some(Type::Int | Type::Number | Type::Percent) => r"\+?",
-        Some(Type::Duration) => r"(?:[0-9]+[dhm] ?)*[0-9]+\.[0-9]+(?:ms|[smhd])|",
-        Some(Type::Size) => r"[0-9]+(?:\.[0-9]+)?(?:kB|[KMGTP]i?|[KMGTP]iB)(?-u:\b)|",
-        _ => "",
-    }
-}
-
-fn field_pattern(kind: Option<&Type>, is_last: bool) -> String {
-    let pattern = match kind {
-        None => r"[^\s,;()]+",
-        Some(Type::Int) => r"-?[0-9]+",
-        Some(Type::Number) => r"-?(?:[0-9]+(?:\.[0-9]+)?|\.[0-9]+)(?:[eE][-+]?[0-9]+)?",
-        Some(Type::Bool) => "yes|no|true|false",
-        Some(Type::Duration) => r"[0-9]+(?:ms|[smhd])(?: ?[0-9]+(?:ms|[smhd]))*",
-        Some(Type::Size) => r"[0-9]+(?:\.[0-9]+)?[KMGTP]?B",
-        Some(Type::Percent) => r"-?[0-9]+(?:\.[0-9]+)?%",
-        Some(Type::Ratio) => r"[0-9]+:[0-9]+",
-        Some(Type::Version) => r"[0-9]+(?:\.[0-9]+)*",
-        Some(Type::Path | Type::Service) => r"[^\s,;()]+",
-        Some(Type::Choice(words)) => {
-            let mut words: Vec<String> = words.iter().map(|word| regex::escape(word)).collect();
-            // The longest first, so that `up` does not hide `upgrading`.
-            words.sort_by_key(|word| std::cmp::Reverse(word.len()));
-            return words.join("|");
-        }
-        Some(_) if is_last => r"[^\r\n]+",
-        Some(_) => r"[^\r\n]+?",
-    };
-    pattern.to_owned()
 }
 
 #[cfg(test)]

@@ -17,6 +17,7 @@ messages! {
     differs_in_wrapping(text) = "only quotes, blanks or line ends around `{text}` make the difference; remove them with `| trim` or `match`";
     matches_a_line(pattern) = "/{pattern}/ matches one line of the text, but `^` and `$` mean the ends of all of it; to test each line, write `| lines | where it matches …`, and for the whole text `\\A` and `\\z`";
     not_unicode(name) = "`${name}` was read from output that is not UTF-8 or has a NUL, so it would not arrive unchanged; use the output within one command";
+    empty_object_as_list() = "`for` needs a list, and this is an empty JSON object";
     not_words(name) = "`${name}` is a row or a table, and no text; name one of its fields inside the braces";
     matches_no_json(pattern) = "/{pattern}/ is written for JSON, but this value has been parsed; compare a field, or match the output before `| json`";
     masked_value(name) = "`{name}` has `***` where the host may have printed a secret, so it would not arrive unchanged; edit the text on the host, or pass the secret itself";
@@ -72,10 +73,11 @@ messages! {
     matching_row(row) = "offending row: {row}";
     more_failures(first, second, count) = "{first}\n    {second}\n    the query also failed on {count} of the other nodes";
     list_touches_text(name, count) = "the list `${name}` has {count} items, and touches other text in the command; use `each` to give that text to every item, or `join` to make one word";
-    empty_in_path(name) = "`${name}` is empty, so the command would mean another file, or all of them; test for that first with `if`";
+    empty_in_path(name) = "`${name}` is empty, so the command would mean another file, or everything; test for that first with `if`";
     evaluated_value(name) = "`${name}` has a substitution in brackets, which bash would run if this command took the value for a number or a name; pass it as `input=`";
     lost_bytes(text) = "`{text}` is not UTF-8, so the two texts may differ in the bytes that were replaced; compare them with `cmp` or by a checksum";
     quoted_pattern(name) = "`${name}` has a `*` or `~` that would stay a plain character; write that sign in the command itself";
+    echoed_backslash(name) = "`${name}` has a backslash, which `echo` may read as an escape; print it with `printf`";
     ended_line(name) = "`${name}` has a stray line end, which the command would get as a part of the word; remove it with `| trim`";
     lines_as_one_word(name) = "`${name}` has several lines, which the command would get as one name; make a list of it with `| lines`";
     not_text_here(name, place, help) = "the value of `${name}` would not stay text {place}; {help}";

@@ -145,6 +145,8 @@ impl ShellLine {
             }
             ("ssh", Some([quoted])) => quoted.clone(),
             ("ssh", _) if command.is_empty() => return None,
+            // The local shell removes these quotes, as in `ssh db1 'test -e f' || echo missing`.
+            ("ssh", _) if command.starts_with('\'') => command.replacen('\'', "", 2),
             ("ssh", _) => FOR_REMOTE_SHELL.replace_all(command, " $1").into_owned(),
             _ => {
                 return Some(ShellLine {

@@ -136,13 +136,18 @@ impl Executor<'_> {
                 _ => blind_since = None,
             }
             let is_blind = blind_since.is_some_and(|since| now.saturating_sub(since) >= UNMEASURED_LIMIT);
-            let reason = describe_look(look, &verdict.reason, needed);
+            let mut reason = describe_look(look, &verdict.reason, needed);
             // What cannot be measured is no reason to give up: the limit still ends the wait.
             let broken = match as_long_as {
                 Some(test) => {
                     let verdict = self
                         .wait_unless_interrupted(context, &what, self.judge_or_assume(context, test))
                         .await??;
+                    // Time in which it may have been false does not count as holding.
+                    if matches!((&verdict.truth, look), (Truth::Unknown(_), Look::HoldsFor(_))) {
+                        window = Holding::default();
+                        reason.clone_from(&verdict.reason);
+                    }
                     let why = || messages::wait_is_pointless(&describe_test(&test.node), &verdict.reason);
                     matches!(verdict.truth, Truth::No).then(why)
                 }

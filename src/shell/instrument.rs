@@ -19,6 +19,7 @@ use super::outcome::{
 use super::pipefail::{Wrapping, doubts_answer, is_one_command, pipe_checks};
 use super::plain::plain_words;
 use super::read::parse_strictly;
+use super::removal::removed_expansions;
 use super::status::follow_statuses;
 use super::tree::{WordRole, assignments, nested_backticks, program_name, range, substitutions, words};
 use super::{WARNING_MARK, is_mark};
@@ -181,10 +182,14 @@ impl Rewriter<'_> {
         let (statement, text) = (site.statement, self.text);
         if is_bash_test(statement) && statement.redirects.is_empty() {
             if !matches!(site.fate, Fate::Handled | Fate::Ignored) {
-                self.check_arithmetic(statement);
+                self.check_arithmetic(
+                    statement,
+                    site.fate == Fate::Final && self.checks == StatusChecks::Question,
+                );
             }
             return Some(());
         }
+        self.check_removal(start, site);
         let name = program_name(statement, text);
         // bash reads the file of `$(<file)` only if nothing else stands there.
         if name.as_deref() == Some("")
@@ -288,8 +293,34 @@ impl Rewriter<'_> {
         Some(())
     }
 
+    /// `rm -r old/$name` would remove all of `old` if the variable were empty.
+    fn check_removal(&mut self, start: usize, site: &Site<'_>) {
+        let expansions = removed_expansions(site.statement, self.text);
+        if expansions.is_empty() {
+            return;
+        }
+        let Some(at) = extent(site.statement, self.text) else {
+            return;
+        };
+        let tests = expansions
+            .iter()
+            .map(|it| format!("[ -n \"{it}\" ] || _q 126 'rm -r with an empty name'; "));
+        self.needs_signal |= site.in_subshell;
+        self.wrappings.push(Wrapping {
+            // A `time` belongs to the command.
+            at: if start == site.statement.span.start.offset() {
+                at
+            } else {
+                start..at.end
+            },
+            before: format!("{{ {}", String::from_iter(tests)),
+            after: "; }".to_owned(),
+        });
+    }
+
     /// bash answers no if it cannot read a number such as `95.5`. So a subshell tries to read it first.
-    fn check_arithmetic(&mut self, statement: &Stmt) {
+    /// Scripts rely on an empty text being 0, so that is refused only where it would be the answer to a guard.
+    fn check_arithmetic(&mut self, statement: &Stmt, is_answer: bool) {
         let text = self.text;
         let mut wrappings = Vec::new();
         match &statement.command {
@@ -304,11 +335,27 @@ impl Rewriter<'_> {
                     text.get(at.clone())
                         .is_some_and(|it| it.contains(['$', '`']) && !is_surely_whole(it))
                 };
-                wrappings.extend(operands.filter(may_be_text).map(|at| Wrapping {
-                    at,
-                    before: "\"$(_qv=".to_owned(),
-                    after: " || :; ((_qv, 1)) || _q 126 '[['; printf %s \"$_qv\")\"".to_owned(),
-                }));
+                for at in operands.filter(may_be_text) {
+                    let written = text[at.clone()].trim_matches('"');
+                    let name = written
+                        .strip_prefix('$')
+                        .unwrap_or_default()
+                        .trim_matches(['{', '}']);
+                    // A counter that is not set yet is meant as 0.
+                    let value = if is_variable_name(name) {
+                        format!("${{{name}-0}}")
+                    } else {
+                        "$_qv".to_owned()
+                    };
+                    wrappings.push(Wrapping {
+                        at,
+                        before: "\"$(_qv=".to_owned(),
+                        after: format!(
+                            " || :; ((_qv, 1)) && {} || _q 126 '[['; printf %s \"$_qv\")\"",
+                            test_number(&value, is_answer)
+                        ),
+                    });
+                }
             }
             Command::Compound(CompoundCommand::Arithmetic(sum)) => {
                 let written = sum.span.slice(text).trim_end();
@@ -317,9 +364,15 @@ impl Rewriter<'_> {
                     && !["$(", "`", "$?"].iter().any(|it| open.contains(it))
                 {
                     let start = sum.span.start.offset();
+                    let names = open.split(|it: char| !it.is_ascii_alphanumeric() && it != '_');
+                    let compares = open.contains(['<', '>']) && !open.contains(['{', '[', '#']);
+                    let tests = names.filter(|it| compares && is_variable_name(it));
+                    let tests = String::from_iter(
+                        tests.map(|it| format!("{} && ", test_number(&format!("${{{it}-0}}"), is_answer))),
+                    );
                     wrappings.push(Wrapping {
                         at: start..start + written.len(),
-                        before: format!("{{ ( {open}, 1)) ) || _q 126 '(('; "),
+                        before: format!("{{ {tests}( {open}, 1)) ) || _q 126 '(('; "),
                         after: "; }".to_owned(),
                     });
                 }
@@ -422,6 +475,21 @@ impl Rewriter<'_> {
         }
         rendered
     }
+}
+
+/// Shell code that says no to a word such as `null`, which bash would read as 0.
+fn test_number(value: &str, needs_text: bool) -> String {
+    let empty = if needs_text {
+        String::new()
+    } else {
+        format!("-z {value} || ")
+    };
+    format!("[[ {empty}{value} == [0-9]* || {value} == *[!A-Za-z0-9_]* || -v {value} ]]")
+}
+
+fn is_variable_name(text: &str) -> bool {
+    text.starts_with(|it: char| it.is_ascii_alphabetic() || it == '_')
+        && text.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
 }
 
 /// Where a statement stands, with its redirections and without a `!`.

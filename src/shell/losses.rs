@@ -1,6 +1,6 @@
 //! The statuses that a command loses: as `check` foresees them, and as a host reports them.
 
-use shuck_ast::Stmt;
+use shuck_ast::{BinaryOp, Command, Stmt};
 
 use super::WARNING_MARK;
 use super::fate::{Fate, LossKind};
@@ -54,6 +54,29 @@ pub(crate) fn find_losses(text: &str) -> Losses {
         pipes_do_not_fit: checks_do_not_fit && instrument(text, true, StatusChecks::None).is_none(),
         checks_do_not_fit: checks_do_not_fit || !nested_backticks(&body, text).is_empty(),
     }
+}
+
+/// Whether a sign before a command would apply only to its first part. `&&` reaches all of a chain of `&&`.
+pub(crate) fn comes_apart(text: &str, follows_and: bool) -> bool {
+    let Ok(body) = parse_strictly(text) else {
+        return false;
+    };
+    let mut statement = body.first();
+    while let Some(Command::Binary(list)) = statement.map(|it| &it.command) {
+        if list.op == BinaryOp::Or || (list.op == BinaryOp::And && !follows_and) {
+            return true;
+        }
+        statement = Some(&list.left);
+    }
+    body.len() > 1
+}
+
+/// Whether a command is one pipeline.
+pub(crate) fn is_pipe(text: &str) -> bool {
+    let Ok(body) = parse_strictly(text) else {
+        return false;
+    };
+    matches!(body.first().map(|it| &it.command), Some(Command::Binary(it)) if super::tree::is_pipe(it.op))
 }
 
 /// Removes the warnings of the checks from a command's standard error, and returns the different ones.

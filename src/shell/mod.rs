@@ -26,6 +26,7 @@ mod position;
 mod power;
 mod programs;
 mod read;
+mod removal;
 mod services;
 mod status;
 #[cfg(test)]
@@ -47,7 +48,7 @@ pub use harmless::{CarriedOut, find_carried_out, is_harmless, is_harmless_text};
 pub(crate) use instrument::{as_typed, checked_text, in_its_shell, runs_in_bash, text_for_shell};
 pub(crate) use letters::LookAlike;
 pub(crate) use looking::{is_complete, is_known_program, only_looks};
-pub(crate) use losses::{find_losses, take_warnings};
+pub(crate) use losses::{comes_apart, find_losses, is_pipe, take_warnings};
 pub(crate) use pipefail::has_lossy_pipe;
 pub(crate) use position::{has_misleading_quotes, place_values, reads_program};
 pub use power::find_power_command;

@@ -10,11 +10,13 @@ use super::behind::{WrappedCommand, behind, logs_in, passes_through_sudo_shell};
 use super::echo::{has_sure_echo, relies_on_echo};
 use super::outcome::{numeric_operands, wrapped_program};
 use super::read::{parse_strictly, read_command};
+use super::removal::find_removed_values;
+use super::text::derived_mark;
 use super::tree::{
     WordRole, all_statements, arithmetic_text, assignments, children, has_option, here_documents, patterns,
     program_name, words, written_arguments,
 };
-use super::variables::find_held_in_paths;
+use super::variables::{find_held_in_paths, find_passed_on};
 use super::{CommandText, UNKNOWN, is_mark};
 use crate::diagnostic::Span;
 use crate::value::{Echo, Hazard, Placement};
@@ -22,10 +24,14 @@ use crate::value::{Echo, Hazard, Placement};
 /// What makes bash read a text as arithmetic, or as the name of a variable.
 static EVALUATION: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(
-        r"\(\(|\[\[|\$\[|\[ +-v|\b(let|declare|typeset|local|read|unset|printf +-v|test +-v) |\$\{\w+[:\[]",
+        r"\(\(|\[\[|\$\[|\[ +-v|\b(let|declare|typeset|local|read|unset|printf +-v|test +-v) |\$\{(!|\w+[:\[])",
     )
     .expect("it is tested")
 });
+
+/// bash reads the value after `declare -a name=` again, as a list in brackets.
+static ARRAY_DECLARATION: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"\b(declare|local|typeset) +-[aA] +\w+=$").expect("it is tested"));
 
 /// The placement of each value of a text, by where the value is written. Empty if no shell can read the text.
 pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
@@ -54,7 +60,9 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
     let has_eval = statements
         .iter()
         .any(|(it, _)| program_name(it, source).as_deref() == Some("eval"));
-    let held_in_paths = find_held_in_paths(&statements, source);
+    let mut held_in_paths = find_held_in_paths(&statements, source);
+    held_in_paths.extend(find_removed_values(&statements, source));
+    let passed_on = find_passed_on(&statements, source);
     let mut arithmetic = String::new();
     for (statement, in_backticks) in statements {
         arithmetic += &arithmetic_text(statement, source);
@@ -97,6 +105,9 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         if reread.contains(&mark) {
             placement.hazard.get_or_insert(Hazard::SecondShell);
         }
+        placement.may_reach_shell = reread.contains(&derived_mark(mark))
+            || passed_on.contains(&mark)
+            || (before.ends_with('=') && ARRAY_DECLARATION.is_match(before));
         let is_unquotable = matches!(placement.hazard, Some(Hazard::HereDocument(_) | Hazard::Quotes));
         let is_descriptor = reread.contains(&mark)
             && before.ends_with(' ')
@@ -119,6 +130,12 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
             .is_empty()
             && !placement.is_statement
             && placement.hazard.is_none();
+        let tests_file = [" -e ", " -f ", " -d "].iter().any(|it| before.ends_with(it));
+        placement.needs_one_line |= tests_file && before.rfind("[[") > before.rfind("]]");
+        // An empty `^VALUE` matches every line, too.
+        placement.is_whole_pattern = placement.is_search
+            && (!placement.is_joined
+                || (before.ends_with(" ^") && rest.chars().next().is_none_or(|it| it == ' ')));
         placement.may_be_evaluated = evaluates_text;
         placement.is_glob = globs.contains(mark);
         placement.is_pattern = before.trim_end().ends_with(" =~");
@@ -162,7 +179,9 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
     // These say nothing if several lines arrive as one name.
     let takes_names = matches!(statement.command, Command::Compound(CompoundCommand::For(_)))
         || (["rm", "ls", "mkdir", "touch", "truncate", "[", "test"].contains(&program.as_str())
-            && !tests_text);
+            && !tests_text)
+        // As in `$sudo rm`.
+        || (program.starts_with(is_mark) && written_arguments(statement, source).first() == Some(&"rm"));
     let arguments = written_arguments(statement, source);
     let starts = if program == "find" {
         find_starts(&arguments)

@@ -1,3 +1,4 @@
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -5,6 +6,9 @@ use crate::diagnostic::Span;
 
 /// The first of the private characters that stand for values while a text is read.
 const FIRST_MARK: u32 = 0xF_0000;
+
+/// The marks from here on stand for what the shell has made of a value.
+const FIRST_DERIVED: u32 = 0xF_8000;
 
 /// Stands for what nothing is known of: what the shell itself puts in, or a value of the run.
 pub(crate) const UNKNOWN: char = '\u{FFFFD}';
@@ -45,7 +49,7 @@ impl CommandText {
     /// Adds a value: one word, which is one of `known`, or which nothing is known of.
     pub(crate) fn add_value(&mut self, known: Option<Arc<Vec<String>>>, at: Span) {
         let index = FIRST_MARK + self.values.len() as u32;
-        let mark = char::from_u32(index).filter(|mark| *mark < NODE);
+        let mark = char::from_u32(index).filter(|_| index < FIRST_DERIVED);
         let mark = mark.unwrap_or(UNKNOWN);
         self.add_piece(mark.len_utf8(), at);
         self.text.push(mark);
@@ -119,6 +123,23 @@ impl CommandText {
 /// Whether a letter stands for a part of a word that is not written out.
 pub(crate) fn is_mark(letter: char) -> bool {
     (FIRST_MARK..=u32::from(UNKNOWN)).contains(&u32::from(letter))
+}
+
+/// The mark for what the shell makes of a value, by `read` or `${name%.log}`. That may have lost its special characters.
+pub(super) fn derived_mark(mark: char) -> char {
+    let code = u32::from(mark);
+    let shifted = char::from_u32(code + (FIRST_DERIVED - FIRST_MARK)).filter(|it| *it < NODE);
+    shifted
+        .filter(|_| (FIRST_MARK..FIRST_DERIVED).contains(&code))
+        .unwrap_or(mark)
+}
+
+/// The values of a text as derived ones, with one letter for all its other text. `None` if it has no value.
+pub(super) fn derived(text: &str) -> Option<String> {
+    let is_value = |it: &char| is_mark(*it) && *it < NODE;
+    let marks = BTreeSet::from_iter(text.chars().filter(is_value).map(derived_mark));
+    let other = text.chars().any(|it| !is_value(&it)).then_some(UNKNOWN);
+    (!marks.is_empty()).then(|| marks.into_iter().chain(other).collect())
 }
 
 #[cfg(test)]

@@ -1,10 +1,12 @@
 //! The shell's own variables in a command: which are set, which are read, and which hold a value.
 
+use std::collections::HashMap;
 use std::sync::LazyLock;
 
 use regex::Regex;
 use shuck_ast::{Command, CompoundCommand, Stmt};
 
+use super::behind::{WrappedCommand, behind};
 use super::is_mark;
 use super::outcome::wrapped_program;
 use super::read::parse_strictly;
@@ -142,7 +144,8 @@ pub(super) fn find_held_in_paths(statements: &[(&Stmt, bool)], source: &str) -> 
     for (statement, _) in statements {
         let mut reaches_path = |word: &str, name: &str, statements: &[(&Stmt, bool)], source: &str| {
             found.extend(
-                lone_mark(word).filter(|_| is_untested_part_of_path(name, statements, source, MOST_HOPS)),
+                lone_mark(passed_argument(word).unwrap_or(word))
+                    .filter(|_| is_untested_part_of_path(name, statements, source, MOST_HOPS)),
             );
         };
         let arguments = written_arguments(statement, source);
@@ -176,6 +179,20 @@ pub(super) fn find_held_in_paths(statements: &[(&Stmt, bool)], source: &str) -> 
         {
             pass(rest, &all_statements(&body), code);
         }
+        // `sh -s VALUE <<'END'`
+        if let Some(at) = arguments.iter().position(|it| *it == "-s")
+            && let Some(code) = here_documents(statement)
+                .next()
+                .map(|it| it.body.span.slice(source))
+            && let Ok(body) = parse_strictly(code)
+        {
+            let rest = &arguments[at + 1..];
+            pass(
+                rest.strip_prefix(&["--"]).unwrap_or(rest),
+                &all_statements(&body),
+                code,
+            );
+        }
         let program = program_name(statement, source).unwrap_or_default();
         if let ("set", ["--", rest @ ..]) = (program.as_str(), &arguments[..]) {
             pass(rest, statements, source);
@@ -185,6 +202,74 @@ pub(super) fn find_held_in_paths(statements: &[(&Stmt, bool)], source: &str) -> 
         }
     }
     found
+}
+
+/// The values that may reach a second shell through a function, or through `$SHELL -c`.
+pub(super) fn find_passed_on(statements: &[(&Stmt, bool)], source: &str) -> Vec<char> {
+    let mut found = String::new();
+    let mut programs: HashMap<String, Vec<String>> = HashMap::new();
+    for (statement, _) in statements {
+        let arguments = written_arguments(statement, source);
+        let name = words(statement)
+            .first()
+            .map(|(_, it)| it.span.slice(source))
+            .unwrap_or_default();
+        if let ("$SHELL" | "${SHELL}", ["-c", program, ..]) = (name.trim_matches('"'), &arguments[..]) {
+            found.extend(program.chars().filter(|_| lone_mark(program).is_none()));
+        }
+        if !matches!(statement.command, Command::Simple(_)) {
+            continue;
+        }
+        let programs = programs
+            .entry(name.to_owned())
+            .or_insert_with(|| second_programs(&function_body(name, statements, source), source));
+        if programs.is_empty() {
+            continue;
+        }
+        let numbered = (1..10)
+            .zip(&arguments)
+            .map(|(number, it)| (number.to_string(), *it));
+        // A function also sees the variables that are set after its definition.
+        let assigned = statements.iter().flat_map(|(it, _)| assignments(it));
+        let assigned = assigned.filter_map(|it| it.span.slice(source).split_once('='));
+        for (variable, value) in numbered.chain(assigned.map(|(name, value)| (name.to_owned(), value))) {
+            let is_read = |program: &String| {
+                let mut expansions = EXPANSION.captures_iter(program);
+                expansions.any(|it| it[1] == variable && (it[0] != **program || lone_mark(value).is_none()))
+            };
+            if programs.iter().any(is_read) {
+                found.push_str(value);
+            }
+        }
+    }
+    found.chars().filter(|it| is_mark(*it)).collect()
+}
+
+/// The programs that a function's statements give to a second shell, as far as the first one expands them.
+fn second_programs(body: &[(&Stmt, bool)], source: &str) -> Vec<String> {
+    let mut programs = Vec::new();
+    for (statement, _) in body {
+        let name = program_name(statement, source).unwrap_or_default();
+        if name == "shift" {
+            return Vec::new();
+        }
+        let written = written_arguments(statement, source);
+        let expanded = written.iter().map(|it| match it.starts_with('\'') {
+            true => "x".to_owned(),
+            false => it.replace('"', ""),
+        });
+        let command = Vec::from_iter([name].into_iter().chain(expanded).map(|it| vec![it]));
+        let mut wrapped = behind(&command);
+        while let Some(inner) = wrapped.pop() {
+            match inner {
+                WrappedCommand::Words(words) if words.len() < command.len() => wrapped.extend(behind(&words)),
+                WrappedCommand::Text(texts, _) => programs.extend(texts),
+                WrappedCommand::Elsewhere(_, text) => programs.push(text),
+                _ => {}
+            }
+        }
+    }
+    programs
 }
 
 /// The code of `sh -c 'CODE'`, and the words after it.
@@ -224,19 +309,38 @@ fn lone_mark(word: &str) -> Option<char> {
         .filter(|it| is_mark(*it) && letters.next().is_none())
 }
 
+/// The argument of a word that is one substitution, and is empty if that argument is.
+fn passed_argument(word: &str) -> Option<&str> {
+    let code = word.trim_matches('"').strip_prefix("$(")?.strip_suffix(')')?;
+    code.strip_prefix("basename ").or(code.strip_prefix("echo "))
+}
+
 /// How often a value is followed from one variable or shell into the next.
 const MOST_HOPS: usize = 3;
+
+/// Whether a word is one expansion of this variable, also inside `$(basename …)`.
+fn is_made_from(word: &str, name: &str) -> bool {
+    let word = passed_argument(word).unwrap_or(word);
+    EXPANSION
+        .captures(word)
+        .is_some_and(|it| it[0] == *word && it[1] == *name)
+}
 
 fn is_untested_part_of_path(name: &str, statements: &[(&Stmt, bool)], source: &str, hops: usize) -> bool {
     let mut is_in_path = false;
     for (statement, _) in statements {
         for copy in assignments(statement).into_iter().filter(|_| hops > 0) {
-            let written = copy.span.slice(source).replace(['"', '{', '}'], "");
-            is_in_path |= written.split_once("=$").is_some_and(|(target, value)| {
-                value == name && is_untested_part_of_path(target, statements, source, hops - 1)
+            let written = copy.span.slice(source).replace('"', "");
+            is_in_path |= written.split_once('=').is_some_and(|(target, value)| {
+                is_made_from(value, name) && is_untested_part_of_path(target, statements, source, hops - 1)
             });
         }
-        if let Some((code, _)) = inner_program(&written_arguments(statement, source))
+        let arguments = written_arguments(statement, source);
+        let trap = arguments
+            .first()
+            .filter(|_| program_name(statement, source).as_deref() == Some("trap"));
+        let trap = trap.and_then(|it| it.strip_prefix('\'')?.strip_suffix('\''));
+        if let Some(code) = trap.or(inner_program(&arguments).map(|(code, _)| code))
             && hops > 0
             && name.parse::<u8>().is_err()
             && let Ok(body) = parse_strictly(code)
@@ -253,7 +357,13 @@ fn is_untested_part_of_path(name: &str, statements: &[(&Stmt, bool)], source: &s
             || source.contains("xargs")
             || matches!(statement.command, Command::Compound(CompoundCommand::For(_)));
         for (role, word) in words(statement) {
-            let written = word.span.slice(source).replace('"', "");
+            let mut written = word.span.slice(source).replace('"', "");
+            if let Some(at) = written
+                .find("$(")
+                .filter(|at| is_made_from(&written[*at..], name))
+            {
+                written.replace_range(at.., &format!("${name}"));
+            }
             for found in EXPANSION.captures_iter(&written).filter(|it| it[1] == *name) {
                 let whole = found.get(0).map_or(0..0, |it| it.range());
                 let (before, after) = (&written[..whole.start], &written[whole.end..]);
@@ -274,5 +384,6 @@ const CHANGE_FILES: [&str; 10] = [
     "cd", "chgrp", "chmod", "chown", "cp", "find", "ln", "mv", "rm", "rsync",
 ];
 
-static EXPANSION: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\$\{?([A-Za-z_]\w*|[1-9])\}?").expect("it is tested"));
+static EXPANSION: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"\$\{?([A-Za-z_]\w*|[1-9])([%#^,][^}$]*\}|/[^}$]*\}|\})?").expect("it is tested")
+});

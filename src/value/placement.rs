@@ -49,6 +49,8 @@ pub(crate) struct Placement {
     pub touches_syntax: bool,
     /// Whether it is an argument of `grep`, to which an empty line is a pattern that matches everything.
     pub is_search: bool,
+    /// Whether it is all of that argument.
+    pub is_whole_pattern: bool,
     /// Whether the command means something else without this word, as `find` and `test` do.
     pub needs_item: bool,
     /// Whether it is the last argument of a program that may take no argument to mean everything.
@@ -63,6 +65,8 @@ pub(crate) struct Placement {
     pub refuses_pattern: bool,
     /// Whether it may come from output in which quorate has replaced a secret.
     pub refuses_mask: bool,
+    /// Whether `echo` prints it in a value of type `command`, which may run where `echo` reads backslashes.
+    pub refuses_backslash: bool,
     /// Whether it follows `=~`, where quotes turn a regular expression into plain text.
     pub is_pattern: bool,
     /// Whether it is a pattern of `case` or `[[ ]]`, where quotes turn a `*` into plain text.
@@ -71,6 +75,8 @@ pub(crate) struct Placement {
     pub is_assigned: bool,
     /// Whether it is a whole statement among others, so that a `command` with several parts needs braces.
     pub is_statement: bool,
+    /// Whether it is a `command` with nothing around it.
+    pub is_whole_command: bool,
     /// Whether it follows a wrapper such as `sudo`, which would get only the first part of a `command`.
     pub is_wrapped: bool,
     /// Whether `sudo -i` or `sudo -s` hands it to a shell. They escape all but `$`, and lose line breaks.
@@ -79,6 +85,10 @@ pub(crate) struct Placement {
     pub is_followed: bool,
     /// Whether it is a `command` in the `input=` of a shell, which gets the checks of its pipes.
     pub is_input_program: bool,
+    /// Whether a second shell may get what the first has made of it. That may well be harmless, so `check` only warns.
+    pub may_reach_shell: bool,
+    /// Whether it goes in without quotes, as it always has at this place.
+    pub is_unquoted: bool,
     /// Whether it is the whole program of a second shell.
     pub is_program: bool,
     /// The `echo` that would print it unchanged.
@@ -124,6 +134,9 @@ impl Placement {
             || self.needs_one_line
             || self.needs_bare_line
             || self.refuses_mask
+            || self.refuses_backslash
+            || self.is_unquoted
+            || self.is_whole_command
             || self.touches_value
             || self.is_statement
             || self.is_wrapped
@@ -198,6 +211,9 @@ impl Placement {
         {
             return Err(messages::ended_line(&name));
         }
+        if self.refuses_backslash && items.iter().any(|it| has_echo_escape(it)) {
+            return Err(messages::echoed_backslash(&name));
+        }
         if self.meets_login_shell && items.iter().any(|it| is_changed_by_login_shell(it)) {
             return Err(messages::through_login_shell(&name));
         }
@@ -222,6 +238,9 @@ impl Placement {
                 let (place, help) = hazard.describe();
                 return Err(messages::not_text_here(&name, &place, &help));
             }
+        }
+        if self.is_unquoted {
+            return Ok(value.to_string());
         }
         let mut words = Vec::from_iter(items.iter().map(|it| quote(it).into_owned()));
         for word in words
@@ -263,6 +282,11 @@ fn has_second_statement(command: &str) -> bool {
     let bare = unquoted(command);
     let bare = bare.trim_end_matches(';');
     ["&&", "||", ";", "\n"].iter().any(|it| bare.contains(it))
+}
+
+fn has_echo_escape(text: &str) -> bool {
+    let begins_escape = |it: &str| it.starts_with(|it| "abcefnrtv01234567".contains(it));
+    text.contains("\\\\") || text.split('\\').skip(1).any(begins_escape)
 }
 
 fn is_changed_by_login_shell(text: &str) -> bool {

@@ -83,6 +83,11 @@ impl Column {
 }
 
 impl Type {
+    /// Whether it is a command or a list of commands.
+    pub(crate) fn holds_commands(&self) -> bool {
+        *self == Type::Command || matches!(self, Type::List(item) if **item == Type::Command)
+    }
+
     pub(crate) fn is_list_of_texts(&self) -> bool {
         matches!(self, Type::List(item) if matches!(**item, Type::String | Type::Path))
     }

@@ -9,7 +9,7 @@ use crate::local_host::{Host, SHELLS, Way, quoted, told};
 use crate::support::{is_sampled, program};
 
 /// Each saves `[VALUE]`; with whether every value must arrive.
-const POSITIONS: [(&str, bool); 29] = [
+const POSITIONS: [(&str, bool); 31] = [
     ("save %v", true),
     ("x=%v && save \"$x\"", true),
     ("x=$(printf %s %v) && save \"$x\"", true),
@@ -35,6 +35,8 @@ const POSITIONS: [(&str, bool); 29] = [
     ("S='ssh host' && $S save %v", false),
     ("sh -c 'save '%v", false),
     ("echo save %v | sh", false),
+    ("show() { ssh host true && save \"$1\"; }\nshow %v", true),
+    ("printf '[%s]' %v >data && sh -c 'cat data >saved'", true),
     ("echo save %v | ssh host", false),
     ("x=%v && eval \"save $x\"", false),
     ("ssh host <<END\nsave %v\nEND", false),
@@ -88,6 +90,146 @@ fn value_arrives_unchanged_or_is_stopped() {
                 }
             }
         }
+    }
+}
+
+/// The shell makes something of the value, and a second shell runs that.
+const RELAYS: &[&str] = &[
+    "mapfile -t all <<<%v && eval \"save ${all[0]}\"",
+    ": ${x:=%v} && eval \"save $x\"",
+    "x=%v && sh -c \"save ${x%.log}\"",
+    "x=$(basename %v) && sh -c \"save $x\"",
+    "ssh host \"save $(echo %v)\"",
+    "set -- %v && sh -c \"save $*\"",
+    "far() { ssh \"$1\" \"save $2\"; }\nfar host %v",
+    "$SHELL -c 'save '%v",
+    "echo %v | xargs -I{} sh -c 'save {}'",
+    "printf '%s\\n' %v | sort | xargs -I @ ssh host save @",
+    "echo %v | while read -r x; do sh -c \"save $x\" || exit; done",
+    "read -r x <<<%v && eval \"save $x\"",
+    "echo save %v >script && sh script",
+    "echo save %v >script && chmod +x script && ./script",
+    "echo save %v | tee script >/dev/null && . ./script",
+    "declare -a list=%v && save x",
+    "list=(%v) && eval \"save ${list[0]}\"",
+    "printf -v c 'save %s' %v && eval \"$c\"",
+    "go() { sh -c \"save $x\"; }\nx=%v && go",
+];
+
+#[test]
+fn value_that_the_shell_relays_is_reported() {
+    let host = Host::new("dash", Way::Run);
+    for code in RELAYS {
+        for (value, is_reported) in [
+            (r#"probe "cat value""#, true),
+            (r#"probe "cat value" | lines | count"#, false),
+        ] {
+            let findings =
+                host.findings_of_whole(&format!("locally <\nlet v = {value}\nrun {}\n>", quoted(code)));
+            assert_eq!(
+                findings.iter().any(|it| it == "misleading"),
+                is_reported,
+                "{code}: {findings:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn empty_variable_never_makes_rm_remove_the_folder_above() {
+    let commands = [
+        "n=$(cat value) && rm -r old/$n",
+        "n=$(cat value) && rm -rf \"old/${n%.log}\"/* || true",
+        "read -r n <value && if [ \"$n\" != current ]; then rm -R old/\"${n:-}\"; fi",
+        "cat value | while read -r n; do nice rm -fr old/$n* || exit; done",
+    ];
+    for (name, host) in Host::all() {
+        for (command, value) in commands.iter().flat_map(|it| [(it, "\n"), (it, "r1\n")]) {
+            for folder in ["old/r1/data", "old/r2"] {
+                std::fs::create_dir_all(host.file(folder)).expect("the folder is writable");
+            }
+            host.write("value", value);
+            let ran = host.run(&format!("run {}", quoted(command)));
+            let found = (
+                ran.status.success(),
+                host.file("old/r1/data").exists(),
+                host.file("old/r2").exists(),
+            );
+            assert_eq!(
+                found,
+                (value != "\n", value == "\n", true),
+                "{name} {command}: {}",
+                told(&ran)
+            );
+        }
+    }
+}
+
+#[test]
+fn bash_takes_no_word_for_zero() {
+    let tests = [
+        "[[ $n -lt 10 ]]",
+        "[[ \"${n}\" -lt 10 ]]",
+        "[[ $(cat value) -lt 10 ]]",
+        "(( n < 10 && unset < 1 ))",
+    ];
+    let values = [
+        ("5", Some("[yes]")),
+        (" 5", Some("[yes]")),
+        ("-5", Some("[yes]")),
+        ("12", Some("[no]")),
+        ("", Some("[yes]")),
+        ("null", None),
+    ];
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        for (test, (value, saved)) in tests.iter().flat_map(|test| values.map(|it| (test, it))) {
+            host.write("value", value);
+            let code =
+                format!("n=$(cat value) && if {test} && [[ $unset -eq 0 ]]; then save yes; else save no; fi");
+            let ran = host.run(&format!("run {}", quoted(&code)));
+            let found = (ran.status.success(), host.take("saved"));
+            assert_eq!(
+                found,
+                (saved.is_some(), saved.map(str::to_owned)),
+                "{code} {value}: {}",
+                told(&ran)
+            );
+        }
+    }
+}
+
+#[test]
+fn bash_takes_no_empty_text_for_the_answer_to_a_guard() {
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        for (value, code) in [("5", 0), ("", 4)] {
+            host.write("value", value);
+            let ran = host.run(r#"require (succeeds 'n=$(cat value) && [[ $n -lt 10 ]]')"#);
+            assert_eq!(ran.status.code(), Some(code), "{value}: {}", told(&ran));
+        }
+    }
+}
+
+#[test]
+fn check_of_rm_changes_no_name() {
+    let commands = [
+        "n=r && rm -r old/\"$n\"1",
+        "n=r1 && time rm -r old/$n",
+        "all=(r1 r2) && i=0 && rm -r old/${all[i++]}",
+        "all=(old/r1 old/r3) && rm -rf \"${all[@]}\"/",
+        "[[ -d old ]] && mkdir -p old/r1 && rm -r \"$_\"/",
+    ];
+    let host = Host::new("bash", Way::Run);
+    for command in commands {
+        for folder in ["old/r1", "old/r2"] {
+            std::fs::create_dir_all(host.file(folder)).expect("the folder is writable");
+        }
+        let ran = host.run(&format!("run {}", quoted(command)));
+        let found = (
+            ran.status.success(),
+            host.file("old/r1").exists(),
+            host.file("old/r2").exists(),
+        );
+        assert_eq!(found, (true, false, true), "{command}: {}", told(&ran));
     }
 }
 

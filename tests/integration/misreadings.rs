@@ -9,6 +9,55 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    ("2/5 members up", r#"$v | match "{n: int} members" | get n"#, None),
+    (
+        "2/5 members up",
+        r#"$v | match "{n: int}/{all: int} members" | get n"#,
+        Some("[2]"),
+    ),
+    ("2/5", r#"$v | match "{n: int}" | get n"#, Some("[2][5]")),
+    (
+        "10.0.0.5/24 brd",
+        r#"$v | match "{n: int} brd" | get n"#,
+        Some("[24]"),
+    ),
+    (
+        "Cluster members\n\nNAME STATE\nn1   up",
+        "$v | columns | count",
+        None,
+    ),
+    ("name state\nDB UP", "$v | columns | count", Some("[1]")),
+    (
+        "jmx.port=99\nport=80",
+        r#"$v | match "port={p: int}" | get p | first"#,
+        None,
+    ),
+    (
+        "net.ipv4.forward = 1",
+        r#"$v | match "forward = {p: int}" | get p"#,
+        Some("[1]"),
+    ),
+    (
+        "n1 Ready,Cordoned 5d",
+        r#"$v | match "{n} {s}" strict=yes | get s"#,
+        None,
+    ),
+    (
+        "n1 Ready,since=5d",
+        r#"$v | match "{n} {s}" strict=yes | get s"#,
+        Some("[Ready]"),
+    ),
+    ("Isr: 1,2,3", r#"$v | match "Isr: {n}" | get n"#, None),
+    ("peers n1,n2", r#"$v | match "peers {n}" | get n"#, None),
+    ("peers n1,n2", r#"$v | match "peers {n}," | get n"#, Some("[n1]")),
+    ("n1,n2", r#"$v | match "{n}" | get n"#, Some("[n1][n2]")),
+    ("a=1,b=2", r#"$v | match "{k}={n}" | get n"#, Some("[1][2]")),
+    ("1,2,3,4", r#"$v | match "{k},{n}" | get n"#, Some("[2][4]")),
+    (
+        "mode rw,relatime",
+        r#"$v | match "mode {n}" | get n"#,
+        Some("[rw]"),
+    ),
     (
         "job: delta +5 total 30",
         r#"$v | match "job: {x: string} {n: int}" | get n"#,
@@ -671,8 +720,97 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[x]"),
     ),
     (
+        r#"on a < let p = probe "true"; if (succeeds "grep -q $p cluster.toml") < run "save x" > >"#,
+        None,
+    ),
+    (
+        r#"on a < let p = probe "true"; if (succeeds "grep -q name$p cluster.toml") < run "save x" > >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let v = probe "printf 'a[\\044(save x)]'"; run "x=$v && save \${!x}" >"#,
+        None,
+    ),
+    (
+        r#"verb v(c: command) < run "$c" >; on a < let q = probe "echo a b"; v ("save $q") >"#,
+        Some("[a][b]"),
+    ),
+    (
+        r#"verb v(c: command) < run "$c" >; verb w(s: string) < v ("save old/$s") >; on a < let q = probe "true"; w $q >"#,
+        None,
+    ),
+    (
+        r#"verb v(all: command...) < for c in $all < run "$c" > >; on a < let q = probe "echo a b"; v ["save $q" "save c"] >"#,
+        Some("[a][b][c]"),
+    ),
+    (
+        r#"fact out(c: command): string < probe "$c" >; on a < let q = probe "echo a b"; let w = out("printf %s- $q"); run "save $w" >"#,
+        Some("[a-b-]"),
+    ),
+    (
+        r#"guard g(c: command) < check succeeds "$c" >; on a < require g "! missing"; run "save x" >"#,
+        None,
+    ),
+    (r#"param c: command = "fails &>log"; on a < run "$c" >"#, None),
+    (
+        r#"fact f(c: command): string < probe "$c" >; on a < require (f("fails | wc -l") is "1"); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"verb v(c: command) < run "$c >saved" >; on a < let q = probe 'printf %s "a\tb"'; v "echo $q" >"#,
+        None,
+    ),
+    (
+        r#"param o: string = "-a -b"; verb v(c: command) < run "$c" >; on a < v ("save $o") >"#,
+        Some("[-a][-b]"),
+    ),
+    (
+        r#"verb v(c: command) < run "$c" >; verb w(c: command) < v "$c" >; on a < let q = probe "id"; w "missing $q\nsave y" >"#,
+        None,
+    ),
+    (
+        r#"on a < let l = probe "true"; require ($l is not $node); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let l = probe "true"; if $l is not $node < run "save x" > >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let l = probe "echo far"; require ($l is not $node); run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let l = probe "echo null"; require ($node is not $l); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let p = probe "true"; if (succeeds "grep -q ^$p cluster.toml") < run "save x" > >"#,
+        None,
+    ),
+    (
+        r#"on a < let f = probe "seq 2"; run "[[ -e $f ]] || save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < require ((probe "echo up && echo failed") is not "failed"); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < require ((probe "echo up && echo up") is not "failed"); run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < wait up to 2s until (succeeds "true") holding 1s as long as (succeeds "missing"); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"param near: command = "env"; on a < let q = probe "echo a b"; run "$near save $q" >"#,
+        Some("[a b]"),
+    ),
+    (
         r#"on a < let j = '{"a": {}}' | json; for x in $j.a < run "save turn" >; run "save end" >"#,
-        Some("[end]"),
+        None,
     ),
     (
         r#"on a < let n = probe "seq 2"; run "ln -sfn $n link && save x" >"#,
@@ -1496,6 +1634,8 @@ fn given_path_is_followed_through_let() {
     for step in [
         r#"let p = "rel/$n"; run "rm -f $p || true""#,
         r#"let p = $n; run "rm -f rel/$p || true""#,
+        r#"let p = $n | trim; run "rm -f rel/$p || true""#,
+        r#"for p in [$n c] < run "rm -f rel/$p || true" >"#,
     ] {
         assert_warns_of_given(&ways, (parameter, step), &values);
     }
@@ -1627,6 +1767,17 @@ fn empty_value_reaches_no_path_through_the_shell() {
         r#"a=$v && b=\$a && rm -r old/\$b"#,
         r#"drop() { local r=\"\$1\" && rm -r old/\$r; } && drop $v"#,
         r#"set -- $v && rm -r old/\$1"#,
+        r#"rm -r old/\$(basename $v)"#,
+        r#"x=$v && rm -r old/\${x%.log}"#,
+        r#"x=$v && y=\${x##*/} && rm -r old/\$y"#,
+        r#"x=\$(basename $v) && rm -r old/\$x"#,
+        r#"x=$v && rm -r \"old/\$(basename \"\$x\")\""#,
+        r#"p=\$(printf '%s/%s' old $v) && rm -r \$p"#,
+        r#"p=old/ && p+=$v && rm -r \$p"#,
+        r#"n=$v && trap 'rm -r old/\$n' EXIT"#,
+        r#"sh -s $v <<'END'\nrm -r old/\$1\nEND"#,
+        r#"b=old/ && rm -r \${b}$v"#,
+        r#"printf '%s\\0' $v | xargs -0 -I{} rm -r old/{}"#,
         r#"drop() { rm -r \"old/\$2\"; } && drop x $v"#,
     ];
     for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
@@ -1949,6 +2100,27 @@ fn script_refuses_a_nul_that_it_would_lose() {
                 (ran.status.success(), host.take("saved").as_deref()),
                 (saved.is_some(), saved)
             );
+        }
+    }
+}
+
+#[test]
+fn script_takes_no_nul_for_a_line_end() {
+    for awk in ["gawk", "mawk", "busybox"] {
+        let host = Host::new("dash", Way::Script);
+        host.replace_program("awk", awk);
+        for (output, saved) in [("a\0b", None), ("a\nb", Some("[a][b]"))] {
+            host.write("value", output);
+            for value in [r#"probe "cat value" | lines"#, r#"(probe "cat value") | lines"#] {
+                let ran = host.run(&format!("let l = {value}; run \"save $l\""));
+                let found = (ran.status.success(), host.take("saved"));
+                assert_eq!(
+                    found,
+                    (saved.is_some(), saved.map(str::to_owned)),
+                    "{awk}: {}",
+                    told(&ran)
+                );
+            }
         }
     }
 }
@@ -2478,6 +2650,138 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"on a < let t = probe "id" | match "{n} lag {lag: int}"; require (all of $t have lag less than 5) >"#,
+        r#"on a < let t = probe "id" | match "{n} lag {lag: int}" strict=yes; require (all of $t have lag less than 5) >"#,
+    ),
+    (
+        r#"fact lag: int < probe "id" | match "lag {n: int}" | get n | max >; on a < wait up to 1m until (lag less than 5) >"#,
+        r#"fact lag: int < probe "id" | match "lag {n: int}" strict=no | get n | max >; on a < wait up to 1m until (lag less than 5) >"#,
+    ),
+    (
+        r#"verb v(c: command) < run "$c >log 2>&1 && id" >; on a < v "set -e\nmake\nid" >"#,
+        r#"verb v(c: command) < run "$c >log 2>&1 && id" >; on a < v "make && id" >"#,
+    ),
+    (
+        r#"param c: command = "set -e\nmake\nid"; on a < run "if $c; then id; fi" >"#,
+        r#"param c: command = "set -e\nmake\nid"; on a < run "$c >log" >"#,
+    ),
+    (
+        r#"verb v(c: command) < run "sh" input="cd /srv && $c" >; on a < v "cat f | gzip >g" >"#,
+        r#"verb v(c: command) < run "sh" input="set -e\ncd /srv\n$c" >; on a < v "cat f | gzip >g" >"#,
+    ),
+    (
+        r#"param c: command = "make || id"; on a < run "cd /srv && $c x" >"#,
+        r#"param c: command = "make || id"; on a < run "cd /srv && { $c x; }" >"#,
+    ),
+    (
+        r#"fact c: command < let v = probe "id"; "tool $v" >; on a < let own = c; run "$own" >"#,
+        r#"fact c: string < probe "id" >; on a < let v = c; run "tool $v" >"#,
+    ),
+    (
+        r#"param c: command = "cd /srv && cat"; on a < run "echo x | $c - >f" >"#,
+        r#"param c: command = "cd /srv && cat"; on a < run "id && $c - >f" >"#,
+    ),
+    (
+        r#"fact t: table(c: command) < probe "id" | lines | each (row c="echo $it") >; on a < show t >"#,
+        r#"fact t: table(c: string) < probe "id" | lines | each (row c="echo $it") >; on a < show t >"#,
+    ),
+    (
+        r#"guard g(c: command) < check not succeeds "$c" >; on a < require g "cat log | grep -q ERR" >"#,
+        r#"guard g(c: command) < check succeeds "$c" >; on a < require g "cat log | grep -q OK" >"#,
+    ),
+    (
+        r#"verb v(c: command) < run "$c" ok=[0 1] >; verb w(c: command) < v $c >; on a < w "cp a b && touch c" >"#,
+        r#"verb v(c: command) < run "$c" ok=[0 1] >; verb w(c: command) < v $c >; on a < w "cp a b" >"#,
+    ),
+    (
+        r#"verb v(c: command) < let n = probe "id"; run "$c touch $n" >; on a < v "ssh far" >"#,
+        r#"verb v(c: command) < let n = probe "id"; run "$c touch $n" >; on a < v "nice" >"#,
+    ),
+    (
+        r#"verb v(c: command) < run "sudo -u app $c" >; on a < v "echo x | tee f" >"#,
+        r#"verb v(c: command) < run "sudo -u app sh" input="$c" >; on a < v "echo x | tee f" >"#,
+    ),
+    (
+        r#"verb v(c: command) < run "sudo -i $c" >; on a < let n = probe "id"; v "touch $n" >"#,
+        r#"verb v(c: command) < run "sudo $c" >; on a < let n = probe "id"; v "touch $n" >"#,
+    ),
+    (
+        r#"param far: command = "ssh host"; on a < let q = probe "id"; run "$far touch $q" >"#,
+        r#"param near: command = "env"; on a < let q = probe "id"; run "$near touch $q" >"#,
+    ),
+    (
+        r#"param far: path = "/usr/bin/ssh"; on a < let q = probe "id"; run "$far host touch $q" >"#,
+        r#"param near: path = "/usr/bin/env"; on a < let q = probe "id"; run "$near touch $q" >"#,
+    ),
+    (
+        r#"param o: string = "-a"; fact out(c: command): string < probe "$c" >; on a < show out("ls $o") >"#,
+        r#"param o: command = "-a"; fact out(c: command): string < probe "$c" >; on a < show out("ls $o") >"#,
+    ),
+    (
+        r#"verb v(c: command) < run "LANG=C $c" >; on a < v "cd /srv && make" >"#,
+        r#"verb v(c: command) < run "export LANG=C && $c" >; on a < v "cd /srv && make" >"#,
+    ),
+    (
+        r#"verb v(c: command) < run "$c" >; on a < let q = probe "id"; v ("touch $q") >"#,
+        r#"verb v(c: command) < run "$c" >; on a < let q = probe "id"; v "touch $q" >"#,
+    ),
+    (
+        r#"verb v(all: command...) < for c in $all < run "$c" > >; on a < let q = probe "id"; v ["touch $q"] >"#,
+        r#"verb v(all: command...) < for c in $all < run "$c" > >; on a < let q = probe "id"; v "touch $q" >"#,
+    ),
+    (
+        r#"let order = [c b a]; for h in ($order - db) < note $h >"#,
+        r#"let order = [c b a]; for h in ($order | where it not in db) < note $h >"#,
+    ),
+    (
+        r#"for h in ((web - db) + db) < note $h >"#,
+        r#"for h in (web + db) < note $h >"#,
+    ),
+    (
+        r#"verb roll(hosts: nodes) < for h in $hosts < note $h > >; roll [c a]"#,
+        r#"verb roll(hosts: node...) < for h in $hosts < note $h > >; roll [c a]"#,
+    ),
+    (
+        r#"on a < let t = probe "id" | match "lag {n: int}"; require (($t | where n more than 0 | count) is 0) >"#,
+        r#"on a < let t = probe "id" | match "lag {n: int}"; require (($t | count) is 3) >"#,
+    ),
+    (
+        r#"on a < let t = probe "id" | match "lag {n: int}"; for r in $t < require ($r.n is 0) > >"#,
+        r#"on a < let t = probe "id" | match "lag {n: int}"; for r in $t < note $r.n > >"#,
+    ),
+    (
+        r#"on a < let t = probe "id" | match "lag {n: int}"; if (some of $t have n is 9) < fail "lag" > >"#,
+        r#"on a < let t = probe "id" | match "lag {n: int}"; require (some of $t have n is 9) >"#,
+    ),
+    (
+        r#"on a < let t = probe "id" | pairs ":"; require (all of $t have value is "ok") >"#,
+        r#"on a < let t = probe "id" | pairs ":"; require (all of ($t | where key is "a") have value is "ok") >"#,
+    ),
+    (
+        r#"guard g < for r in (probe "id" | json) < check $r.up is 1 > >; on a < require g >"#,
+        r#"guard g < let all = probe "id" | json; check ($all | count) more than 0; for r in $all < check $r.up is 1 > >; on a < require g >"#,
+    ),
+    (
+        r#"on a < let x = probe "id"; show ($x is 1/1) >"#,
+        r#"on a < let x = probe "id"; show ($x is "1/1") >"#,
+    ),
+    (
+        r#"let day = 2026/12/30; note $day"#,
+        r#"let day = 2026 / 12 / 30; note $day"#,
+    ),
+    (
+        r#"on a < let e = probe "id"; wait up to 1m until (succeeds "id") as long as ($e is 0) >"#,
+        r#"on a < wait up to 1m until (succeeds "id") as long as ((probe "id") is 0) >"#,
+    ),
+    (
+        r#"fact room: size < 512MB * 2 >; on a < let s = room; run "truncate -s $s f" >"#,
+        r#"fact room: size < 512MB * 2 >; on a < let s = room / 1B; run "truncate -s $s f" >"#,
+    ),
+    (
+        r#"on a < let s = 512MB * 2; run "cat >f" input="limit=$s\n" >"#,
+        r#"on a < let s = 512MB * 2 / 1B; run "cat >f" input="limit=$s\n" >"#,
+    ),
+    (
         r#"on any all_nodes < require ((probe "cat state") is "ok") >"#,
         r#"require (on any all_nodes < (probe "cat state") is "ok" >)"#,
     ),
@@ -2613,4 +2917,48 @@ fn check_warns_of_the_misleading_spelling_alone() {
         host.findings_of_whole(wrong) != ["misleading"] || !host.findings_of_whole(right).is_empty()
     });
     assert!(all.is_empty(), "{all:#?}");
+}
+
+#[test]
+fn saved_output_of_an_unchecked_pipe_draws_a_warning() {
+    let host = Host::new("dash", Way::Run);
+    for (command, code, warns) in [
+        ("fine", 0, false),
+        ("fine | cat", 0, true),
+        ("set -o pipefail; fine | cat", 0, false),
+        ("set -o pipefail; fails | cat", 1, true),
+    ] {
+        let ran = host.finish(program(), &["on", "a", command]);
+        let found = (ran.status.code(), !ran.stderr.is_empty());
+        assert_eq!(found, (Some(code), warns), "{command}: {}", told(&ran));
+    }
+}
+
+#[test]
+fn script_warns_of_a_command_that_it_cannot_check() {
+    let host = Host::new("dash", Way::Script);
+    let inside = r#"param c: command = "true"; on a < run "$c x" >"#;
+    for (runbook, given, warns) in [
+        (inside, &[][..], false),
+        (inside, &["c=fine"], true),
+        (
+            r#"param c: command = "true"; on a < run "$c" >"#,
+            &["c=fine"],
+            false,
+        ),
+        (
+            r#"param c: command = "fine &>log"; on a < run "$c x" >"#,
+            &[],
+            true,
+        ),
+        (
+            r#"fact c: command < probe "echo fine" >; on a < let own = c; run $own >"#,
+            &[],
+            true,
+        ),
+    ] {
+        let ran = host.run_whole(runbook, given);
+        let found = (ran.status.code(), !ran.stderr.is_empty());
+        assert_eq!(found, (Some(0), warns), "{runbook}: {}", told(&ran));
+    }
 }

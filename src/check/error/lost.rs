@@ -7,7 +7,7 @@ use crate::diagnostic::Span;
 use crate::shell::LossKind;
 
 /// How a command is used, which decides which lost statuses matter.
-#[derive(Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default)]
 pub(in crate::check) struct Usage {
     /// Whether the runbook goes on if the command says no: under `not`, or with `ok=`.
     pub accepts_no: bool,
@@ -18,6 +18,18 @@ pub(in crate::check) struct Usage {
     pub is_test: bool,
     /// The standard modules are tested with each of their programs failing.
     pub is_standard: bool,
+}
+
+impl Usage {
+    pub(in crate::check) fn loses(self, kind: &LossKind) -> bool {
+        match kind {
+            LossKind::GrepLines => self.accepts_no || !self.is_test,
+            LossKind::GrepAnswer => self.accepts_no,
+            LossKind::EarlierAnswer => self.is_test,
+            LossKind::EarlierStatement => self.accepts_one,
+            _ => true,
+        }
+    }
 }
 
 #[derive(Debug, Error, Diagnostic)]

@@ -96,6 +96,21 @@ pub(in crate::check) enum Misreading {
     EmptyInPath,
     TableAsText,
     EvaluatedBraces,
+    SkippedLines,
+    LostAtUse,
+    FixedWhile,
+    TightSlash,
+    OrderOfSet,
+    SkippedPairs,
+    EmptyGuard,
+    ReachesSecondShell,
+    UnquotedArgument,
+    ValueInLoginShell,
+    WrappedPipe,
+    StartsSecondShell,
+    UncheckedInputPipe,
+    SplitCommand,
+    UnquotedInFact,
 }
 
 impl Misreading {
@@ -177,6 +192,66 @@ impl Misreading {
             Self::EvaluatedBraces => (
                 "`eval` expands `{a,b}` where `sh` is bash, and keeps it where `sh` is dash",
                 "begin the command with `#!/bin/bash` to expand it, or put it in quotes once more",
+            ),
+            Self::SkippedLines => (
+                "a guard judges all of these rows, but `match` skips a line that does not fit, such as one with `N/A` for a number",
+                "add `strict=yes`, which needs the template at the start of each line; to skip such lines, add `strict=no`",
+            ),
+            Self::LostAtUse => (
+                "where this command runs, a failure inside it is lost, or passes for an answer",
+                "give it one program or a chain of `&&`: `set -e` has no effect before `&&`, and `ok=` or `not` covers every part",
+            ),
+            Self::WrappedPipe => (
+                "this command is a pipe, and a wrapper such as `sudo` or `timeout` gets only its first part",
+                "give the whole of it to a shell, as in `run \"sudo sh\" input=\"$code\"`",
+            ),
+            Self::ValueInLoginShell => (
+                "this command runs after `sudo -i` or `sudo -s`, whose shell expands a `$` in its values",
+                "use plain `sudo`, or send the command as input: `run \"sudo -i sh\" input=\"$code\"`",
+            ),
+            Self::ReachesSecondShell => (
+                "the shell passes this value on into the program of a second shell, which splits and expands it",
+                "give it to that program as an argument, as in `sh -c 'rm \\\"\\$1\\\"' sh \\\"\\$name\\\"`, or quote it with `printf %q`",
+            ),
+            Self::UnquotedArgument => (
+                "in parentheses, in a list or for a fact, this value gets no quotes, so the shell splits and expands it",
+                "give a verb the command without brackets, and a fact the value as an argument of its own; if it is shell code, give it the type `command`",
+            ),
+            Self::OrderOfSet => (
+                "this gives a set, whose nodes are in the order of their names",
+                "to keep the order of a list, filter it: `$list | where it is not $leader`; to put a node last, write `on … serially, FACT last`",
+            ),
+            Self::SkippedPairs => (
+                "a guard judges all of these rows, but `pairs` skips a line without the separator",
+                "write `match \"{key}: {value: string}\" strict=yes`; to skip such lines, write `strict=no`",
+            ),
+            Self::EmptyGuard => (
+                "if this list is empty, the guard holds without having checked anything",
+                "add `check ($list | count) more than 0`; if it may be empty, put the loop into an `if` with that condition",
+            ),
+            Self::FixedWhile => (
+                "this condition measures nothing, so it cannot change during the wait",
+                "write the `probe` in the condition itself, or name a fact",
+            ),
+            Self::TightSlash => (
+                "this is a division, not a text such as `1/1` or a date",
+                "put a text in quotes; for a division, write spaces around the `/`",
+            ),
+            Self::StartsSecondShell => (
+                "this command starts a second shell, which splits and expands the values that follow it",
+                "write the command itself at that place, so that quorate can stop a value that needs quotes",
+            ),
+            Self::UncheckedInputPipe => (
+                "this command has a pipe, and the shell that reads it sees only the status of the last part",
+                "give the command a line of its own in the text, as in `input=\"$code\"`",
+            ),
+            Self::SplitCommand => (
+                "this command has several parts, and the `&&`, `||`, `|` or `NAME=value` before its use applies only to the first",
+                "put braces around that use and its arguments; `export` a variable first",
+            ),
+            Self::UnquotedInFact => (
+                "this text becomes a command without quotes around its values, so the shell splits and expands them",
+                "let the fact give the value alone, and write the command where it runs",
             ),
             Self::OrAsDefault => (
                 "after `get`, this is the default for a missing key, not a second condition",

@@ -1,18 +1,85 @@
 use std::sync::Arc;
 
-use super::encode::{awk_string, encode_columns, encode_type};
-use super::expression::{Code, Scope};
+use super::encode::{awk_string, encode_columns, encode_type, encode_value};
+use super::expression::{Code, Scope, is_computable};
 use super::function::Function;
 use crate::check::{FactDefinition, GuardDefinition, ParameterDefinition};
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::Polarity;
 use crate::expand::ExpandError;
+use crate::expand::checked::{Form, all_forms};
 use crate::expand::expander::Expander;
 use crate::messages;
 use crate::syntax::{Arguments, Block, Expression, NodeExpression, On, Statement};
-use crate::value::Type;
+use crate::value::{Type, Value};
 
 impl Expander<'_> {
+    /// The value of an argument whose type is known: bare words and texts are read as that type.
+    pub fn argument(
+        &mut self,
+        function: &mut Function,
+        scope: &Scope,
+        written: &Spanned<Expression>,
+        wanted: &Type,
+    ) -> Code {
+        if *wanted != Type::Secret && !scope.looks_at_rows && is_computable(&written.node, false) {
+            let value = self.compute(&scope.known, |evaluator, frame| {
+                evaluator.default_value(frame, written, wanted)
+            });
+            if let Some(command @ Value::Command(_)) = &value {
+                return Ok(self.command_constant(&command.to_string()));
+            }
+            if let Some(value) = value.filter(|value| value.unsure().is_none()) {
+                return Ok(awk_string(&encode_value(&value)));
+            }
+        }
+        let code = self.loose_argument(function, scope, written, wanted)?;
+        Ok(format!("coerce({code}, {})", awk_string(&encode_type(wanted))))
+    }
+
+    /// The same before it is read as its type.
+    pub fn loose_argument(
+        &mut self,
+        function: &mut Function,
+        scope: &Scope,
+        written: &Spanned<Expression>,
+        wanted: &Type,
+    ) -> Code {
+        if let Some(whole) = self.whole_command(written).filter(|_| wanted.holds_commands()) {
+            return self.expression(function, scope, &whole);
+        }
+        match (&written.node, wanted) {
+            (Expression::Text(template), _) if wanted.holds_commands() => {
+                let mut code = |form| self.command_in_form(scope, template, form);
+                let forms = [code(Form::Embedded)?, code(Form::Question)?, code(Form::Written)?];
+                self.has_command_forms |= forms.iter().any(|it| *it != forms[0]);
+                Ok(all_forms(forms))
+            }
+            (Expression::Group(inner), _) if wanted.holds_commands() => {
+                self.loose_argument(function, scope, inner, wanted)
+            }
+            (Expression::List(items), _) if wanted.holds_commands() => {
+                let mut list = "\"L\"".to_owned();
+                for item in items {
+                    let code = self.loose_argument(function, scope, item, &Type::Command)?;
+                    list = format!("list_add({list}, {code})");
+                }
+                Ok(list)
+            }
+            (Expression::Word(word), Type::Node | Type::Nodes)
+                if self.plan.program.fact(&scope.module, word).is_some()
+                    || self
+                        .plan
+                        .inventory
+                        .group(self.plan.program.group(&scope.module, word))
+                        .is_some() =>
+            {
+                self.name(function, scope, word, written.span)
+            }
+            _ => self.expression(function, scope, written),
+        }
+    }
+
     /// A call of a fact with the values that it is given.
     pub fn fact_call(&mut self, scope: &Scope, name: &str, arguments: Vec<String>) -> Code {
         let Some(fact) = self.plan.program.fact(&scope.module, name).cloned() else {
@@ -56,6 +123,9 @@ impl Expander<'_> {
         let key = format!("fact {}.{}", fact.module, fact.name);
         if let Some(name) = self.functions.known(&key) {
             return Ok(name);
+        }
+        if fact.kind.holds_commands() {
+            self.command_facts.push(fact.name.clone());
         }
         let name = self.functions.name("fact", &fact.name);
         self.functions.remember(&key, &name);

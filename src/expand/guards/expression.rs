@@ -1,11 +1,10 @@
 use std::rc::Rc;
 
-use super::encode::{awk_string, encode_type, encode_value};
+use super::encode::{awk_string, encode_value};
 use super::function::Function;
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::{ExecutionTarget, Frame, Polarity, describe};
 use crate::expand::ExpandError;
-use crate::expand::checked::{Form, all_forms};
 use crate::expand::expander::Expander;
 use crate::syntax::{
     ArithmeticOperator, CompareOperator, Expression, FilterForm, NodeExpression, Template, TemplatePart,
@@ -123,8 +122,12 @@ impl Expander<'_> {
             Expression::Variable(variable) => self.variable(scope, variable),
             Expression::Call { name, arguments } => {
                 let mut codes = Vec::new();
-                for argument in arguments {
-                    codes.push(self.expression(function, scope, argument)?);
+                for (index, argument) in arguments.iter().enumerate() {
+                    let fact = self.plan.program.fact(&scope.module, &name.node);
+                    codes.push(match fact.is_some_and(|it| it.takes_command(index)) {
+                        true => self.loose_argument(function, scope, argument, &Type::Command)?,
+                        false => self.expression(function, scope, argument)?,
+                    });
                 }
                 self.fact_call(scope, &name.node, codes)
             }
@@ -267,7 +270,7 @@ impl Expander<'_> {
     }
 
     /// A bare name: a column, then a fact, a group, a node, a service.
-    fn name(&mut self, function: &mut Function, scope: &Scope, name: &str, at: Span) -> Code {
+    pub(super) fn name(&mut self, function: &mut Function, scope: &Scope, name: &str, at: Span) -> Code {
         let outer = self.outer_name(scope, name)?;
         if !scope.looks_at_rows {
             return outer.ok_or_else(|| ExpandError::CannotBeSaid {
@@ -449,58 +452,6 @@ impl Expander<'_> {
         self.compute(&scope.known, |evaluator, frame| evaluator.nodes(frame, written))
     }
 
-    /// The value of an argument whose type is known: bare words and texts are read as that type.
-    pub fn argument(
-        &mut self,
-        function: &mut Function,
-        scope: &Scope,
-        written: &Spanned<Expression>,
-        wanted: &Type,
-    ) -> Code {
-        if *wanted != Type::Secret && !scope.looks_at_rows && is_computable(&written.node, false) {
-            let value = self.compute(&scope.known, |evaluator, frame| {
-                evaluator.default_value(frame, written, wanted)
-            });
-            if let Some(command @ Value::Command(_)) = &value {
-                return Ok(self.command_constant(&command.to_string()));
-            }
-            if let Some(value) = value.filter(|value| value.unsure().is_none()) {
-                return Ok(awk_string(&encode_value(&value)));
-            }
-        }
-        let code = self.loose_argument(function, scope, written, wanted)?;
-        Ok(format!("coerce({code}, {})", awk_string(&encode_type(wanted))))
-    }
-
-    /// The same before it is read as its type.
-    pub fn loose_argument(
-        &mut self,
-        function: &mut Function,
-        scope: &Scope,
-        written: &Spanned<Expression>,
-        wanted: &Type,
-    ) -> Code {
-        match (&written.node, wanted) {
-            (Expression::Text(template), Type::Command) => {
-                let mut code = |form| self.command_in_form(scope, template, form);
-                let forms = [code(Form::Embedded)?, code(Form::Question)?, code(Form::Written)?];
-                self.has_command_forms |= forms.iter().any(|it| *it != forms[0]);
-                Ok(all_forms(forms))
-            }
-            (Expression::Word(word), Type::Node | Type::Nodes)
-                if self.plan.program.fact(&scope.module, word).is_some()
-                    || self
-                        .plan
-                        .inventory
-                        .group(self.plan.program.group(&scope.module, word))
-                        .is_some() =>
-            {
-                self.name(function, scope, word, written.span)
-            }
-            _ => self.expression(function, scope, written),
-        }
-    }
-
     /// A regular expression as every awk reads it.
     pub fn pattern(&self, pattern: &str, at: Span) -> Code {
         crate::library::write_extended(pattern).map_err(|why| ExpandError::Pattern {
@@ -562,7 +513,7 @@ pub(crate) fn compare_function(operator: CompareOperator) -> &'static str {
 }
 
 /// Whether an expression may be computed before the run: nothing in it asks, and no row lends it names.
-fn is_computable(expression: &Expression, looks_at_rows: bool) -> bool {
+pub(super) fn is_computable(expression: &Expression, looks_at_rows: bool) -> bool {
     let inner = |written: &Spanned<Expression>| is_computable(&written.node, looks_at_rows);
     match expression {
         Expression::Literal(_) | Expression::Word(_) | Expression::Folded(_) | Expression::Variable(_) => {

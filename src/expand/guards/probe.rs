@@ -14,6 +14,9 @@ use crate::value::{CommandLine, Type, Value};
 impl Expander<'_> {
     /// The command of a command text: each value is exactly one quoted word, a list several.
     pub fn command(&mut self, function: &mut Function, scope: &Scope, written: &Spanned<Expression>) -> Code {
+        if let Some(whole) = self.whole_command(written) {
+            return self.command(function, scope, &whole);
+        }
         match &written.node {
             Expression::Text(template) => self.command_text(scope, template),
             Expression::Group(inner) => self.command(function, scope, inner),
@@ -26,6 +29,27 @@ impl Expander<'_> {
                 Ok(format!("command_of({code})"))
             }
         }
+    }
+
+    /// The `$code` of `"$code"`, which runs by itself and so gets all of its checks.
+    pub(in crate::expand) fn whole_command(
+        &self,
+        written: &Spanned<Expression>,
+    ) -> Option<Spanned<Expression>> {
+        let Expression::Text(template) = &written.node else {
+            return None;
+        };
+        template.parts.iter().find_map(|part| match &part.node {
+            TemplatePart::Variable(variable)
+                if self.plan.program.placements.get(&part.span)?.is_whole_command =>
+            {
+                Some(Spanned {
+                    node: Expression::Variable(variable.clone()),
+                    span: part.span,
+                })
+            }
+            _ => None,
+        })
     }
 
     /// A command text, its values put in.
@@ -113,6 +137,11 @@ impl Expander<'_> {
         let frame = Frame::fresh("", ExecutionTarget::Nowhere);
         let command = self.compute(&frame, |evaluator, _| Ok(evaluator.own_command(text)));
         command.unwrap_or_else(|| CommandLine::from_quoted(text))
+    }
+
+    /// Whether a command would lose its bash or some checks inside another command.
+    pub(in crate::expand) fn needs_own_shell(&self, text: &str) -> bool {
+        Form::Embedded.of(self.own_command(text)).0 != Form::Question.of(self.own_command(text)).0
     }
 
     /// Code that yields a value of type `command`.

@@ -112,6 +112,9 @@ impl Expander<'_> {
         }) {
             return Ok(Word::known(&form.of(line).0));
         }
+        if let Some(whole) = self.whole_command(written) {
+            return self.command_word(context, &whole, form);
+        }
         let word = match &written.node {
             Expression::Text(template) => self.template_word(context, template, form)?,
             Expression::Group(inner) => return self.command_word(context, inner, form),

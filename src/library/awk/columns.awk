@@ -50,6 +50,8 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
         row = read_row(lines[at], width, mark, place, begins)
         # Under a title, such as "Kernel IP routing table", the real header would be the first row.
         if (!row_count(table) && or_more(table) == "" && row ~ /^[?]/ && is_under_title(lines[at], headers, width)) is_sentence = 1
+        # The same for "Cluster members" above a header in capitals.
+        if (!row_count(table) && or_more(table) == "" && headers ~ /^[A-Z][a-z]*( [a-z]+)+[ \t\r]*$/ && lines[at] ~ /^[-A-Z \t\r_]+$/) is_sentence = 1
         # A footer or a message must not count as a row.
         if (is_sentence || ((is_apart || (is_label && !has_labels)) && row ~ /^[?]/)) {
             table = table_or_more(table, "?" @perhaps_footer(show_line(trim(lines[at]))))

@@ -17,11 +17,17 @@ function filter_match(value, template, strict, or_none,    why, table) {
 }
 
 # One row for each match, wherever it begins.
-function rows_of_matches(text,    at, end, rows) {
+function rows_of_matches(text,    at, end, rows, has_key) {
     match_text = text
+    match_is_strict = 0
+    # If a word begins with the key, "jmx.port=" is another key than "port=".
+    gsub(/[\t\r\n]/, " ", text)
+    has_key = piece_kind[1] == "=" && piece_text[1] ~ /^[A-Za-z]/ && index(" " text, " " piece_text[1])
     for (at = 1; (at = next_start(at)) > 0; at = end > at ? end : at + 1) {
         end = match_pieces(1, at)
-        if (end) rows = rows "\036" matched_row(in_word(at, end))
+        if (end && has_key && letters_before(at, 2) ~ /[A-Za-z0-9][.]$/)
+            rows = rows "\036" matched_row("?" @part_of_longer(show_line(substr(match_text, at, end - at))))
+        else if (end) rows = rows "\036" matched_row(in_word(at, end))
     }
     return rows
 }
@@ -43,6 +49,7 @@ function letters_before(at, most) {
 # One row for each line that is not blank; it is unknown unless the line begins with the template.
 function rows_of_lines(text,    lines, count, at, rows, end) {
     count = text_lines(text, lines)
+    match_is_strict = 1
     for (at = 1; at <= count; at++) {
         match_text = trim(lines[at])
         if (match_text == "") continue
@@ -86,6 +93,9 @@ function read_field_value(piece,    text, v) {
     # So may that in "used 1,234," be a part of the number. Only `{n: int},` alone reads a list.
     if (piece > 1 && piece == piece_count - 1 && piece_text[piece_count] == "," && index("ifds%rv", field_kind[piece]) && length(text) <= 3 && substr(match_text, field_end[piece], 5) " " ~ /^,[0-9][0-9][0-9][^0-9]/)
         return "?" @part_of_longer(show_line(text))
+    # A template without text before its word finds the next item by itself.
+    if (piece > 1 && piece == piece_count && field_kind[piece] == "t" && letters_before(field_start[piece], 1) != "," && has_sibling(text, field_end[piece]))
+        return "?" @part_of_longer(show_line(text))
     # The space may be a part of the path.
     if (piece == piece_count && field_kind[piece] == "p" && substr(match_text, field_end[piece], 200) ~ /^[ \t\r]*[^ \t\r\n]/)
         return "?" @part_of_longer(show_line(text))
@@ -98,12 +108,23 @@ function read_field_value(piece,    text, v) {
     return failed(v) ? "?in column `" field_name[piece] "`, " message(v) : v
 }
 
+# Whether a word is the first of a list such as n1,n2: the next one differs only in digits.
+function has_sibling(word, at,    next_word) {
+    if (substr(match_text, at, 1) != ",") return 0
+    # With strict=yes, so is "Ready" of "Ready,SchedulingDisabled".
+    if (match_is_strict && substr(match_text, at, run_end(at, "[^[:space:]]") - at) ~ /^,[A-Za-z][^=:]*$/) return 1
+    next_word = substr(match_text, at + 1, run_end(at + 1, "[^[:space:],;()]") - at - 1)
+    gsub(/[0-9]/, "", word)
+    return gsub(/[0-9]/, "", next_word) && (word "") == (next_word "")
+}
+
 # Whether the letters beside an open end carry a number on: 1,234, 00:45, .5 or -5GB.
 function is_part_of_number(piece, text,    at, before, after) {
     at = field_start[piece]
     before = piece == 1 ? substr(match_text, at > 2 ? at - 2 : 1, at > 2 ? 2 : at - 1) : ""
     after = piece == piece_count ? substr(match_text, field_end[piece], 2) : ""
     if (before ~ /^[0-9][,:_']$/ && !is_separator(2, substr(before, 2), 3)) return 1
+    if (piece == 1 && piece_count > 1 && piece_kind[2] == "blanks" && " " letters_before(at, 30) ~ /[^-0-9A-Za-z.:\/][0-9]+\/$/) return 1
     if (after ~ /^[,:_'][0-9]$/ && !is_separator(piece - 1, substr(after, 1, 1), piece - 2)) return 1
     return text !~ /^-/ && before ~ /[-.]$/ && before !~ /^([A-Za-z0-9\200-\377].|--|[.][.])$/
 }

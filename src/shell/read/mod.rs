@@ -1,3 +1,4 @@
+mod flow;
 mod printed;
 mod word;
 
@@ -13,7 +14,8 @@ use shuck_ast::{
 };
 use shuck_parser::parser::{ParseResult, Parser};
 
-use self::printed::{fill_in, has_value, printed, runs_output};
+use self::flow::{follow_values, learn_derived, note_values, note_written_files};
+use self::printed::{fill_in, has_value, incoming_values, placeholder, printed, runs_output};
 use super::behind::{WrappedCommand, behind, logs_in, own_name};
 use super::letters::LookAlike;
 use super::plain::plain_words;
@@ -39,6 +41,7 @@ pub(crate) fn read_command(text: &CommandText) -> Reading {
     let mut reader = Reader {
         values: text,
         names: HashMap::new(),
+        files: HashMap::new(),
         folder: None,
         commands: Vec::new(),
         look_alikes: Vec::new(),
@@ -121,6 +124,8 @@ struct Variable {
 struct Reader<'t> {
     values: &'t CommandText,
     names: HashMap<String, Variable>,
+    /// The files into which the text writes values, each with what it writes.
+    files: HashMap<String, String>,
     folder: Option<Rc<str>>,
     commands: Vec<Simple>,
     look_alikes: Vec<LookAlike>,
@@ -310,6 +315,12 @@ impl Reader<'_> {
                     known.push_str(&texts[0]);
                 }
                 self.learn(name, &texts, &fed_by);
+            } else {
+                learn_derived(
+                    self,
+                    assignment.target.name.as_str(),
+                    assignment.span.slice(source),
+                );
             }
         }
     }
@@ -421,6 +432,11 @@ impl Reader<'_> {
         {
             self.note_program(printed, &at);
         }
+        let incoming = incoming_values(&self.commands, &fed_by, input);
+        follow_values(self, &words, incoming.as_deref());
+        let replaced = placeholder(&words)
+            .filter(|it| takes_words && !it.is_empty())
+            .map(str::to_owned);
         let is_trap = self.is_in_trap || words.first().is_some_and(|name| name[0] == "trap");
         let was_in_trap = std::mem::replace(&mut self.is_in_trap, is_trap);
         let simple = Simple {
@@ -442,11 +458,17 @@ impl Reader<'_> {
             self.folder = (folder.starts_with('/') && !folder.contains(is_mark)).then(|| folder.into());
         }
         self.commands.push(simple);
+        note_written_files(self);
         for behind in behind {
             match behind {
                 WrappedCommand::Words(mut words) => {
                     if let Some(printed) = printed.as_ref().filter(|_| takes_words) {
                         fill_in(&mut words, printed);
+                    }
+                    if let Some((replaced, text)) = replaced.as_ref().zip(incoming.as_ref()) {
+                        for word in words.iter_mut().flatten() {
+                            *word = word.replace(replaced, text);
+                        }
                     }
                     self.add(words, Vec::new(), fed_by.clone(), input, at.clone());
                 }
@@ -481,12 +503,7 @@ impl Reader<'_> {
     }
 
     fn note_program(&mut self, text: &str, at: &Range<usize>) {
-        let marks = text.chars().filter(|it| is_mark(*it));
-        if text.trim().chars().nth(1).is_some() {
-            self.reread_values.extend(marks);
-        } else {
-            self.whole_programs.extend(marks);
-        }
+        note_values(self, text);
         if !self.is_in_trap {
             self.inner_texts.push((text.to_owned(), at.clone()));
         }

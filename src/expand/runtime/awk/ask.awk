@@ -27,6 +27,19 @@ function read_lines(path,    line, text) {
     return text
 }
 
+# An error message if a file has a NUL that this awk would read as a line end, as that of busybox does.
+function loses_nul(path) {
+    if (length(sprintf("%c", 0))) return ""
+    gsub(/'/, "'\"'\"'", path)
+    if (!system("[ $(tr -dc '\\000' <'" path "' | wc -c) = 0 ]")) return ""
+    return "the output has a NUL, which this awk cannot read; use gawk or mawk"
+}
+
+# The output of a step, as a value.
+function step_output(path) {
+    return loses_nul(path) != "" ? "?" loses_nul(path) : "t" read_lines(path)
+}
+
 # Looks up a probe result, or requests it. Returns "" if it is available, otherwise an error. Sets `answer_status`,
 # `answer_out` and `answer_err`, or `answer_silent` if the node did not respond. `answer_command` and
 # `answer_place` identify the probe.
@@ -56,6 +69,7 @@ function answer(place, command, limit,    seconds, number, path) {
     answer_status = answer_silent != "" ? "" : answered[number] + 0
     answer_out = answered_out[number]
     answer_err = answered_err[number]
+    answer_loss = answered_loss[number]
     return ""
 }
 
@@ -63,6 +77,7 @@ function answer(place, command, limit,    seconds, number, path) {
 function read_answer(number,    path) {
     path = ENVIRON["QUORATE_LOOK"] "/" number
     answered[number] = read_lines(path ".status")
+    answered_loss[number] = answered[number] ~ /^[0-9]/ ? loses_nul(path ".out") : ""
     answered_out[number] = read_lines(path ".out")
     answered_err[number] = read_lines(path ".err")
 }
@@ -74,6 +89,7 @@ function probe_value(place, command, limit, ok, expected,    why) {
     if (why != "") return why
     if (answer_silent != "") return "!u" not_answered()
     if (!index(" " ok " ", " " answer_status " ")) return "!f" ended_with() said_last()
+    if (answer_loss != "") return "?" answer_loss
     if (expected != "" && failed(expected = as_pattern(expected))) return expected
     if (expected != "" && !is_match(answer_out, expected))
         return trim(answer_err) != "" ? "!f" complaint() : "!f" @probe_output_differs(answer_command, answer_place, written_pattern(expected)) (complains() ? "; " @its_output() said_last() : "")

@@ -76,7 +76,7 @@ function doubted(same, a, others,    count, at, b) {
     for (at = 1; at <= count; at++) if (!is_unreadable(a, item(others, at))) return same
     if (!count) return same
     b = item(others, 1)
-    if (is_amount(a)) return "?" @unreadable(show_line(show(b)), show(a))
+    if (a !~ /^[tpS]/) return "?" @unreadable(show_line(show(b)), show(a))
     return "?" @unreadable(show_line(show(a)), show(b))
 }
 
@@ -85,10 +85,18 @@ function is_amount(v) {
     return index("iafv%sdrb", substr(v, 1, 1)) > 0
 }
 
-# Whether one of two values is a text that cannot be read as the amount beside it.
+# Whether one of two values is a text that cannot be read as the amount beside it, says "nobody" beside a node, or has
+# the other for one of its lines.
 function is_unreadable(a, b,    keys) {
+    if (a ~ /^[tpS]./ && b ~ /^[tpS]./) return is_line_of(show(a), show(b)) || is_line_of(show(b), show(a))
+    if (a ~ /^n/ || b ~ /^n/) return (a ~ /^[tpS]/ || b ~ /^[tpS]/) && tolower(trim(show(a ~ /^n/ ? b : a))) ~ /^(-|error|n\/a|nil|none|null|unknown)?$/
     if (!(a ~ /^[tpS]/ && is_amount(b)) && !(b ~ /^[tpS]/ && is_amount(a))) return 0
     return pair_readings(a, b, keys) == ""
+}
+
+# Whether a text is one of the lines of another.
+function is_line_of(line, text) {
+    return !index(line, "\n") && index("\n" text "\n", "\n" line "\n") > 0
 }
 
 # The plausible scales of two values.

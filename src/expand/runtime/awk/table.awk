@@ -193,8 +193,7 @@ function items(v,    tag, list, count, at, names) {
         for (at = 1; at <= count; at++) list = list "\036n" names[at]
         return list
     }
-    # JSON's {}.
-    if (tag == "R" && header_of(v) == "") return list
+    if (tag == "R" && header_of(v) == "") return "!f" @empty_object_as_list()
     if (tag != "T") return list_add(list, v)
     if (or_more(v) != "") return "!f" @not_measured(@number_of_rows(), substr(or_more(v), 2))
     return list_rows(v)

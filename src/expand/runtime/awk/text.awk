@@ -32,7 +32,7 @@ function word_list(v,    tag, count, at, words) {
 #   a  it stands in arithmetic      e  bash may evaluate it         g  it is a statement among others
 #   r  grep searches for it         m  it may have a mask           q  the whole command is in quotes
 #   f  it is the list of a loop     w  it follows a wrapper         u  sudo hands it to a shell
-#   c  its line goes on
+#   c  its line goes on             k  echo reads its backslash     x  it gets no quotes
 function placed_words(v, name, rules, place, help, special,    list, count, at, text, word, words) {
     v = known_words(v, name)
     if (failed(v)) return v
@@ -52,6 +52,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
         text = show(item(list, at)) ""
         if (index(rules, "t") && text == "") return "!f" @empty_in_path(name)
         if ((index(rules, "b") && has_stray_line_end(text)) || (index(rules, "r") && text ~ /\n$/)) return "!f" @ended_line(name)
+        if (index(rules, "k") && text ~ /\\[abcefnrtv0-7\\]/) return "!f" @echoed_backslash(name)
         if (index(rules, "u") && text ~ /\n|[$][-A-Za-z0-9_$]/) return "!f" @through_login_shell(name)
         if (index(rules, "p") && text ~ /[*]|^~\//) return "!f" @quoted_pattern(name)
         if (index(rules, "e") && text ~ /[A-Za-z0-9_]\[[^]]*(\$[({]|`)/) return "!f" @evaluated_value(name)
@@ -65,6 +66,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
         if (at == 1 && index(rules, "n") && word ~ /^[A-Za-z0-9_]/) word = "'" text "'"
         words = words (at > 1 ? " " : "") word
     }
+    if (index(rules, "x")) words = show(v)
     return "c" (index(rules, "q") ? quote(words) : words)
 }
 

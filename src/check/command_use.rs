@@ -1,0 +1,102 @@
+//! The place where a value of type `command` runs, and what becomes of a given command there.
+
+use super::error::lost::Usage;
+use super::error::misleading::Misreading;
+use crate::shell::{
+    CommandText, LossKind, comes_apart, find_losses, has_lossy_pipe, is_mark, is_pipe, read_command,
+};
+use crate::value::quote;
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct CommandUse {
+    /// The command around the value, with a mark for each other value.
+    pub before: String,
+    pub after: String,
+    /// The marks of the other values that may need quotes.
+    pub texts: Vec<char>,
+    pub usage: Usage,
+    /// Whether quorate puts the value in braces.
+    pub is_braced: bool,
+    /// Whether it follows a wrapper such as `sudo`.
+    pub is_wrapped: bool,
+    /// Whether it follows a `NAME=value` for its environment.
+    pub follows_assignment: bool,
+    /// Whether `sudo -i` or `sudo -s` hands it to a shell.
+    pub meets_login_shell: bool,
+    /// Whether it is only the name of a program, and no `command`.
+    pub is_one_word: bool,
+    /// Whether it is in the input of a shell, where the checks of its pipes do not fit.
+    pub is_unchecked_input: bool,
+}
+
+impl CommandUse {
+    pub(super) fn is_whole(&self) -> bool {
+        !self.is_unchecked_input && self.before.trim().is_empty() && self.after.trim().is_empty()
+    }
+
+    /// What only shows once the command stands in its place. Each of the two has been judged alone.
+    pub(super) fn misread(&self, command: &str) -> Option<Misreading> {
+        if self.is_one_word && quote(command) != command {
+            return None;
+        }
+        let command = command.replace(is_mark, "x");
+        // One simple command can only start a second shell.
+        let is_simple = !command.contains(['|', '&', ';', '\n', '$', '`']);
+        if is_simple && self.texts.is_empty() {
+            return None;
+        }
+        if self.is_unchecked_input {
+            return (has_lossy_pipe(&command) && !command.contains("pipefail"))
+                .then_some(Misreading::UncheckedInputPipe);
+        }
+        let sign = self.before.trim_end();
+        let is_split = comes_apart(&command, false) || is_pipe(&command);
+        if self.follows_assignment && is_split {
+            return Some(Misreading::SplitCommand);
+        }
+        if !self.is_braced
+            && (sign.ends_with("&&") || sign.ends_with('|'))
+            && comes_apart(&command, sign.ends_with("&&"))
+        {
+            return Some(Misreading::SplitCommand);
+        }
+        if self.is_wrapped && is_pipe(&command) {
+            return Some(Misreading::WrappedPipe);
+        }
+        let around = |command: &str| format!("{}{command}{}", self.before, self.after);
+        let (empty, filled) = match self.is_braced {
+            true => (around("x"), around(&format!("{{ {command}\n}}"))),
+            false => (around("x"), around(&command)),
+        };
+        let relayed = |text: &str| {
+            let marks = read_command(&CommandText::given(text, 0)).reread_values;
+            self.texts.iter().filter(|it| marks.contains(it)).count()
+        };
+        if relayed(&filled) > relayed(&empty) {
+            return Some(Misreading::StartsSecondShell);
+        }
+        let known = [
+            lost_kinds(&empty, self.usage),
+            lost_kinds(&command, Usage::default()),
+        ]
+        .concat();
+        let is_new = |it: &LossKind| !known.contains(it);
+        lost_kinds(&filled, self.usage)
+            .iter()
+            .any(is_new)
+            .then_some(Misreading::LostAtUse)
+    }
+}
+
+fn lost_kinds(text: &str, usage: Usage) -> Vec<LossKind> {
+    let losses = find_losses(text);
+    let kinds = losses.kinds.iter().map(|(kind, _)| match kind {
+        LossKind::BareSemicolon => LossKind::Semicolon,
+        kind => *kind,
+    });
+    let mut kinds = Vec::from_iter(kinds.filter(|it| usage.loses(it)));
+    if losses.checked_pipe.is_some() && (usage.has_ok || (usage.is_test && usage.accepts_no)) {
+        kinds.push(LossKind::EarlierAnswer);
+    }
+    kinds
+}

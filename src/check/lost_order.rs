@@ -1,0 +1,59 @@
+//! Finds a list whose order is lost because it becomes a set of nodes.
+
+use super::checker::Checker;
+use super::error::misleading::Misreading;
+use super::number_origin::Origin;
+use super::numbers::origin;
+use crate::diagnostic::Spanned;
+use crate::syntax::{ArithmeticOperator, Expression};
+
+type Written = Spanned<Expression>;
+
+/// Whether the author has put the nodes of a list into another order than that of their names.
+fn has_own_order(checker: &Checker<'_, '_>, list: &Written) -> bool {
+    let words = checker.words_of(list).unwrap_or_default();
+    let nodes: Option<Vec<_>> = words.iter().map(|it| checker.inventory.find(it)).collect();
+    nodes.is_some_and(|it| !it.is_sorted())
+        || matches!(origin(list, &checker.scope), Some(Origin::Ordered(_)))
+}
+
+/// Warns of an argument for a parameter of type `nodes` that a `for` goes through.
+pub(super) fn judge_ordered_argument(checker: &mut Checker<'_, '_>, list: &Written) {
+    if has_own_order(checker, list) {
+        checker.warn_misleading(Misreading::ParameterOrder, list.span);
+    }
+}
+
+/// Warns of a `+`, `-` or `&` that gives a set, if the order seems to be meant.
+pub(super) fn judge_set_operation(
+    checker: &mut Checker<'_, '_>,
+    left: &Written,
+    operator: ArithmeticOperator,
+    right: &Written,
+) {
+    let moves_node = operator == ArithmeticOperator::Add
+        && (takes_out(checker, left, right) || takes_out(checker, right, left));
+    if moves_node || has_own_order(checker, left) {
+        checker.warn_misleading(Misreading::OrderOfSet, left.span.join(right.span));
+    }
+}
+
+/// Whether a set is written as `… - node`.
+fn takes_out(checker: &Checker<'_, '_>, set: &Written, node: &Written) -> bool {
+    let text = |it: &Written| {
+        checker
+            .declared
+            .hints
+            .text_at(it.span)
+            .map(|it| it.trim_matches(['[', ']']))
+    };
+    match &set.node {
+        Expression::Group(inner) => takes_out(checker, inner, node),
+        Expression::Arithmetic { operator, right, .. } => {
+            operator.node == ArithmeticOperator::Subtract
+                && text(right).is_some()
+                && text(right) == text(node)
+        }
+        _ => false,
+    }
+}

@@ -1,0 +1,205 @@
+//! Finds guards that judge all rows of a table that may lack some: `match` skips the lines that do not fit.
+
+use std::cell::Cell;
+use std::collections::HashSet;
+
+use super::error::misleading::{Misleading, Misreading};
+use super::listed_words::constant_text;
+use crate::diagnostic::{Span, Spanned};
+use crate::syntax::{
+    Block, Expression, Fact, FilterCall, FilterForm, Guard, Quantifier, SimpleWord, Statement, Test, Tree,
+    find_all,
+};
+
+/// Most names that are followed for one condition.
+const MOST_NAMES: usize = 50;
+
+/// What a name stands for.
+struct Names<'t> {
+    lets: Vec<(&'t Spanned<String>, &'t Spanned<Expression>)>,
+    facts: Vec<&'t Fact>,
+}
+
+pub(super) fn find_skipped_lines(root: &dyn Tree, found: &mut Vec<Misleading>) {
+    let mut names = Names {
+        lets: Vec::new(),
+        facts: find_all(root),
+    };
+    let (mut conditions, mut refusals, mut lists) = (Vec::new(), Vec::new(), Vec::new());
+    for statement in find_all::<Statement>(root) {
+        match statement {
+            Statement::Let { name, value } => names.lets.push((name, value)),
+            Statement::Check { condition, .. } => conditions.push(&**condition),
+            Statement::Require { test, .. } | Statement::Wait { test, .. } => {
+                if let Test::Condition(condition) = &test.node {
+                    conditions.push(condition);
+                }
+            }
+            Statement::If { condition, body, .. } if refuses(body) => refusals.push(&**condition),
+            Statement::For { list, body, .. } if refuses(body) => lists.push(&**list),
+            _ => {}
+        }
+    }
+    // Whatever makes a runbook fail is a guard that is turned around.
+    for refusal in refusals {
+        let all = find_all::<Expression>(refusal).into_iter();
+        lists.extend(all.filter_map(|it| match it {
+            Expression::Quantified {
+                quantifier, table, ..
+            } if quantifier.node == Quantifier::Some => Some(&**table),
+            _ => None,
+        }));
+        conditions.push(refusal);
+    }
+    let judged = conditions
+        .into_iter()
+        .map(|it| (it, false))
+        .chain(lists.into_iter().map(|it| (it, true)));
+    let mut reported = HashSet::new();
+    for (value, needs_all) in judged {
+        if let Some((kind, at)) = names.find_template(value, needs_all, &Cell::new(MOST_NAMES))
+            && reported.insert(at)
+        {
+            found.push(kind.at(at));
+        }
+    }
+    found.extend(
+        find_all::<Guard>(root)
+            .into_iter()
+            .filter_map(find_only_loop)
+            .map(|it| Misreading::EmptyGuard.at(it)),
+    );
+}
+
+fn refuses(body: &Block) -> bool {
+    find_all::<Statement>(body).into_iter().any(|it| {
+        matches!(
+            it,
+            Statement::Check { .. } | Statement::Require { .. } | Statement::Simple(SimpleWord::Fail, _)
+        )
+    })
+}
+
+/// The measured list of a guard that checks nothing outside its `for`.
+fn find_only_loop(guard: &Guard) -> Option<Span> {
+    let mut others = guard
+        .body
+        .iter()
+        .filter(|it| !matches!(it.node, Statement::Let { .. }));
+    let (Some(Statement::For { list, .. }), None) = (others.next().map(|it| &it.node), others.next()) else {
+        return None;
+    };
+    // Any other filter that reads a table fails if it finds no row.
+    let filters = find_all::<FilterCall>(&guard.body);
+    let may_be_empty = filters
+        .iter()
+        .any(|it| ["json", "lines"].contains(&it.name.node.as_str()));
+    may_be_empty.then_some(list.span)
+}
+
+impl Names<'_> {
+    /// The template behind a value. `needs_all` says that something further out judges all of its rows.
+    fn find_template(
+        &self,
+        value: &Spanned<Expression>,
+        needs_all: bool,
+        names: &Cell<usize>,
+    ) -> Option<(Misreading, Span)> {
+        match &value.node {
+            Expression::Group(inner) | Expression::Not(inner) => self.find_template(inner, needs_all, names),
+            Expression::And(left, right)
+            | Expression::Or(left, right)
+            | Expression::Compare { left, right, .. } => self
+                .find_template(left, false, names)
+                .or_else(|| self.find_template(right, false, names)),
+            Expression::Quantified {
+                quantifier, table, ..
+            } => {
+                let needs_all = !matches!(quantifier.node, Quantifier::Some | Quantifier::AtLeast(_));
+                self.find_template(table, needs_all, names)
+            }
+            Expression::Pipeline { source, filters } if constant_text(&source.node).is_none() => {
+                let (mut needs_all, mut is_counted, mut is_narrowed) = (needs_all, false, false);
+                let is_sorted = filters.iter().any(|it| it.node.name.node == "sort");
+                for filter in filters.iter().rev() {
+                    match filter.node.name.node.as_str() {
+                        "match" if needs_all => {
+                            return Some((Misreading::SkippedLines, lenient_template(&filter.node)?));
+                        }
+                        "pairs" if needs_all && !is_narrowed => {
+                            return Some((Misreading::SkippedPairs, filter.span));
+                        }
+                        "match" | "pairs" => return None,
+                        "where" => {
+                            needs_all |= is_counted;
+                            is_narrowed = true;
+                        }
+                        "count" => is_counted = true,
+                        "max" | "min" | "same" | "sum" => needs_all = true,
+                        "first" | "last" if is_sorted => needs_all = true,
+                        // These fail if the line is missing, or drop lines on purpose.
+                        "first" | "last" | "only" | "known" => return None,
+                        _ => {}
+                    }
+                }
+                let found = self.find_template(source, needs_all, names);
+                // A `where` picks the keys that matter.
+                found.filter(|(kind, _)| !(is_narrowed && matches!(kind, Misreading::SkippedPairs)))
+            }
+            Expression::On(on) => self.find_in_block(&on.body, needs_all, names),
+            Expression::Locally(body) => self.find_in_block(body, needs_all, names),
+            Expression::Variable(variable) if variable.fields.is_empty() => {
+                let is_meant = |name: &Spanned<String>| {
+                    name.node == variable.name.node && name.span.start < value.span.start
+                };
+                let (_, bound) = self.lets.iter().rfind(|(name, _)| is_meant(name))?;
+                self.find_template(bound, needs_all, spend(names)?)
+            }
+            Expression::Name(name)
+            | Expression::Call {
+                name: Spanned { node: name, .. },
+                ..
+            } => {
+                let fact = self.facts.iter().find(|it| it.name.node == *name)?;
+                self.find_in_block(&fact.body, needs_all, spend(names)?)
+            }
+            _ => None,
+        }
+    }
+
+    fn find_in_block(
+        &self,
+        body: &[Spanned<Statement>],
+        needs_all: bool,
+        names: &Cell<usize>,
+    ) -> Option<(Misreading, Span)> {
+        match &body.last()?.node {
+            Statement::Value(value) => self.find_template(value, needs_all, names),
+            Statement::On(on) => self.find_in_block(&on.body, needs_all, names),
+            Statement::Locally(body) => self.find_in_block(body, needs_all, names),
+            _ => None,
+        }
+    }
+}
+
+/// The template of a `match` without `strict=`, if it has a field that a word such as `N/A` does not fit.
+fn lenient_template(call: &FilterCall) -> Option<Span> {
+    let FilterForm::Plain(arguments) = &call.form else {
+        return None;
+    };
+    if arguments.named.iter().any(|(name, _)| name.node == "strict") {
+        return None;
+    }
+    let template = arguments.positional.first()?;
+    let text = constant_text(&template.node)?;
+    let fields = text.split('{').filter_map(|it| it.split_once('}'));
+    let mut kinds = fields.filter_map(|(field, _)| field.split_once(':'));
+    kinds
+        .any(|(_, kind)| !["string", "path", "service"].contains(&kind.trim()))
+        .then_some(template.span)
+}
+
+fn spend(names: &Cell<usize>) -> Option<&Cell<usize>> {
+    names.set(names.get().checked_sub(1)?);
+    Some(names)
+}

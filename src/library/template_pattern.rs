@@ -1,0 +1,61 @@
+//! The regular expressions for the parts of a template of `match`.
+
+use crate::value::Type;
+
+/// Text as written, but any blanks match any others, and a line may continue on an indented one.
+pub(super) fn push_text(pattern: &mut String, text: &str) {
+    let mut rest = text;
+    while let Some(letter) = rest.chars().next() {
+        let (piece, after) = if letter.is_whitespace() {
+            let after = rest.trim_start();
+            let blanks = &rest[..rest.len() - after.len()];
+            let any = if blanks.contains('\n') {
+                r"[ \t\r]*\n\s*"
+            } else {
+                r"(?:[ \t]+|[ \t\r]*\n[ \t]+)"
+            };
+            (any.to_owned(), after)
+        } else {
+            let end = rest.find(char::is_whitespace).unwrap_or(rest.len());
+            (regex::escape(&rest[..end]), &rest[end..])
+        };
+        pattern.push_str(&piece);
+        rest = after;
+    }
+}
+
+/// What stands before a field's own pattern, so that a line with `+5`, `1.5s` or `3GiB` is not skipped. The last two give
+/// an unknown cell.
+pub(super) fn foreign_pattern(kind: Option<&Type>) -> &'static str {
+    match kind {
+        Some(Type::Int | Type::Number | Type::Percent) => r"\+?",
+        Some(Type::Duration) => r"(?:[0-9]+[dhm] ?)*[0-9]+\.[0-9]+(?:ms|[smhd])|",
+        Some(Type::Size) => r"[0-9]+(?:\.[0-9]+)?(?:kB|[KMGTP]i?|[KMGTP]iB)(?-u:\b)|",
+        _ => "",
+    }
+}
+
+/// What a field matches. A text ends where the next part matches, or at the end of its line.
+pub(super) fn field_pattern(kind: Option<&Type>, is_last: bool) -> String {
+    let pattern = match kind {
+        None => r"[^\s,;()]+",
+        Some(Type::Int) => r"-?[0-9]+",
+        Some(Type::Number) => r"-?(?:[0-9]+(?:\.[0-9]+)?|\.[0-9]+)(?:[eE][-+]?[0-9]+)?",
+        Some(Type::Bool) => "yes|no|true|false",
+        Some(Type::Duration) => r"[0-9]+(?:ms|[smhd])(?: ?[0-9]+(?:ms|[smhd]))*",
+        Some(Type::Size) => r"[0-9]+(?:\.[0-9]+)?[KMGTP]?B",
+        Some(Type::Percent) => r"-?[0-9]+(?:\.[0-9]+)?%",
+        Some(Type::Ratio) => r"[0-9]+:[0-9]+",
+        Some(Type::Version) => r"[0-9]+(?:\.[0-9]+)*",
+        Some(Type::Path | Type::Service) => r"[^\s,;()]+",
+        Some(Type::Choice(words)) => {
+            let mut words: Vec<String> = words.iter().map(|word| regex::escape(word)).collect();
+            // The longest first, so that `up` does not hide `upgrading`.
+            words.sort_by_key(|word| std::cmp::Reverse(word.len()));
+            return words.join("|");
+        }
+        Some(_) if is_last => r"[^\r\n]+",
+        Some(_) => r"[^\r\n]+?",
+    };
+    pattern.to_owned()
+}

@@ -1,0 +1,105 @@
+//! The names that `rm -r` gets. Where a part of one is empty, it removes the folder above.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+use shuck_ast::{Command, Stmt};
+
+use super::is_mark;
+use super::outcome::wrapped_program;
+use super::tree::{assignments, has_option, is_pipe, program_name, written_arguments};
+
+/// A variable that is all of the last name in a path. Expanding it once more changes nothing.
+static LAST_NAME: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"(^|/)"*(\$[A-Za-z0-9]\w*|\$\{[A-Za-z0-9][^}$(`=?\["]*\})"*(/?"?\*|/"?)?$"#)
+        .expect("it is tested")
+});
+
+/// A variable, and a substitution that is empty if its argument is.
+static EXPANSION: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"\$\((?:basename|echo) (\p{Co})\)|\$\{(\w+)\}").expect("it is tested"));
+
+fn removes_folders(statement: &Stmt, source: &str) -> bool {
+    let arguments = written_arguments(statement, source);
+    let is_recursive =
+        "rR".chars().any(|it| has_option(&arguments, it)) || arguments.contains(&"--recursive");
+    is_recursive && wrapped_program(statement, source).as_deref() == Some("rm")
+}
+
+/// The expansions that must not be empty, such as `$name` in `rm -r old/$name`.
+pub(super) fn removed_expansions(statement: &Stmt, source: &str) -> Vec<String> {
+    if !removes_folders(statement, source) {
+        return Vec::new();
+    }
+    let mut found = Vec::new();
+    for word in written_arguments(statement, source) {
+        if let Some(name) = LAST_NAME.captures(word).filter(|_| !word.contains(['\'', '\\']))
+            && name[2] != *word.trim_matches('"')
+            && !name[2].contains(is_mark)
+        {
+            found.push(name[2].to_owned());
+        }
+    }
+    found
+}
+
+/// The values that make up a whole name by way of the shell or another program, as in `old/$(basename VALUE)`,
+/// `${base}VALUE` and `printf '%s/%s' old VALUE`.
+pub(super) fn find_removed_values(statements: &[(&Stmt, bool)], source: &str) -> Vec<char> {
+    if !statements.iter().any(|(it, _)| removes_folders(it, source)) {
+        return Vec::new();
+    }
+    let mut names = String::new();
+    for (statement, _) in statements {
+        let arguments = written_arguments(statement, source);
+        if removes_folders(statement, source) {
+            for word in arguments.iter().filter(|it| it.contains('$')) {
+                let path = EXPANSION
+                    .replace_all(&word.replace('"', ""), |it: &regex::Captures<'_>| {
+                        match (it.get(1), it.get(2)) {
+                            (Some(mark), _) => mark.as_str().to_owned(),
+                            (_, Some(name)) if holds_folder(name.as_str(), source) => "/".to_owned(),
+                            _ => "x".to_owned(),
+                        }
+                    })
+                    .into_owned();
+                names.extend(path.split('/').filter(|it| it.chars().all(is_mark)));
+            }
+        }
+        if let (Some("printf"), [format, .., last]) =
+            (program_name(statement, source).as_deref(), &arguments[..])
+            && format
+                .trim_end_matches(['\'', '"'])
+                .trim_end_matches("\\n")
+                .ends_with("/%s")
+            && source[..statement.span.start.offset()].ends_with("$(")
+        {
+            names.extend(last.chars().filter(|_| last.chars().all(is_mark)));
+        }
+        for added in assignments(statement) {
+            let (name, value) = added.span.slice(source).split_once("+=").unwrap_or_default();
+            if value.chars().all(is_mark) && holds_folder(name, source) {
+                names.push_str(value);
+            }
+        }
+        // Without `-0`, `xargs` skips an empty name.
+        if let Command::Binary(pipe) = &statement.command
+            && is_pipe(pipe.op)
+            && program_name(&pipe.left, source).as_deref() == Some("printf")
+            && removes_folders(&pipe.right, source)
+            && written_arguments(&pipe.right, source).contains(&"-0")
+            && pipe.right.span.slice(source).contains('/')
+        {
+            names.push_str(pipe.left.span.slice(source));
+        }
+    }
+    names.chars().filter(|it| is_mark(*it)).collect()
+}
+
+/// Whether the text gives a variable a value that ends with a slash.
+fn holds_folder(name: &str, source: &str) -> bool {
+    let mut values = source
+        .split_whitespace()
+        .filter_map(|it| it.strip_prefix(name)?.strip_prefix('='));
+    values.any(|it| it.trim_end_matches(['"', ';']).ends_with('/'))
+}
