@@ -95,7 +95,7 @@ impl Checker<'_, '_> {
             _ => None,
         };
         if result == Some(Type::Nodes) {
-            super::lost_order::judge_set_operation(self, left, operator, right);
+            super::lost_order::note_set_operation(self, left, (operator, sign), right);
         }
         if result == Some(Type::Size) || (operator == O::Multiply && [&one, &two].contains(&&Type::Size)) {
             self.scope.origins.insert(sign, Origin::ComputedSize);

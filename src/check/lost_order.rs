@@ -4,7 +4,7 @@ use super::checker::Checker;
 use super::error::misleading::Misreading;
 use super::number_origin::Origin;
 use super::numbers::origin;
-use crate::diagnostic::Spanned;
+use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{ArithmeticOperator, Expression};
 
 type Written = Spanned<Expression>;
@@ -24,17 +24,24 @@ pub(super) fn judge_ordered_argument(checker: &mut Checker<'_, '_>, list: &Writt
     }
 }
 
-/// Warns of a `+`, `-` or `&` that gives a set, if the order seems to be meant.
-pub(super) fn judge_set_operation(
+/// Notes a `+`, `-` or `&` that gives a set, if the order seems to be meant.
+pub(super) fn note_set_operation(
     checker: &mut Checker<'_, '_>,
     left: &Written,
-    operator: ArithmeticOperator,
+    (operator, sign): (ArithmeticOperator, Span),
     right: &Written,
 ) {
     let moves_node = operator == ArithmeticOperator::Add
         && (takes_out(checker, left, right) || takes_out(checker, right, left));
     if moves_node || has_own_order(checker, left) {
-        checker.warn_misleading(Misreading::OrderOfSet, left.span.join(right.span));
+        checker.scope.origins.insert(sign, Origin::Reordered);
+    }
+}
+
+/// Warns of such a set where its order counts: in a `for`, or before `first` or `last`.
+pub(super) fn judge_ordered_use(checker: &mut Checker<'_, '_>, set: &Written) {
+    if origin(set, &checker.scope) == Some(Origin::Reordered) {
+        checker.warn_misleading(Misreading::OrderOfSet, set.span);
     }
 }
 

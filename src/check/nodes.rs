@@ -113,6 +113,7 @@ impl Checker<'_, '_> {
 
     /// Warns of a loop over a parameter that has lost the order in which it was given.
     pub(super) fn judge_turns(&mut self, list: &Spanned<Expression>) {
+        super::lost_order::judge_ordered_use(self, list);
         let Expression::Variable(variable) = &list.node else {
             return;
         };

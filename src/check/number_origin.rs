@@ -31,4 +31,6 @@ pub(super) enum Origin {
     MayWiden,
     /// A parameter of type `nodes` that a `for` goes through.
     Looped,
+    /// A set of nodes that is made of a list in another order.
+    Reordered,
 }

@@ -89,12 +89,19 @@ fn find_only_loop(guard: &Guard) -> Option<Span> {
     let (Some(Statement::For { list, .. }), None) = (others.next().map(|it| &it.node), others.next()) else {
         return None;
     };
-    // Any other filter that reads a table fails if it finds no row.
-    let filters = find_all::<FilterCall>(&guard.body);
-    let may_be_empty = filters
-        .iter()
-        .any(|it| ["json", "lines"].contains(&it.name.node.as_str()));
-    may_be_empty.then_some(list.span)
+    let named = guard.body.iter().find_map(|it| match (&it.node, &list.node) {
+        (Statement::Let { name, value }, Expression::Variable(variable))
+            if name.node == variable.name.node =>
+        {
+            Some(value)
+        }
+        _ => None,
+    });
+    // The filters that read a table fail if they find no row, and after a `where` none may be meant.
+    let last = find_all::<FilterCall>(&**named.unwrap_or(list)).pop()?;
+    ["json", "lines"]
+        .contains(&last.name.node.as_str())
+        .then_some(list.span)
 }
 
 impl Names<'_> {

@@ -149,8 +149,8 @@ impl Checker<'_, '_> {
                 self.branches(body, otherwise.as_ref());
             }
             Statement::For { name, list, body } => {
-                self.judge_turns(list);
                 self.for_loop(name, list, body, at);
+                self.judge_turns(list);
             }
             Statement::Require { test, otherwise } => {
                 self.test(test);

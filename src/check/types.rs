@@ -63,6 +63,12 @@ impl Checker<'_, '_> {
             Expression::Pipeline { source, filters } => {
                 self.judge_pipeline(source, filters);
                 let kind = self.infer(source);
+                if filters
+                    .first()
+                    .is_some_and(|it| ["first", "last"].contains(&it.node.name.node.as_str()))
+                {
+                    super::lost_order::judge_ordered_use(self, source);
+                }
                 self.pipeline(kind, filters)
             }
             Expression::On(on) => self.on_value(on, at),

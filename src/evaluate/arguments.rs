@@ -141,7 +141,7 @@ impl Context<'_> {
         wanted: &Type,
     ) -> Result<Value, Stop> {
         match (&written.node, wanted) {
-            (Expression::Text(template), _) if wanted.holds_commands() => self.command_value(frame, template),
+            (Expression::Text(template), Type::Command) => self.command_value(frame, template),
             (Expression::Group(inner), _) if wanted.holds_commands() => {
                 self.evaluate_loosely(frame, inner, wanted)
             }

@@ -359,12 +359,8 @@ fn is_amount(value: &Value) -> bool {
     )
 }
 
-/// Whether one of the two is a text that cannot be read as the amount beside it, says "nobody" beside a node, or has the other for one of its lines.
+/// Whether one of the two is a text that cannot be read as the amount beside it, or that says "nobody" beside a node.
 fn is_unreadable(left: &Value, right: &Value) -> bool {
-    if let (Some(left), Some(right)) = (text_of(left), text_of(right)) {
-        let is_line_of = |line: &str, text: &str| !line.is_empty() && text.split('\n').any(|it| it == line);
-        return is_line_of(left, right) || is_line_of(right, left);
-    }
     if let (Value::Node(_), other) | (other, Value::Node(_)) = (left, right) {
         let is_nobody = |it: &str| ["", "-", "error", "n/a", "nil", "none", "null", "unknown"].contains(&it);
         return text_of(other).is_some_and(|it| is_nobody(&it.trim().to_lowercase()));

@@ -91,30 +91,6 @@ pub(super) fn has_sibling(word: &str, after: &str) -> bool {
     next.contains(is_digit) && word.replace(is_digit, "") == next.replace(is_digit, "")
 }
 
-/// Whether a comma joins another word, as in `Ready,SchedulingDisabled`, and not a key, as in `up,since=5`.
-pub(super) fn goes_on_with_word(after: &str) -> bool {
-    let rest = after
-        .split_whitespace()
-        .next()
-        .filter(|_| after.starts_with(','))
-        .unwrap_or_default();
-    rest.get(1..)
-        .is_some_and(|it| it.starts_with(|it: char| it.is_ascii_alphabetic()))
-        && !rest.contains(['=', ':'])
-}
-
-/// Whether a word of the text begins with this key. Then `jmx.port=` is another key than `port=`; otherwise it may be meant.
-pub(super) fn has_whole_key(text: &str, key: &str) -> bool {
-    key.starts_with(|it: char| it.is_ascii_alphabetic())
-        && text.split_ascii_whitespace().any(|it| it.starts_with(key))
-}
-
-pub(super) fn follows_dotted_word(before: &str) -> bool {
-    before
-        .strip_suffix('.')
-        .is_some_and(|it| it.ends_with(|it: char| it.is_ascii_alphanumeric()))
-}
-
 /// Whether a point or a sign before a number belongs to it, as in `.5` and `-5GB`, but not in `disk-5GB` or `...5`.
 pub(super) fn has_prefix(before: &str, number: &str) -> bool {
     let mut letters = before.chars().rev();

@@ -6,9 +6,8 @@ use std::sync::Arc;
 use regex::{Captures, Regex};
 
 use super::boundaries::{
-    follows_dotted_word, follows_larger_unit, goes_on_after, goes_on_before, goes_on_with_thousands,
-    goes_on_with_word, has_prefix, has_sibling, has_whole_key, is_below_line, is_exponent, is_grouped,
-    is_joined, is_next_key, is_prerelease, precedes_smaller_unit,
+    follows_larger_unit, goes_on_after, goes_on_before, goes_on_with_thousands, has_prefix, has_sibling,
+    is_below_line, is_exponent, is_grouped, is_joined, is_next_key, is_prerelease, precedes_smaller_unit,
 };
 use super::error::{accept_none, keep_lines_first, show_line};
 use super::template_pattern::{field_pattern, foreign_pattern, push_text};
@@ -136,21 +135,16 @@ fn find_matches(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
         lines
             .map(|line| match regex.captures(line) {
                 Some(found) if found.get(0).is_some_and(|all| all.start() == 0) => {
-                    read_match(&template, &found, line, true)
+                    read_match(&template, &found, line)
                 }
-                _ => unknown_row(&template, messages::unexpected_line(&show_line(line))),
+                _ => unknown_row(&template, line),
             })
             .collect()
     } else {
-        let key = written.split(['{', ' ']).next().unwrap_or_default();
-        let has_key = has_whole_key(&text, key);
-        let read = |found: Captures<'_>| match found.get(0) {
-            Some(all) if has_key && follows_dotted_word(&text[..all.start()]) => {
-                unknown_row(&template, messages::part_of_longer(&show_line(all.as_str())))
-            }
-            _ => read_match(&template, &found, &text, false),
-        };
-        regex.captures_iter(&text).map(read).collect()
+        let matches = regex.captures_iter(&text);
+        matches
+            .map(|found| read_match(&template, &found, &text))
+            .collect()
     };
     if rows.is_empty() {
         let what = messages::nothing_like(&show_line(written));
@@ -172,15 +166,15 @@ fn is_strict(arguments: &FilterArguments) -> Result<bool, String> {
     }
 }
 
-fn unknown_row(template: &Template, why: String) -> Row {
-    let cell = Value::unknown(why);
+fn unknown_row(template: &Template, line: &str) -> Row {
+    let cell = Value::unknown(messages::unexpected_line(&show_line(line)));
     Row {
         columns: template.columns.clone(),
         cells: template.columns.iter().map(|_| cell.clone()).collect(),
     }
 }
 
-fn read_match(template: &Template, found: &Captures<'_>, text: &str, is_strict: bool) -> Row {
+fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
     let last = template.columns.len();
     let in_word = found
         .get(0)
@@ -238,7 +232,7 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str, is_strict: 
             && all.end == part.end()
             && all.start < part.start()
             && !before.ends_with(',')
-            && (has_sibling(part.as_str(), after) || (is_strict && goes_on_with_word(after)));
+            && has_sibling(part.as_str(), after);
         let is_cut = is_path_cut
             || is_list_cut
             || has_decimal_comma

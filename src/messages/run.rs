@@ -29,6 +29,7 @@ messages! {
     must_hold_for() = "the condition is met now, but must stay met for another";
     waited_unmeasured(length, guard, why) = "waited {length} for `{guard}`, which cannot be checked: {why}";
     waited_in_vain(length, guard, why) = "timed out after {length} waiting for `{guard}`: {why}";
+    while_is_unknown(state, why) = "{state}; its `as long as` condition cannot be checked ({why})";
     wait_is_pointless(guard, why) = "its `as long as` condition, `{guard}`, is false ({why})";
     gave_up_waiting(guard, length, why) = "stopped waiting for `{guard}` after {length}: {why}";
     not_a_count(value) = "expected a count of 0 or more, but got {value}";

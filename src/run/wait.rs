@@ -143,10 +143,8 @@ impl Executor<'_> {
                     let verdict = self
                         .wait_unless_interrupted(context, &what, self.judge_or_assume(context, test))
                         .await??;
-                    // Time in which it may have been false does not count as holding.
-                    if matches!((&verdict.truth, look), (Truth::Unknown(_), Look::HoldsFor(_))) {
-                        window = Holding::default();
-                        reason.clone_from(&verdict.reason);
+                    if let Truth::Unknown(_) = verdict.truth {
+                        reason = messages::while_is_unknown(&reason, &verdict.reason);
                     }
                     let why = || messages::wait_is_pointless(&describe_test(&test.node), &verdict.reason);
                     matches!(verdict.truth, Truth::No).then(why)

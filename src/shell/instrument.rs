@@ -351,8 +351,8 @@ impl Rewriter<'_> {
                         at,
                         before: "\"$(_qv=".to_owned(),
                         after: format!(
-                            " || :; ((_qv, 1)) && {} || _q 126 '[['; printf %s \"$_qv\")\"",
-                            test_number(&value, is_answer)
+                            " || :; ((_qv, 1)) && {} || _q 126 '[[ without a number'; printf %s \"$_qv\")\"",
+                            test_number(&value, is_answer && !written.contains(":-"))
                         ),
                     });
                 }
@@ -372,7 +372,7 @@ impl Rewriter<'_> {
                     );
                     wrappings.push(Wrapping {
                         at: start..start + written.len(),
-                        before: format!("{{ {tests}( {open}, 1)) ) || _q 126 '(('; "),
+                        before: format!("{{ {tests}( {open}, 1)) ) || _q 126 '(( without a number'; "),
                         after: "; }".to_owned(),
                     });
                 }

@@ -28,24 +28,14 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
     ),
     ("name state\nDB UP", "$v | columns | count", Some("[1]")),
     (
-        "jmx.port=99\nport=80",
-        r#"$v | match "port={p: int}" | get p | first"#,
-        None,
-    ),
-    (
-        "net.ipv4.forward = 1",
-        r#"$v | match "forward = {p: int}" | get p"#,
+        "# keep swappiness low\nvm.swappiness = 1",
+        r#"$v | match "swappiness = {p: int}" | get p"#,
         Some("[1]"),
     ),
     (
-        "n1 Ready,Cordoned 5d",
+        "/data rw,noatime",
         r#"$v | match "{n} {s}" strict=yes | get s"#,
-        None,
-    ),
-    (
-        "n1 Ready,since=5d",
-        r#"$v | match "{n} {s}" strict=yes | get s"#,
-        Some("[Ready]"),
+        Some("[rw]"),
     ),
     ("Isr: 1,2,3", r#"$v | match "Isr: {n}" | get n"#, None),
     ("peers n1,n2", r#"$v | match "peers {n}" | get n"#, None),
@@ -790,18 +780,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     ),
     (
         r#"on a < let f = probe "seq 2"; run "[[ -e $f ]] || save x" >"#,
-        None,
-    ),
-    (
-        r#"on a < require ((probe "echo up && echo failed") is not "failed"); run "save x" >"#,
-        None,
-    ),
-    (
-        r#"on a < require ((probe "echo up && echo up") is not "failed"); run "save x" >"#,
-        Some("[x]"),
-    ),
-    (
-        r#"on a < wait up to 2s until (succeeds "true") holding 1s as long as (succeeds "missing"); run "save x" >"#,
         None,
     ),
     (
@@ -2727,7 +2705,7 @@ const WHOLE_PAIRS: &[(&str, &str)] = &[
     ),
     (
         r#"verb v(all: command...) < for c in $all < run "$c" > >; on a < let q = probe "id"; v ["touch $q"] >"#,
-        r#"verb v(all: command...) < for c in $all < run "$c" > >; on a < let q = probe "id"; v "touch $q" >"#,
+        r#"verb v(all: command...) < for c in $all < run "$c" > >; on a < v ["touch $node"] >"#,
     ),
     (
         r#"let order = [c b a]; for h in ($order - db) < note $h >"#,
@@ -2947,7 +2925,7 @@ fn script_warns_of_a_command_that_it_cannot_check() {
             false,
         ),
         (
-            r#"param c: command = "fine &>log"; on a < run "$c x" >"#,
+            r#"param c: command = "cd . && fine"; on a < run "$c x" >"#,
             &[],
             true,
         ),

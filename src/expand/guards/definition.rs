@@ -49,7 +49,7 @@ impl Expander<'_> {
             return self.expression(function, scope, &whole);
         }
         match (&written.node, wanted) {
-            (Expression::Text(template), _) if wanted.holds_commands() => {
+            (Expression::Text(template), Type::Command) => {
                 let mut code = |form| self.command_in_form(scope, template, form);
                 let forms = [code(Form::Embedded)?, code(Form::Question)?, code(Form::Written)?];
                 self.has_command_forms |= forms.iter().any(|it| *it != forms[0]);

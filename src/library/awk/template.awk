@@ -17,17 +17,11 @@ function filter_match(value, template, strict, or_none,    why, table) {
 }
 
 # One row for each match, wherever it begins.
-function rows_of_matches(text,    at, end, rows, has_key) {
+function rows_of_matches(text,    at, end, rows) {
     match_text = text
-    match_is_strict = 0
-    # If a word begins with the key, "jmx.port=" is another key than "port=".
-    gsub(/[\t\r\n]/, " ", text)
-    has_key = piece_kind[1] == "=" && piece_text[1] ~ /^[A-Za-z]/ && index(" " text, " " piece_text[1])
     for (at = 1; (at = next_start(at)) > 0; at = end > at ? end : at + 1) {
         end = match_pieces(1, at)
-        if (end && has_key && letters_before(at, 2) ~ /[A-Za-z0-9][.]$/)
-            rows = rows "\036" matched_row("?" @part_of_longer(show_line(substr(match_text, at, end - at))))
-        else if (end) rows = rows "\036" matched_row(in_word(at, end))
+        if (end) rows = rows "\036" matched_row(in_word(at, end))
     }
     return rows
 }
@@ -49,7 +43,6 @@ function letters_before(at, most) {
 # One row for each line that is not blank; it is unknown unless the line begins with the template.
 function rows_of_lines(text,    lines, count, at, rows, end) {
     count = text_lines(text, lines)
-    match_is_strict = 1
     for (at = 1; at <= count; at++) {
         match_text = trim(lines[at])
         if (match_text == "") continue
@@ -111,8 +104,6 @@ function read_field_value(piece,    text, v) {
 # Whether a word is the first of a list such as n1,n2: the next one differs only in digits.
 function has_sibling(word, at,    next_word) {
     if (substr(match_text, at, 1) != ",") return 0
-    # With strict=yes, so is "Ready" of "Ready,SchedulingDisabled".
-    if (match_is_strict && substr(match_text, at, run_end(at, "[^[:space:]]") - at) ~ /^,[A-Za-z][^=:]*$/) return 1
     next_word = substr(match_text, at + 1, run_end(at + 1, "[^[:space:],;()]") - at - 1)
     gsub(/[0-9]/, "", word)
     return gsub(/[0-9]/, "", next_word) && (word "") == (next_word "")

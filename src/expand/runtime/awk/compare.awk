@@ -85,18 +85,11 @@ function is_amount(v) {
     return index("iafv%sdrb", substr(v, 1, 1)) > 0
 }
 
-# Whether one of two values is a text that cannot be read as the amount beside it, says "nobody" beside a node, or has
-# the other for one of its lines.
+# Whether one of two values is a text that cannot be read as the amount beside it, or that says "nobody" beside a node.
 function is_unreadable(a, b,    keys) {
-    if (a ~ /^[tpS]./ && b ~ /^[tpS]./) return is_line_of(show(a), show(b)) || is_line_of(show(b), show(a))
     if (a ~ /^n/ || b ~ /^n/) return (a ~ /^[tpS]/ || b ~ /^[tpS]/) && tolower(trim(show(a ~ /^n/ ? b : a))) ~ /^(-|error|n\/a|nil|none|null|unknown)?$/
     if (!(a ~ /^[tpS]/ && is_amount(b)) && !(b ~ /^[tpS]/ && is_amount(a))) return 0
     return pair_readings(a, b, keys) == ""
-}
-
-# Whether a text is one of the lines of another.
-function is_line_of(line, text) {
-    return !index(line, "\n") && index("\n" text "\n", "\n" line "\n") > 0
 }
 
 # The plausible scales of two values.
