@@ -136,6 +136,13 @@ fn value_that_the_shell_relays_is_reported() {
 }
 
 #[test]
+fn option_of_the_command_behind_xargs_is_no_placeholder() {
+    let host = Host::new("dash", Way::Run);
+    let runbook = r#"on a < let v = probe "id"; probe "echo $v | xargs sed -ie s/a/b/" >"#;
+    assert_eq!(host.findings_of_whole(runbook), ["acts_while_looking"]);
+}
+
+#[test]
 fn empty_variable_never_makes_rm_remove_the_folder_above() {
     let commands = [
         "n=$(cat value) && rm -r old/$n",

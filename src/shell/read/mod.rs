@@ -434,9 +434,14 @@ impl Reader<'_> {
         }
         let incoming = incoming_values(&self.commands, &fed_by, input);
         follow_values(self, &words, incoming.as_deref());
-        let replaced = placeholder(&words)
-            .filter(|it| takes_words && !it.is_empty())
-            .map(str::to_owned);
+        // The command behind `xargs` may have an `-i` of its own.
+        let replaced = match &behind[..] {
+            [WrappedCommand::Words(inner)] if takes_words => {
+                placeholder(&words[..words.len().saturating_sub(inner.len())])
+            }
+            _ => None,
+        };
+        let replaced = replaced.filter(|it| !it.is_empty()).map(str::to_owned);
         let is_trap = self.is_in_trap || words.first().is_some_and(|name| name[0] == "trap");
         let was_in_trap = std::mem::replace(&mut self.is_in_trap, is_trap);
         let simple = Simple {
