@@ -95,6 +95,7 @@ fn value_arrives_unchanged_or_is_stopped() {
 
 /// The shell makes something of the value, and a second shell runs that.
 const RELAYS: &[&str] = &[
+    "x=%v && sh -c \"save ${x:-none}\"",
     "mapfile -t all <<<%v && eval \"save ${all[0]}\"",
     ": ${x:=%v} && eval \"save $x\"",
     "x=%v && sh -c \"save ${x%.log}\"",
@@ -139,6 +140,13 @@ fn value_that_the_shell_relays_is_reported() {
 fn option_of_the_command_behind_xargs_is_no_placeholder() {
     let host = Host::new("dash", Way::Run);
     let runbook = r#"on a < let v = probe "id"; probe "echo $v | xargs sed -ie s/a/b/" >"#;
+    assert_eq!(host.findings_of_whole(runbook), ["acts_while_looking"]);
+}
+
+#[test]
+fn default_of_a_variable_with_a_value_is_still_read() {
+    let host = Host::new("dash", Way::Run);
+    let runbook = r#"on a < let v = probe "id"; probe "p=$v && \${p:-rm} old" >"#;
     assert_eq!(host.findings_of_whole(runbook), ["acts_while_looking"]);
 }
 

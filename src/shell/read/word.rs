@@ -67,14 +67,14 @@ impl Reader<'_> {
         }
     }
 
-    /// The text of a variable with a value in it, if this is an expansion such as `${name%.log}` or `${name:-x}`.
+    /// The text of a variable with a value in it, if this is an expansion such as `${name%.log}`.
     fn reshaped_value(&self, written: &str) -> Option<String> {
         let inner = written.strip_prefix("${").filter(|it| !it.contains(['(', '`']))?;
         let end = inner.find(|it: char| !it.is_ascii_alphanumeric() && it != '_')?;
         let (name, operation) = inner.split_at(end);
         // A replacement such as `${name//\'/…}` may quote the value.
         if !operation.starts_with(['%', '#', '/', '^', ',', ':', '['])
-            || operation.starts_with(":+")
+            || [":+", ":-", ":="].iter().any(|it| operation.starts_with(it))
             || operation.contains('\'')
         {
             return None;
@@ -100,10 +100,12 @@ impl Reader<'_> {
                 operand_word_ast: Some(otherwise),
                 ..
             }) if matches!(**operator, ParameterOp::UseDefault | ParameterOp::AssignDefault) => {
-                let otherwise = self.word(otherwise, source, fed_by);
+                let mut otherwise = self.word(otherwise, source, fed_by);
                 if matches!(**operator, ParameterOp::AssignDefault) {
                     learn_derived(self, reference.name.as_str(), &otherwise[0]);
                 }
+                let held = self.names.get(reference.name.as_str());
+                otherwise.extend(held.and_then(|it| it.texts.iter().find_map(|text| derived(text))));
                 append_one_of(choices, &otherwise);
             }
             _ => self.append_unknown(choices),
