@@ -146,8 +146,7 @@ pub(super) struct Learned {
     pub(super) picks_from_any_sort: bool,
     pub(super) rowless: BTreeSet<Span>,
     pub(super) one_line: BTreeSet<Span>,
-    pub(super) doubts_rows: BTreeSet<Span>,
-    pub(super) nonempty: BTreeMap<Span, (super::program::EmptyMeaning, String)>,
+    pub(super) nonempty: BTreeMap<Span, super::program::EmptyMeaning>,
     pub(super) file_parameters: Vec<(String, Span)>,
     pub(super) relayed_parameters: Vec<(String, Span)>,
     /// Parameters of type `command` with each place where they run.
@@ -255,7 +254,6 @@ impl Checker<'_, '_> {
         self.scope.add(Binding {
             given: Vec::new(),
             has_escape: false,
-            has_empty_text: false,
             name: name.node.clone(),
             kind,
             span: name.span,
@@ -273,7 +271,6 @@ impl Checker<'_, '_> {
         self.scope.add(Binding {
             given: Vec::new(),
             has_escape: false,
-            has_empty_text: false,
             name: name.to_owned(),
             kind,
             span: at,

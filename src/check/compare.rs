@@ -1,5 +1,4 @@
 use super::checker::Checker;
-use super::empty_values::{note_exception, note_excluded_variable, note_exclusion, note_pattern};
 use super::error::TypeError;
 use super::error::misleading::Misreading;
 use super::fit::{are_alike, fits, has_order, is_numeric, is_text, name_type};
@@ -57,8 +56,8 @@ impl Checker<'_, '_> {
             _ => false,
         };
         let (operator, sign) = (operator.node, operator.span);
-        if operator == O::Subtract && is_set(&one) {
-            note_exclusion(self, right);
+        if let (O::Subtract, Expression::Variable(variable), true) = (operator, &right.node, is_set(&one)) {
+            self.note_exclusion(variable);
         }
         let result = match (&one, operator, &two) {
             (Type::Any, _, Type::Any) => Some(Type::Any),
@@ -143,15 +142,6 @@ impl Checker<'_, '_> {
         use CompareOperator as O;
         let words = operator.node.words();
         let one = self.infer_denied(left, super::denied::denies(operator.node, &right.node));
-        if let Expression::Variable(variable) = &left.node
-            && constant_text(&right.node).is_some_and(|it| it.is_empty())
-        {
-            self.scope.tested.insert(variable.full_name());
-        }
-        if operator.node == O::IsNot {
-            note_exception(self, left, right);
-            note_exception(self, right, left);
-        }
         if !self.rows.is_empty() && compares_constants(&left.node, right) {
             self.warn_misleading(Misreading::QuotedColumn, left.span);
         }
@@ -190,10 +180,10 @@ impl Checker<'_, '_> {
         if let (Type::Node, Expression::Variable(variable), O::Is | O::IsNot) =
             (&one, &right.node, operator.node)
         {
-            note_excluded_variable(self, variable);
+            self.note_exclusion(variable);
         }
         if operator.node == O::Matches {
-            note_pattern(self, right);
+            self.note_pattern(right);
         }
         self.findings.push_value(warn_of_order(
             [(left, &one), (right, &two)],

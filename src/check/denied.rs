@@ -3,46 +3,23 @@
 use std::collections::HashSet;
 
 use crate::diagnostic::{Span, Spanned};
-use crate::syntax::{
-    Block, CommandCall, CompareOperator, Expression, Literal, SimpleWord, Statement, Tree, find_all,
-};
+use crate::syntax::{CompareOperator, Expression, Literal, SimpleWord, Statement, Tree, find_all};
 
 /// The values, facts and guards whose no passes: after `not`, before `is no`, or in an `if` that ends its block.
 pub(super) fn denied_names(root: &dyn Tree) -> HashSet<String> {
     let mut search = Search::default();
     for statement in find_all::<Statement>(root) {
-        if let Statement::If {
-            condition,
-            body,
-            otherwise,
-        } = statement
-        {
-            search.walk(condition, goes_on_after_no(body, otherwise.as_ref()));
+        if let Statement::If { condition, body, .. } = statement {
+            let ends = |it: &Spanned<Statement>| {
+                matches!(it.node, Statement::Simple(SimpleWord::Fail | SimpleWord::Skip, _))
+            };
+            search.walk(condition, body.iter().any(ends));
         }
     }
     for written in find_all::<Spanned<Expression>>(root) {
         search.walk(written, false);
     }
     search.denied
-}
-
-/// Whether an `if` is a guard that passes on a no: it fails or skips, or only its `else` changes something.
-pub(super) fn goes_on_after_no(body: &Block, otherwise: Option<&Block>) -> bool {
-    let ends = |it: &Spanned<Statement>| {
-        matches!(it.node, Statement::Simple(SimpleWord::Fail | SimpleWord::Skip, _))
-    };
-    body.iter().any(ends) || (otherwise.is_some_and(acts) && !acts(body))
-}
-
-/// Whether a block may change something.
-pub(super) fn acts(body: &Block) -> bool {
-    find_all::<CommandCall>(body).iter().any(|it| it.acts)
-        || find_all::<Statement>(body).iter().any(|it| {
-            matches!(
-                it,
-                Statement::Reboot(_) | Statement::Service(_) | Statement::Verb(_)
-            )
-        })
 }
 
 #[derive(Default)]

@@ -17,7 +17,6 @@ pub(super) fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
             let keyword = Span::new(last.span.start, last.span.start + "finally".len() as u32);
             found.push(Misreading::FinallyAtEnd.at(keyword));
         }
-        found.extend(find_skip_after_change(&on.body).map(|it| Misreading::SkipKeepsChange.at(it)));
     }
     for block in find_all::<Block>(root)
         .into_iter()
@@ -39,22 +38,6 @@ pub(super) fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
             }
         }
     }
-}
-
-/// A `skip` after an `undo` and the command that it would undo.
-fn find_skip_after_change(body: &Block) -> Option<Span> {
-    let undo = body
-        .iter()
-        .position(|it| matches!(it.node, Statement::Undo { .. }))?;
-    let mut later = Vec::new();
-    collect_own(&body[undo + 1..], &mut later);
-    let change = later
-        .iter()
-        .position(|it| matches!(&it.node, Statement::Command(call) if call.acts))?;
-    let skip = later[change..]
-        .iter()
-        .find(|it| matches!(it.node, Statement::Simple(SimpleWord::Skip, _)))?;
-    Some(skip.span)
 }
 
 /// Whether a statement may fail or skip.

@@ -23,7 +23,6 @@ mod implied;
 mod input;
 mod late_findings;
 pub(crate) use impact::{Effect, Impact};
-mod empty_values;
 mod error;
 mod findings;
 mod fit;
@@ -33,7 +32,6 @@ mod idle;
 mod listed_words;
 mod lost_order;
 mod misleading;
-mod misleading_filters;
 mod misleading_order;
 mod misleading_shell;
 mod mode;
@@ -61,7 +59,6 @@ mod statements;
 mod symbol_table;
 mod types;
 mod uses;
-mod value_source;
 mod visibility;
 
 #[doc(hidden)]
@@ -188,10 +185,6 @@ fn check_declared(
         idle::report_idle_conditions(&module.script.statements, findings);
         idle::report_commas(&module.script.statements, findings);
         misleading::report_statements(&module.script.statements, &declared.hints, findings);
-        misleading_filters::report_patterns(&module.script.statements, findings);
-        let blocks = misleading::find_inline(&module.script.statements);
-        let uses = value_source::find_uses_of_doubtful_rows(&module.script.statements, &blocks);
-        learned.doubts_rows.extend(uses);
         let inline = misleading::find_inline::<crate::syntax::CommandCall>(&module.script.statements);
         for call in inline.into_iter().filter(|it| it.acts) {
             let at = call.command.span;
@@ -298,7 +291,6 @@ fn make_program(
         picking_sorts,
         rowless: learned.rowless,
         one_line: learned.one_line,
-        doubts_rows: learned.doubts_rows,
         nonempty: learned.nonempty,
         file_parameters: learned.file_parameters,
         relayed_parameters: learned.relayed_parameters,

@@ -2,7 +2,6 @@ use std::sync::Arc;
 
 use super::checker::{Checker, Definition, RowNames};
 use super::collect::Found;
-use super::empty_values::{has_empty_text, require_text};
 use super::error::lost::ShellWarning;
 use super::error::misleading::Misreading;
 use super::error::{CommandError, NameError};
@@ -237,14 +236,8 @@ impl Checker<'_, '_> {
                 .any(|it| self.has_steady(&guard.module, &it.name.node, seen))
     }
 
-    /// Warns of a condition on rows of JSON whose only names are also those of facts or groups, or that names no column.
+    /// Warns of a condition on rows of JSON whose only names are also those of facts or groups.
     pub(super) fn judge_row_names(&mut self, condition: &Spanned<Expression>) {
-        if let Expression::Compare { left, .. } = &condition.node
-            && matches!(left.node, Expression::Variable(_))
-            && !uses_row(condition, &|_| true)
-        {
-            self.warn_misleading(Misreading::ValueAsColumn, left.span);
-        }
         let has_name = find_all::<Expression>(condition)
             .iter()
             .any(|it| matches!(it, Expression::Name(_)));
@@ -319,10 +312,8 @@ impl Checker<'_, '_> {
                 || find_all::<Variable>(written)
                     .iter()
                     .any(|it| self.has_written_escape(it)));
-        let has_empty_text = has_empty_text(self, &written.node);
         self.bind_words(name, kind, role, words);
         if let Some(binding) = self.scope.newest() {
-            binding.has_empty_text = has_empty_text;
             (binding.provenance, binding.given, binding.has_escape) = (provenance, given, has_escape);
         }
     }
@@ -341,7 +332,9 @@ impl Checker<'_, '_> {
                 }
             }
             if let Expression::Variable(variable) = &value.node {
-                require_text(self, variable, EmptyMeaning::NamesAnotherFile);
+                self.learned
+                    .nonempty
+                    .insert(variable.name.span, EmptyMeaning::NamesAnotherFile);
             }
         }
         for (_, value) in &call.arguments.named {
@@ -353,7 +346,9 @@ impl Checker<'_, '_> {
                     .is_some_and(|it| it.role != Role::Parameter)
                 && self.provenance(variable) == Provenance::Measured
             {
-                require_text(self, variable, EmptyMeaning::KeepsDefault);
+                self.learned
+                    .nonempty
+                    .insert(variable.name.span, EmptyMeaning::KeepsDefault);
             }
         }
     }
@@ -444,9 +439,8 @@ impl Checker<'_, '_> {
         }
     }
 
-    /// All that a value is known to be, also as a variable of each node. An empty one that the runbook tests for is meant.
+    /// All that a value is known to be, also as a variable of each node.
     pub(super) fn texts_of(&self, variable: &Variable) -> Vec<String> {
-        let is_tested = self.scope.tested.contains(&variable.full_name());
         let is_node = variable.name.node == "node"
             || self
                 .scope
@@ -456,19 +450,12 @@ impl Checker<'_, '_> {
             let nodes = self.inventory.nodes();
             return nodes
                 .filter_map(|it| self.inventory.variable(&it.name, &field.node))
-                .filter(|it| !(is_tested && it.is_empty()))
                 .map(str::to_owned)
                 .collect();
         }
-        if let Some(words) = self.known_words(variable) {
-            return words.to_vec();
-        }
-        let binding = self.scope.get(&variable.name.node);
-        Vec::from_iter(
-            binding
-                .is_some_and(|it| it.has_empty_text && !is_tested)
-                .then(String::new),
-        )
+        self.known_words(variable)
+            .map(|it| it.to_vec())
+            .unwrap_or_default()
     }
 
     /// A word of the command that is the name of a loop's variable, which the command uses nowhere.

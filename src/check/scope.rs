@@ -24,8 +24,6 @@ pub(super) struct Binding {
     pub(super) given: Vec<GivenPart>,
     /// Whether it is made of a written text with a backslash that `echo` may read.
     pub(super) has_escape: bool,
-    /// Whether it is, or lists, an inventory variable that is empty on some node.
-    pub(super) has_empty_text: bool,
 }
 
 /// A parameter inside a value.
@@ -79,8 +77,6 @@ pub(super) struct Scope {
     pub(super) size_facts: HashSet<String>,
     /// The lists that the runbook has counted, and so may know to be empty.
     pub(super) counted: HashSet<String>,
-    /// The values that the runbook has compared with an empty text, by their full names.
-    pub(super) tested: HashSet<String>,
     /// For each name of a text, the places of the values that went into it and may be rows.
     pub(super) text_parts: HashMap<Span, BTreeSet<Span>>,
     /// The names of tables from `columns` and `csv`, whose type only the run knows.

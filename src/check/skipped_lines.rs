@@ -3,20 +3,32 @@
 use std::cell::Cell;
 use std::collections::HashSet;
 
-use super::denied::acts;
 use super::error::misleading::{Misleading, Misreading};
 use super::listed_words::constant_text;
-use super::value_source::{Definitions, MOST_NAMES};
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{
-    Block, Expression, FilterCall, FilterForm, Guard, Quantifier, SimpleWord, Statement, Test, Tree, find_all,
+    Block, Expression, Fact, FilterCall, FilterForm, Guard, Quantifier, SimpleWord, Statement, Test, Tree,
+    find_all,
 };
 
+/// Most names that are followed for one condition.
+const MOST_NAMES: usize = 50;
+
+/// What a name stands for.
+struct Names<'t> {
+    lets: Vec<(&'t Spanned<String>, &'t Spanned<Expression>)>,
+    facts: Vec<&'t Fact>,
+}
+
 pub(super) fn find_skipped_lines(root: &dyn Tree, found: &mut Vec<Misleading>) {
-    let names = Definitions::of(root);
+    let mut names = Names {
+        lets: Vec::new(),
+        facts: find_all(root),
+    };
     let (mut conditions, mut refusals, mut lists) = (Vec::new(), Vec::new(), Vec::new());
     for statement in find_all::<Statement>(root) {
         match statement {
+            Statement::Let { name, value } => names.lets.push((name, value)),
             Statement::Check { condition, .. } => conditions.push(&**condition),
             Statement::Require { test, .. } | Statement::Wait { test, .. } => {
                 if let Test::Condition(condition) = &test.node {
@@ -24,7 +36,6 @@ pub(super) fn find_skipped_lines(root: &dyn Tree, found: &mut Vec<Misleading>) {
                 }
             }
             Statement::If { condition, body, .. } if refuses(body) => refusals.push(&**condition),
-            Statement::If { condition, body, .. } if acts(body) => conditions.push(&**condition),
             Statement::For { list, body, .. } if refuses(body) => lists.push(&**list),
             _ => {}
         }
@@ -93,7 +104,7 @@ fn find_only_loop(guard: &Guard) -> Option<Span> {
         .then_some(list.span)
 }
 
-impl Definitions<'_> {
+impl Names<'_> {
     /// The template behind a value. `needs_all` says that something further out judges all of its rows.
     fn find_template(
         &self,
@@ -126,9 +137,6 @@ impl Definitions<'_> {
                             return Some((Misreading::SkippedPairs, filter.span));
                         }
                         "match" | "pairs" => return None,
-                        "columns" if filter.node.or_none && is_counted && !is_narrowed => {
-                            return Some((Misreading::LoneHeader, filter.span));
-                        }
                         "where" => {
                             needs_all |= is_counted;
                             is_narrowed = true;
@@ -145,7 +153,38 @@ impl Definitions<'_> {
                 // A `where` picks the keys that matter.
                 found.filter(|(kind, _)| !(is_narrowed && matches!(kind, Misreading::SkippedPairs)))
             }
-            _ => self.find_template(self.behind(value, names)?, needs_all, names),
+            Expression::On(on) => self.find_in_block(&on.body, needs_all, names),
+            Expression::Locally(body) => self.find_in_block(body, needs_all, names),
+            Expression::Variable(variable) if variable.fields.is_empty() => {
+                let is_meant = |name: &Spanned<String>| {
+                    name.node == variable.name.node && name.span.start < value.span.start
+                };
+                let (_, bound) = self.lets.iter().rfind(|(name, _)| is_meant(name))?;
+                self.find_template(bound, needs_all, spend(names)?)
+            }
+            Expression::Name(name)
+            | Expression::Call {
+                name: Spanned { node: name, .. },
+                ..
+            } => {
+                let fact = self.facts.iter().find(|it| it.name.node == *name)?;
+                self.find_in_block(&fact.body, needs_all, spend(names)?)
+            }
+            _ => None,
+        }
+    }
+
+    fn find_in_block(
+        &self,
+        body: &[Spanned<Statement>],
+        needs_all: bool,
+        names: &Cell<usize>,
+    ) -> Option<(Misreading, Span)> {
+        match &body.last()?.node {
+            Statement::Value(value) => self.find_template(value, needs_all, names),
+            Statement::On(on) => self.find_in_block(&on.body, needs_all, names),
+            Statement::Locally(body) => self.find_in_block(body, needs_all, names),
+            _ => None,
         }
     }
 }
@@ -165,4 +204,9 @@ fn lenient_template(call: &FilterCall) -> Option<Span> {
     kinds
         .any(|(_, kind)| !["string", "path", "service"].contains(&kind.trim()))
         .then_some(template.span)
+}
+
+fn spend(names: &Cell<usize>) -> Option<&Cell<usize>> {
+    names.set(names.get().checked_sub(1)?);
+    Some(names)
 }

@@ -96,10 +96,7 @@ impl Checker<'_, '_> {
                 self.pass_on_order(value);
             }
             Statement::Let { name, value } => {
-                let is_table = matches!(value.node, Expression::On(_));
-                let is_denied =
-                    self.denied.contains(&name.node) || (is_table && self.denied.contains("value"));
-                let kind = self.infer_denied(value, is_denied);
+                let kind = self.infer_denied(value, self.denied.contains(&name.node));
                 let words = self.words_of(value);
                 self.place_in_path(&value.node);
                 self.bind_value(name, (kind, words), Role::Value, value);
@@ -142,8 +139,11 @@ impl Checker<'_, '_> {
                 body,
                 otherwise,
             } => {
-                let passes = super::denied::goes_on_after_no(body, otherwise.as_ref());
-                let outer = std::mem::replace(&mut self.usage.accepts_no, passes);
+                // An `if` that fails or skips is a guard, which passes on a no.
+                let fails = body
+                    .iter()
+                    .any(|it| matches!(it.node, Statement::Simple(SimpleWord::Fail | SimpleWord::Skip, _)));
+                let outer = std::mem::replace(&mut self.usage.accepts_no, fails);
                 self.condition(condition);
                 self.usage.accepts_no = outer;
                 self.branches(body, otherwise.as_ref());

@@ -54,9 +54,6 @@ impl Context<'_> {
                 if filter.node.name.node == "known" {
                     value = self.without_hidden(value);
                 }
-                if self.program.doubts_rows.contains(&filter.span) {
-                    value = sure_rows(value);
-                }
                 apply_filter(value, &filter.node, &arguments, filter.span)
             }
         }
@@ -254,27 +251,6 @@ impl Context<'_> {
         })?;
         Ok(of_rows(values))
     }
-}
-
-/// Leaves it open whether the rows of which only the node is known belong to the table.
-fn sure_rows(value: Value) -> Value {
-    let Value::Table(table) = value else {
-        return value;
-    };
-    let mut table = Arc::unwrap_or_clone(table);
-    table.rows.retain(|row| {
-        let cells = row.columns.iter().zip(&row.cells);
-        let mut read = cells.filter(|(column, cell)| column.name != "node" || cell.is_unknown());
-        let Some((_, Value::Unknown(why))) = read.next() else {
-            return true;
-        };
-        if !read.all(|(_, cell)| cell.is_unknown()) {
-            return true;
-        }
-        table.or_more.get_or_insert(why.clone());
-        false
-    });
-    Value::Table(Arc::new(table))
 }
 
 /// Rows with the same columns are a table; anything else stays a list.

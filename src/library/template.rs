@@ -6,9 +6,8 @@ use std::sync::Arc;
 use regex::{Captures, Regex};
 
 use super::boundaries::{
-    follows_dotted_word, follows_larger_unit, goes_on_after, goes_on_after_comma, goes_on_before,
-    goes_on_with_thousands, has_prefix, is_below_line, is_exponent, is_grouped, is_joined, is_next_key,
-    is_prerelease, precedes_smaller_unit,
+    follows_larger_unit, goes_on_after, goes_on_before, goes_on_with_thousands, has_prefix, has_sibling,
+    is_below_line, is_exponent, is_grouped, is_joined, is_next_key, is_prerelease, precedes_smaller_unit,
 };
 use super::error::{accept_none, keep_lines_first, show_line};
 use super::template_pattern::{field_pattern, foreign_pattern, push_text};
@@ -138,11 +137,14 @@ fn find_matches(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
                 Some(found) if found.get(0).is_some_and(|all| all.start() == 0) => {
                     read_match(&template, &found, line)
                 }
-                _ => unknown_row(&template, messages::unexpected_line(&show_line(line))),
+                _ => unknown_row(&template, line),
             })
             .collect()
     } else {
-        search(&template, regex, written, &text)
+        let matches = regex.captures_iter(&text);
+        matches
+            .map(|found| read_match(&template, &found, &text))
+            .collect()
     };
     if rows.is_empty() {
         let what = messages::nothing_like(&show_line(written));
@@ -155,27 +157,6 @@ fn find_matches(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
     })))
 }
 
-/// One row for each match. Where the text has both `port=` and `jmx.port=`, the second may be another key.
-fn search(template: &Template, regex: &Regex, written: &str, text: &str) -> Vec<Row> {
-    let begins_with_key = written.starts_with(|it: char| it.is_ascii_alphabetic());
-    let (mut rows, mut dotted, mut has_whole_key) = (Vec::new(), Vec::new(), false);
-    for found in regex.captures_iter(text) {
-        let all = found.get_match();
-        let before = &text[..all.start()];
-        if begins_with_key && follows_dotted_word(before) {
-            dotted.push((rows.len(), all.as_str()));
-        }
-        has_whole_key |= before.is_empty() || before.ends_with([' ', '\t', '\n']);
-        rows.push(read_match(template, &found, text));
-    }
-    if has_whole_key {
-        for (index, matched) in dotted {
-            rows[index] = unknown_row(template, messages::end_of_key(&show_line(matched)));
-        }
-    }
-    rows
-}
-
 fn is_strict(arguments: &FilterArguments) -> Result<bool, String> {
     // A bare word among a filter's arguments arrives as text.
     match arguments.named("strict").map(Value::to_string).as_deref() {
@@ -185,8 +166,8 @@ fn is_strict(arguments: &FilterArguments) -> Result<bool, String> {
     }
 }
 
-fn unknown_row(template: &Template, why: String) -> Row {
-    let cell = Value::unknown(why);
+fn unknown_row(template: &Template, line: &str) -> Row {
+    let cell = Value::unknown(messages::unexpected_line(&show_line(line)));
     Row {
         columns: template.columns.clone(),
         cells: template.columns.iter().map(|_| cell.clone()).collect(),
@@ -247,15 +228,13 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
                 .trim_matches([' ', '\t', '\r'])
                 .is_empty();
         // A template without text before its word finds the next item by itself.
-        if column.kind == Type::String
+        let is_list_cut = column.kind == Type::String
             && all.end == part.end()
             && all.start < part.start()
             && !before.ends_with(',')
-            && goes_on_after_comma(part.as_str(), after)
-        {
-            return Value::unknown(messages::first_of_list(&show_line(part.as_str())));
-        }
+            && has_sibling(part.as_str(), after);
         let is_cut = is_path_cut
+            || is_list_cut
             || has_decimal_comma
             || has_thousands
             || (index == 1 && template.has_open_start && (is_cut_before || is_denominator))

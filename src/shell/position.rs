@@ -33,10 +33,6 @@ static EVALUATION: LazyLock<Regex> = LazyLock::new(|| {
 static ARRAY_DECLARATION: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\b(declare|local|typeset) +-[aA] +\w+=$").expect("it is tested"));
 
-/// The start of a `sed` program, up to a command that takes a text.
-static SED_TEXT: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"[0-9$/;{\p{Co}] *(s[^\w\s]|[aic][ \\])").expect("it is tested"));
-
 /// The placement of each value of a text, by where the value is written. Empty if no shell can read the text.
 pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
     let source = text.text();
@@ -221,7 +217,6 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             // `cd ''` succeeds, and stays where it is. `sudo -i` drops an empty word.
             placement.needs_text |=
                 (is_cd || meets_login_shell) && role == WordRole::Argument && !placement.is_joined;
-            placement.needs_text |= role == WordRole::Argument && widens_if_empty(&program, &arguments, mark);
             placement.needs_item =
                 (tests_operand && role == WordRole::Argument) || starts == mark.to_string();
             placement.needs_one_line = takes_names && role != WordRole::Assigned;
@@ -232,8 +227,8 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             placement.needs_bare_line = !is_echo && program != "printf" && role != WordRole::Assigned;
             placement.is_search = program.ends_with("grep")
                 && role == WordRole::Argument
-                && (has_option(&arguments, 'v')
-                    || !(has_option(&arguments, 'x') || arguments.contains(&"--line-regexp")));
+                && !has_option(&arguments, 'x')
+                && !arguments.contains(&"--line-regexp");
             placement.names_file = placement.needs_one_line
                 && role == WordRole::Argument
                 && !matches!(statement.command, Command::Compound(_));
@@ -293,40 +288,6 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
         );
     }
     found
-}
-
-/// Whether a program works on another file, or on all files or lines, if this value is empty.
-fn widens_if_empty(program: &str, arguments: &[&str], mark: char) -> bool {
-    let Some(index) = arguments.iter().position(|it| it.contains(mark)) else {
-        return false;
-    };
-    // With `-exec`, the program is the one that `find` starts.
-    if let [.., "!" | "\\!" | "'!'" | "-not", test] = arguments[..index]
-        && test.len() > 2
-        && test.starts_with('-')
-    {
-        return true;
-    }
-    let word = arguments[index].trim_start_matches(['\'', '"']);
-    let is_joined = word.chars().count() > 1;
-    match program {
-        "rm" => is_joined && !word.starts_with('-'),
-        // A replacement may be empty, but an address may not.
-        "sed" => {
-            is_joined
-                && !word.starts_with(['s', '-'])
-                && !SED_TEXT.is_match(word.split(mark).next().unwrap_or_default())
-        }
-        "awk" | "gawk" | "mawk" => {
-            let Some((name, _)) = word.trim_start_matches("-v").split_once('=') else {
-                return false;
-            };
-            let is_name = |it: char| it.is_ascii_alphanumeric() || it == '_';
-            let mut patterns = arguments.iter().flat_map(|it| it.split('~').skip(1));
-            patterns.any(|it| it.trim_start().split(|it| !is_name(it)).next() == Some(name))
-        }
-        _ => false,
-    }
 }
 
 /// The folders that `find` starts in, as one text. Without any, it searches the current folder.

@@ -83,15 +83,6 @@ impl Expression {
     }
 }
 
-/// Whether it is a word or a text in quotes, or a list of those.
-pub(crate) fn is_written_text(written: &Expression) -> bool {
-    match written {
-        Expression::Word(_) | Expression::Text(_) => true,
-        Expression::List(items) => items.iter().all(|it| is_written_text(&it.node)),
-        _ => false,
-    }
-}
-
 /// The right side of a comparison. In `x in [0 1]`, the bare words are numbers, as they are in `x is 0`.
 pub(crate) fn compared_with(
     operator: CompareOperator,

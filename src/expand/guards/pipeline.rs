@@ -35,9 +35,6 @@ impl Expander<'_> {
                     }
                     FilterForm::Plain(arguments) => {
                         let arguments = self.filter_arguments(function, scope, &filter.node, arguments)?;
-                        if self.plan.program.doubts_rows.contains(&filter.span) {
-                            calls.push(("sure_rows", vec!["0".to_owned()]));
-                        }
                         calls.push((&filter.node.name.node, arguments));
                     }
                 }

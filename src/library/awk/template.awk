@@ -16,20 +16,14 @@ function filter_match(value, template, strict, or_none,    why, table) {
     return why == "" ? table : why
 }
 
-# One row for each match, wherever it begins. Where the text has both "port=" and "jmx.port=", the second may be another key.
-function rows_of_matches(text,    at, end, rows, other_rows, row, has_whole_key) {
+# One row for each match, wherever it begins.
+function rows_of_matches(text,    at, end, rows) {
     match_text = text
     for (at = 1; (at = next_start(at)) > 0; at = end > at ? end : at + 1) {
         end = match_pieces(1, at)
-        if (!end) continue
-        row = matched_row(in_word(at, end))
-        rows = rows "\036" row
-        if (piece_kind[1] != "=" || piece_text[1] !~ /^[A-Za-z]/) continue
-        if (letters_before(at, 1) ~ /^[ \t\n]?$/) has_whole_key = 1
-        if (letters_before(at, 2) ~ /[A-Za-z0-9][.]$/) row = matched_row("?" @end_of_key(show_line(substr(match_text, at, end - at))))
-        other_rows = other_rows "\036" row
+        if (end) rows = rows "\036" matched_row(in_word(at, end))
     }
-    return has_whole_key ? other_rows : rows
+    return rows
 }
 
 # Unknown if the template's first or last word is only a part of a longer one, as `healthy` is of `unhealthy`.
@@ -93,8 +87,8 @@ function read_field_value(piece,    text, v) {
     if (piece > 1 && piece == piece_count - 1 && piece_text[piece_count] == "," && index("ifds%rv", field_kind[piece]) && length(text) <= 3 && substr(match_text, field_end[piece], 5) " " ~ /^,[0-9][0-9][0-9][^0-9]/)
         return "?" @part_of_longer(show_line(text))
     # A template without text before its word finds the next item by itself.
-    if (piece > 1 && piece == piece_count && field_kind[piece] == "t" && letters_before(field_start[piece], 1) != "," && goes_on_after_comma(text, field_end[piece]))
-        return "?" @first_of_list(show_line(text))
+    if (piece > 1 && piece == piece_count && field_kind[piece] == "t" && letters_before(field_start[piece], 1) != "," && has_sibling(text, field_end[piece]))
+        return "?" @part_of_longer(show_line(text))
     # The space may be a part of the path.
     if (piece == piece_count && field_kind[piece] == "p" && substr(match_text, field_end[piece], 200) ~ /^[ \t\r]*[^ \t\r\n]/)
         return "?" @part_of_longer(show_line(text))
@@ -107,11 +101,10 @@ function read_field_value(piece,    text, v) {
     return failed(v) ? "?in column `" field_name[piece] "`, " message(v) : v
 }
 
-# Whether a comma joins more to a word, as in n1,n2 and slave,s_down. A mount's later options do not change ro or rw.
-function goes_on_after_comma(word, at,    next_word) {
+# Whether a word is the first of a list such as n1,n2: the next one differs only in digits.
+function has_sibling(word, at,    next_word) {
     if (substr(match_text, at, 1) != ",") return 0
     next_word = substr(match_text, at + 1, run_end(at + 1, "[^[:space:],;()]") - at - 1)
-    if (next_word ~ /^[A-Za-z][^=:]*$/ && word !~ /^r[ow]$/) return 1
     gsub(/[0-9]/, "", word)
     return gsub(/[0-9]/, "", next_word) && (word "") == (next_word "")
 }

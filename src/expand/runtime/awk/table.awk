@@ -147,26 +147,6 @@ function table_or_more(table, why) {
     return "T" (is_chosen(table) ? "w" : "") esc(why) substr(table, index(table, "\036"))
 }
 
-# Leaves it open whether the rows of which only the node is known belong to the table. It is called like a filter.
-function filter_sure_rows(value, or_none,    found, columns, width, count, at, row, place, cell, why) {
-    if (value !~ /^T/) return value
-    found = table_under(header_of(value))
-    if (or_more(value) != "") found = table_or_more(found, or_more(value))
-    width = split(header_of(value), columns, "\037")
-    count = row_count(value)
-    for (at = 1; at <= count; at++) {
-        row = table_row(value, at)
-        why = ""
-        for (place = 1; place <= width; place++) {
-            cell = cell_at(row, place)
-            if (!is_unknown(cell) && column_name(columns[place]) != "node") break
-            if (is_unknown(cell) && why == "") why = cell
-        }
-        found = place > width && why != "" ? table_or_more(found, why) : table_add(found, row)
-    }
-    return found
-}
-
 # Marks a table as filtered by `where`, with a `w` before the reason why it may be incomplete.
 function table_chosen(table) {
     return failed(table) || is_chosen(table) ? table : "Tw" substr(table, 2)

@@ -190,7 +190,7 @@ function in_json(v) {
 
 # A text that is unknown, for this reason, if it is empty.
 function nonempty(v, why, covers_lists) {
-    return (v ~ /^[tp]/ && trim(substr(v, 2)) == "") || (covers_lists && (v == "L" || v == "N")) ? "?" why : v
+    return (v ~ /^[tp]/ && trim(substr(v, 2)) == "") || (covers_lists && v == "L") ? "?" why : v
 }
 
 # A part of a file's name. It is unknown if it has several lines.
