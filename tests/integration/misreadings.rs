@@ -2083,6 +2083,15 @@ fn script_refuses_a_nul_that_it_would_lose() {
 }
 
 #[test]
+fn script_reads_df_with_mawk() {
+    let host = Host::new("dash", Way::Script);
+    host.replace_program("awk", "mawk");
+    let runbook = r#"on a < let n = probe "df -P /" | columns | count; run "save $n" >"#;
+    let ran = host.run_whole(runbook, &[]);
+    assert_eq!(host.take("saved").as_deref(), Some("[1]"), "{}", told(&ran));
+}
+
+#[test]
 fn script_takes_no_nul_for_a_line_end() {
     for awk in ["gawk", "mawk", "busybox"] {
         let host = Host::new("dash", Way::Script);

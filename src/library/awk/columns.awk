@@ -182,7 +182,9 @@ function read_row(line, width, mark, place, begins,    words, count, at, marked,
         # The rest of the line belongs to the last but one header.
         v = trim(line)
         for (at = 1; at < width + first - 2; at++) v = trim(substr(v, index(v, words[at]) + length(words[at])))
-        words[width + first - 2] = words[width + first - 1] = v
+        # mawk crashes if one chained assignment does both.
+        words[width + first - 2] = v
+        words[width + first - 1] = v
         count = width
     } else if (place ? last < place : count != width && (count + 1 != width || width < 2 || is_last_there(line, begins)))
         why = "?" uneven(line, count, width, place, begins)
