@@ -2,6 +2,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use super::collect::{Declared, Found, SymbolTable};
+use super::empty_values::is_empty;
 use super::error::lost::Usage;
 use super::error::misleading::Misreading;
 use super::error::{CheckError, NameError, NodeError};
@@ -146,7 +147,9 @@ pub(super) struct Learned {
     pub(super) picks_from_any_sort: bool,
     pub(super) rowless: BTreeSet<Span>,
     pub(super) one_line: BTreeSet<Span>,
-    pub(super) nonempty: BTreeMap<Span, super::program::EmptyMeaning>,
+    pub(super) doubts_rows: BTreeSet<Span>,
+    pub(super) refusals: BTreeSet<Span>,
+    pub(super) nonempty: BTreeMap<Span, (super::program::EmptyMeaning, String)>,
     pub(super) file_parameters: Vec<(String, Span)>,
     pub(super) relayed_parameters: Vec<(String, Span)>,
     /// Parameters of type `command` with each place where they run.
@@ -252,35 +255,15 @@ impl Checker<'_, '_> {
         }
         self.name_value(text, &kind, name.span);
         self.scope.add(Binding {
-            given: Vec::new(),
-            has_escape: false,
-            name: name.node.clone(),
-            kind,
-            span: name.span,
-            role,
             is_used: is_reserved,
             words,
-            text: None,
-            default: None,
-            provenance: Provenance::Measured,
+            ..Binding::new(text, kind, role, name.span)
         });
     }
 
     /// Lends a name that the language gives: `$it`, `$action`.
     pub(super) fn lend(&mut self, name: &str, kind: Type, at: Span) {
-        self.scope.add(Binding {
-            given: Vec::new(),
-            has_escape: false,
-            name: name.to_owned(),
-            kind,
-            span: at,
-            role: Role::Given,
-            is_used: true,
-            words: None,
-            text: None,
-            default: None,
-            provenance: Provenance::Measured,
-        });
+        self.scope.add(Binding::new(name, kind, Role::Given, at));
     }
 
     pub(super) fn bind_parameters(&mut self, parameters: &[ParameterDefinition]) {
@@ -294,6 +277,7 @@ impl Checker<'_, '_> {
             self.bind(&name, parameter.kind.clone(), role);
             if let Some(binding) = self.scope.newest() {
                 binding.default = parameter.default.as_ref().and_then(|it| constant_text(&it.node));
+                binding.may_be_empty = parameter.default.as_ref().is_some_and(|it| is_empty(&it.node));
                 if role == Role::Parameter && self.place.body == Body::Script {
                     binding.provenance = Provenance::Given;
                 }

@@ -389,12 +389,13 @@ impl Checker<'_, '_> {
         let is_parameter = self.scope.get(&name).is_some_and(|it| it.role == Role::Parameter);
         placement.needs_text |= placement.is_whole_pattern && !is_parameter && *kind == Type::String;
         placement.needs_text &= provenance == Provenance::Measured && (is_text || *kind == Type::Nodes);
-        placement.needs_one_line &=
-            provenance == Provenance::Measured && matches!(kind, Type::String | Type::Path | Type::Any);
+        placement.needs_one_line &= provenance == Provenance::Measured && is_text;
         placement.needs_bare_line &= provenance == Provenance::Measured && is_text;
         placement.touches_value &= provenance == Provenance::Measured && is_text;
-        placement.refuses_pattern =
-            placement.names_file && placement.needs_one_line && self.may_be_written_pattern(variable);
+        placement.refuses_pattern = placement.names_file
+            && placement.needs_one_line
+            && !matches!(kind, Type::List(_))
+            && self.may_be_written_pattern(variable);
         // A mask may be shown.
         placement.refuses_mask &=
             placement.echo != Echo::Plain || text.replace(">&2", "").contains(['>', '|']);

@@ -1,4 +1,7 @@
 use super::checker::Checker;
+use super::empty_values::{
+    note_exception, note_excluded_variable, note_exclusion, note_pattern, note_test_for_empty,
+};
 use super::error::TypeError;
 use super::error::misleading::Misreading;
 use super::fit::{are_alike, fits, has_order, is_numeric, is_text, name_type};
@@ -56,8 +59,8 @@ impl Checker<'_, '_> {
             _ => false,
         };
         let (operator, sign) = (operator.node, operator.span);
-        if let (O::Subtract, Expression::Variable(variable), true) = (operator, &right.node, is_set(&one)) {
-            self.note_exclusion(variable);
+        if operator == O::Subtract && is_set(&one) {
+            note_exclusion(self, right);
         }
         let result = match (&one, operator, &two) {
             (Type::Any, _, Type::Any) => Some(Type::Any),
@@ -142,6 +145,20 @@ impl Checker<'_, '_> {
         use CompareOperator as O;
         let words = operator.node.words();
         let one = self.infer_denied(left, super::denied::denies(operator.node, &right.node));
+        if let Expression::Variable(variable) = &left.node
+            && constant_text(&right.node).is_some_and(|it| it.is_empty())
+        {
+            note_test_for_empty(self, variable);
+        }
+        let passes_by_difference = match operator.node {
+            O::Is | O::In => self.usage.accepts_no,
+            O::IsNot | O::NotIn => !self.usage.accepts_no,
+            _ => false,
+        };
+        if passes_by_difference {
+            note_exception(self, left, right);
+            note_exception(self, right, left);
+        }
         if !self.rows.is_empty() && compares_constants(&left.node, right) {
             self.warn_misleading(Misreading::QuotedColumn, left.span);
         }
@@ -180,10 +197,10 @@ impl Checker<'_, '_> {
         if let (Type::Node, Expression::Variable(variable), O::Is | O::IsNot) =
             (&one, &right.node, operator.node)
         {
-            self.note_exclusion(variable);
+            note_excluded_variable(self, variable);
         }
         if operator.node == O::Matches {
-            self.note_pattern(right);
+            note_pattern(self, right);
         }
         self.findings.push_value(warn_of_order(
             [(left, &one), (right, &two)],

@@ -99,6 +99,9 @@ impl Checker<'_, '_> {
                 self.findings
                     .push_value(warn_of_quotient(value, &entry.item.kind, &self.scope));
                 super::numbers::remember_fact(&entry.name, value, &mut self.scope);
+                if entry.item.kind == Type::Nodes {
+                    super::lost_order::judge_ordered_argument(self, value);
+                }
             }
             // Rows as they come are read as the declared columns; other shapes are a slip.
             let is_shape = !matches!(kind, Type::Table(_) | Type::List(_) | Type::Row(_));

@@ -3,23 +3,66 @@
 use std::collections::HashSet;
 
 use crate::diagnostic::{Span, Spanned};
-use crate::syntax::{CompareOperator, Expression, Literal, SimpleWord, Statement, Tree, find_all};
+use crate::syntax::{
+    Block, CommandCall, CompareOperator, Expression, FilterForm, Literal, SimpleWord, Statement, Tree,
+    find_all,
+};
 
 /// The values, facts and guards whose no passes: after `not`, before `is no`, or in an `if` that ends its block.
 pub(super) fn denied_names(root: &dyn Tree) -> HashSet<String> {
     let mut search = Search::default();
     for statement in find_all::<Statement>(root) {
-        if let Statement::If { condition, body, .. } = statement {
-            let ends = |it: &Spanned<Statement>| {
-                matches!(it.node, Statement::Simple(SimpleWord::Fail | SimpleWord::Skip, _))
-            };
-            search.walk(condition, body.iter().any(ends));
+        if let Statement::If {
+            condition,
+            body,
+            otherwise,
+        } = statement
+        {
+            search.walk(condition, goes_on_after_no(body, otherwise.as_ref()));
         }
     }
     for written in find_all::<Spanned<Expression>>(root) {
         search.walk(written, false);
+        search.denied.extend(table_with_denied_value(&written.node));
     }
     search.denied
+}
+
+/// `t` in `$t | where value is no`.
+fn table_with_denied_value(written: &Expression) -> Option<String> {
+    let (table, condition) = match written {
+        Expression::Quantified { table, condition, .. } => (table, &**condition),
+        Expression::Pipeline { source, filters } => match &filters.first()?.node.form {
+            FilterForm::Where(condition) => (source, &**condition),
+            _ => return None,
+        },
+        _ => return None,
+    };
+    let mut search = Search::default();
+    search.walk(condition, false);
+    name_of(&table.node).filter(|_| search.denied.contains("value"))
+}
+
+/// Whether an `if` is a guard that passes on a no: it fails or skips, or only its `else` changes something.
+pub(super) fn goes_on_after_no(body: &Block, otherwise: Option<&Block>) -> bool {
+    ends_block(body) || (otherwise.is_some_and(acts) && !acts(body))
+}
+
+/// Whether the body of an `if` surely fails or skips.
+pub(super) fn ends_block(body: &Block) -> bool {
+    body.iter()
+        .any(|it| matches!(it.node, Statement::Simple(SimpleWord::Fail | SimpleWord::Skip, _)))
+}
+
+/// Whether a block may change something.
+pub(super) fn acts(body: &Block) -> bool {
+    find_all::<CommandCall>(body).iter().any(|it| it.acts)
+        || find_all::<Statement>(body).iter().any(|it| {
+            matches!(
+                it,
+                Statement::Reboot(_) | Statement::Service(_) | Statement::Verb(_)
+            )
+        })
 }
 
 #[derive(Default)]
@@ -61,7 +104,7 @@ pub(super) fn denies(operator: CompareOperator, right: &Expression) -> bool {
     )
 }
 
-fn name_of(condition: &Expression) -> Option<String> {
+pub(super) fn name_of(condition: &Expression) -> Option<String> {
     match condition {
         Expression::Variable(variable) => Some(variable.name.node.clone()),
         Expression::Name(name) => Some(name.clone()),

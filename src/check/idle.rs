@@ -1,6 +1,7 @@
 //! Statements that can do nothing: a bare text, an `undo` that no step follows, a `wait` that measures nothing.
 
 use std::any::Any;
+use std::cell::Cell;
 use std::collections::HashSet;
 
 use super::collect::Declared;
@@ -9,12 +10,14 @@ use super::error::EffectError;
 use super::error::idle::IdleWarning;
 use super::error::misleading::Misreading;
 use super::findings::Findings;
+use super::listed_words::constant_text;
 use super::program::Module;
 use super::symbol_table::Found;
+use super::value_source::Definitions;
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{
-    Block, CommandCall, Expression, GuardCall, NodeExpression, ServiceCall, SimpleWord, Statement, Tree,
-    Verb, VerbCall, find_all,
+    Block, CommandCall, Expression, GuardCall, NodeExpression, ServiceCall, SimpleWord, Statement, Test,
+    Tree, Verb, VerbCall, find_all,
 };
 
 /// Reports texts whose value nobody takes: mostly a command without its `run`.
@@ -187,6 +190,7 @@ fn may_fail(statement: &Statement) -> bool {
 
 /// Reports each `wait` whose answer is fixed before it begins.
 pub(super) fn report_idle_waits(module: &Module, declared: &Declared, findings: &mut Findings) {
+    let definitions = Definitions::of(&module.script.statements);
     for statement in find_all::<Statement>(&module.script.statements) {
         let Statement::Wait { test, as_long_as, .. } = statement else {
             continue;
@@ -200,8 +204,30 @@ pub(super) fn report_idle_waits(module: &Module, declared: &Declared, findings: 
             findings.push_overridable(IdleWarning::Wait { at: test.span });
         } else if let Some(fixed) = as_long_as.as_ref().filter(|_| !is_watched) {
             findings.push_overridable(Misreading::FixedWhile.at(fixed.span));
+        } else if let Some(fixed) = find_stale_part(&test.node, &definitions) {
+            findings.push_overridable(Misreading::FixedWhile.at(fixed));
         }
     }
+}
+
+/// A side of an `and` that compares the output of an earlier command with a literal.
+fn find_stale_part(test: &Test, definitions: &Definitions<'_>) -> Option<Span> {
+    for whole in find_all::<Expression>(test) {
+        let Expression::And(one, two) = whole else {
+            continue;
+        };
+        for part in [one, two] {
+            if let Expression::Compare { left, right, .. } = &part.node
+                && matches!(left.node, Expression::Variable(_))
+                && (right.node.plain_literal().is_some() || constant_text(&right.node).is_some())
+                && let Some(value) = definitions.behind(left, &Cell::new(1))
+                && !find_all::<CommandCall>(value).is_empty()
+            {
+                return Some(part.span);
+            }
+        }
+    }
+    None
 }
 
 /// Looks for anything that asks a host, also in the guards and facts that a condition names.

@@ -17,7 +17,7 @@ fn has_own_order(checker: &Checker<'_, '_>, list: &Written) -> bool {
         || matches!(origin(list, &checker.scope), Some(Origin::Ordered(_)))
 }
 
-/// Warns of an argument for a parameter of type `nodes` that a `for` goes through.
+/// Warns of the value of a fact of type `nodes`, or of an argument for such a parameter that a `for` goes through.
 pub(super) fn judge_ordered_argument(checker: &mut Checker<'_, '_>, list: &Written) {
     if has_own_order(checker, list) {
         checker.warn_misleading(Misreading::ParameterOrder, list.span);

@@ -101,71 +101,6 @@ pub(super) fn find_table(written: &Expression, scope: &Scope) -> Option<Span> {
     Some(table.span)
 }
 
-/// A template that ends with a version, for a command whose versions go on after a `-`.
-pub(super) fn find_cut_version(
-    source: &Spanned<Expression>,
-    filters: &[Spanned<FilterCall>],
-) -> Option<Span> {
-    let has_builds = |text: &str| {
-        ["uname", "dpkg", "rpm ", "vmlinuz", "java "]
-            .iter()
-            .any(|it| text.contains(it))
-    };
-    let parts = find_all::<TemplatePart>(source);
-    if !parts
-        .iter()
-        .any(|it| matches!(it, TemplatePart::Text(text) if has_builds(text)))
-    {
-        return None;
-    }
-    let filter = filters.iter().find(|it| it.node.name.node == "match")?;
-    let FilterForm::Plain(arguments) = &filter.node.form else {
-        return None;
-    };
-    let template = arguments.positional.first()?;
-    constant_text(&template.node)?
-        .ends_with("version}")
-        .then_some(template.span)
-}
-
-pub(super) fn report_filters(filters: &[Spanned<FilterCall>], findings: &mut Findings) {
-    for pair in filters.windows(2) {
-        if pair[0].node.name.node == "trim" && pair[1].node.name.node == "columns" {
-            findings.push_overridable(Misreading::TrimmedColumns.at(pair[0].span));
-        }
-    }
-    let mut has_fixed_columns = false;
-    for filter in filters {
-        if let FilterForm::Plain(arguments) = &filter.node.form {
-            let named = arguments.named.iter().map(|(_, value)| value);
-            let is_escape = |it: &&Spanned<Expression>| {
-                constant_text(&it.node).is_some_and(|it| ["\\t", "\\n"].contains(&&*it))
-            };
-            if let Some(separator) = arguments.positional.iter().chain(named).find(is_escape) {
-                findings.push_overridable(Misreading::EscapeInSingleQuotes.at(separator.span));
-            }
-        }
-        match (&filter.node.form, filter.node.name.node.as_str()) {
-            (FilterForm::Each(value), _) => {
-                has_fixed_columns = false;
-                let has_on = !find_all::<On>(&**value).is_empty();
-                let mut probes = find_all::<CommandCall>(&**value).into_iter();
-                if let Some(probe) = probes.find(|it| !has_on && !uses_row(*it, &|_| true)) {
-                    findings.push_overridable(Misreading::SharedProbe.at(probe.command.span));
-                }
-            }
-            (FilterForm::Plain(arguments), "get") => {
-                let has_default = arguments.named.iter().any(|(name, _)| name.node == ABSENT);
-                if std::mem::take(&mut has_fixed_columns) && has_default {
-                    findings.push_overridable(Misreading::DefaultForColumn.at(filter.span));
-                }
-            }
-            (_, "columns" | "csv") => has_fixed_columns = true,
-            _ => {}
-        }
-    }
-}
-
 /// The `require` or `fail` in the last statement of a block that only looks. An earlier one may choose the node.
 fn final_refusal<'b>(body: &'b Block, own: &[&'b Spanned<Statement>]) -> Option<&'b Spanned<Statement>> {
     let only_looks = own.iter().all(|it| match &it.node {
@@ -201,10 +136,7 @@ pub(super) fn report_on(on: &On, set: Option<&NodeSet>, inventory: &Inventory, f
                 findings.push_overridable(Misreading::SkipInAny.at(statement.span));
             }
             Statement::Command(call) if !on.any && set.is_some_and(|it| it.len() > 1) => {
-                let file = call.named.iter().find(|(name, _)| name.node == "output-file");
-                if let Some((_, file)) =
-                    file.filter(|(_, it)| constant_text(&it.node).is_some_and(|it| !it.ends_with('/')))
-                {
+                if let Some(file) = option(call, "output-file").filter(|it| is_one_file(&it.node)) {
                     findings.push_overridable(Misreading::SharedOutputFile.at(file.span));
                 }
             }
@@ -300,12 +232,6 @@ pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut F
 
 fn find_in_expressions(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
     for written in find_all::<Spanned<Expression>>(root) {
-        if matches!(&written.node, Expression::Regex(pattern) if GREP_ALTERNATIVE.is_match(pattern)) {
-            found.push(Misreading::GrepAlternative.at(written.span));
-        }
-        if matches!(&written.node, Expression::Regex(pattern) if BARE_CLASS.is_match(pattern)) {
-            found.push(Misreading::BareClass.at(written.span));
-        }
         let last = match &written.node {
             Expression::On(on) => on.body.last(),
             Expression::Locally(body) => body.last(),
@@ -367,6 +293,22 @@ fn find_in_expressions(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleadin
     for statement in find_all::<Statement>(root) {
         if let Statement::For { list, .. } = statement {
             report_patterns(&list.node, &['[']);
+        }
+    }
+    for statement in find_all::<Statement>(root) {
+        if let Statement::For { body, .. } = statement {
+            let files = find_all::<CommandCall>(body)
+                .into_iter()
+                .filter_map(|it| option(it, "output-file"));
+            let texts = find_all::<TemplatePart>(body);
+            // A later step of the same turn may read it.
+            let is_named_once = |file: &str| {
+                texts.iter().filter(|it| matches!(it, TemplatePart::Text(text) if text.split([' ', '<']).any(|it| it.trim_start_matches("./") == file))).count() <= 1
+            };
+            let shared = files.filter(|it| {
+                is_one_file(&it.node) && constant_text(&it.node).is_some_and(|it| is_named_once(&it))
+            });
+            found.extend(shared.map(|it| Misreading::OverwrittenInLoop.at(it.span)));
         }
     }
     for on in find_inline::<On>(root) {
@@ -488,16 +430,10 @@ fn find_in_facts(root: &dyn Tree, found: &mut Vec<Misleading>) {
     }
 }
 
-/// `a\|b`, `[a]\+` and `\{3\}`, as basic `grep` writes them.
-static GREP_ALTERNATIVE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"[A-Za-z]{2}\\\|[A-Za-z]{2}|\]\\\+|\\\{[0-9,]+\\\}").expect("it is tested"));
 /// A question whose answer differs from host to host.
 static ABOUT_HOST: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"["'](test|\[|pgrep|pidof|systemctl|mountpoint|grep) |\$node"#).expect("it is tested")
 });
-/// `[:digit:]` outside of brackets.
-static BARE_CLASS: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^([^\[]|\\\[)*\[:[a-z]{5,6}:\]").expect("it is tested"));
 /// An escape that quorate reads, as it is written.
 static ESCAPE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\[nrt\n]").expect("it is tested"));
 /// `sed '/port/a\timeout'`, whose `\t` is not meant as a tab, or such a text with lines that a `\` would join.
@@ -516,6 +452,11 @@ static GLUED_LINE: LazyLock<Regex> =
 fn option<'c>(call: &'c CommandCall, name: &str) -> Option<&'c Spanned<Expression>> {
     let (_, value) = call.named.iter().find(|(known, _)| known.node == name)?;
     Some(value)
+}
+
+/// Whether a name has no value in it, and is no folder.
+fn is_one_file(name: &Expression) -> bool {
+    constant_text(name).is_some_and(|it| !it.ends_with('/'))
 }
 
 fn has_no_value(statement: &Statement) -> bool {

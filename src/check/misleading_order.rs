@@ -1,12 +1,20 @@
 //! Finds cleanups that do not run where, or when, they stand.
 
 use std::any::Any;
+use std::collections::HashSet;
 
+use super::denied::acts;
 use super::error::misleading::{Misleading, Misreading};
 use crate::diagnostic::{Span, Spanned};
-use crate::syntax::{Block, On, SimpleWord, Statement, Tree, find_all};
+use crate::syntax::{Block, On, SimpleWord, Statement, Tree, Verb, find_all};
 
 pub(super) fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
+    let mut skipping = HashSet::new();
+    for verb in find_all::<Verb>(root) {
+        if own_statements(&verb.body).iter().any(|it| skips(it, &skipping)) {
+            skipping.insert(verb.name.node.as_str());
+        }
+    }
     for on in find_all::<On>(root) {
         // After an `undo`, the author knows that the order matters.
         if let [before @ .., previous, last] = &on.body[..]
@@ -16,6 +24,18 @@ pub(super) fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
         {
             let keyword = Span::new(last.span.start, last.span.start + "finally".len() as u32);
             found.push(Misreading::FinallyAtEnd.at(keyword));
+        }
+        let own = own_statements(&on.body);
+        found.extend(find_skip_after_change(&own, &skipping).map(|it| Misreading::SkipKeepsChange.at(it)));
+        // A loop that only looks tests whether the node needs the rest of the block.
+        for statement in own {
+            if let Statement::For { body, .. } = &statement.node
+                && acts(body)
+                && let Some(skip) = own_statements(body).into_iter().find(|it| skips(it, &skipping))
+            {
+                found.push(Misreading::SkipInLoop.at(skip.span));
+                break;
+            }
         }
     }
     for block in find_all::<Block>(root)
@@ -38,6 +58,35 @@ pub(super) fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
             }
         }
     }
+}
+
+/// A `skip` after a change that a failure would take back: a `copy`, or a command after an `undo`.
+fn find_skip_after_change(own: &[&Spanned<Statement>], skipping: &HashSet<&str>) -> Option<Span> {
+    let mut undo_end = None;
+    let change = own.iter().position(|it| match &it.node {
+        Statement::Undo { .. } => {
+            undo_end.get_or_insert(it.span.end);
+            false
+        }
+        Statement::Command(call) => call.acts && undo_end.is_some_and(|end| end <= it.span.start),
+        Statement::Verb(call) => call.name.node == "copy",
+        _ => false,
+    })?;
+    Some(own[change..].iter().find(|it| skips(it, skipping))?.span)
+}
+
+/// Whether a statement is a `skip`, or calls one of these verbs, which may.
+fn skips(statement: &Spanned<Statement>, skipping: &HashSet<&str>) -> bool {
+    match &statement.node {
+        Statement::Verb(call) => skipping.contains(call.name.node.as_str()),
+        other => matches!(other, Statement::Simple(SimpleWord::Skip, _)),
+    }
+}
+
+fn own_statements(block: &Block) -> Vec<&Spanned<Statement>> {
+    let mut own = Vec::new();
+    collect_own(block, &mut own);
+    own
 }
 
 /// Whether a statement may fail or skip.

@@ -23,6 +23,10 @@ static WANTS_TRUE: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
+/// `[ VALUE ]`, which also holds for `no`.
+static TESTED_ALONE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(\[|\btest) (! |-n )?\p{Co}( \]| *($|[;&|\n]))").expect("it is tested"));
+
 /// Options on a `#!` line.
 static IGNORED_INTERPRETER: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^\s*#![^\n]*sh +-[a-z]").expect("it is tested"));
@@ -136,5 +140,6 @@ pub(super) fn misread_value(
     if *kind == Type::Any && COMPARED_WITH_TRUE.is_match(command) {
         return Some(Misreading::BoolAsYes);
     }
-    (is_truth && WANTS_TRUE.is_match(command)).then_some(Misreading::BoolAsYes)
+    let is_tested = (placement.names_file || placement.needs_item) && TESTED_ALONE.is_match(command);
+    (is_truth && (is_tested || WANTS_TRUE.is_match(command))).then_some(Misreading::BoolAsYes)
 }

@@ -23,6 +23,8 @@ mod implied;
 mod input;
 mod late_findings;
 pub(crate) use impact::{Effect, Impact};
+mod blank_rows;
+mod empty_values;
 mod error;
 mod findings;
 mod fit;
@@ -32,6 +34,7 @@ mod idle;
 mod listed_words;
 mod lost_order;
 mod misleading;
+mod misleading_filters;
 mod misleading_order;
 mod misleading_shell;
 mod mode;
@@ -59,6 +62,8 @@ mod statements;
 mod symbol_table;
 mod types;
 mod uses;
+mod value_source;
+mod verdicts;
 mod visibility;
 
 #[doc(hidden)]
@@ -185,6 +190,8 @@ fn check_declared(
         idle::report_idle_conditions(&module.script.statements, findings);
         idle::report_commas(&module.script.statements, findings);
         misleading::report_statements(&module.script.statements, &declared.hints, findings);
+        misleading_filters::report_patterns(&module.script.statements, findings);
+        note_doubts(&module.script.statements, &mut learned);
         let inline = misleading::find_inline::<crate::syntax::CommandCall>(&module.script.statements);
         for call in inline.into_iter().filter(|it| it.acts) {
             let at = call.command.span;
@@ -245,6 +252,20 @@ fn promises_of(main: &Module) -> Block {
     main.script.statements.iter().filter_map(promise).collect()
 }
 
+/// Notes where a run must doubt a value that would otherwise help it past a guard.
+fn note_doubts(root: &dyn crate::syntax::Tree, learned: &mut checker::Learned) {
+    let definitions = value_source::Definitions::of(root);
+    let verdicts = verdicts::find_verdicts(root, &definitions);
+    learned.refusals.extend(verdicts::find_refusals(&verdicts));
+    let inline = misleading::find_inline(root);
+    learned.doubts_rows.extend(blank_rows::find_uses_of_blank_rows(
+        root,
+        &definitions,
+        &verdicts,
+        &inline,
+    ));
+}
+
 fn make_program(
     mut declared: Declared,
     learned: Learned,
@@ -291,6 +312,8 @@ fn make_program(
         picking_sorts,
         rowless: learned.rowless,
         one_line: learned.one_line,
+        doubts_rows: learned.doubts_rows,
+        refusals: learned.refusals,
         nonempty: learned.nonempty,
         file_parameters: learned.file_parameters,
         relayed_parameters: learned.relayed_parameters,

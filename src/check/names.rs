@@ -2,6 +2,7 @@ use std::sync::Arc;
 
 use super::checker::{Checker, Definition, RowNames};
 use super::collect::Found;
+use super::empty_values::{has_empty_text, innermost_loop, require_text};
 use super::error::lost::ShellWarning;
 use super::error::misleading::Misreading;
 use super::error::{CommandError, NameError};
@@ -236,8 +237,20 @@ impl Checker<'_, '_> {
                 .any(|it| self.has_steady(&guard.module, &it.name.node, seen))
     }
 
-    /// Warns of a condition on rows of JSON whose only names are also those of facts or groups.
+    /// Warns of a condition on rows of JSON whose only names are also those of facts or groups, or that names no column.
     pub(super) fn judge_row_names(&mut self, condition: &Spanned<Expression>) {
+        if let Expression::Compare { left, right, .. } = &condition.node
+            && let Expression::Variable(variable) = &left.node
+            && !matches!(right.node.plain_literal(), Some(crate::syntax::Literal::Bool(_)))
+            // On a written list, this is the usual way to make an item optional.
+            && match self.rows.last() {
+                Some(RowNames::Columns(columns)) => Column::place(columns, &variable.name.node).is_some(),
+                rows => matches!(rows, Some(RowNames::Open)),
+            }
+            && !uses_row(condition, &|_| true)
+        {
+            self.warn_misleading(Misreading::ValueAsColumn, left.span);
+        }
         let has_name = find_all::<Expression>(condition)
             .iter()
             .any(|it| matches!(it, Expression::Name(_)));
@@ -312,8 +325,10 @@ impl Checker<'_, '_> {
                 || find_all::<Variable>(written)
                     .iter()
                     .any(|it| self.has_written_escape(it)));
+        let (has_empty_text, turn) = (has_empty_text(self, &written.node), innermost_loop(self, written));
         self.bind_words(name, kind, role, words);
         if let Some(binding) = self.scope.newest() {
+            (binding.has_empty_text, binding.turn) = (has_empty_text, turn);
             (binding.provenance, binding.given, binding.has_escape) = (provenance, given, has_escape);
         }
     }
@@ -332,9 +347,7 @@ impl Checker<'_, '_> {
                 }
             }
             if let Expression::Variable(variable) = &value.node {
-                self.learned
-                    .nonempty
-                    .insert(variable.name.span, EmptyMeaning::NamesAnotherFile);
+                require_text(self, variable, EmptyMeaning::NamesAnotherFile);
             }
         }
         for (_, value) in &call.arguments.named {
@@ -346,9 +359,7 @@ impl Checker<'_, '_> {
                     .is_some_and(|it| it.role != Role::Parameter)
                 && self.provenance(variable) == Provenance::Measured
             {
-                self.learned
-                    .nonempty
-                    .insert(variable.name.span, EmptyMeaning::KeepsDefault);
+                require_text(self, variable, EmptyMeaning::KeepsDefault);
             }
         }
     }
@@ -441,6 +452,7 @@ impl Checker<'_, '_> {
 
     /// All that a value is known to be, also as a variable of each node.
     pub(super) fn texts_of(&self, variable: &Variable) -> Vec<String> {
+        let is_tested = self.scope.filled.contains(&variable.full_name());
         let is_node = variable.name.node == "node"
             || self
                 .scope
@@ -450,12 +462,19 @@ impl Checker<'_, '_> {
             let nodes = self.inventory.nodes();
             return nodes
                 .filter_map(|it| self.inventory.variable(&it.name, &field.node))
+                .filter(|it| !(is_tested && it.is_empty()))
                 .map(str::to_owned)
                 .collect();
         }
-        self.known_words(variable)
-            .map(|it| it.to_vec())
-            .unwrap_or_default()
+        if let Some(words) = self.known_words(variable) {
+            return words.to_vec();
+        }
+        let binding = self.scope.get(&variable.name.node);
+        Vec::from_iter(
+            binding
+                .is_some_and(|it| it.has_empty_text && !is_tested)
+                .then(String::new),
+        )
     }
 
     /// A word of the command that is the name of a loop's variable, which the command uses nowhere.

@@ -1,20 +1,18 @@
 use super::checker::{Body, Checker, Definition, RowNames};
 use super::collect::Found;
+use super::empty_values::note_excluded_nodes;
 use super::error::misleading::Misreading;
 use super::error::{NameError, NodeError, TypeError};
 use super::fit::{fits, name_type};
 use super::misleading::{report_on, uses_row};
 use super::number_origin::Origin;
 use super::numbers::origin;
-use super::program::EmptyMeaning;
-use super::scope::{Provenance, Role};
+use super::scope::Role;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeSet};
 use crate::library::{CLUSTERS, Shipped};
 use crate::messages;
-use crate::syntax::{
-    ArithmeticOperator, Expression, Mode, NodeExpression, On, TemplatePart, Variable, find_all,
-};
+use crate::syntax::{ArithmeticOperator, Expression, Mode, NodeExpression, On, find_all};
 use crate::value::Type;
 
 impl Checker<'_, '_> {
@@ -42,10 +40,8 @@ impl Checker<'_, '_> {
                 operator,
                 right,
             } => {
-                if let (ArithmeticOperator::Subtract, NodeExpression::Value(variable)) =
-                    (operator, &right.node)
-                {
-                    self.note_exclusion(variable);
+                if *operator == ArithmeticOperator::Subtract {
+                    note_excluded_nodes(self, right);
                 }
                 // Large sets are put together once, however often a script writes them.
                 let key = key_of(&written.node).map(|key| format!("{}: {key}", self.module));
@@ -128,45 +124,6 @@ impl Checker<'_, '_> {
         self.scope.origins.insert(parameter, Origin::Looped);
         if self.place.body == Body::Script {
             self.warn_misleading(Misreading::ParameterOrder, list.span);
-        }
-    }
-
-    pub(super) fn note_exclusion(&mut self, variable: &Variable) {
-        if !self.is_built_in && self.provenance(variable) == Provenance::Measured {
-            // A list of failed nodes may well be empty.
-            let name = variable.full_name().to_lowercase();
-            let is_denied = name
-                .split(['_', '-'])
-                .any(|it| ["no", "non", "not", "old", "lost", "former", "failed"].contains(&it));
-            let meaning = if !is_denied
-                && ["leader", "master", "primary"]
-                    .iter()
-                    .any(|it| name.ends_with(it))
-            {
-                EmptyMeaning::NamesNoLeader
-            } else {
-                EmptyMeaning::ExcludesNobody
-            };
-            self.learned.nonempty.insert(variable.name.span, meaning);
-        }
-    }
-
-    /// Notes a pattern that is only a measured value. A parameter may be empty on purpose.
-    pub(super) fn note_pattern(&mut self, pattern: &Spanned<Expression>) {
-        let has_text = find_all::<TemplatePart>(pattern)
-            .iter()
-            .any(|it| matches!(it, TemplatePart::Text(text) if text != "^"));
-        let ([variable], false) = (&find_all::<Variable>(pattern)[..], has_text || self.is_built_in) else {
-            return;
-        };
-        let is_value = self
-            .scope
-            .get(&variable.name.node)
-            .is_some_and(|it| it.role == Role::Value);
-        if is_value && self.provenance(variable) == Provenance::Measured {
-            self.learned
-                .nonempty
-                .insert(variable.name.span, EmptyMeaning::MatchesEverything);
         }
     }
 

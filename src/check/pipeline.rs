@@ -4,7 +4,7 @@ use super::error::{NameError, TypeError};
 use super::fit::name_type;
 use super::hints::READ_NUMBER;
 use super::listed_words::constant_text;
-use super::misleading::{find_cut_version, report_filters};
+use super::misleading_filters::{find_cut_version, report_filters};
 use super::number_origin::Origin;
 use super::numbers::{find_order, may_bring_order, origin};
 use super::scope::Provenance;
@@ -17,7 +17,13 @@ impl Checker<'_, '_> {
     /// The type that comes out of `filters`.
     pub(super) fn pipeline(&mut self, kind: Type, filters: &[Spanned<FilterCall>]) -> Type {
         let mut kind = kind;
-        for filter in filters {
+        for (index, filter) in filters.iter().enumerate() {
+            let has_lists =
+                matches!(&kind, Type::List(items) if matches!(**items, Type::List(_) | Type::Table(_)));
+            let follows_get = index > 0 && filters[index - 1].node.name.node == "get";
+            if has_lists && follows_get && filter.node.name.node == "count" {
+                self.warn_misleading(Misreading::CountOfLists, filter.span);
+            }
             kind = self.filter(kind, filter);
         }
         kind

@@ -4,6 +4,7 @@ use std::sync::{Arc, RwLock};
 use foldhash::HashMap;
 
 use super::bypass::Bypasses;
+use super::conventions::names_leader;
 use super::model::ModelDefinition;
 use super::settings::Settings;
 use crate::diagnostic::{Span, Spanned};
@@ -72,8 +73,12 @@ pub struct Program {
     pub(crate) rowless: BTreeSet<Span>,
     /// The measured texts that name a file, and so are unknown if they have several lines.
     pub(crate) one_line: BTreeSet<Span>,
+    /// The filters for which a row of unknown cells may be no row.
+    pub(crate) doubts_rows: BTreeSet<Span>,
+    /// The operators of the comparisons that fail the run unless their sides differ.
+    pub(crate) refusals: BTreeSet<Span>,
     /// The measured texts that are unknown if they are empty.
-    pub(crate) nonempty: BTreeMap<Span, EmptyMeaning>,
+    pub(crate) nonempty: BTreeMap<Span, (EmptyMeaning, String)>,
     /// Where a parameter names a file for `rm` and its like.
     pub(super) file_parameters: Vec<(String, Span)>,
     /// Where a parameter of type `command` is read by two shells.
@@ -156,6 +161,7 @@ pub(crate) enum EmptyMeaning {
     /// It also holds for an empty list.
     NamesNoLeader,
     ExcludesNobody,
+    SparesNothing,
     MatchesEverything,
     KeepsDefault,
     NamesAnotherFile,
@@ -167,11 +173,12 @@ impl EmptyMeaning {
     }
 
     pub(crate) fn describe(self, name: &str) -> String {
-        let (bare, name) = (name, format!("`${name}`"));
+        let (bare, name) = (name.trim_start_matches('$'), format!("`{name}`"));
         match self {
             EmptyMeaning::NamesAnotherFile => crate::messages::empty_in_path(&bare),
             EmptyMeaning::NamesNoLeader => crate::messages::no_leader_named(&name),
             EmptyMeaning::ExcludesNobody => crate::messages::empty_as_node(&name),
+            EmptyMeaning::SparesNothing => crate::messages::empty_exception(&name),
             EmptyMeaning::MatchesEverything => crate::messages::empty_pattern(&name),
             EmptyMeaning::KeepsDefault => crate::messages::empty_option(&name),
         }
@@ -410,8 +417,11 @@ impl Program {
             .is_some_and(|fact| !is_among_rows || !fact.reads_clock() || fact.parameters.is_empty())
     }
 
-    pub(crate) fn is_text_fact(&self, module: &str, name: &str) -> bool {
-        self.fact(module, name).is_some_and(|it| it.kind == Type::String)
+    /// Whether a fact after which nodes go `last` is unknown if it names nobody, as during an election.
+    pub(crate) fn must_name_node(&self, module: &str, name: &str) -> bool {
+        self.fact(module, name).is_some_and(|it| {
+            it.kind == Type::String || (names_leader(name) && !self.origin(it.span).is_standard())
+        })
     }
 
     /// The names that a user's condition compares, and that can only be columns.

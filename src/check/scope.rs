@@ -24,6 +24,34 @@ pub(super) struct Binding {
     pub(super) given: Vec<GivenPart>,
     /// Whether it is made of a written text with a backslash that `echo` may read.
     pub(super) has_escape: bool,
+    /// Whether it is, or lists, an inventory variable that is empty on some node.
+    pub(super) has_empty_text: bool,
+    /// Whether the author expects it to be empty at times: that is its default, or the runbook tests for it.
+    pub(super) may_be_empty: bool,
+    /// Where the innermost loop is written whose item has gone into it.
+    pub(super) turn: Option<Span>,
+}
+
+impl Binding {
+    /// A name of whose value nothing is known but its type.
+    pub(super) fn new(name: &str, kind: Type, role: Role, span: Span) -> Binding {
+        Binding {
+            name: name.to_owned(),
+            kind,
+            span,
+            role,
+            is_used: role == Role::Given,
+            words: None,
+            text: None,
+            default: None,
+            provenance: Provenance::Measured,
+            given: Vec::new(),
+            has_escape: false,
+            has_empty_text: false,
+            may_be_empty: false,
+            turn: None,
+        }
+    }
 }
 
 /// A parameter inside a value.
@@ -77,6 +105,8 @@ pub(super) struct Scope {
     pub(super) size_facts: HashSet<String>,
     /// The lists that the runbook has counted, and so may know to be empty.
     pub(super) counted: HashSet<String>,
+    /// The values that an `if` or a `require` has shown not to be empty here, by their full names.
+    pub(super) filled: Vec<String>,
     /// For each name of a text, the places of the values that went into it and may be rows.
     pub(super) text_parts: HashMap<Span, BTreeSet<Span>>,
     /// The names of tables from `columns` and `csv`, whose type only the run knows.
@@ -124,10 +154,14 @@ impl Scope {
         self.bindings.get(*place)
     }
 
+    pub(super) fn get_mut(&mut self, name: &str) -> Option<&mut Binding> {
+        let place = *self.by_name.get(name)?.last()?;
+        self.bindings.get_mut(place)
+    }
+
     /// The binding of `name`, which is from now on used.
     pub(super) fn take(&mut self, name: &str) -> Option<&Binding> {
-        let place = *self.by_name.get(name)?.last()?;
-        let binding = self.bindings.get_mut(place)?;
+        let binding = self.get_mut(name)?;
         binding.is_used = true;
         Some(binding)
     }
@@ -142,8 +176,7 @@ impl Scope {
 
     /// Remembers what the newest binding of `name` is.
     pub(super) fn know(&mut self, name: &str, text: Option<String>) {
-        let place = self.by_name.get(name).and_then(|places| places.last());
-        if let Some(binding) = place.and_then(|place| self.bindings.get_mut(*place)) {
+        if let Some(binding) = self.get_mut(name) {
             binding.text = text;
         }
     }

@@ -3,39 +3,39 @@
 use std::cell::Cell;
 use std::collections::HashSet;
 
+use super::denied::{acts, goes_on_after_no};
 use super::error::misleading::{Misleading, Misreading};
 use super::listed_words::constant_text;
+use super::value_source::{Definitions, MOST_NAMES};
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{
-    Block, Expression, Fact, FilterCall, FilterForm, Guard, Quantifier, SimpleWord, Statement, Test, Tree,
-    find_all,
+    Block, CompareOperator, Expression, FilterCall, FilterForm, Guard, Quantifier, SimpleWord, Statement,
+    Test, Tree, find_all,
 };
 
-/// Most names that are followed for one condition.
-const MOST_NAMES: usize = 50;
-
-/// What a name stands for.
-struct Names<'t> {
-    lets: Vec<(&'t Spanned<String>, &'t Spanned<Expression>)>,
-    facts: Vec<&'t Fact>,
-}
-
 pub(super) fn find_skipped_lines(root: &dyn Tree, found: &mut Vec<Misleading>) {
-    let mut names = Names {
-        lets: Vec::new(),
-        facts: find_all(root),
-    };
+    let names = Definitions::of(root);
     let (mut conditions, mut refusals, mut lists) = (Vec::new(), Vec::new(), Vec::new());
+    let mut choices = HashSet::new();
     for statement in find_all::<Statement>(root) {
         match statement {
-            Statement::Let { name, value } => names.lets.push((name, value)),
             Statement::Check { condition, .. } => conditions.push(&**condition),
             Statement::Require { test, .. } | Statement::Wait { test, .. } => {
                 if let Test::Condition(condition) = &test.node {
                     conditions.push(condition);
                 }
             }
-            Statement::If { condition, body, .. } if refuses(body) => refusals.push(&**condition),
+            Statement::If {
+                condition,
+                body,
+                otherwise,
+            } if refuses(body) || goes_on_after_no(body, otherwise.as_ref()) => refusals.push(&**condition),
+            // "If there are any" asks for no more than it finds.
+            Statement::If { condition, body, .. } if acts(body) && !asks_for_more(&condition.node) => {
+                choices.insert(condition.span);
+                conditions.push(&**condition);
+            }
+
             Statement::For { list, body, .. } if refuses(body) => lists.push(&**list),
             _ => {}
         }
@@ -58,6 +58,8 @@ pub(super) fn find_skipped_lines(root: &dyn Tree, found: &mut Vec<Misleading>) {
     let mut reported = HashSet::new();
     for (value, needs_all) in judged {
         if let Some((kind, at)) = names.find_template(value, needs_all, &Cell::new(MOST_NAMES))
+            // "Create it if the table is empty" is what `or none` is for.
+            && !(matches!(kind, Misreading::LoneHeader) && choices.contains(&value.span))
             && reported.insert(at)
         {
             found.push(kind.at(at));
@@ -69,6 +71,17 @@ pub(super) fn find_skipped_lines(root: &dyn Tree, found: &mut Vec<Misleading>) {
             .filter_map(find_only_loop)
             .map(|it| Misreading::EmptyGuard.at(it)),
     );
+}
+
+fn asks_for_more(condition: &Expression) -> bool {
+    match condition {
+        Expression::Group(inner) => asks_for_more(&inner.node),
+        Expression::Compare { operator, .. } => matches!(
+            operator.node,
+            CompareOperator::AtLeast | CompareOperator::MoreThan
+        ),
+        _ => false,
+    }
 }
 
 fn refuses(body: &Block) -> bool {
@@ -104,7 +117,7 @@ fn find_only_loop(guard: &Guard) -> Option<Span> {
         .then_some(list.span)
 }
 
-impl Names<'_> {
+impl Definitions<'_> {
     /// The template behind a value. `needs_all` says that something further out judges all of its rows.
     fn find_template(
         &self,
@@ -113,7 +126,8 @@ impl Names<'_> {
         names: &Cell<usize>,
     ) -> Option<(Misreading, Span)> {
         match &value.node {
-            Expression::Group(inner) | Expression::Not(inner) => self.find_template(inner, needs_all, names),
+            Expression::Group(inner) => self.find_template(inner, needs_all, names),
+            Expression::Not(inner) => self.find_template(inner, true, names),
             Expression::And(left, right)
             | Expression::Or(left, right)
             | Expression::Compare { left, right, .. } => self
@@ -122,7 +136,8 @@ impl Names<'_> {
             Expression::Quantified {
                 quantifier, table, ..
             } => {
-                let needs_all = !matches!(quantifier.node, Quantifier::Some | Quantifier::AtLeast(_));
+                let needs_all =
+                    needs_all || !matches!(quantifier.node, Quantifier::Some | Quantifier::AtLeast(_));
                 self.find_template(table, needs_all, names)
             }
             Expression::Pipeline { source, filters } if constant_text(&source.node).is_none() => {
@@ -137,6 +152,9 @@ impl Names<'_> {
                             return Some((Misreading::SkippedPairs, filter.span));
                         }
                         "match" | "pairs" => return None,
+                        "columns" if filter.node.or_none && is_counted && !is_narrowed => {
+                            return Some((Misreading::LoneHeader, filter.span));
+                        }
                         "where" => {
                             needs_all |= is_counted;
                             is_narrowed = true;
@@ -153,38 +171,7 @@ impl Names<'_> {
                 // A `where` picks the keys that matter.
                 found.filter(|(kind, _)| !(is_narrowed && matches!(kind, Misreading::SkippedPairs)))
             }
-            Expression::On(on) => self.find_in_block(&on.body, needs_all, names),
-            Expression::Locally(body) => self.find_in_block(body, needs_all, names),
-            Expression::Variable(variable) if variable.fields.is_empty() => {
-                let is_meant = |name: &Spanned<String>| {
-                    name.node == variable.name.node && name.span.start < value.span.start
-                };
-                let (_, bound) = self.lets.iter().rfind(|(name, _)| is_meant(name))?;
-                self.find_template(bound, needs_all, spend(names)?)
-            }
-            Expression::Name(name)
-            | Expression::Call {
-                name: Spanned { node: name, .. },
-                ..
-            } => {
-                let fact = self.facts.iter().find(|it| it.name.node == *name)?;
-                self.find_in_block(&fact.body, needs_all, spend(names)?)
-            }
-            _ => None,
-        }
-    }
-
-    fn find_in_block(
-        &self,
-        body: &[Spanned<Statement>],
-        needs_all: bool,
-        names: &Cell<usize>,
-    ) -> Option<(Misreading, Span)> {
-        match &body.last()?.node {
-            Statement::Value(value) => self.find_template(value, needs_all, names),
-            Statement::On(on) => self.find_in_block(&on.body, needs_all, names),
-            Statement::Locally(body) => self.find_in_block(body, needs_all, names),
-            _ => None,
+            _ => self.find_template(self.behind(value, names)?, needs_all, names),
         }
     }
 }
@@ -204,9 +191,4 @@ fn lenient_template(call: &FilterCall) -> Option<Span> {
     kinds
         .any(|(_, kind)| !["string", "path", "service"].contains(&kind.trim()))
         .then_some(template.span)
-}
-
-fn spend(names: &Cell<usize>) -> Option<&Cell<usize>> {
-    names.set(names.get().checked_sub(1)?);
-    Some(names)
 }

@@ -2,6 +2,8 @@ use std::time::Duration;
 
 use super::checker::{Body, Checker, NodeInHand};
 use super::command_findings::Purpose;
+use super::denied::{ends_block, goes_on_after_no};
+use super::empty_values::filled_if;
 use super::error::{EffectError, NameError, NodeError, TypeError};
 use super::listed_words::constant_text;
 use super::scope::Role;
@@ -15,10 +17,11 @@ use crate::value::Type;
 impl Checker<'_, '_> {
     /// Walks a block; what it names is forgotten at its end.
     pub(super) fn block(&mut self, body: &Block) {
-        let mark = self.scope.mark();
+        let (mark, filled) = (self.scope.mark(), self.scope.filled.len());
         for statement in body {
             self.statement(statement);
         }
+        self.scope.filled.truncate(filled);
         self.close(mark);
     }
 
@@ -139,14 +142,11 @@ impl Checker<'_, '_> {
                 body,
                 otherwise,
             } => {
-                // An `if` that fails or skips is a guard, which passes on a no.
-                let fails = body
-                    .iter()
-                    .any(|it| matches!(it.node, Statement::Simple(SimpleWord::Fail | SimpleWord::Skip, _)));
-                let outer = std::mem::replace(&mut self.usage.accepts_no, fails);
+                let passes = goes_on_after_no(body, otherwise.as_ref());
+                let outer = std::mem::replace(&mut self.usage.accepts_no, passes);
                 self.condition(condition);
                 self.usage.accepts_no = outer;
-                self.branches(body, otherwise.as_ref());
+                self.branches(&condition.node, body, otherwise.as_ref());
             }
             Statement::For { name, list, body } => {
                 self.for_loop(name, list, body, at);
@@ -154,6 +154,9 @@ impl Checker<'_, '_> {
             }
             Statement::Require { test, otherwise } => {
                 self.test(test);
+                if let Test::Condition(condition) = &test.node {
+                    self.scope.filled.extend(filled_if(&condition.node, true));
+                }
                 otherwise.iter().for_each(|text| self.text(text, "the message"));
             }
             Statement::Wait {
@@ -189,13 +192,20 @@ impl Checker<'_, '_> {
     }
 
     /// Both branches of an `if`: of their questions only one side's are asked.
-    fn branches(&mut self, body: &Block, otherwise: Option<&Block>) {
+    fn branches(&mut self, condition: &Expression, body: &Block, otherwise: Option<&Block>) {
         let before = self.learned.questions.clone();
+        let filled = self.scope.filled.len();
+        self.scope.filled.extend(filled_if(condition, true));
         self.block(body);
+        self.scope.filled.truncate(filled);
+        self.scope.filled.extend(filled_if(condition, false));
         if let Some(otherwise) = otherwise {
             let first = std::mem::replace(&mut self.learned.questions, before);
             self.block(otherwise);
             self.learned.questions.extend(first);
+        }
+        if !ends_block(body) {
+            self.scope.filled.truncate(filled);
         }
     }
 

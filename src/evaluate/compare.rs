@@ -1,5 +1,7 @@
 use std::cmp::Ordering;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
+
+use regex::Regex;
 
 use super::foreign_amount::may_be_amount;
 use super::text_index::unpadded;
@@ -15,6 +17,8 @@ use crate::value::{
 };
 
 use CompareOperator::{AtLeast, AtMost, In, Is, IsNot, LessThan, Matches, MoreThan, NotIn};
+
+static COLOUR: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\x1b\[[0-9;]*m").expect("it is tested"));
 
 impl Context<'_> {
     /// Compares two values; what is unknown on either side makes the answer unknown.
@@ -91,7 +95,7 @@ impl Context<'_> {
         }
         if same == Truth::No
             && polarity.passes_by_difference(operator)
-            && others.iter().all(|other| is_unreadable(left, other))
+            && others.iter().all(|other| self.is_unreadable(left, other))
             && let Some(other) = others.first()
         {
             let (text, typed) = if text_of(left).is_some() {
@@ -106,6 +110,42 @@ impl Context<'_> {
         } else {
             same
         })
+    }
+
+    /// A text, or unknown if a written word nearly is it: one of its lines, in another case or colour, or the same node. Two
+    /// measured texts may well be so alike, as a file before and after a change.
+    pub(super) fn unless_nearly(&self, value: Value, written: &Value) -> Value {
+        let Some(text) = text_of(&value).map(|it| it.trim()) else {
+            return value;
+        };
+        let words = written.flat_texts();
+        if words.iter().any(|it| it == text) {
+            return value;
+        }
+        let node = self.inventory.find(text);
+        for word in words.iter().filter(|it| !it.is_empty()) {
+            if COLOUR
+                .replace_all(text, "")
+                .split('\n')
+                .any(|line| line.trim().eq_ignore_ascii_case(word))
+            {
+                return Value::unknown(messages::nearly_written(&show_line(word)));
+            }
+            if node.as_ref().is_some_and(|it| it.as_str() == word) {
+                return Value::unknown(messages::same_node(&show_line(text), word));
+            }
+        }
+        value
+    }
+
+    /// Whether one of the two is a text that cannot be read as the amount or the node beside it.
+    fn is_unreadable(&self, left: &Value, right: &Value) -> bool {
+        if let (Value::Node(_), other) | (other, Value::Node(_)) = (left, right) {
+            return text_of(other)
+                .is_some_and(|it| !may_be_host(it.trim()) && self.inventory.find(it.trim()).is_none());
+        }
+        let is_beside = |text: &Value, amount: &Value| text_of(text).is_some() && is_amount(amount);
+        (is_beside(left, right) || is_beside(right, left)) && readings(&[left, right]).is_empty()
     }
 
     /// Whether two values are the same; unknown if that depends on something unknown.
@@ -149,8 +189,13 @@ impl Context<'_> {
     }
 
     fn equal_known(&self, left: &Value, right: &Value) -> Truth {
-        if let (Some(left), Some(right)) = (text_of(left), text_of(right)) {
-            return equal_texts(left, right);
+        if let (Some(one), Some(two)) = (text_of(left), text_of(right)) {
+            let has_path = matches!(left, Value::Path(_)) || matches!(right, Value::Path(_));
+            let [bare, other] = [one, two].map(|it| it.trim_end_matches('/'));
+            if has_path && one != two && bare == other && !bare.is_empty() {
+                return Truth::Unknown(messages::differs_in_slash(&show_line(bare)).into());
+            }
+            return equal_texts(one, two);
         }
         let found = readings(&[left, right]);
         if let Some(answer) = answer(&found, left, right, |order| order == Some(Ordering::Equal)) {
@@ -336,9 +381,9 @@ pub(super) fn truth_of(text: &str) -> Option<bool> {
 /// Whether a text is how psql, mysql or a file in /proc writes this truth.
 fn is_foreign_truth(text: &str, holds: bool) -> bool {
     let words = if holds {
-        ["1", "t", "y", "on", "yes", "true"]
+        ["1", "t", "y", "on", "yes", "true", "enabled"]
     } else {
-        ["0", "f", "n", "off", "no", "false"]
+        ["0", "f", "n", "off", "no", "false", "disabled"]
     };
     words.iter().any(|it| text.trim().eq_ignore_ascii_case(it))
 }
@@ -359,14 +404,15 @@ fn is_amount(value: &Value) -> bool {
     )
 }
 
-/// Whether one of the two is a text that cannot be read as the amount beside it, or that says "nobody" beside a node.
-fn is_unreadable(left: &Value, right: &Value) -> bool {
-    if let (Value::Node(_), other) | (other, Value::Node(_)) = (left, right) {
-        let is_nobody = |it: &str| ["", "-", "error", "n/a", "nil", "none", "null", "unknown"].contains(&it);
-        return text_of(other).is_some_and(|it| is_nobody(&it.trim().to_lowercase()));
-    }
-    let is_beside = |text: &Value, amount: &Value| text_of(text).is_some() && is_amount(amount);
-    (is_beside(left, right) || is_beside(right, left)) && readings(&[left, right]).is_empty()
+/// Whether a text may name a host outside the inventory. An address may be another one of a node inside it.
+fn may_be_host(text: &str) -> bool {
+    let is_nobody =
+        ["error", "n/a", "nil", "none", "null", "unknown"].contains(&text.to_lowercase().as_str());
+    let name = text.split(':').next().unwrap_or_default();
+    name.contains(|it: char| it.is_ascii_alphabetic())
+        && text.starts_with(|it: char| it.is_ascii_alphanumeric())
+        && !text.contains([' ', '\t', '\n'])
+        && !is_nobody
 }
 
 /// What all readings of two values say, or unknown if they disagree. `None` without any reading.

@@ -6,7 +6,7 @@ use super::{Ask, Context, EvaluateError, Frame, Polarity, Reply, Stop};
 use crate::diagnostic::Spanned;
 use crate::guard::Verdict;
 use crate::messages;
-use crate::syntax::{Arguments, Expression, Quantifier, Test, compared_with};
+use crate::syntax::{Arguments, Expression, Quantifier, Test, compared_with, is_written_text};
 use crate::value::{Table, Truth, Type, Value};
 
 /// How many rows that break a rule are shown.
@@ -45,8 +45,19 @@ impl Context<'_> {
                 right,
             } => {
                 let right = compared_with(operator.node, right);
-                let (left, right) = (self.evaluate(frame, left)?, self.evaluate(frame, &right)?);
-                self.compare_at(&left, operator.node, &right, polarity, written.span)
+                let (mut one, mut two) = (self.evaluate(frame, left)?, self.evaluate(frame, &right)?);
+                (one, two) = (
+                    self.unless_empty(one, left.span),
+                    self.unless_empty(two, right.span),
+                );
+                if self.program.refusals.contains(&operator.span) {
+                    if is_written_text(&right.node) {
+                        one = self.unless_nearly(one, &two);
+                    } else if is_written_text(&left.node) {
+                        two = self.unless_nearly(two, &one);
+                    }
+                }
+                self.compare_at(&one, operator.node, &two, polarity, written.span)
             }
             Expression::Quantified {
                 quantifier,

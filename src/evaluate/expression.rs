@@ -55,8 +55,8 @@ impl Context<'_> {
                 operator,
                 right,
             } => {
-                let (left, right) = (self.evaluate(frame, left)?, self.evaluate(frame, right)?);
-                self.arithmetic(left, operator.node, right, at)?
+                let (one, two) = (self.evaluate(frame, left)?, self.evaluate(frame, right)?);
+                self.arithmetic(one, operator.node, self.unless_empty(two, right.span), at)?
             }
             Expression::Group(inner) => self.evaluate(frame, inner)?,
             Expression::Pipeline { source, filters } => {
@@ -238,21 +238,33 @@ impl Context<'_> {
         for field in &variable.fields {
             value = self.field(value, &field.node, field.span)?;
         }
-        if let Some(meaning) = self.program.nonempty.get(&variable.name.span)
-            && match &value {
-                Value::Text(text) | Value::Path(text) => text.trim().is_empty(),
-                Value::List(items) => items.is_empty() && meaning.covers_lists(),
-                _ => false,
-            }
-        {
-            return Ok(Value::unknown(meaning.describe(name)));
-        }
+        let value = self.unless_empty(value, variable.name.span);
         if matches!(&value, Value::Text(text) | Value::Path(text) if text.contains('\n'))
             && self.program.one_line.contains(&variable.name.span)
         {
             return Ok(Value::unknown(messages::lines_as_one_word(&name)));
         }
         Ok(value)
+    }
+
+    /// The value, or unknown if it is empty at a place where that would mean something else.
+    pub(super) fn unless_empty(&self, value: Value, at: Span) -> Value {
+        let Some((meaning, name)) = self.program.nonempty.get(&at) else {
+            return value;
+        };
+        let is_empty = match &value {
+            Value::Text(text) | Value::Path(text) => text.trim().is_empty(),
+            Value::List(items) if items.is_empty() => meaning.covers_lists(),
+            Value::List(items) => items
+                .iter()
+                .all(|it| matches!(it, Value::Text(text) if text.is_empty())),
+            Value::Nodes(nodes) => nodes.is_empty() && meaning.covers_lists(),
+            _ => false,
+        };
+        if is_empty {
+            return Value::unknown(meaning.describe(name));
+        }
+        value
     }
 
     fn outer_variable(&self, frame: &Frame, name: &str, at: Span) -> Result<Value, Stop> {

@@ -8,6 +8,20 @@ use crate::value::{Type, Value};
 
 /// Whether the text has the same number, as `0.0%` and `0 files` have for 0, or as much in other units: `1min` for 60s.
 pub(super) fn may_be_amount(text: &str, amount: &Value) -> bool {
+    static FORMS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
+        [r"^[0-9]+(,[0-9]{3})+$", r"^[0-9]+(:[0-9]{2}){1,2}$"].map(|it| Regex::new(it).expect("it is tested"))
+    });
+    let [thousands, clock] = &*FORMS;
+    if thousands.is_match(text) && text.replace(',', "") == amount.to_string() {
+        return true;
+    }
+    if let (Value::Duration(time), true) = (amount.plain(), clock.is_match(text)) {
+        let parts = text.split(':').map(|it| it.parse().unwrap_or(0.0));
+        let seconds = parts.fold(0.0, |sum, part: f64| sum * 60.0 + part);
+        // `01:30` may have minutes or seconds after its colon.
+        let is_short = text.matches(':').count() == 1;
+        return time.as_secs_f64() == seconds || (is_short && time.as_secs_f64() == seconds * 60.0);
+    }
     let Some(number) = leading_number(text) else {
         return false;
     };

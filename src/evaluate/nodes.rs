@@ -16,7 +16,7 @@ impl Context<'_> {
         match &written.node {
             NodeExpression::Name(name) => {
                 let value = self.name(frame, name, at)?;
-                self.as_nodes(value, name, at)
+                self.as_nodes(self.unless_empty(value, at), name, at)
             }
             NodeExpression::Folded(text) | NodeExpression::Quoted(text) => self.folded(text, at),
             NodeExpression::Value(variable) => {
@@ -24,7 +24,7 @@ impl Context<'_> {
                 self.as_nodes(value, &variable.name.node, at)
             }
             NodeExpression::Expression(expression) => {
-                let value = self.evaluate(frame, expression)?;
+                let value = self.unless_empty(self.evaluate(frame, expression)?, expression.span);
                 self.as_nodes(value, "this set of nodes", at)
             }
             NodeExpression::Combined {

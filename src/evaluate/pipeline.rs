@@ -6,7 +6,7 @@ use crate::diagnostic::{Span, Spanned};
 use crate::library::{Apply, FilterArguments, PICKING_KEYS, find_filter};
 use crate::messages;
 use crate::syntax::{Arguments, Expression, FilterCall, FilterForm};
-use crate::value::{Column, Row, Table, Truth, Value, masked_secrets, unmasked_value};
+use crate::value::{Column, Row, Table, Truth, Value, is_ambiguous, masked_secrets, unmasked_value};
 
 impl Context<'_> {
     /// What comes out of `filters` when `value` flows in.
@@ -31,6 +31,9 @@ impl Context<'_> {
     }
 
     fn filter(&self, frame: &Frame, mut value: Value, filter: &Spanned<FilterCall>) -> Result<Value, Stop> {
+        if self.program.doubts_rows.contains(&filter.span) {
+            value = sure_rows(value);
+        }
         match &filter.node.form {
             FilterForm::Where(condition) => self.keep_where(frame, value, condition, filter.span),
             FilterForm::Each(expression) => self.each(frame, value, expression, filter.span),
@@ -155,6 +158,12 @@ impl Context<'_> {
             match truth {
                 Truth::Yes => kept.rows.push(row.clone()),
                 Truth::No => {}
+                // `known` must see this reason before any other.
+                Truth::Unknown(why)
+                    if is_ambiguous(&why) && !kept.or_more.as_deref().is_some_and(is_ambiguous) =>
+                {
+                    kept.or_more = Some(why);
+                }
                 Truth::Unknown(why) => {
                     kept.or_more.get_or_insert(why);
                 }
@@ -251,6 +260,27 @@ impl Context<'_> {
         })?;
         Ok(of_rows(values))
     }
+}
+
+/// Leaves it open whether the rows of which only the node is known belong to the table.
+fn sure_rows(value: Value) -> Value {
+    let Value::Table(table) = value else {
+        return value;
+    };
+    let mut table = Arc::unwrap_or_clone(table);
+    table.rows.retain(|row| {
+        let cells = row.columns.iter().zip(&row.cells);
+        let mut read = cells.filter(|(column, cell)| column.name != "node" || cell.is_unknown());
+        let Some((_, Value::Unknown(why))) = read.next() else {
+            return true;
+        };
+        if is_ambiguous(why) || !read.all(|(_, cell)| cell.is_unknown()) {
+            return true;
+        }
+        table.or_more.get_or_insert(why.clone());
+        false
+    });
+    Value::Table(Arc::new(table))
 }
 
 /// Rows with the same columns are a table; anything else stays a list.

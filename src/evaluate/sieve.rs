@@ -2,7 +2,7 @@
 
 use super::{Context, Frame, Polarity};
 use crate::diagnostic::{Span, Spanned};
-use crate::syntax::{CompareOperator, Expression, TemplatePart};
+use crate::syntax::{CompareOperator, Expression, TemplatePart, is_written_text};
 use crate::value::{Row, Truth, Value, has_mask};
 
 /// The comparison that a condition begins with, where its right side is the same for all rows.
@@ -29,7 +29,9 @@ impl<'w> Sieve<'w> {
                 left,
                 operator,
                 right,
-            } if ignores_rows(&right.node) => {
+            } if ignores_rows(&right.node)
+                && !(context.program.refusals.contains(&operator.span) && is_written_text(&right.node)) =>
+            {
                 let Expression::Name(column) = &left.node else {
                     return None;
                 };

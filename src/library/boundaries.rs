@@ -78,8 +78,8 @@ pub(super) fn goes_on_with_thousands(after: &str) -> bool {
         .is_some_and(|it| it.bytes().take_while(u8::is_ascii_digit).count() == 3)
 }
 
-/// Whether a word is the first of a list such as `n1,n2` or `10.0.0.1,10.0.0.2`: the next one differs only in digits.
-pub(super) fn has_sibling(word: &str, after: &str) -> bool {
+/// Whether a comma joins more to a word, as in `n1,n2` and `slave,s_down`. In `up,since=5`, it begins the next key.
+pub(super) fn goes_on_after_comma(word: &str, after: &str) -> bool {
     let Some(rest) = after.strip_prefix(',') else {
         return false;
     };
@@ -88,7 +88,20 @@ pub(super) fn has_sibling(word: &str, after: &str) -> bool {
         .next()
         .unwrap_or_default();
     let is_digit = |it: char| it.is_ascii_digit();
-    next.contains(is_digit) && word.replace(is_digit, "") == next.replace(is_digit, "")
+    if next.contains(is_digit) && word.replace(is_digit, "") == next.replace(is_digit, "") {
+        return true;
+    }
+    // The kernel puts these first among a mount's options, and no later one changes them.
+    next.starts_with(|it: char| it.is_ascii_alphabetic())
+        && !next.contains(['=', ':'])
+        && !["ro", "rw"].contains(&word)
+}
+
+/// Whether a key is the end of a dotted one, as `port` is of `jmx.port`.
+pub(super) fn follows_dotted_word(before: &str) -> bool {
+    before
+        .strip_suffix('.')
+        .is_some_and(|it| it.ends_with(|it: char| it.is_ascii_alphanumeric()))
 }
 
 /// Whether a point or a sign before a number belongs to it, as in `.5` and `-5GB`, but not in `disk-5GB` or `...5`.

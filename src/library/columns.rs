@@ -1,11 +1,12 @@
 use std::cmp::Ordering;
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
-use std::sync::{Arc, LazyLock};
-
-use regex::Regex;
+use std::sync::Arc;
 
 use super::error::{is_message, show_line, show_lines};
+use super::table_lines::{
+    has_mixed_gaps, is_border, is_row_count, is_ruler, is_spaced, is_title, is_total, without_legend,
+};
 use super::{
     Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
 };
@@ -69,58 +70,6 @@ struct Layout<'a> {
     last_begins: Option<usize>,
     /// Whether it ends with the `Mounted on` of df. The `Used by` of lsmod looks alike, and is two columns.
     ends_with_phrase: bool,
-}
-
-/// Whether some gaps are a single blank and others wider, as in `Node  Commit Index  State`.
-fn has_mixed_gaps(headers: &str) -> bool {
-    let gaps = headers.trim().split(|letter: char| !letter.is_ascii_whitespace());
-    let gaps = Vec::from_iter(gaps.filter(|gap| !gap.is_empty()));
-    gaps.contains(&" ") && gaps.iter().any(|gap| *gap != " ")
-}
-
-fn is_ruler(line: &str) -> bool {
-    (line.contains("--") || line.contains("==")) && line.chars().all(|it| "-=+| \t\r".contains(it))
-}
-
-/// A line of the box that mysql and etcdctl draw around a table.
-fn is_border(line: &str) -> bool {
-    ((line.starts_with("+-") || line.starts_with("|-")) && is_ruler(line))
-        || (line.ends_with(['┐', '┤', '┘', '╮', '╯']) && line.contains("──"))
-}
-
-/// psql ends a table with `(2 rows)`, and mysql with `2 rows in set`.
-pub(super) fn is_row_count(line: &str) -> bool {
-    static COUNT: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"^([(][0-9]+ rows?[)]$|[0-9]+ rows? in set( [(]|$))").expect("it is tested")
-    });
-    COUNT.is_match(line)
-}
-
-/// `total 2` or `2 items`. A row may look so too, but stands under its headers.
-fn is_total(line: &str) -> bool {
-    static TOTAL: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"^([Tt]otal )?[0-9]+( [a-z()]+)*[.]?\r?$").expect("it is tested"));
-    TOTAL.is_match(line)
-}
-
-/// Whether more than single spaces part the words of a line.
-fn is_spaced(line: &str) -> bool {
-    line.trim().contains("  ") || line.trim().contains(['\t', '|'])
-}
-
-/// The lines of a table. systemd's tools follow one with a legend and a count, such as `2 loaded units listed.`
-fn without_legend(text: &str) -> impl Iterator<Item = &str> {
-    static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
-        [
-            r"^[0-9]+ [a-z ]+ listed[.]",
-            r"^((Legend:)? *[A-Z]+ +(=|→) |Pass --all |To show )",
-        ]
-        .map(|it| Regex::new(it).expect("it is tested"))
-    });
-    let [count, legend] = &*PATTERNS;
-    let has_count = text.lines().any(|line| count.is_match(line));
-    text.lines()
-        .filter(move |line| !has_count || !(count.is_match(line) || legend.is_match(line)))
 }
 
 /// A line that begins so is no header.
@@ -227,10 +176,11 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
                 || find_words(line).get(1).map(|it| it.start) != layout.headers.get(1).map(|it| it.start))
             && is_spaced(line)
             && !line.contains(|it: char| it.is_ascii_digit());
+        let is_stray = is_apart || (is_label && !has_labels) || (is_spaced(headers) && layout.is_prose(line));
         if is_sentence
             || is_header
             || (rows.is_empty() && or_more.is_none() && is_title(headers, line))
-            || ((is_apart || (is_label && !has_labels)) && cells.first().is_some_and(Value::is_unknown))
+            || (is_stray && cells.first().is_some_and(Value::is_unknown))
         {
             or_more.get_or_insert_with(|| messages::perhaps_footer(&show_line(line.trim())).into());
             continue;
@@ -319,6 +269,15 @@ impl Layout<'_> {
             cells.push(Value::Bool(is_marked));
         }
         cells
+    }
+
+    /// Whether single spaces part the words of a line, and only the first one lines up with a header.
+    fn is_prose(&self, line: &str) -> bool {
+        let lines_up = |word: &Range<usize>| {
+            let mut headers = self.headers.iter();
+            headers.any(|it| it.start == word.start || it.end == word.end)
+        };
+        self.tabs == 0 && !is_spaced(line) && !find_words(line).iter().skip(1).any(lines_up)
     }
 
     /// Whether single spaces part the words of a line, although the second one does not reach its header that way.
@@ -489,16 +448,6 @@ fn tell_apart(names: impl Iterator<Item = String>) -> Vec<String> {
         known.push(free);
     }
     known
-}
-
-/// Whether a line such as `Cluster members` stands above a header in capitals.
-fn is_title(line: &str, next: &str) -> bool {
-    let is_lower = |it: char| it.is_ascii_lowercase() || it == ' ';
-    let words = line.trim_end().strip_prefix(|it: char| it.is_ascii_uppercase());
-    words.is_some_and(|it| it.contains(' ') && !it.contains("  ") && it.chars().all(is_lower))
-        && next
-            .chars()
-            .all(|it| it.is_ascii_uppercase() || " \t\r_-".contains(it))
 }
 
 #[cfg(test)]

@@ -2,8 +2,9 @@ use std::sync::Arc;
 
 use ::csv::{ReaderBuilder, StringRecord};
 
-use super::columns::{is_row_count, name_columns};
+use super::columns::name_columns;
 use super::error::{is_message, show_lines};
+use super::table_lines::is_row_count;
 use super::{
     Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
 };

@@ -21,6 +21,7 @@ mod pattern;
 mod shipped;
 mod stdlib;
 mod table;
+mod table_lines;
 mod template;
 mod template_pattern;
 mod text;

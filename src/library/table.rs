@@ -6,7 +6,7 @@ use super::{
 use crate::diagnostic::nearest;
 use crate::messages;
 use crate::syntax::ABSENT;
-use crate::value::{Column, Row, Table, Type, Value};
+use crate::value::{Column, Row, Table, Type, Value, is_ambiguous};
 
 /// What the filters of this file do in an expanded script.
 const AWK: &str = include_str!("awk/table.awk");
@@ -146,6 +146,11 @@ fn get_or(value: Value, name: &str, absent: &Value) -> Result<Value, FilterError
     }
 }
 
+/// A value with two readings stays, so that whatever reads it stops. Its row may well be a good one.
+fn is_unmeasured(value: &Value) -> bool {
+    matches!(value, Value::Unknown(why) if !is_ambiguous(why))
+}
+
 pub(super) static KNOWN: Filter = Filter {
     name: "known",
     says: "After a `where`, drops the rows for which the condition could not be evaluated; anywhere else, drops the rows that contain an unknown value.",
@@ -158,16 +163,16 @@ pub(super) static KNOWN: Filter = Filter {
     apply: Apply::Pure(|value, _| match value {
         Value::Table(table) => {
             // Those that a `where` could not judge are not among its rows, whatever else these lack.
-            let is_known = |row: &&Row| table.is_chosen || !row.cells.iter().any(Value::is_unknown);
+            let is_known = |row: &&Row| table.is_chosen || !row.cells.iter().any(is_unmeasured);
             Ok(Value::Table(Arc::new(Table {
                 columns: table.columns.clone(),
                 rows: table.rows.iter().filter(is_known).cloned().collect(),
-                or_more: None,
+                or_more: table.or_more.clone().filter(|why| is_ambiguous(why)),
                 is_chosen: table.is_chosen,
             })))
         }
         Value::List(values) => {
-            let known = values.iter().filter(|value| !value.is_unknown());
+            let known = values.iter().filter(|value| !is_unmeasured(value));
             Ok(Value::list(known.cloned().collect()))
         }
         other => refuse("known", messages::table_or_list(), other),

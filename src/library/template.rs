@@ -6,8 +6,9 @@ use std::sync::Arc;
 use regex::{Captures, Regex};
 
 use super::boundaries::{
-    follows_larger_unit, goes_on_after, goes_on_before, goes_on_with_thousands, has_prefix, has_sibling,
-    is_below_line, is_exponent, is_grouped, is_joined, is_next_key, is_prerelease, precedes_smaller_unit,
+    follows_dotted_word, follows_larger_unit, goes_on_after, goes_on_after_comma, goes_on_before,
+    goes_on_with_thousands, has_prefix, is_below_line, is_exponent, is_grouped, is_joined, is_next_key,
+    is_prerelease, precedes_smaller_unit,
 };
 use super::error::{accept_none, keep_lines_first, show_line};
 use super::template_pattern::{field_pattern, foreign_pattern, push_text};
@@ -137,14 +138,11 @@ fn find_matches(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
                 Some(found) if found.get(0).is_some_and(|all| all.start() == 0) => {
                     read_match(&template, &found, line)
                 }
-                _ => unknown_row(&template, line),
+                _ => unknown_row(&template, messages::unexpected_line(&show_line(line))),
             })
             .collect()
     } else {
-        let matches = regex.captures_iter(&text);
-        matches
-            .map(|found| read_match(&template, &found, &text))
-            .collect()
+        search(&template, regex, written, &text)
     };
     if rows.is_empty() {
         let what = messages::nothing_like(&show_line(written));
@@ -157,6 +155,30 @@ fn find_matches(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
     })))
 }
 
+/// One row for each match. Where the text has both `port=` and `jmx.port=`, the second may be another key.
+fn search(template: &Template, regex: &Regex, written: &str, text: &str) -> Vec<Row> {
+    let key = written.split('{').next().unwrap_or_default();
+    let begins_with_key =
+        key.starts_with(|it: char| it.is_ascii_alphabetic()) && key.trim_end().ends_with(['=', ':']);
+    let (mut rows, mut dotted, mut has_whole_key) = (Vec::new(), Vec::new(), false);
+    for found in regex.captures_iter(text) {
+        let all = found.get_match();
+        let before = &text[..all.start()];
+        if begins_with_key && follows_dotted_word(before) {
+            dotted.push((rows.len(), all.as_str()));
+        }
+        has_whole_key |= before.is_empty() || before.ends_with([' ', '\t', '\n']);
+        rows.push(read_match(template, &found, text));
+    }
+    if has_whole_key {
+        for (index, matched) in dotted {
+            let why = messages::end_of_key(&show_line(matched));
+            rows[index] = unknown_row(template, messages::ambiguous(&why));
+        }
+    }
+    rows
+}
+
 fn is_strict(arguments: &FilterArguments) -> Result<bool, String> {
     // A bare word among a filter's arguments arrives as text.
     match arguments.named("strict").map(Value::to_string).as_deref() {
@@ -166,8 +188,8 @@ fn is_strict(arguments: &FilterArguments) -> Result<bool, String> {
     }
 }
 
-fn unknown_row(template: &Template, line: &str) -> Row {
-    let cell = Value::unknown(messages::unexpected_line(&show_line(line)));
+fn unknown_row(template: &Template, why: String) -> Row {
+    let cell = Value::unknown(why);
     Row {
         columns: template.columns.clone(),
         cells: template.columns.iter().map(|_| cell.clone()).collect(),
@@ -228,20 +250,27 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
                 .trim_matches([' ', '\t', '\r'])
                 .is_empty();
         // A template without text before its word finds the next item by itself.
-        let is_list_cut = column.kind == Type::String
+        if column.kind == Type::String
             && all.end == part.end()
             && all.start < part.start()
             && !before.ends_with(',')
-            && has_sibling(part.as_str(), after);
+            && goes_on_after_comma(part.as_str(), after)
+        {
+            let why = messages::first_of_list(&show_line(part.as_str()));
+            return Value::unknown(messages::ambiguous(&why));
+        }
         let is_cut = is_path_cut
-            || is_list_cut
             || has_decimal_comma
             || has_thousands
             || (index == 1 && template.has_open_start && (is_cut_before || is_denominator))
             || (index == last && template.has_open_end && is_cut_after);
         if is_cut {
-            let shown = show_line(part.as_str());
-            return Value::unknown(messages::part_of_longer(&shown));
+            let why = messages::part_of_longer(&show_line(part.as_str()));
+            // `1,234` and `2.0.0-rc1` are of the field's type, unlike `1.5` for an `int`.
+            let fits_type = matches!(column.kind, Type::Path | Type::Version)
+                || after.starts_with([',', ':'])
+                || before.ends_with(',');
+            return Value::unknown(if fits_type { messages::ambiguous(&why) } else { why });
         }
         let value = Value::read_spelled(part.as_str().trim(), &column.kind, &|_| None);
         value.unwrap_or_else(|error| Value::unknown(format!("in column `{}`, {error}", column.name)))

@@ -40,10 +40,14 @@ messages! {
     partly_in(some) = "only {some} of these nodes are in the set; to demand that none is, write `((… & …) | count) is 0`, and otherwise `not (… in …)`";
     no_leader_named(what) = "{what} is empty, as it would be during an election; if that is fine, make it a list with another name";
     empty_as_node(what) = "{what} is an empty text, which names no node; if it may be empty, make a list of it with `| lines`";
+    empty_exception(what) = "{what} is empty, so every item differs from it; if that is fine, compare it with `\"\"` first";
     no_rows_to_judge() = "the table has no rows; if that is as good as a yes, add `or none`, and otherwise test its `count` first";
     spaced_item(name) = "`{name}` is split at spaces and commas, its outer brackets are removed, and quotes and ranges are not interpreted; for such items, declare a `string` and use `| lines`";
     nearly_node(text, node) = "`{text}` differs from `{node}` only in case or by further words; use the exact name, or `in` with `| lines`";
     one_of_its_lines(text) = "`{text}` is only one line of an item of the list; make a list of that item with `| lines`";
+    nearly_written(text) = "the text has `{text}` as one of several lines, or in another case or colour; say what counts, as in `matches /(?im)^…$/`";
+    same_node(text, node) = "`{text}` is another name of the node {node}; write the node without quotes, or compare with a group";
+    differs_in_slash(path) = "the two paths differ only in a `/` after `{path}`; give both without it";
     foreign_truth(text) = "`{text}` may mean the same as `yes` or `no`; compare it with a text, as in `is \"{text}\"`";
     spelled_truth(one, two) = "`{one}` and `{two}` are different texts, but the same truth; compare with `yes` or `no`, without quotes";
     one_unit() = "a valid calculation: the numbers must have the same unit";

@@ -3,6 +3,7 @@
 use super::messages;
 
 messages! {
+    ambiguous(why) = "ambiguous: {why}";
     did_you_mean(name) = "did you mean `{name}`?";
     expected_values(words) = "one of the expected values ({words})";
     whole_number() = "a whole number";

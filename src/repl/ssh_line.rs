@@ -12,6 +12,8 @@ pub(super) enum Difference {
     Login(String),
     /// What a shell would run, open or expand on this machine.
     LocalPart(String),
+    /// Quotes or a backslash that are meant for the shell on this machine.
+    Quotes(String),
     Order,
 }
 
@@ -20,6 +22,9 @@ impl Difference {
         match self {
             Difference::Login(word) => format!("quorate logs in as the inventory says, and ignores `{word}`"),
             Difference::LocalPart(word) => format!("the whole line runs on the host, also `{word}`"),
+            Difference::Quotes(word) => format!(
+                "the host gets `{word}` as it is typed; remove the quotes or the backslash that were meant for this machine"
+            ),
             Difference::Order => "quorate takes these hosts in the order of their names".to_owned(),
         }
     }
@@ -45,12 +50,22 @@ pub(super) fn find_differences(text: &str, inventory: &Inventory) -> Vec<Differe
         found.push(Difference::Login(format!("{}@", user.as_str())));
     }
     found.extend(find_local_part(&line[4]).map(Difference::LocalPart));
+    found.extend(find_second_quotes(&line[4]).map(Difference::Quotes));
     let hosts = line.get(1).map_or("", |it| it.as_str()).split_whitespace();
     let nodes: Vec<NodeName> = hosts.filter_map(|it| inventory.find(it)).collect();
     if !nodes.is_sorted() {
         found.push(Difference::Order);
     }
     found
+}
+
+/// A word that is quoted twice, or a quoted operator. A command in one pair of quotes does lose that pair.
+fn find_second_quotes(command: &str) -> Option<String> {
+    static QUOTED: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#" ("'[^"]*'"|'"[^']*"'|\\[|<>&'"]\S*|\\\\\S*|['"][|<>]+['"]|\S*/\\\*\S*)|'[^']*'|"(?:[^"\\]|\\.)*""#).expect("it is tested")
+    });
+    let word = QUOTED.captures_iter(command).find_map(|it| it.get(1))?;
+    Some(word.as_str().to_owned())
 }
 
 /// A filter after a pipe gives the same result on either machine, unless it names a file.
@@ -75,7 +90,7 @@ fn find_local_part(command: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::Difference::{LocalPart, Login, Order};
+    use super::Difference::{LocalPart, Login, Order, Quotes};
     use super::*;
 
     #[test]
@@ -83,6 +98,14 @@ mod tests {
         let nodes = "name = \"c\"\nnodes.w1 = {}\nnodes.w2 = {}\nnodes.w10 = {}\n";
         let inventory = crate::inventory::read_inventory("cluster.toml", nodes).expect("it is an inventory");
         for (line, difference) in [
+            (
+                r#"ssh w1 find d -name "'*.log'""#,
+                Some(Quotes(r#""'*.log'""#.into())),
+            ),
+            (r"ssh w1 echo hi \| wc -c", Some(Quotes(r"\|".into()))),
+            (r"ssh w1 ls /tmp/\*.log", Some(Quotes(r"/tmp/\*.log".into()))),
+            (r#"ssh w1 "grep 'a \| b' f""#, None),
+            (r"ssh w1 find d -name \*.log", None),
             ("ssh app@w1 id", Some(Login("app@".into()))),
             ("ssh -l app w1 id", Some(Login("-l app".into()))),
             ("ssh -p 2222 w1 id", Some(Login("-p 2222".into()))),

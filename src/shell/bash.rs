@@ -273,9 +273,10 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
                 || first.is_some_and(|it| ["-a", "-v", "-N"].contains(it))
         }
         "read" => arguments.iter().all(|it| it.starts_with('-')),
+        // Without a terminal, dash cannot signal a job such as `%1`.
         "kill" => arguments
             .iter()
-            .any(|it| it.trim_start_matches('-').starts_with("SIG")),
+            .any(|it| it.starts_with('%') || it.trim_start_matches('-').starts_with("SIG")),
         // The file was written for the operator's login shell.
         "." => true,
         // In a pipe or a substitution, dash has no jobs.

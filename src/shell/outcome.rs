@@ -254,6 +254,19 @@ pub(super) fn judges_json(statement: &Stmt, source: &str) -> bool {
             .any(|it| it.starts_with("--raw-") || *it == "--null-input")
 }
 
+/// Whether a statement has a status of its own for what it reads, or stops reading early. After a plain filter, the
+/// status of the pipe is meant to be that of an earlier part.
+pub(super) fn may_judge(statement: &Stmt, source: &str) -> bool {
+    let program = wrapped_program(statement, source).unwrap_or_default();
+    let mut arguments = written_arguments(statement, source).into_iter();
+    match program.trim_end_matches(|it: char| it.is_ascii_digit() || it == '.') {
+        "sed" => arguments.any(|it| it.contains("q0") || it.contains("q1") || it.contains("Q1")),
+        "awk" | "gawk" | "mawk" | "perl" | "python" | "ruby" => arguments.any(|it| it.contains("exit")),
+        "[" | "head" | "test" => true,
+        _ => false,
+    }
+}
+
 /// Whether a failure of a part of a pipe may be expected: it is a question, or its errors are discarded.
 pub(super) fn may_find_nothing(part: &Stmt, source: &str) -> bool {
     let mut targets = part
@@ -270,7 +283,17 @@ pub(super) fn may_find_nothing(part: &Stmt, source: &str) -> bool {
             .is_some_and(|it| may_find_nothing(it, source)),
         _ => false,
     };
-    ends_with_question || is_test(part, source) || targets.any(|it| it.span.slice(source) == "/dev/null")
+    let arguments = written_arguments(part, source);
+    let selects = match wrapped_program(part, source).as_deref() {
+        Some("ps") => ["-C", "-p", "-u", "--pid", "--ppid"]
+            .iter()
+            .any(|it| arguments.contains(it)),
+        name => matches!(name, Some("blkid" | "findmnt" | "fuser" | "lsof")),
+    };
+    ends_with_question
+        || selects
+        || is_test(part, source)
+        || targets.any(|it| it.span.slice(source) == "/dev/null")
 }
 
 /// Whether a statement asks a question, so that a failure is its answer.

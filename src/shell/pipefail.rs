@@ -97,6 +97,7 @@ pub(super) fn pipe_checks<'p>(
 /// closes its pipe, and that would pass for a no.
 pub(super) fn doubts_answer(pipeline: &LossyPipeline, checks: StatusChecks) -> bool {
     match pipeline.answer {
+        None => pipeline.may_answer && checks == StatusChecks::Question,
         Some(Fate::Final) => checks == StatusChecks::Question,
         Some(Fate::Tested | Fate::Handled) => checks != StatusChecks::None,
         _ => false,

@@ -33,6 +33,11 @@ static EVALUATION: LazyLock<Regex> = LazyLock::new(|| {
 static ARRAY_DECLARATION: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\b(declare|local|typeset) +-[aA] +\w+=$").expect("it is tested"));
 
+/// A value as the line number of a `sed` command, in a program without its quotes.
+static SED_ADDRESS: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"(^|[;{]) *([0-9]+,)?\p{Co}(,[0-9$+\p{Co}]+)?[ !]*[a-z={]").expect("it is tested")
+});
+
 /// The placement of each value of a text, by where the value is written. Empty if no shell can read the text.
 pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
     let source = text.text();
@@ -217,6 +222,7 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             // `cd ''` succeeds, and stays where it is. `sudo -i` drops an empty word.
             placement.needs_text |=
                 (is_cd || meets_login_shell) && role == WordRole::Argument && !placement.is_joined;
+            placement.needs_text |= role == WordRole::Argument && widens_if_empty(&program, &arguments, mark);
             placement.needs_item =
                 (tests_operand && role == WordRole::Argument) || starts == mark.to_string();
             placement.needs_one_line = takes_names && role != WordRole::Assigned;
@@ -227,8 +233,8 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             placement.needs_bare_line = !is_echo && program != "printf" && role != WordRole::Assigned;
             placement.is_search = program.ends_with("grep")
                 && role == WordRole::Argument
-                && !has_option(&arguments, 'x')
-                && !arguments.contains(&"--line-regexp");
+                && (has_option(&arguments, 'v')
+                    || !(has_option(&arguments, 'x') || arguments.contains(&"--line-regexp")));
             placement.names_file = placement.needs_one_line
                 && role == WordRole::Argument
                 && !matches!(statement.command, Command::Compound(_));
@@ -288,6 +294,56 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
         );
     }
     found
+}
+
+/// Whether a program works on another file, or on all files or lines, if this value is empty.
+fn widens_if_empty(program: &str, arguments: &[&str], mark: char) -> bool {
+    let Some(index) = arguments.iter().position(|it| it.contains(mark)) else {
+        return false;
+    };
+    // With `-exec`, the program is the one that `find` starts.
+    if let [.., "!" | "\\!" | "'!'" | "-not", test] = arguments[..index]
+        && test.len() > 3
+        && test.starts_with('-')
+    {
+        return true;
+    }
+    let word = arguments[index].trim_start_matches(['\'', '"']);
+    let is_joined = word.chars().count() > 1;
+    // `lock.` and `app-` name nothing.
+    let rest = word.replace(mark, "");
+    let leaves_name = is_joined && !word.starts_with('-') && !rest.ends_with(['.', '-', '_']);
+    match program {
+        "rm" => leaves_name,
+        "mv" => leaves_name && index + 1 < arguments.len(),
+        "find" => leaves_name && arguments.contains(&"-delete"),
+        // A replacement may be empty, but an address may not.
+        "sed" => {
+            let own = arguments[..index]
+                .rsplit(|it| *it == "sed")
+                .next()
+                .unwrap_or_default();
+            let is_option = |it: &&str| it.starts_with('-') && !it.starts_with("--expression") && *it != "-f";
+            let is_program = own.last() == Some(&"-e") || own.iter().all(is_option);
+            let bare = word.replace(['\'', '"'], "");
+            is_program && SED_ADDRESS.find_iter(&bare).any(|it| it.as_str().contains(mark))
+        }
+        "awk" | "gawk" | "mawk" => {
+            let Some((name, _)) = word.trim_start_matches("-v").split_once('=') else {
+                return false;
+            };
+            if arguments
+                .iter()
+                .any(|it| it.replace(' ', "").contains(&format!("{name}==\"\"")))
+            {
+                return false;
+            }
+            let is_name = |it: char| it.is_ascii_alphanumeric() || it == '_';
+            let mut patterns = arguments.iter().flat_map(|it| it.split('~').skip(1));
+            patterns.any(|it| it.trim_start().split(|it| !is_name(it)).next() == Some(name))
+        }
+        _ => false,
+    }
 }
 
 /// The folders that `find` starts in, as one text. Without any, it searches the current folder.

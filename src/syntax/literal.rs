@@ -3,7 +3,7 @@
 use std::any::Any;
 use std::borrow::Cow;
 
-use super::{CompareOperator, Expression, Literal, Tree};
+use super::{CompareOperator, Expression, Literal, Tree, Variable, find_all};
 use crate::diagnostic::Spanned;
 use crate::value::{Value, is_time_of_day, read_duration, read_percent, read_ratio, read_size, read_version};
 
@@ -80,6 +80,18 @@ impl Expression {
             Expression::Literal(literal) => Some(literal.plain()),
             _ => None,
         }
+    }
+}
+
+/// Whether it is a word, a text in quotes with no value but `$node`, or a list of those.
+pub(crate) fn is_written_text(written: &Expression) -> bool {
+    match written {
+        Expression::Word(_) => true,
+        Expression::Text(template) => find_all::<Variable>(template)
+            .iter()
+            .all(|it| it.name.node == "node"),
+        Expression::List(items) => items.iter().all(|it| is_written_text(&it.node)),
+        _ => false,
     }
 }
 

@@ -19,7 +19,7 @@ pub use ast::*;
 pub use error::SyntaxError;
 pub use format::format_script;
 pub use keywords::{KEYWORDS, is_word};
-pub(crate) use literal::{compared_with, without_spellings};
+pub(crate) use literal::{compared_with, is_written_text, without_spellings};
 pub(crate) use page::report_unread_blocks;
 pub use page::{format_page, is_page, page_code, parse_page};
 pub use parse::{KnownStatements, parse_script, parse_script_again};

@@ -20,8 +20,8 @@ pub(crate) use decimal::Decimal;
 pub(crate) use masking::{masked_facts, unmasked_value};
 pub use order::compare_values;
 pub(crate) use order::{
-    Reading, Unordered, bare_text, is_local_date, is_time_of_day, readings, sort_readings, text_of,
-    two_readings,
+    Reading, Unordered, bare_text, is_ambiguous, is_local_date, is_time_of_day, readings, sort_readings,
+    text_of, two_readings,
 };
 pub(crate) use placement::{Hazard, Placement};
 pub(crate) use quote::{CommandKind, Echo, Privilege, StatusChecks, Transfer, name_command};

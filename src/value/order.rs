@@ -193,10 +193,16 @@ pub(crate) fn is_time_of_day(text: &str) -> bool {
 /// Why the answer about two values depends on how they are read.
 pub(crate) fn two_readings(scale: Scale, one: &Value, two: &Value) -> String {
     let (one, two) = (one.to_string(), two.to_string());
-    match scale {
+    messages::ambiguous(&match scale {
         Scale::Ratio | Scale::TimeOfDay => messages::ratio_or_time(&one.trim(), &two.trim()),
         _ => messages::fraction_or_version(&one.trim(), &two.trim()),
-    }
+    })
+}
+
+/// Whether a reason is tagged as that of a value which was measured, but has two readings. `Value::Unknown` is public,
+/// and has no other place for the tag.
+pub(crate) fn is_ambiguous(why: &str) -> bool {
+    why.starts_with(&messages::ambiguous(&""))
 }
 
 static SHORT_DATE: LazyLock<Regex> =

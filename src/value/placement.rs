@@ -223,7 +223,7 @@ impl Placement {
         if self.may_be_evaluated && items.iter().any(|it| has_active_subscript(it)) {
             return Err(messages::evaluated_value(&name));
         }
-        if self.needs_one_line && !matches!(value, Value::List(_)) && items.concat().contains('\n') {
+        if self.needs_one_line && items.concat().contains('\n') {
             return Err(messages::lines_as_one_word(&name));
         }
         if let Some(hazard) = &self.hazard {

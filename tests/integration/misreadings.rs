@@ -9,6 +9,112 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    (
+        "errors=0\neth0.errors=5",
+        r#"$v | match "errors={p: int}" | known | get p | max"#,
+        None,
+    ),
+    (
+        "lag 1,234\nlag 5",
+        r#"$v | match "lag {p: int}" | known | get p | max"#,
+        None,
+    ),
+    (
+        "lag 1.5\nlag 5",
+        r#"$v | match "lag {p: int}" | known | get p"#,
+        Some("[5]"),
+    ),
+    (
+        "version 2.0.0-rc1",
+        r#"$v | match "version {v: version}" | count"#,
+        Some("[1]"),
+    ),
+    (
+        "mounted /a rw",
+        r#"$v | match "mounted {p: path}" | count"#,
+        Some("[1]"),
+    ),
+    (
+        "n1 up\nn2 down",
+        r#"$v | match "{n} up" strict=yes | count"#,
+        Some("[2]"),
+    ),
+    (
+        "Ready n1\nNotReady n2",
+        r#"$v | match "Ready {n}" | get n | count"#,
+        None,
+    ),
+    (
+        "Ready n1\nNotReady n2",
+        r#"$v | match "Ready {n}" | each "x" | count"#,
+        None,
+    ),
+    (
+        "Isr: 1,2,3\nIsr: 1,2",
+        r#"$v | match "Isr: {i}" | count"#,
+        Some("[2]"),
+    ),
+    (
+        "/ defaults,noatime\n/data defaults",
+        r#"$v | match "{p} {o}" strict=yes | known | get p"#,
+        Some("[/][/data]"),
+    ),
+    (
+        "/ defaults,noatime\n/data defaults",
+        r#"$v | match "{p} {o}" strict=yes | known | get o"#,
+        None,
+    ),
+    (
+        "n1 Down,Cordoned\nn2 Up\nrefused",
+        r#"$v | match "{n} {s}" strict=yes | where s is "Down" | known | count"#,
+        None,
+    ),
+    (
+        "refused\nn1 Down,Cordoned\nn2 Up",
+        r#"$v | match "{n} {s}" strict=yes | where s is "Down" | known | count"#,
+        None,
+    ),
+    (
+        "flags=slave,s_down port=1",
+        r#"$v | match "flags={s: string} port" strict=yes | get s"#,
+        Some("[slave,s_down]"),
+    ),
+    (
+        "N V\na 2.10\nb 3.0",
+        "$v | columns | where v at least 2.9 | known | count",
+        None,
+    ),
+    (
+        "db1 up\neu.db2 up",
+        r#"$v | match "db{n: int} up" | get n"#,
+        Some("[1][2]"),
+    ),
+    (
+        "a 2.0.0\nb 2.1.0-rc1",
+        r#"$v | match "{node} {v: version}" strict=yes | get node"#,
+        Some("[a][b]"),
+    ),
+    ("Ready n1\nNotReady n2", r#"$v | match "Ready {n}" | count"#, None),
+    (
+        "Ready n1\nNotReady n2",
+        r#"$v | match "Ready {n}" | known | count"#,
+        Some("[1]"),
+    ),
+    (
+        "lag 1\nmax_lag 2",
+        r#"$v | match "lag {n}" | get n | first"#,
+        Some("[1]"),
+    ),
+    (
+        "n1 up\nn2 up",
+        r#"$v | match "{n} up" strict=yes | count"#,
+        Some("[2]"),
+    ),
+    (
+        "Listing queues ...\nname messages",
+        r#"$v | columns | count"#,
+        None,
+    ),
     ("2/5 members up", r#"$v | match "{n: int} members" | get n"#, None),
     (
         "2/5 members up",
@@ -36,6 +142,52 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
         "/data rw,noatime",
         r#"$v | match "{n} {s}" strict=yes | get s"#,
         Some("[rw]"),
+    ),
+    (
+        "n1 Ready,Cordoned 5d",
+        r#"$v | match "{n} {s}" strict=yes | get s"#,
+        None,
+    ),
+    ("flags=slave,s_down", r#"$v | match "flags={s}" | get s"#, None),
+    (
+        "flags=slave,s_down",
+        r#"$v | match "flags={s}," | get s"#,
+        Some("[slave]"),
+    ),
+    (
+        "flags=slave,s_down",
+        r#"$v | match "flags={s: string}" | get s"#,
+        Some("[slave,s_down]"),
+    ),
+    (
+        "role=slave,lag=5",
+        r#"$v | match "role={s}" | get s"#,
+        Some("[slave]"),
+    ),
+    (
+        "state up, since noon",
+        r#"$v | match "state {s}" | get s"#,
+        Some("[up]"),
+    ),
+    (
+        "jmx.port=99\nport=80",
+        r#"$v | match "port={p: int}" | get p | first"#,
+        None,
+    ),
+    (
+        "jmx.port=99\nweb.port=80",
+        r#"$v | match "port={p: int}" | get p"#,
+        Some("[99][80]"),
+    ),
+    (
+        "NAME   STATE\nn1     up\nconnection refused by peer",
+        "$v | columns | count",
+        None,
+    ),
+    (
+        "USER     COMMAND\npostgres postgres: wal writer",
+        "$v | columns | count",
+        Some("[1]"),
     ),
     ("Isr: 1,2,3", r#"$v | match "Isr: {n}" | get n"#, None),
     ("peers n1,n2", r#"$v | match "peers {n}" | get n"#, None),
@@ -648,6 +800,367 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < if (succeeds "s=\$(sh -c 'echo WARN && exit 1' | tail -1) && test \$s = WARN") < run "save y" > else < run "save n" > >"#,
+        None,
+    ),
+    (
+        r#"on a < if (succeeds "sh -c 'echo WARN && exit 1' | awk '/WARN/{f=1} END{exit f?0:1}'") < run "save y" > else < run "save n" > >"#,
+        None,
+    ),
+    (
+        r#"on a < if (succeeds "sh -c 'echo WARN && exit 1' | xargs test WARN =") < run "save y" > else < run "save n" > >"#,
+        None,
+    ),
+    (
+        r#"on a < if (succeeds "sh -c 'echo WARN && exit 1' | head -1") < run "save y" > else < run "save n" > >"#,
+        None,
+    ),
+    (
+        r#"on a < if (succeeds "sh -c 'echo WARN && exit 1' | tail -1") < run "save y" > else < run "save n" > >"#,
+        Some("[n]"),
+    ),
+    (
+        r#"on a < if (succeeds "false | head -1") < run "save y" > else < run "save n" > >"#,
+        Some("[n]"),
+    ),
+    (
+        r#"on a < if (succeeds "s=\$(false | tail -1) && test x\$s = x") < run "save y" > else < run "save n" > >"#,
+        Some("[n]"),
+    ),
+    (
+        r#"on a < if (succeeds "s=\$(seq 99999 | head -1) && test \$s = 1") < run "save y" > else < run "save n" > >"#,
+        Some("[y]"),
+    ),
+    (
+        r#"on a < if (succeeds "s=\$(seq 3 | tail -1) && test \$s = 1") < run "save y" > else < run "save n" > >"#,
+        Some("[n]"),
+    ),
+    (
+        r#"on a < if (probe "echo active && echo failed") is "active" < note "ok" > else < run "save x" > >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < if (probe "echo no && echo yes") is "no" < skip "done" >; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let wrong = (probe "echo no && echo yes") is not "no"; if $wrong < run "save x" > >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let good = (probe "echo up && echo failed") is not "failed"; require ($good); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"let t = (on web < probe "test $node = a" >); require (($t | count) * 2 more than (web | count)); on a < run "save x" >"#,
+        None,
+    ),
+    (
+        r#"let t = (on web < probe "test $node = a" >); require (2 at most ($t | count)); on a < run "save x" >"#,
+        None,
+    ),
+    (
+        r#"let t = (on web < probe "test $node = a" >); require (not (($t | count) - 1 less than 1)); on a < run "save x" >"#,
+        None,
+    ),
+    (
+        r#"let t = (on web < probe "test $node = a" >); let total = $t | count; require ($total more than 0); let lost = $total - ($t | known | count); on a < run "save $lost" >"#,
+        Some("[2]"),
+    ),
+    (
+        r#"let t = (on web < probe "test $node = a" >); let good = $t | known | get node; for h in ($t | get node) < if $h not in $good < on a < run "save $h" > > >"#,
+        Some("[b][c]"),
+    ),
+    (
+        r#"on a < let e = probe "true"; for d in [r1] < let p = "rel/$d"; if $p is not $e < run "save $d" > > >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; for d in [r1] < let keep = [$e]; if $d not in $keep < run "save $d" > > >"#,
+        None,
+    ),
+    (
+        r#"on a < for d in [r1] < if $d is not (probe "true") < run "save $d" > > >"#,
+        None,
+    ),
+    (
+        r#"on a < for d in [r1] < if $d is not (probe "true $d") < run "save $d" > > >"#,
+        Some("[r1]"),
+    ),
+    (
+        r#"on a < for d in [r1] < let e = probe "true $d"; if $d is not $e < run "save $d" > > >"#,
+        Some("[r1]"),
+    ),
+    (
+        r#"let leader_node = on any db < probe "true" | lines >; on web - $leader_node < run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; run "sed 's/x/y/;'${e}d cluster.toml && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; run "sed '/^OPTS/cOPTS='$e cluster.toml && save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let e = probe "true"; run "sed --expression=s/1/2/ cluster.toml$e && save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < require ((probe "echo n1 up && echo n2 down" | match "{n} up" strict=yes | count) at least 2); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < require ((probe "echo n1 up && echo n2 down" | match "{n} up" strict=yes | each "x" | count) at least 2); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < require ((probe "echo n1 up && echo n2 down" | match "{n} up" strict=yes | count) at most 2); run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < require ((probe "echo a,b && echo 1,2 && echo slow" | csv | count) is 2); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let two = probe "seq 2"; let names = ["x" $two]; run "touch $names && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let t = probe "echo n1 0 && echo n2 0 && echo lost" | match "{n} {lag: int}" strict=yes; let total = $t | count; let good = $t | where lag at most 5 | known | count; require ($good at least $total / 2 + 1); run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let n = probe "echo n1 0 && echo lost" | match "{n} {lag: int}" strict=yes | count; if $n less than 2 < fail "few" >; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; for d in [r1] < if $d is $e < note "keep" > else < run "save $d" > > >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; for d in [r1] < if not ($d is $e) < run "save $d" > > >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; for d in [r1] < if $d not in [$e] < run "save $d" > > >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; for d in [r1] < if $d is not "$e" < run "save $d" > > >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; for d in [r1] < if $d is not ($e | trim) < run "save $d" > > >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; for d in [r1] < if "rel/$d" is not $e < run "save $d" > > >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; for d in [r1] < if $e is not $d < run "save $d" > > >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; for d in [r1] < if $d is $e < run "save same" >; run "save $d" > >"#,
+        Some("[r1]"),
+    ),
+    (
+        r#"on a < let e = probe "true"; for d in [r1] < if $d not in ($e | lines) < run "save $d" > > >"#,
+        Some("[r1]"),
+    ),
+    (
+        r#"on a < let e = probe "true"; for d in [r1] < if $d is not $e or $e is "" < run "save $d" > > >"#,
+        Some("[r1]"),
+    ),
+    (
+        r#"verb prune(keep: string) < for d in [r1] < if $d is not $keep < run "save $d" > > >; on a < prune (probe "true") >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; if $e is "" < note "x" > >; on a < let e = probe "true"; for d in [r1] < if $d is not $e < run "save $d" > > >"#,
+        None,
+    ),
+    (
+        r#"on a < let leader = probe "true"; if $leader is not $node < run "save x" > >"#,
+        None,
+    ),
+    (
+        r#"on a < let owner = probe "true"; if $owner is not $node < run "save x" > >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"param primary: nodes = []; on db - $primary < run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let e = probe "true"; run "rm -f lock.$e && save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let e = probe "true"; run "mkdir -p app && mv app$e gone && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; run "mkdir -p app && find app$e -delete && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; run "sed -n 1p cluster.toml$e && save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let e = probe "true"; run "sed '/^#/!s|a|b'$e'|' cluster.toml && save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let e = probe "true"; run "awk -v k=$e 'k == \"\" || \$0 ~ k' cluster.toml && save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let two = probe "seq 2"; let names = [$two x]; run "rm -f $names && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let two = probe "seq 2" | lines; run "rm -f $two && save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < require ((probe "echo 3f2a9c") is not $node); run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let old = probe "echo 1"; require ((probe "seq 2") is not "$old"); run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < if (probe "echo up && echo failed") is "failed" < fail "down" >; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < if (probe "echo up && echo failed") is "failed" < run "save y" >; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < require ((probe "printf '\\033[31mfailed\\033[0m'") is not "failed"); run "save x" >"#,
+        None,
+    ),
+    (r#"on a < run "set -e; sleep 9 & kill %1; save x" >"#, Some("[x]")),
+    (
+        r#"on a < if (probe "echo 1,000") is 1000 < note "same" > else < run "save x" > >"#,
+        None,
+    ),
+    (
+        r#"on a < if (probe "echo 1,000") is 2000 < note "same" > else < run "save x" > >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < if (probe "echo 00:01:30") is 90s < note "same" > else < run "save x" > >"#,
+        None,
+    ),
+    (
+        r#"on a < if (probe "echo 00:01:30") is 5s < note "same" > else < run "save x" > >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < if (probe "echo enabled") is yes < note "same" > else < run "save x" > >"#,
+        None,
+    ),
+    (
+        r#"require (((on web < probe "test $node = a" >) | count) at least 2); on a < run "save x" >"#,
+        None,
+    ),
+    (
+        r#"require (((on web < probe "true" >) | count) at least 1); on a < run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on ((on web < probe "test $node = a" >) | get node) < run "save x" >"#,
+        None,
+    ),
+    (
+        r#"fact up: table(n: string) < on any db < probe "echo up 1 && echo setup 2" | match "up {n}" > >; require ((up | count) is 2); on a < run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < require ((probe "echo no leader") is not $node); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < require ((probe "echo 10.9.9.9") is not $node); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < require ((probe "echo elsewhere") is not $node); run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < require ((probe "echo a.example.com") not in [a b]); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < require ((probe "echo a.example.com") is not "$node"); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < require ((probe "echo PRIMARY") is not "primary"); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"param p: path = "/r/"; on a < if (probe "echo /r") is not $p < run "save x" > >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; run "find bin ! -name $e -exec save {} +" >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; run "find bin -name $e && save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let e = probe "true"; run "sed -n ${e}p cluster.toml && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; run "sed 's|a|'$e'|' cluster.toml && save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let e = probe "true"; run "rm -rf app$e && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; run "rm -f $e && save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let e = probe "true"; run "grep -vxF $e cluster.toml && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; run "awk -v k=$e '\$0 ~ k' cluster.toml && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; for d in [r1] < if $d is not $e < run "save $d" > > >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; for d in ([r1] | where it is not $e) < run "save $d" > >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; if $e is "" < note "none" >; for d in [r1] < if $d is not $e < run "save $d" > > >"#,
+        Some("[r1]"),
+    ),
+    (
+        r#"on a < for d in [r1] < let e = probe "true"; if $d is not $e < run "save $d" > > >"#,
+        None,
+    ),
     (
         r#"param c: command = "fine | cat"; on a < run "sh" input="$c >saved\n" >"#,
         Some("word\n"),
@@ -1478,6 +1991,43 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         "param l: string = \"\"\non db - $l < run \"save x\" >",
         Some("[x]"),
     ),
+    (r#"on web - (on any db < probe "true" >) < run "save x" >"#, None),
+    (
+        r#"let rest = web - (on any db < probe "true" >); on $rest < run "save x" >"#,
+        None,
+    ),
+    (
+        r#"fact boss: string < on any db < probe "true" > >; on web - boss < run "save x" >"#,
+        None,
+    ),
+    (
+        r#"fact leader: nodes < on any db < probe "true" | lines > >; on web - leader < run "save x" >"#,
+        None,
+    ),
+    (
+        r#"fact failed: nodes < on any db < probe "true" | lines > >; on db - failed < run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < require ((probe "echo up && echo failed") is not "failed"); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < require ((probe "echo up && echo failed") not in [failed dead]); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"let t = on a < probe "echo up && echo failed" >; require (none of $t have value is "failed"); on a < run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < require ((probe "echo up && echo up") is not "failed"); run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let old = probe "echo 1"; require ((probe "seq 2") is not $old); run "save x" >"#,
+        Some("[x]"),
+    ),
     ("on a < require ($node is not web); run \"save x\" >", None),
     ("on a < require ($node is not db); run \"save x\" >", Some("[x]")),
     ("on a < require (web not in db); run \"save x\" >", None),
@@ -1988,6 +2538,32 @@ fn denied_answer_is_followed_through_names() {
 }
 
 #[test]
+fn no_of_a_search_that_leads_to_a_change_draws_a_warning() {
+    let host = Host::new("dash", Way::Run);
+    let search = r#"succeeds "cat role | grep -q primary""#;
+    for (runbook, warns) in [
+        (
+            format!(r#"on a < if ({search}) < note "x" > else < run "touch x" > >"#),
+            true,
+        ),
+        (
+            format!(r#"on a < if ({search}) < run "touch x" > else < note "x" > >"#),
+            false,
+        ),
+        (
+            format!("let t = on web < {search} >; show ($t | where value is no)"),
+            true,
+        ),
+        (
+            format!("let t = on web < {search} >; show ($t | where value is yes)"),
+            false,
+        ),
+    ] {
+        assert_eq!(!host.findings_of_whole(&runbook).is_empty(), warns, "{runbook}");
+    }
+}
+
+#[test]
 fn exclusion_in_a_given_set_takes_its_node_out_or_is_refused() {
     for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
         for (given, saved) in [
@@ -2033,6 +2609,70 @@ fn order_waits_for_a_leader_that_is_an_empty_text() {
         host.write("ask", "if [ -e elected ]; then echo a; else : >elected; fi");
         let ran = host.run_whole(runbook, &[]);
         assert_eq!(host.take("saved").as_deref(), Some("b\na\n"), "{}", told(&ran));
+    }
+}
+
+#[test]
+fn order_waits_for_a_leader_that_is_an_empty_set() {
+    let runbook = r#"
+        fact leader: nodes < on any all_nodes < probe "sh ask" | lines > >
+        on a + b serially, leader last < run "echo $node >>saved" >"#;
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        host.write("ask", "if [ -e elected ]; then echo a; else : >elected; fi");
+        let ran = host.run_whole(runbook, &[]);
+        assert_eq!(host.take("saved").as_deref(), Some("b\na\n"), "{}", told(&ran));
+    }
+}
+
+#[test]
+fn empty_inventory_variable_is_followed_to_a_removal() {
+    let host = Host::new("dash", Way::Run);
+    host.write(
+        "cluster.toml",
+        "name = \"c\"\n[nodes.a]\nconnection = \"local\"\nsub = \"\"\n",
+    );
+    for (block, warns) in [
+        (r#"let s = $node.sub; run "rm -r old/$s""#, true),
+        (r#"for s in [$node.sub x] < run "rm -r old/$s" >"#, true),
+        (
+            r#"let s = $node.sub; if $s is not "" < run "rm -r old/$s" >"#,
+            false,
+        ),
+        (r#"if $node.sub is not "" < run "rm -r old/${node.sub}" >"#, false),
+        (
+            r#"if $node.sub is "" < skip "x" >; run "rm -r old/${node.sub}""#,
+            false,
+        ),
+        (
+            r#"require ($node.sub is not ""); run "rm -r old/${node.sub}""#,
+            false,
+        ),
+        (
+            r#"if $node.sub is "" < note "x" >; run "rm -r old/${node.sub}""#,
+            true,
+        ),
+        (
+            r#"if $node.sub is not "" < note "x" >; run "rm -r old/${node.sub}""#,
+            true,
+        ),
+    ] {
+        let found = host.findings_of_whole(&format!("on a < {block} >"));
+        assert_eq!(found.iter().any(|it| it == "misleading"), warns, "{block}");
+    }
+}
+
+#[test]
+fn empty_given_leader_excludes_no_node_in_silence() {
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        for kind in ["string", "nodes"] {
+            let runbook = format!("param leader: {kind}\non web - $leader < run \"save x\" >");
+            let ran = host.run_whole(&runbook, &["leader="]);
+            assert!(
+                !ran.status.success() && host.take("saved").is_none(),
+                "{}",
+                told(&ran)
+            );
+        }
     }
 }
 
@@ -2259,6 +2899,71 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"show (succeeds "n=\$(ps -C x -o pid= | wc -l) && [ \$n -lt 2 ]")"#,
+        r#"show (succeeds "n=\$(ps -e | wc -l) && [ \$n -lt 2 ]")"#,
+    ),
+    (
+        r#"for p in [a b] < if (succeeds "test -e $p") < skip "there" >; run "touch $p" >"#,
+        r#"for p in [a b] < if (succeeds "test -e $p") < skip "there" > >; run "touch a""#,
+    ),
+    (
+        r#"copy "cluster.toml" to "/tmp/x"; if $v is "x" < skip "bad" >; run "touch a""#,
+        r#"if $v is "x" < skip "bad" >; copy "cluster.toml" to "/tmp/x"; run "touch a""#,
+    ),
+    (
+        r#"require (not (some of ($v | match "{n} {l: int}") have l more than 5))"#,
+        r#"require (some of ($v | match "{n} {l: int}") have l more than 5)"#,
+    ),
+    (
+        r#"if some of ($v | match "{n} {l: int}") have l more than 5 < skip "late" >; run "touch x""#,
+        r#"if ($v | columns or none | count) more than 0 < run "touch x" >"#,
+    ),
+    (
+        r#"for n in [a b] < run "echo $n" output-file="o"; run "true" >"#,
+        r#"for n in [a b] < run "echo $n" output-file="o"; run "cat o" >"#,
+    ),
+    (
+        r#"show ($v matches "/a|b/")"#,
+        r#"show ($v matches "/v1/" and $v matches "[Yy]")"#,
+    ),
+    (r#"show ($v | split "[ ,]+")"#, r#"show ($v | split "[SEP]")"#),
+    (r#"show ($v | split /,/)"#, r#"show ($v | split ",")"#),
+    (r#"show ($v | split "\\s+")"#, r#"show ($v | split " ")"#),
+    (r#"show ($v | split "[,;]")"#, r#"show ($v | split "|")"#),
+    (
+        r#"show ($v | section "[db]")"#,
+        r#"show ($v | section /^\[db\]/)"#,
+    ),
+    (r#"show ($v matches "/ERROR/")"#, r#"show ($v matches "/var/")"#),
+    (
+        r#"show ($v matches "error\\|fail")"#,
+        r#"show ($v matches "error|fail")"#,
+    ),
+    (
+        r#"require (($v | columns or none | count) is 0)"#,
+        r#"require (($v | columns or none | where state is "x" | count) is 0)"#,
+    ),
+    (
+        r#"if all of ($v | match "{n} {l: int}") have l at most 5 < run "touch x" >"#,
+        r#"if all of ($v | match "{n} {l: int}" strict=yes) have l at most 5 < run "touch x" >"#,
+    ),
+    (
+        r#"for n in [a b] < run "echo $n" output-file="o" >"#,
+        r#"for n in [a b] < run "echo $n" output-file="o-$n" >"#,
+    ),
+    (
+        r#"undo < run "touch u" >; run "touch f"; if $v is "x" < skip "no" >; run "touch g""#,
+        r#"undo < run "touch u" >; run "touch f"; if $v is "x" < fail "no" >; run "touch g""#,
+    ),
+    (
+        r#"show ($t | where $v is "x")"#,
+        r#"show ($t | where ($it | get $v) is "x")"#,
+    ),
+    (
+        r#"wait up to 1m until ((succeeds "true") and $v is "0")"#,
+        r#"wait up to 1m until ((succeeds "true") and (probe "id") is not $v)"#,
+    ),
     (
         r#"run "cat >f" input=(probe "cat g")"#,
         r#"run "cat >f" input="$v\n""#,
@@ -2636,6 +3341,22 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"verb need() < if (succeeds "true") < skip "no" > >; on a < undo < run "touch u" >; run "touch f"; need; run "touch g" >"#,
+        r#"verb need() < if (succeeds "true") < skip "no" > >; on a < need; undo < run "touch u" >; run "touch f"; run "touch g" >"#,
+    ),
+    (
+        r#"param f: bool = no; on a < run "if [ $f ]; then touch x; fi" >"#,
+        r#"param f: bool = no; on a < run "if [ $f = yes ]; then touch x; fi" >"#,
+    ),
+    (
+        r#"let t = on web < probe "ls" | lines >; show ($t | get value | count)"#,
+        r#"let t = on web < probe "ls" | lines | count >; show ($t | get value | sum)"#,
+    ),
+    (
+        "fact order: nodes < [c a] >; for h in order < note $h >",
+        "fact order: node... < [c a] >; for h in order < note $h >",
+    ),
     (
         r#"on a < let t = probe "id" | match "{n} lag {lag: int}"; require (all of $t have lag less than 5) >"#,
         r#"on a < let t = probe "id" | match "{n} lag {lag: int}" strict=yes; require (all of $t have lag less than 5) >"#,

@@ -52,6 +52,26 @@ pub(crate) const LOSING: &str = "losing";
 /// The column of a table of members that is `no` for one without a vote.
 pub(crate) const VOTES: &str = "votes";
 
+/// The words that make `leader` in a name something that may be absent.
+const NO_LEADER: &str = "bad dead down ex failed former lost no non not old previous skip stale";
+
+/// Whether a name says that there is always such a node. A list of failed nodes may well be empty.
+pub(super) fn names_leader(name: &str) -> bool {
+    let name = name.to_lowercase();
+    let suffixes = ["_host", "-host", "_name", "-name", "_node", "-node"];
+    let name = suffixes
+        .iter()
+        .find_map(|it| name.strip_suffix(it))
+        .unwrap_or(&name);
+    let is_denied = name
+        .split(['_', '-'])
+        .any(|it| NO_LEADER.split(' ').any(|word| word == it));
+    !is_denied
+        && ["leader", "master", "primary"]
+            .iter()
+            .any(|it| name.ends_with(it))
+}
+
 /// A `pause` is meant to take its time, and nothing that is seen during it counts.
 pub(crate) fn is_pause(test: &Test) -> bool {
     matches!(test, Test::Guard(call) if call.name.node.rsplit('.').next() == Some(TIME_PASSES))

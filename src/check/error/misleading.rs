@@ -111,6 +111,13 @@ pub(in crate::check) enum Misreading {
     UncheckedInputPipe,
     SplitCommand,
     UnquotedInFact,
+    CountOfLists,
+    LoneHeader,
+    PatternAsSeparator,
+    TextAsPattern,
+    OverwrittenInLoop,
+    SkipKeepsChange,
+    ValueAsColumn,
 }
 
 impl Misreading {
@@ -253,6 +260,34 @@ impl Misreading {
                 "this text becomes a command without quotes around its values, so the shell splits and expands them",
                 "let the fact give the value alone, and write the command where it runs",
             ),
+            Self::CountOfLists => (
+                "each node has a list of its own here, so this takes whole lists, not their items",
+                "count on each node, and add with `| get value | sum`; for the number of nodes, count the table",
+            ),
+            Self::LoneHeader => (
+                "`or none` takes any single line for a header, so a message or a row without a header counts as 0",
+                "add a `where` that names a column; for output without a header, count `| lines`",
+            ),
+            Self::PatternAsSeparator => (
+                "a separator is plain text, not a pattern",
+                "write the separator itself, as in `split \",\"`; for words, use `match \"{word}\" | get word`",
+            ),
+            Self::TextAsPattern => (
+                "this text is a pattern: `[db]` matches one letter, and a slash matches a slash",
+                "write it between slashes, without quotes, as in `/^\\[db\\]/`",
+            ),
+            Self::OverwrittenInLoop => (
+                "each turn of the loop saves its output to this one file, so only the last one stays",
+                "put the loop's variable into the name",
+            ),
+            Self::SkipKeepsChange => (
+                "`skip` ends the block as a success, so no `undo` runs, no copied file is restored, and the change above stays",
+                "to undo it, write `fail`; to keep it, put the rest of the block into an `if`",
+            ),
+            Self::ValueAsColumn => (
+                "this is a value, not a column, so every row gets the same answer",
+                "write the column without `$`; for the column that a value names, write `($it | get $name)`",
+            ),
             Self::OrAsDefault => (
                 "after `get`, this is the default for a missing key, not a second condition",
                 "write `(… | get KEY) or …`",
@@ -286,7 +321,7 @@ impl Misreading {
                 "leave that node out: `on any NODES - NODE`",
             ),
             Self::SkipInLoop => (
-                "outside of `on`, `skip` ends the whole runbook, not this turn of the loop",
+                "`skip` ends the node's whole block, or else the runbook, and not only this turn of the loop",
                 "put the rest of the loop's block into an `if`",
             ),
             Self::ValueOfLastStep => (
@@ -478,15 +513,15 @@ impl Misreading {
                 "loop over `(probe \"seq 1 $n\" | lines)`",
             ),
             Self::EmptyInRemoval => (
-                "this value is empty by default, and `rm` then gets a whole folder",
-                "remove the default, so that the value must be given",
+                "this value is empty by default or on some node, and `rm` then gets a whole folder",
+                "remove the default, so that the value must be given; or test an inventory variable with `if`",
             ),
             Self::UnknownExclusion => (
                 "this set leaves out a name that the inventory does not have",
                 "correct the name, or remove it",
             ),
             Self::ParameterOrder => (
-                "a parameter of type `nodes` is in the order of the names, not in the given one",
+                "a value of type `nodes` is in the order of the names, not in the given one",
                 "to keep the given order, declare it as `node...`; otherwise write `on each NAME of … serially`",
             ),
             Self::CutVersion => (

@@ -1,12 +1,14 @@
 use super::encode::awk_string;
-use super::expression::{Code, Scope, compare_function, measures};
+use super::expression::{Code, Scope, compare_function, lazily, measures, unless_empty};
 use super::function::Function;
 use crate::check::conventions::LOSING;
 use crate::diagnostic::Spanned;
 use crate::evaluate::{Polarity, describe};
 use crate::expand::expander::Expander;
 use crate::messages;
-use crate::syntax::{Arguments, Expression, GuardCall, Quantifier, Test, Written, compared_with};
+use crate::syntax::{
+    Arguments, Expression, GuardCall, Quantifier, Test, Written, compared_with, is_written_text,
+};
 
 impl Expander<'_> {
     /// Code that yields what a condition says: yes, no or unknown.
@@ -70,7 +72,19 @@ impl Expander<'_> {
                     ""
                 };
                 let name = format!("{surely}{}", compare_function(operator.node));
-                self.two(function, scope, &name, left, &compared_with(operator.node, right))
+                let right = compared_with(operator.node, right);
+                let mut one = self.expression(function, scope, left)?;
+                let mut two = self.expression(function, scope, &right)?;
+                one = unless_empty(&self.plan.program, one, left.span);
+                two = unless_empty(&self.plan.program, two, right.span);
+                if self.plan.program.refusals.contains(&operator.span) {
+                    if is_written_text(&right.node) {
+                        one = format!("unless_nearly({one}, {two})");
+                    } else if is_written_text(&left.node) {
+                        two = format!("unless_nearly({two}, {one})");
+                    }
+                }
+                Ok(lazily(function, &name, &one, &two))
             }
             Expression::Quantified {
                 quantifier,

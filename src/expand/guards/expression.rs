@@ -2,6 +2,7 @@ use std::rc::Rc;
 
 use super::encode::{awk_string, encode_value};
 use super::function::Function;
+use crate::check::Program;
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::{ExecutionTarget, Frame, Polarity, describe};
 use crate::expand::ExpandError;
@@ -163,7 +164,10 @@ impl Expander<'_> {
                     ArithmeticOperator::Divide => "divided",
                     ArithmeticOperator::Intersect => "intersected",
                 };
-                self.two(function, scope, name, left, right)
+                let one = self.expression(function, scope, left)?;
+                let two = self.expression(function, scope, right)?;
+                let two = unless_empty(&self.plan.program, two, right.span);
+                Ok(lazily(function, name, &one, &two))
             }
             Expression::Group(inner) => self.expression(function, scope, inner),
             Expression::Pipeline { source, filters } => {
@@ -194,20 +198,6 @@ impl Expander<'_> {
             return Ok(format!("unmasked({code}, \"input\")"));
         }
         Ok(code)
-    }
-
-    /// A function of two values; the right one is not looked at when the left one fails.
-    pub fn two(
-        &mut self,
-        function: &mut Function,
-        scope: &Scope,
-        name: &str,
-        left: &Spanned<Expression>,
-        right: &Spanned<Expression>,
-    ) -> Code {
-        let left = self.expression(function, scope, left)?;
-        let right = self.expression(function, scope, right)?;
-        Ok(lazily(function, name, &left, &right))
     }
 
     /// A text with its values put in, by `text_add` or, for people, by `say_add`.
@@ -335,11 +325,7 @@ impl Expander<'_> {
         if self.plan.program.one_line.contains(&variable.name.span) {
             code = format!("one_line({code}, {})", awk_string(name));
         }
-        if let Some(meaning) = self.plan.program.nonempty.get(&variable.name.span) {
-            let why = awk_string(&meaning.describe(name));
-            code = format!("nonempty({code}, {why}, {})", u8::from(meaning.covers_lists()));
-        }
-        Ok(code)
+        Ok(unless_empty(&self.plan.program, code, variable.name.span))
     }
 
     /// The same for the part of a template at `at`. It is unknown if it is empty beside the `/` of another value.
@@ -404,6 +390,7 @@ impl Expander<'_> {
         Ok(match &written.node {
             NodeExpression::Name(name) => {
                 let code = self.name(function, scope, name, written.span)?;
+                let code = unless_empty(&self.plan.program, code, written.span);
                 format!("as_nodes({code}, {})", awk_string(name))
             }
             NodeExpression::Folded(text) | NodeExpression::Quoted(text) => {
@@ -415,6 +402,7 @@ impl Expander<'_> {
             }
             NodeExpression::Expression(expression) => {
                 let code = self.expression(function, scope, expression)?;
+                let code = unless_empty(&self.plan.program, code, expression.span);
                 format!("as_nodes({code}, \"this set of nodes\")")
             }
             NodeExpression::Combined {
@@ -460,6 +448,15 @@ impl Expander<'_> {
             at,
         })
     }
+}
+
+/// The code of a value that is unknown if it is empty at a place where that would mean something else.
+pub(super) fn unless_empty(program: &Program, code: String, at: Span) -> String {
+    let Some((meaning, name)) = program.nonempty.get(&at) else {
+        return code;
+    };
+    let why = awk_string(&meaning.describe(name));
+    format!("nonempty({code}, {why}, {})", u8::from(meaning.covers_lists()))
 }
 
 /// A call with two arguments of which the right one may measure: only when the left one did not fail.

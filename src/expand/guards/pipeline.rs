@@ -21,6 +21,13 @@ impl Expander<'_> {
         for chain in filters.chunk_by(|one, two| one.node.is_pure() && two.node.is_pure()) {
             let mut calls = Vec::new();
             for filter in chain {
+                if self.plan.program.doubts_rows.contains(&filter.span) {
+                    if filter.node.is_pure() {
+                        calls.push(("sure_rows", vec!["0".to_owned()]));
+                    } else {
+                        code = format!("filter_sure_rows({code}, 0)");
+                    }
+                }
                 match &filter.node.form {
                     FilterForm::Where(condition) => code = self.where_call(scope, &code, condition)?,
                     FilterForm::Each(expression) => code = self.each_call(scope, &code, expression)?,

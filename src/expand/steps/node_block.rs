@@ -231,7 +231,7 @@ impl Expander<'_> {
                         crate::diagnostic::Spanned::new(Expression::Name(fact.node.clone()), fact.span);
                     let question = self.ask(context, "put_value", &fact.node, |it, function, context| {
                         let mut code = it.argument(function, &context.scope, &written, &Type::Nodes)?;
-                        if it.plan.program.is_text_fact(&context.scope.module, &fact.node) {
+                        if it.plan.program.must_name_node(&context.scope.module, &fact.node) {
                             code = format!("some_nodes({code}, {})", awk_string(&fact.node));
                         }
                         Ok(format!("unknown_value({code}, {})", awk_string(&fact.node)))

@@ -52,8 +52,9 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
         if (!row_count(table) && or_more(table) == "" && row ~ /^[?]/ && is_under_title(lines[at], headers, width)) is_sentence = 1
         # The same for "Cluster members" above a header in capitals.
         if (!row_count(table) && or_more(table) == "" && headers ~ /^[A-Z][a-z]*( [a-z]+)+[ \t\r]*$/ && lines[at] ~ /^[-A-Z \t\r_]+$/) is_sentence = 1
+        if (!row_count(table) && or_more(table) == "" && headers ~ / [.][.][.][ \t\r]*$/) is_sentence = 1
         # A footer or a message must not count as a row.
-        if (is_sentence || ((is_apart || (is_label && !has_labels)) && row ~ /^[?]/)) {
+        if (is_sentence || (row ~ /^[?]/ && (is_apart || (is_label && !has_labels) || is_prose(lines[at], headers, width)))) {
             table = table_or_more(table, "?" @perhaps_footer(show_line(trim(lines[at]))))
             continue
         }
@@ -73,6 +74,14 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
 function is_under_title(line, headers, width,    starts, ends) {
     if (trim(headers) ~ /  |[\t|]/ || headers !~ /[a-z]/ || trim(line) !~ /  |[\t|]/ || line ~ /[0-9]/) return 0
     return line ~ /^[|]/ || (find_words(line, starts, ends) > 1 ? starts[2] : 0) != (width > 1 ? header_start[2] : 0)
+}
+
+# Whether single spaces part the words of a line under spaced headers, and only the first one lines up with a header.
+function is_prose(line, headers, width,    starts, ends, at, header) {
+    if (header_tabs || trim(headers) !~ /  |[|]/ || trim(line) ~ /  |[\t|]/) return 0
+    for (at = find_words(line, starts, ends); at > 1; at--)
+        for (header = 1; header <= width; header++) if (starts[at] == header_start[header] || ends[at] == header_end[header]) return 0
+    return 1
 }
 
 # Whether single spaces part the words of a line, although the second one does not reach its header that way.

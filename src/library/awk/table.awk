@@ -40,12 +40,13 @@ function filter_known(value, or_none,    tag, count, at, row, found) {
     if (tag == "L") {
         found = "L"
         count = item_count(value)
-        for (at = 1; at <= count; at++) if (!is_unknown(item(value, at))) found = list_add(found, item(value, at))
+        for (at = 1; at <= count; at++) if (!is_unmeasured(item(value, at))) found = list_add(found, item(value, at))
         return found
     }
     if (tag != "T") return not_taken("known", @table_or_list(), value)
     found = table_under(header_of(value))
     if (is_chosen(value)) found = table_chosen(found)
+    if (is_ambiguous(or_more(value))) found = table_or_more(found, or_more(value))
     count = row_count(value)
     for (at = 1; at <= count; at++) {
         row = table_row(value, at)
@@ -57,6 +58,11 @@ function filter_known(value, or_none,    tag, count, at, row, found) {
 # Whether a cell of a row could not be measured.
 function has_unknown_cell(row,    cells, count, at) {
     count = split(cells_of(row), cells, "\037")
-    for (at = 1; at <= count; at++) if (is_unknown(cells[at])) return 1
+    for (at = 1; at <= count; at++) if (is_unmeasured(cells[at])) return 1
     return 0
+}
+
+# A value with two readings stays, so that whatever reads it stops.
+function is_unmeasured(v) {
+    return is_unknown(v) && !is_ambiguous(v)
 }

@@ -10,20 +10,26 @@ function filter_match(value, template, strict, or_none,    why, table) {
     why = read_template(argument_text(template))
     if (why != "") return "!f`match` " why
     if (strict !~ /^([bt](yes|no))?$/) return "!f`match` " @strict_is_yes_or_no()
-    table = table_under(template_header) (strict ~ /yes/ ? rows_of_lines(substr(value, 2)) : rows_of_matches(substr(value, 2)))
+    table = table_under(template_header) (strict ~ /yes/ ? rows_of_lines(substr(value, 2)) : rows_of_matches(substr(value, 2), argument_text(template) ~ /^[A-Za-z][^{]*[=:][ \t]*([{]|$)/))
     if (row_count(table)) return table
     why = nothing_found("match", @nothing_like(show_line(argument_text(template))), substr(value, 2), or_none)
     return why == "" ? table : why
 }
 
-# One row for each match, wherever it begins.
-function rows_of_matches(text,    at, end, rows) {
+# One row for each match, wherever it begins. Where the text has both "port=" and "jmx.port=", the second may be another key.
+function rows_of_matches(text, begins_with_key,    at, end, rows, other_rows, row, has_whole_key) {
     match_text = text
     for (at = 1; (at = next_start(at)) > 0; at = end > at ? end : at + 1) {
         end = match_pieces(1, at)
-        if (end) rows = rows "\036" matched_row(in_word(at, end))
+        if (!end) continue
+        row = matched_row(in_word(at, end))
+        rows = rows "\036" row
+        if (!begins_with_key) continue
+        if (letters_before(at, 1) ~ /^[ \t\n]?$/) has_whole_key = 1
+        if (letters_before(at, 2) ~ /[A-Za-z0-9][.]$/) row = matched_row(as_ambiguous(@end_of_key(show_line(substr(match_text, at, end - at)))))
+        other_rows = other_rows "\036" row
     }
-    return rows
+    return has_whole_key ? other_rows : rows
 }
 
 # Unknown if the template's first or last word is only a part of a longer one, as `healthy` is of `unhealthy`.
@@ -73,38 +79,46 @@ function read_field_value(piece,    text, v) {
     if (piece == piece_count && piece > 2 && piece_text[piece - 2] ~ /[:=]$/ && piece_kind[piece - 2] == "=" && letters_before(field_start[piece], 200) ~ /[:=][ \t\r]*\n[ \t]*$/ && substr(match_text, field_start[piece], 200) " " ~ /^[A-Za-z][-A-Za-z0-9_. ]*(:| =)[ \t\r\n]/)
         return "?" @next_key(field_name[piece])
     if ((piece == 1 && is_number_kind(field_kind[piece]) && goes_on_before(field_start[piece])) || (piece == piece_count && is_number_kind(field_kind[piece]) && goes_on_after(field_end[piece])))
-        return "?" @part_of_longer(show_line(text))
+        return cut_field(piece, text)
     if (piece == piece_count && piece_kind[piece] == "choice" && substr(match_text, field_end[piece], 2) ~ /^[-_][A-Za-z0-9]/)
-        return "?" @part_of_longer(show_line(text))
+        return cut_field(piece, text)
     if (piece == 1 && index("ifds%rv", field_kind[piece]) && letters_before(field_start[piece], 3) ~ /[0-9][eE][-+]$/)
-        return "?" @part_of_longer(show_line(text))
+        return cut_field(piece, text)
     if (piece == piece_count && field_kind[piece] == "v" && tolower(substr(match_text, field_end[piece], 40)) " " ~ /^((-0([.][0-9]+)*)?[-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+[^0-9a-z]))/)
-        return "?" @part_of_longer(show_line(text))
+        return cut_field(piece, text)
     # The first comma in "0,52," may be a decimal comma, even if the template ends with a comma.
     if (piece == piece_count - 1 && piece_text[piece_count] == "," && field_kind[piece] == "f" && text !~ /[.]/ && substr(match_text, field_end[piece], 2) ~ /^,[0-9]/)
-        return "?" @part_of_longer(show_line(text))
+        return cut_field(piece, text)
     # So may that in "used 1,234," be a part of the number. Only `{n: int},` alone reads a list.
     if (piece > 1 && piece == piece_count - 1 && piece_text[piece_count] == "," && index("ifds%rv", field_kind[piece]) && length(text) <= 3 && substr(match_text, field_end[piece], 5) " " ~ /^,[0-9][0-9][0-9][^0-9]/)
-        return "?" @part_of_longer(show_line(text))
+        return cut_field(piece, text)
     # A template without text before its word finds the next item by itself.
-    if (piece > 1 && piece == piece_count && field_kind[piece] == "t" && letters_before(field_start[piece], 1) != "," && has_sibling(text, field_end[piece]))
-        return "?" @part_of_longer(show_line(text))
+    if (piece > 1 && piece == piece_count && field_kind[piece] == "t" && letters_before(field_start[piece], 1) != "," && goes_on_after_comma(text, field_end[piece]))
+        return as_ambiguous(@first_of_list(show_line(text)))
     # The space may be a part of the path.
     if (piece == piece_count && field_kind[piece] == "p" && substr(match_text, field_end[piece], 200) ~ /^[ \t\r]*[^ \t\r\n]/)
-        return "?" @part_of_longer(show_line(text))
+        return cut_field(piece, text)
     if (piece == 1 && field_kind[piece] == "d" && letters_before(field_start[piece], 11) ~ /( (minute|hour|day|week|month|year)s?|[0-9](y|mo|w|d|h|m|min)),? $/)
-        return "?" @part_of_longer(show_line(text))
+        return cut_field(piece, text)
     if (piece == piece_count && field_kind[piece] == "d" && substr(match_text, field_end[piece], 40) " " ~ "^,? [0-9][0-9.]*( ?((hour|hr|min|minute|sec|second)s?|[hms])[^A-Za-z]" (text ~ /d$/ ? "|:[0-9])" : ")"))
-        return "?" @part_of_longer(show_line(text))
-    if (index("ifds%rv", field_kind[piece]) && is_part_of_number(piece, text)) return "?" @part_of_longer(show_line(text))
+        return cut_field(piece, text)
+    if (index("ifds%rv", field_kind[piece]) && is_part_of_number(piece, text)) return cut_field(piece, text)
     v = read_value(trim(text), field_kind[piece])
     return failed(v) ? "?in column `" field_name[piece] "`, " message(v) : v
 }
 
-# Whether a word is the first of a list such as n1,n2: the next one differs only in digits.
-function has_sibling(word, at,    next_word) {
+# A field that is only a part of a longer word. "1,234" and "2.0.0-rc1" are of its type, unlike "1.5" for an int.
+function cut_field(piece, text,    why) {
+    why = @part_of_longer(show_line(text))
+    if (field_kind[piece] ~ /^[pv]$/ || substr(match_text, field_end[piece], 1) ~ /[,:]/ || letters_before(field_start[piece], 1) == ",") return as_ambiguous(why)
+    return "?" why
+}
+
+# Whether a comma joins more to a word, as in n1,n2 and slave,s_down. A mount's later options do not change ro or rw.
+function goes_on_after_comma(word, at,    next_word) {
     if (substr(match_text, at, 1) != ",") return 0
     next_word = substr(match_text, at + 1, run_end(at + 1, "[^[:space:],;()]") - at - 1)
+    if (next_word ~ /^[A-Za-z][^=:]*$/ && word !~ /^r[ow]$/) return 1
     gsub(/[0-9]/, "", word)
     return gsub(/[0-9]/, "", next_word) && (word "") == (next_word "")
 }

@@ -135,12 +135,15 @@ impl Executor<'_> {
     ) -> Result<NodeSet, Interrupt> {
         let written = Spanned::new(Expression::Name(fact.node.clone()), fact.span);
         let end = self.now() + ORDER_LIMIT;
-        let is_text = self.plan.program.is_text_fact(&context.frame.module, &fact.node);
+        let needs_node = self
+            .plan
+            .program
+            .must_name_node(&context.frame.module, &fact.node);
         let last = loop {
             // A resume reads it again, unless a change has followed.
             let mut read = self.value_as(&context.deciding(), &written, &Type::Nodes).await;
             // During an election, a client prints no name.
-            if is_text && matches!(&read, Ok(Value::Nodes(nodes)) if nodes.is_empty()) {
+            if needs_node && matches!(&read, Ok(Value::Nodes(nodes)) if nodes.is_empty()) {
                 read = Err(context.fail(RunFailureKind::Failed, messages::empty_as_node(&fact.node)));
             }
             match read {

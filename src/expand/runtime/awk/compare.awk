@@ -80,14 +80,40 @@ function doubted(same, a, others,    count, at, b) {
     return "?" @unreadable(show_line(show(a)), show(b))
 }
 
+# A text, or unknown if a written word nearly is it: one of its lines, in another case, or the same node.
+function unless_nearly(v, written,    text, lines, count, at, place, word) {
+    if (v !~ /^[tpS]/ || failed(written) || is_unknown(written)) return v
+    text = trim(substr(v, 2))
+    word = text
+    gsub(/\033\[[0-9;]*m/, "", word)
+    count = split(word, lines, "\n")
+    if (written !~ /^L/) written = list_add("L", written)
+    for (place = 1; place <= item_count(written); place++) if (show(item(written, place)) "" == text "") return v
+    for (place = 1; place <= item_count(written); place++) {
+        word = show(item(written, place))
+        if (word == "") continue
+        for (at = 1; at <= count; at++) if (tolower(trim(lines[at])) "" == tolower(word) "") return "?" @nearly_written(show_line(word))
+        if (find_node(text) "" == word "") return "?" @same_node(show_line(text), word)
+    }
+    return v
+}
+
 # Whether a value is a number, with or without a unit, or yes or no.
 function is_amount(v) {
     return index("iafv%sdrb", substr(v, 1, 1)) > 0
 }
 
-# Whether one of two values is a text that cannot be read as the amount beside it, or that says "nobody" beside a node.
-function is_unreadable(a, b,    keys) {
-    if (a ~ /^n/ || b ~ /^n/) return (a ~ /^[tpS]/ || b ~ /^[tpS]/) && tolower(trim(show(a ~ /^n/ ? b : a))) ~ /^(-|error|n\/a|nil|none|null|unknown)?$/
+# Whether a text may name a host outside the inventory. An address may be another one of a node inside it.
+function may_be_host(text) {
+    return text ~ /^[A-Za-z0-9][^ \t\n]*$/ && text ~ /^[^:]*[A-Za-z]/ && tolower(text) !~ /^(error|n\/a|nil|none|null|unknown)$/
+}
+
+# Whether one of two values is a text that cannot be read as the amount or the node beside it.
+function is_unreadable(a, b,    keys, text) {
+    if (a ~ /^n/ || b ~ /^n/) {
+        text = trim(show(a ~ /^n/ ? b : a))
+        return (a ~ /^[tpS]/ || b ~ /^[tpS]/) && !may_be_host(text) && find_node(text) == ""
+    }
     if (!(a ~ /^[tpS]/ && is_amount(b)) && !(b ~ /^[tpS]/ && is_amount(a))) return 0
     return pair_readings(a, b, keys) == ""
 }
@@ -241,12 +267,24 @@ function hides_text(masked, text,    forms, at) {
     return 0
 }
 
+# A path without the slashes at its end.
+function without_last_slashes(path) {
+    sub(/\/+$/, "", path)
+    return path ""
+}
+
+# Whether two paths differ only in the slashes at their end.
+function is_same_folder(one, two) {
+    return one "" != two "" && without_last_slashes(one) == without_last_slashes(two) && without_last_slashes(one) != ""
+}
+
 # Whether two values are equal; unknown if that depends on an unknown value.
 function equal(a, b,    tag, other, count, at, found) {
     if (is_unknown(a)) return a
     if (is_unknown(b)) return b
     tag = substr(a, 1, 1)
     other = substr(b, 1, 1)
+    if ((tag other) ~ /^(p[tpS]|[tS]p)$/ && is_same_folder(substr(a, 2), substr(b, 2))) return "?" @differs_in_slash(show_line(without_last_slashes(substr(a, 2))))
     if (index("tpS", tag) && index("tpS", other)) return equal_texts(substr(a, 2), substr(b, 2))
     if (tag == "a") return equal_at_least(a, b)
     if (other == "a") return equal_at_least(b, a)
@@ -354,7 +392,7 @@ function year_first(v) {
 
 # Whether a value is how psql, mysql or a file in /proc writes yes or no.
 function is_foreign_truth(v, wanted) {
-    return tolower(trim(show(v))) ~ (wanted == "byes" ? "^(1|t|y|on|yes|true)$" : "^(0|f|n|off|no|false)$")
+    return tolower(trim(show(v))) ~ (wanted == "byes" ? "^(1|t|y|on|yes|true|enabled)$" : "^(0|f|n|off|no|false|disabled)$")
 }
 
 # The items of a list, one on each line.
@@ -382,6 +420,17 @@ function doubt_wrapping(v, other,    bare) {
 
 # Whether a text has the same number as an amount, as "0.0%" and "0 files" have for 0, or as much in other units.
 function may_be_amount(text, v,    units, count, at, sum, part, factor, is_size) {
+    if (text ~ /^[0-9]+(,[0-9][0-9][0-9])+$/) {
+        part = text
+        gsub(/,/, "", part)
+        if (part "" == show(v) "") return 1
+    }
+    if (v ~ /^d/ && text ~ /^[0-9]+:[0-9][0-9](:[0-9][0-9])?$/) {
+        count = split(text, units, ":")
+        for (at = 1; at <= count; at++) sum = sum * 60 + units[at]
+        v = substr(unspelled(v), 2) / 1000
+        return v == sum || (count == 2 && v == sum * 60)
+    }
     if (leading_number(text) == "") return 0
     if (leading_number(text) == leading_number(show(v)) && (v !~ /^[ds]/ || text !~ /[A-Za-z]/)) return 1
     if (v ~ /^%/) return text ~ /^[0-9]+([.][0-9]+)?$/ && (text * 100 - show(v)) ^ 2 < 1e-18

@@ -81,7 +81,17 @@ function partial_order(scale, one, two,    order, second) {
 function two_readings(scales, a, b) {
     a = trim(show(a))
     b = trim(show(b))
-    return "?" (scales ~ /^r/ ? @ratio_or_time(a, b) : @fraction_or_version(a, b))
+    return as_ambiguous(scales ~ /^r/ ? @ratio_or_time(a, b) : @fraction_or_version(a, b))
+}
+
+# An unknown value that has two readings.
+function as_ambiguous(why) {
+    return "?" @ambiguous(why)
+}
+
+# Whether a value is unknown although it was measured: it has two readings.
+function is_ambiguous(v) {
+    return index(v, as_ambiguous("")) == 1
 }
 
 # The scales by which a filter sorts two or more values; else an error or an unknown value.

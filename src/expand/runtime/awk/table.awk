@@ -139,12 +139,32 @@ function table_add(table, row) {
     return table "\036" cells_of(row)
 }
 
-# Marks a table as possibly incomplete, with a reason (`?why`). The first reason is kept.
+# Marks a table as possibly incomplete, with a reason (`?why`). The first reason is kept, or the first that `known` would keep.
 function table_or_more(table, why) {
     if (failed(table)) return table
     if (failed(why)) return why
-    if (or_more(table) != "") return table
+    if (or_more(table) != "" && (!is_ambiguous(why) || is_ambiguous(or_more(table)))) return table
     return "T" (is_chosen(table) ? "w" : "") esc(why) substr(table, index(table, "\036"))
+}
+
+# Leaves it open whether the rows of which only the node is known belong to the table. It is called like a filter.
+function filter_sure_rows(value, or_none,    found, columns, width, count, at, row, place, found_cell, why) {
+    if (value !~ /^T/) return value
+    found = table_under(header_of(value))
+    if (or_more(value) != "") found = table_or_more(found, or_more(value))
+    width = split(header_of(value), columns, "\037")
+    count = row_count(value)
+    for (at = 1; at <= count; at++) {
+        row = table_row(value, at)
+        why = ""
+        for (place = 1; place <= width; place++) {
+            found_cell = cell_at(row, place)
+            if (!is_unmeasured(found_cell) && column_name(columns[place]) != "node") break
+            if (is_unmeasured(found_cell) && why == "") why = found_cell
+        }
+        found = place > width && why != "" ? table_or_more(found, why) : table_add(found, row)
+    }
+    return found
 }
 
 # Marks a table as filtered by `where`, with a `w` before the reason why it may be incomplete.

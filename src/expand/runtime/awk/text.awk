@@ -47,7 +47,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
     if (index(rules, "m") && has_mask(v)) return "!f" @masked_value(name)
     if (index(rules, "j") && count != 1) return "!f" @list_touches_text(name, count)
     if ((index(rules, "i") || (index(rules, "t") && !index(rules, "f"))) && v ~ /^L/ && show(v) == "") return "!f" @empty_in_path(name)
-    if (index(rules, "l") && v !~ /^L/ && index(show(v), "\n")) return "!f" @lines_as_one_word(name)
+    if (index(rules, "l") && index(show(v), "\n")) return "!f" @lines_as_one_word(name)
     for (at = 1; at <= count; at++) {
         text = show(item(list, at)) ""
         if (index(rules, "t") && text == "") return "!f" @empty_in_path(name)
@@ -188,9 +188,16 @@ function in_json(v) {
     return v == "byes" ? "ttrue" : v == "bno" ? "tfalse" : v
 }
 
+# How many items of a list are more than an empty text.
+function count_filled(list,    at, count) {
+    for (at = item_count(list); at > 0; at--) count += item(list, at) != "t"
+    return count
+}
+
 # A text that is unknown, for this reason, if it is empty.
 function nonempty(v, why, covers_lists) {
-    return (v ~ /^[tp]/ && trim(substr(v, 2)) == "") || (covers_lists && v == "L") ? "?" why : v
+    if (v ~ /^L./ && !count_filled(v)) return "?" why
+    return (v ~ /^[tp]/ && trim(substr(v, 2)) == "") || (covers_lists && (v == "L" || v == "N")) ? "?" why : v
 }
 
 # A part of a file's name. It is unknown if it has several lines.

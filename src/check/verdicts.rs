@@ -1,0 +1,87 @@
+//! Finds the comparisons that decide whether a runbook goes on, also behind `not`, a quantifier or a name.
+
+use std::cell::Cell;
+use std::collections::BTreeSet;
+
+use super::denied::{acts, goes_on_after_no};
+use super::value_source::{Definitions, MOST_NAMES};
+use crate::diagnostic::{Span, Spanned};
+use crate::syntax::{CompareOperator, Expression, Quantifier, SimpleWord, Statement, Test, Tree, find_all};
+
+/// A comparison in a `require`, `wait`, `check` or `if`.
+pub(super) struct Verdict<'t> {
+    pub left: &'t Spanned<Expression>,
+    pub operator: &'t Spanned<CompareOperator>,
+    pub right: &'t Spanned<Expression>,
+    /// The answer that speaks for going on.
+    pub passing: bool,
+    /// Whether the other answer fails the run. If it only chooses a branch, that branch may be the repair.
+    pub refuses: bool,
+}
+
+pub(super) fn find_verdicts<'t>(root: &'t dyn Tree, definitions: &'t Definitions<'t>) -> Vec<Verdict<'t>> {
+    let mut found = Vec::new();
+    for statement in find_all::<Statement>(root) {
+        let (condition, passing, refuses) = match statement {
+            Statement::Check { condition, .. } => (&**condition, true, true),
+            Statement::Require { test, .. } | Statement::Wait { test, .. } => match &test.node {
+                Test::Condition(condition) => (&**condition, true, true),
+                Test::Guard(_) => continue,
+            },
+            Statement::If {
+                condition,
+                body,
+                otherwise,
+            } if goes_on_after_no(body, otherwise.as_ref()) => {
+                let fails = body
+                    .iter()
+                    .any(|it| matches!(it.node, Statement::Simple(SimpleWord::Fail, _)));
+                (&**condition, false, fails)
+            }
+            Statement::If { condition, body, .. } if acts(body) => (&**condition, true, false),
+            _ => continue,
+        };
+        let names = Cell::new(MOST_NAMES);
+        let mut open = vec![(condition, passing)];
+        while let Some((written, passing)) = open.pop() {
+            match &written.node {
+                Expression::Not(inner) => open.push((inner, !passing)),
+                Expression::And(one, two) | Expression::Or(one, two) => {
+                    open.extend([(&**one, passing), (&**two, passing)]);
+                }
+                Expression::Quantified {
+                    quantifier,
+                    condition,
+                    ..
+                } => {
+                    let wants_few = matches!(quantifier.node, Quantifier::None | Quantifier::AtMost(_));
+                    open.push((condition, passing != wants_few));
+                }
+                Expression::Compare {
+                    left,
+                    operator,
+                    right,
+                } => found.push(Verdict {
+                    left,
+                    operator,
+                    right,
+                    passing,
+                    refuses,
+                }),
+                _ => open.extend(definitions.behind(written, &names).map(|it| (it, passing))),
+            }
+        }
+    }
+    found
+}
+
+/// The operators of the comparisons that fail the run unless their sides differ.
+pub(super) fn find_refusals(verdicts: &[Verdict<'_>]) -> BTreeSet<Span> {
+    let wants_difference = |it: &&Verdict<'_>| match it.operator.node {
+        CompareOperator::Is | CompareOperator::In => !it.passing,
+        CompareOperator::IsNot | CompareOperator::NotIn => it.passing,
+        _ => false,
+    };
+    let refusals = verdicts.iter().filter(|it| it.refuses).filter(wants_difference);
+    refusals.map(|it| it.operator.span).collect()
+}
