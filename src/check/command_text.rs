@@ -389,7 +389,9 @@ impl Checker<'_, '_> {
         let is_parameter = self.scope.get(&name).is_some_and(|it| it.role == Role::Parameter);
         placement.needs_text |= placement.is_whole_pattern && !is_parameter && *kind == Type::String;
         placement.needs_text &= provenance == Provenance::Measured && (is_text || *kind == Type::Nodes);
-        placement.needs_one_line &= provenance == Provenance::Measured && is_text;
+        placement.needs_one_line &= provenance == Provenance::Measured
+            && is_text
+            && !(placement.is_loop && matches!(kind, Type::List(_)));
         placement.needs_bare_line &= provenance == Provenance::Measured && is_text;
         placement.touches_value &= provenance == Provenance::Measured && is_text;
         placement.refuses_pattern = placement.names_file

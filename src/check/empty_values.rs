@@ -9,9 +9,7 @@ use super::program::EmptyMeaning;
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::library::show_line;
-use crate::syntax::{
-    CommandCall, CompareOperator, Expression, FilterCall, NodeExpression, TemplatePart, Variable, find_all,
-};
+use crate::syntax::{CompareOperator, Expression, NodeExpression, TemplatePart, Variable, find_all};
 
 pub(super) fn require_text(checker: &mut Checker<'_, '_>, variable: &Variable, meaning: EmptyMeaning) {
     let name = format!("${}", variable.name.node);
@@ -104,22 +102,13 @@ pub(super) fn note_exception(
         return;
     }
     let turn = innermost_loop(checker, item);
-    let is_asked = !find_all::<CommandCall>(spared).is_empty() && checker.rows.is_empty();
-    if is_asked
-        && turn > innermost_loop(checker, spared)
-        && find_all::<FilterCall>(spared)
-            .iter()
-            .all(|it| it.name.node == "trim")
-    {
-        return require_text_of(checker, spared, EmptyMeaning::SparesNothing);
-    }
     for variable in plain_variables(&spared.node) {
         let Some(value) = checker.scope.get(&variable.name.node) else {
             continue;
         };
         let is_other_node = names_leader(&variable.full_name())
             && find_all::<Variable>(item).iter().any(|it| it.name.node == "node");
-        let is_item = is_of_row || is_other_node || turn > value.turn;
+        let is_item = is_of_row || is_other_node || turn > Some(value.span);
         let is_measured = matches!(value.role, Role::Value | Role::Parameter)
             && value.provenance == Provenance::Measured
             && !value.may_be_empty;

@@ -72,7 +72,32 @@ fn find_skip_after_change(own: &[&Spanned<Statement>], skipping: &HashSet<&str>)
         Statement::Verb(call) => call.name.node == "copy",
         _ => false,
     })?;
-    Some(own[change..].iter().find(|it| skips(it, skipping))?.span)
+    // In the `else` of the block with the change, that has not been made, or has been taken back.
+    let is_inside = |block: &Block, at: Span| {
+        block
+            .iter()
+            .any(|it| it.span.start <= at.start && at.end <= it.span.end)
+    };
+    let is_alternative = |skip: Span| {
+        own.iter().any(|it| match &it.node {
+            Statement::If {
+                body,
+                otherwise: Some(otherwise),
+                ..
+            }
+            | Statement::Try {
+                body,
+                otherwise: Some(otherwise),
+            } => is_inside(body, own[change].span) && is_inside(otherwise, skip),
+            _ => false,
+        })
+    };
+    Some(
+        own[change..]
+            .iter()
+            .find(|it| skips(it, skipping) && !is_alternative(it.span))?
+            .span,
+    )
 }
 
 /// Whether a statement is a `skip`, or calls one of these verbs, which may.

@@ -3,12 +3,12 @@
 use std::cell::Cell;
 use std::collections::BTreeSet;
 
-use super::denied::{acts, goes_on_after_no};
+use super::denied::goes_on_after_no;
 use super::value_source::{Definitions, MOST_NAMES};
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{CompareOperator, Expression, Quantifier, SimpleWord, Statement, Test, Tree, find_all};
 
-/// A comparison in a `require`, `wait`, `check` or `if`.
+/// A comparison in a `require`, `wait`, `check`, or an `if` that guards what follows.
 pub(super) struct Verdict<'t> {
     pub left: &'t Spanned<Expression>,
     pub operator: &'t Spanned<CompareOperator>,
@@ -38,7 +38,6 @@ pub(super) fn find_verdicts<'t>(root: &'t dyn Tree, definitions: &'t Definitions
                     .any(|it| matches!(it.node, Statement::Simple(SimpleWord::Fail, _)));
                 (&**condition, false, fails)
             }
-            Statement::If { condition, body, .. } if acts(body) => (&**condition, true, false),
             _ => continue,
         };
         let names = Cell::new(MOST_NAMES);

@@ -46,10 +46,6 @@ impl Context<'_> {
             } => {
                 let right = compared_with(operator.node, right);
                 let (mut one, mut two) = (self.evaluate(frame, left)?, self.evaluate(frame, &right)?);
-                (one, two) = (
-                    self.unless_empty(one, left.span),
-                    self.unless_empty(two, right.span),
-                );
                 if self.program.refusals.contains(&operator.span) {
                     if is_written_text(&right.node) {
                         one = self.unless_nearly(one, &two);

@@ -265,12 +265,8 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
             || (index == 1 && template.has_open_start && (is_cut_before || is_denominator))
             || (index == last && template.has_open_end && is_cut_after);
         if is_cut {
-            let why = messages::part_of_longer(&show_line(part.as_str()));
-            // `1,234` and `2.0.0-rc1` are of the field's type, unlike `1.5` for an `int`.
-            let fits_type = matches!(column.kind, Type::Path | Type::Version)
-                || after.starts_with([',', ':'])
-                || before.ends_with(',');
-            return Value::unknown(if fits_type { messages::ambiguous(&why) } else { why });
+            let shown = show_line(part.as_str());
+            return Value::unknown(messages::part_of_longer(&shown));
         }
         let value = Value::read_spelled(part.as_str().trim(), &column.kind, &|_| None);
         value.unwrap_or_else(|error| Value::unknown(format!("in column `{}`, {error}", column.name)))

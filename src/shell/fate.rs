@@ -61,8 +61,6 @@ pub(super) struct LossyPipeline {
     pub ends_with_block: bool,
     /// The fate of its status, if its last part only answers a question.
     pub answer: Option<Fate>,
-    /// Whether its last part may judge what it reads, or leave before the end of it, or its output is used.
-    pub may_answer: bool,
     /// Whether its yes counts only if it has had some input.
     pub needs_input: bool,
 }

@@ -254,19 +254,6 @@ pub(super) fn judges_json(statement: &Stmt, source: &str) -> bool {
             .any(|it| it.starts_with("--raw-") || *it == "--null-input")
 }
 
-/// Whether a statement has a status of its own for what it reads, or stops reading early. After a plain filter, the
-/// status of the pipe is meant to be that of an earlier part.
-pub(super) fn may_judge(statement: &Stmt, source: &str) -> bool {
-    let program = wrapped_program(statement, source).unwrap_or_default();
-    let mut arguments = written_arguments(statement, source).into_iter();
-    match program.trim_end_matches(|it: char| it.is_ascii_digit() || it == '.') {
-        "sed" => arguments.any(|it| it.contains("q0") || it.contains("q1") || it.contains("Q1")),
-        "awk" | "gawk" | "mawk" | "perl" | "python" | "ruby" => arguments.any(|it| it.contains("exit")),
-        "[" | "head" | "test" => true,
-        _ => false,
-    }
-}
-
 /// Whether a failure of a part of a pipe may be expected: it is a question, or its errors are discarded.
 pub(super) fn may_find_nothing(part: &Stmt, source: &str) -> bool {
     let mut targets = part

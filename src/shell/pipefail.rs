@@ -97,7 +97,6 @@ pub(super) fn pipe_checks<'p>(
 /// closes its pipe, and that would pass for a no.
 pub(super) fn doubts_answer(pipeline: &LossyPipeline, checks: StatusChecks) -> bool {
     match pipeline.answer {
-        None => pipeline.may_answer && checks == StatusChecks::Question,
         Some(Fate::Final) => checks == StatusChecks::Question,
         Some(Fate::Tested | Fate::Handled) => checks != StatusChecks::None,
         _ => false,

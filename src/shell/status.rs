@@ -12,8 +12,8 @@ use shuck_ast::{
 use super::fate::{Fate, LossKind, LossyPipeline, Site, Statuses};
 use super::outcome::{
     counts, ends_badly, find_unfollowed, is_bash_test, is_grep, is_test, judges_json, may_fail,
-    may_fail_in_pipe, may_find_nothing, may_judge, only_answers, part_may_fail, reads_status,
-    runs_for_each_file, set_option, waits_for_several,
+    may_fail_in_pipe, may_find_nothing, only_answers, part_may_fail, reads_status, runs_for_each_file,
+    set_option, waits_for_several,
 };
 use super::tree::{
     WordRole, all_statements, children, flatten, has_option, is_block, is_pipe, program_name, substitutions,
@@ -481,8 +481,6 @@ impl<'t> Scan<'t> {
                 rough_end: last.span.end.offset(),
                 ends_with_block: matches!(last.command, Command::Compound(_)),
                 answer: (is_sure || judges_json(last, self.source)).then_some(around.fate),
-                may_answer: around.fate != Fate::Ignored
-                    && (around.is_substituted || may_judge(last, self.source)),
                 needs_input: !is_sure,
                 signs,
             };

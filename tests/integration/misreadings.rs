@@ -15,24 +15,9 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
         None,
     ),
     (
-        "lag 1,234\nlag 5",
-        r#"$v | match "lag {p: int}" | known | get p | max"#,
-        None,
-    ),
-    (
         "lag 1.5\nlag 5",
         r#"$v | match "lag {p: int}" | known | get p"#,
         Some("[5]"),
-    ),
-    (
-        "version 2.0.0-rc1",
-        r#"$v | match "version {v: version}" | count"#,
-        Some("[1]"),
-    ),
-    (
-        "mounted /a rw",
-        r#"$v | match "mounted {p: path}" | count"#,
-        Some("[1]"),
     ),
     (
         "n1 up\nn2 down",
@@ -801,20 +786,12 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
-        r#"on a < if (succeeds "s=\$(sh -c 'echo WARN && exit 1' | tail -1) && test \$s = WARN") < run "save y" > else < run "save n" > >"#,
-        None,
+        r#"on a < run "head -c 8 /dev/zero >img"; if (succeeds "test \$(cat img | wc -c) -eq 8") < run "save y" > >"#,
+        Some("[y]"),
     ),
     (
-        r#"on a < if (succeeds "sh -c 'echo WARN && exit 1' | awk '/WARN/{f=1} END{exit f?0:1}'") < run "save y" > else < run "save n" > >"#,
-        None,
-    ),
-    (
-        r#"on a < if (succeeds "sh -c 'echo WARN && exit 1' | xargs test WARN =") < run "save y" > else < run "save n" > >"#,
-        None,
-    ),
-    (
-        r#"on a < if (succeeds "sh -c 'echo WARN && exit 1' | head -1") < run "save y" > else < run "save n" > >"#,
-        None,
+        r#"let t = (on web < probe "test $node = a" >); if ($t | count) more than 1 < on a < run "save x" > >"#,
+        Some("[x]"),
     ),
     (
         r#"on a < if (succeeds "sh -c 'echo WARN && exit 1' | tail -1") < run "save y" > else < run "save n" > >"#,
@@ -877,11 +854,7 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        r#"on a < let e = probe "true"; for d in [r1] < let keep = [$e]; if $d not in $keep < run "save $d" > > >"#,
-        None,
-    ),
-    (
-        r#"on a < for d in [r1] < if $d is not (probe "true") < run "save $d" > > >"#,
+        r#"on a < let e = probe "true"; let keep = [$e]; for d in [r1] < if $d not in $keep < run "save $d" > > >"#,
         None,
     ),
     (
@@ -1159,7 +1132,7 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     ),
     (
         r#"on a < for d in [r1] < let e = probe "true"; if $d is not $e < run "save $d" > > >"#,
-        None,
+        Some("[r1]"),
     ),
     (
         r#"param c: command = "fine | cat"; on a < run "sh" input="$c >saved\n" >"#,
@@ -1475,6 +1448,10 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     ),
     (
         r#"on a < require ((probe "echo a is up") is not $node); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < if (probe "echo a is up") is not $node < run "save x" > >"#,
         Some("[x]"),
     ),
     (
@@ -2613,6 +2590,15 @@ fn order_waits_for_a_leader_that_is_an_empty_text() {
 }
 
 #[test]
+fn count_of_a_search_for_processes_draws_a_warning() {
+    let host = Host::new("dash", Way::Run);
+    for (options, warns) in [("-C x", true), ("-p 1", true), ("-e", false)] {
+        let runbook = format!(r#"on a < show (succeeds "n=\$(ps {options} | wc -l) && [ \$n -lt 2 ]") >"#);
+        assert_eq!(!host.findings_of_whole(&runbook).is_empty(), warns, "{runbook}");
+    }
+}
+
+#[test]
 fn order_waits_for_a_leader_that_is_an_empty_set() {
     let runbook = r#"
         fact leader: nodes < on any all_nodes < probe "sh ask" | lines > >
@@ -2900,8 +2886,8 @@ fn each_host_gets_its_own_local_probe() {
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
     (
-        r#"show (succeeds "n=\$(ps -C x -o pid= | wc -l) && [ \$n -lt 2 ]")"#,
-        r#"show (succeeds "n=\$(ps -e | wc -l) && [ \$n -lt 2 ]")"#,
+        r#"undo < run "touch u" >; if $v is "x" < run "touch f" >; if $v is "y" < skip "no" >; run "touch g""#,
+        r#"undo < run "touch u" >; if $v is "x" < run "touch f" > else < skip "no" >; run "touch g""#,
     ),
     (
         r#"for p in [a b] < if (succeeds "test -e $p") < skip "there" >; run "touch $p" >"#,

@@ -1,5 +1,5 @@
 use super::encode::awk_string;
-use super::expression::{Code, Scope, compare_function, lazily, measures, unless_empty};
+use super::expression::{Code, Scope, compare_function, lazily, measures};
 use super::function::Function;
 use crate::check::conventions::LOSING;
 use crate::diagnostic::Spanned;
@@ -75,8 +75,6 @@ impl Expander<'_> {
                 let right = compared_with(operator.node, right);
                 let mut one = self.expression(function, scope, left)?;
                 let mut two = self.expression(function, scope, &right)?;
-                one = unless_empty(&self.plan.program, one, left.span);
-                two = unless_empty(&self.plan.program, two, right.span);
                 if self.plan.program.refusals.contains(&operator.span) {
                     if is_written_text(&right.node) {
                         one = format!("unless_nearly({one}, {two})");

@@ -451,7 +451,7 @@ impl Expander<'_> {
 }
 
 /// The code of a value that is unknown if it is empty at a place where that would mean something else.
-pub(super) fn unless_empty(program: &Program, code: String, at: Span) -> String {
+fn unless_empty(program: &Program, code: String, at: Span) -> String {
     let Some((meaning, name)) = program.nonempty.get(&at) else {
         return code;
     };

@@ -79,39 +79,32 @@ function read_field_value(piece,    text, v) {
     if (piece == piece_count && piece > 2 && piece_text[piece - 2] ~ /[:=]$/ && piece_kind[piece - 2] == "=" && letters_before(field_start[piece], 200) ~ /[:=][ \t\r]*\n[ \t]*$/ && substr(match_text, field_start[piece], 200) " " ~ /^[A-Za-z][-A-Za-z0-9_. ]*(:| =)[ \t\r\n]/)
         return "?" @next_key(field_name[piece])
     if ((piece == 1 && is_number_kind(field_kind[piece]) && goes_on_before(field_start[piece])) || (piece == piece_count && is_number_kind(field_kind[piece]) && goes_on_after(field_end[piece])))
-        return cut_field(piece, text)
+        return "?" @part_of_longer(show_line(text))
     if (piece == piece_count && piece_kind[piece] == "choice" && substr(match_text, field_end[piece], 2) ~ /^[-_][A-Za-z0-9]/)
-        return cut_field(piece, text)
+        return "?" @part_of_longer(show_line(text))
     if (piece == 1 && index("ifds%rv", field_kind[piece]) && letters_before(field_start[piece], 3) ~ /[0-9][eE][-+]$/)
-        return cut_field(piece, text)
+        return "?" @part_of_longer(show_line(text))
     if (piece == piece_count && field_kind[piece] == "v" && tolower(substr(match_text, field_end[piece], 40)) " " ~ /^((-0([.][0-9]+)*)?[-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+[^0-9a-z]))/)
-        return cut_field(piece, text)
+        return "?" @part_of_longer(show_line(text))
     # The first comma in "0,52," may be a decimal comma, even if the template ends with a comma.
     if (piece == piece_count - 1 && piece_text[piece_count] == "," && field_kind[piece] == "f" && text !~ /[.]/ && substr(match_text, field_end[piece], 2) ~ /^,[0-9]/)
-        return cut_field(piece, text)
+        return "?" @part_of_longer(show_line(text))
     # So may that in "used 1,234," be a part of the number. Only `{n: int},` alone reads a list.
     if (piece > 1 && piece == piece_count - 1 && piece_text[piece_count] == "," && index("ifds%rv", field_kind[piece]) && length(text) <= 3 && substr(match_text, field_end[piece], 5) " " ~ /^,[0-9][0-9][0-9][^0-9]/)
-        return cut_field(piece, text)
+        return "?" @part_of_longer(show_line(text))
     # A template without text before its word finds the next item by itself.
     if (piece > 1 && piece == piece_count && field_kind[piece] == "t" && letters_before(field_start[piece], 1) != "," && goes_on_after_comma(text, field_end[piece]))
         return as_ambiguous(@first_of_list(show_line(text)))
     # The space may be a part of the path.
     if (piece == piece_count && field_kind[piece] == "p" && substr(match_text, field_end[piece], 200) ~ /^[ \t\r]*[^ \t\r\n]/)
-        return cut_field(piece, text)
+        return "?" @part_of_longer(show_line(text))
     if (piece == 1 && field_kind[piece] == "d" && letters_before(field_start[piece], 11) ~ /( (minute|hour|day|week|month|year)s?|[0-9](y|mo|w|d|h|m|min)),? $/)
-        return cut_field(piece, text)
+        return "?" @part_of_longer(show_line(text))
     if (piece == piece_count && field_kind[piece] == "d" && substr(match_text, field_end[piece], 40) " " ~ "^,? [0-9][0-9.]*( ?((hour|hr|min|minute|sec|second)s?|[hms])[^A-Za-z]" (text ~ /d$/ ? "|:[0-9])" : ")"))
-        return cut_field(piece, text)
-    if (index("ifds%rv", field_kind[piece]) && is_part_of_number(piece, text)) return cut_field(piece, text)
+        return "?" @part_of_longer(show_line(text))
+    if (index("ifds%rv", field_kind[piece]) && is_part_of_number(piece, text)) return "?" @part_of_longer(show_line(text))
     v = read_value(trim(text), field_kind[piece])
     return failed(v) ? "?in column `" field_name[piece] "`, " message(v) : v
-}
-
-# A field that is only a part of a longer word. "1,234" and "2.0.0-rc1" are of its type, unlike "1.5" for an int.
-function cut_field(piece, text,    why) {
-    why = @part_of_longer(show_line(text))
-    if (field_kind[piece] ~ /^[pv]$/ || substr(match_text, field_end[piece], 1) ~ /[,:]/ || letters_before(field_start[piece], 1) == ",") return as_ambiguous(why)
-    return "?" why
 }
 
 # Whether a comma joins more to a word, as in n1,n2 and slave,s_down. A mount's later options do not change ro or rw.
