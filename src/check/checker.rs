@@ -2,7 +2,6 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use super::collect::{Declared, Found, SymbolTable};
-use super::empty_values::is_empty;
 use super::error::lost::Usage;
 use super::error::misleading::Misreading;
 use super::error::{CheckError, NameError, NodeError};
@@ -277,7 +276,10 @@ impl Checker<'_, '_> {
             self.bind(&name, parameter.kind.clone(), role);
             if let Some(binding) = self.scope.newest() {
                 binding.default = parameter.default.as_ref().and_then(|it| constant_text(&it.node));
-                binding.may_be_empty = parameter.default.as_ref().is_some_and(|it| is_empty(&it.node));
+                binding.may_be_empty = parameter
+                    .default
+                    .as_ref()
+                    .is_some_and(|it| super::listed_words::is_empty(&it.node));
                 if role == Role::Parameter && self.place.body == Body::Script {
                     binding.provenance = Provenance::Given;
                 }

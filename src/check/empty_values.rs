@@ -224,9 +224,3 @@ pub(super) fn has_empty_text(checker: &Checker<'_, '_>, written: &Expression) ->
         _ => false,
     }
 }
-
-/// `""` or `[]`
-pub(super) fn is_empty(written: &Expression) -> bool {
-    constant_text(written).as_deref() == Some("")
-        || matches!(written, Expression::List(items) if items.is_empty())
-}

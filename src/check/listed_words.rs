@@ -58,3 +58,9 @@ pub(super) fn constant_text(expression: &Expression) -> Option<String> {
         _ => None,
     }
 }
+
+/// `""` or `[]`
+pub(super) fn is_empty(written: &Expression) -> bool {
+    constant_text(written).as_deref() == Some("")
+        || matches!(written, Expression::List(items) if items.is_empty())
+}
