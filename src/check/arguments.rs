@@ -315,8 +315,8 @@ impl Checker<'_, '_> {
         };
         self.scope.flow.arguments.push((parameter.span, argument));
         let usage = self.scope.origins.get(&parameter.span).copied();
-        if usage == Some(Origin::SentSize) && origin(value, &self.scope) == Some(Origin::ComputedSize) {
-            self.warn_misleading(Misreading::ComputedSize, value.span);
+        if usage == Some(Origin::SentAmount) && origin(value, &self.scope) == Some(Origin::ComputedUnit) {
+            self.warn_misleading(Misreading::ComputedUnit, value.span);
         }
         judge_argument(self, value, parameter.span);
         if usage == Some(Origin::Looped) {

@@ -7,7 +7,7 @@ use super::error::lost::{ShellWarning, UnquotableParameter, Usage};
 use super::error::misleading::Misreading;
 use super::error::probes::ProbeWarning;
 use super::error::{CheckError, CommandError, EffectError};
-use super::given::begins_with_home;
+use super::given::{begins_with_home, lists_unsorted_nodes};
 use super::misleading_shell::misread_command;
 use super::program::{ParameterDefinition, Program};
 use crate::diagnostic::{Problems, Span};
@@ -16,7 +16,7 @@ use crate::shell::{
     CommandText, Dialect, LONGEST, LossKind, Reading, Simple, find_change, find_losses,
     find_unseen_statements, names_client, needs_bash, read_command,
 };
-use crate::value::{Value, quote};
+use crate::value::{Value, names_several, quote};
 
 /// What a command is for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -92,6 +92,19 @@ impl Program {
         }
     }
 
+    /// Warns of an environment variable such as `PATH = "/opt/bin:$PATH"`.
+    pub(crate) fn report_environment(inventory: &Inventory, problems: &mut Problems) {
+        let is_for_shell = |name: &str, value: &str| {
+            let names =
+                |other: &str| value.contains(&format!("${other}")) || value.contains(&format!("${{{other}"));
+            begins_with_home(value) || [name, "HOME", "PATH", "USER"].into_iter().any(names)
+        };
+        let mut variables = inventory.nodes().flat_map(|it| &it.environment);
+        if let Some((name, _)) = variables.find(|(name, value)| is_for_shell(name, value)) {
+            problems.push(ShellWarning::LiteralEnvironment { name: name.clone() });
+        }
+    }
+
     /// Whether a parameter of type `command` is a part of another command.
     pub(crate) fn embeds_command(&self, parameter: &str) -> bool {
         let mut uses = self.command_parameters.iter();
@@ -115,7 +128,7 @@ impl Program {
             });
         }
         if let Some((_, at)) = self.file_parameters.iter().find(|(name, _)| name == parameter)
-            && text.contains('*')
+            && value.flat_texts().iter().any(|it| names_several(it))
         {
             problems.push(Misreading::QuotedWildcard.at(*at));
         }
@@ -145,18 +158,27 @@ impl Program {
             patterns.push("'' | \\~");
         }
         if self.file_parameters.iter().any(|(name, _)| name == parameter) {
-            patterns.push("*\\**");
+            patterns.push(r"*\** | *\{*,*\}* | *\{*..*\}* | /*\ /* | *.[a-z]*\ *.[a-z]*");
         }
         patterns
     }
 
-    /// Warns of a given list whose items seem to have spaces.
+    /// Warns of a given list whose items seem to have spaces, or whose order is lost.
     pub(crate) fn report_given_list(
         &self,
         parameter: &ParameterDefinition,
         text: &str,
+        inventory: &Inventory,
         problems: &mut Problems,
     ) {
+        if let Some((_, at)) = self
+            .serial_parameters
+            .iter()
+            .find(|(name, _)| *name == parameter.name)
+            && lists_unsorted_nodes(text, inventory)
+        {
+            problems.push(Misreading::LostOrder.at(*at));
+        }
         if parameter.kind.is_list_of_texts() && has_doubtful_item(text) {
             let name = parameter.name.clone();
             problems.push(ShellWarning::SpacedItem { name });

@@ -4,6 +4,7 @@ use super::bypass::Standpoint;
 use super::checker::{Body, Checker, NodeInHand};
 use super::collect::Found;
 use super::command_findings::{Judged, Purpose, judge, judge_change};
+use super::empty_values::note_inner_values;
 use super::error::CommandError;
 use super::error::lost::{ShellWarning, Usage};
 use super::error::misleading::Misreading;
@@ -210,6 +211,7 @@ impl Checker<'_, '_> {
         let is_standard = self.is_built_in || self.declared.hints.is_copy_of(&self.module, at);
         if !is_standard {
             let placements = place_all(self, &text, &values);
+            note_inner_values(self, template);
             let unread = if values.is_empty() {
                 Vec::new()
             } else {
@@ -395,9 +397,8 @@ impl Checker<'_, '_> {
         placement.needs_bare_line &= provenance == Provenance::Measured && is_text;
         placement.touches_value &= provenance == Provenance::Measured && is_text;
         placement.refuses_pattern = placement.names_file
-            && placement.needs_one_line
-            && !matches!(kind, Type::List(_))
-            && self.may_be_written_pattern(variable);
+            && is_text
+            && self.may_name_several(variable, kind, provenance, placement.may_be_missing);
         // A mask may be shown.
         placement.refuses_mask &=
             placement.echo != Echo::Plain || text.replace(">&2", "").contains(['>', '|']);

@@ -100,8 +100,11 @@ impl Checker<'_, '_> {
         if result == Some(Type::Nodes) {
             super::lost_order::note_set_operation(self, left, (operator, sign), right);
         }
-        if result == Some(Type::Size) || (operator == O::Multiply && [&one, &two].contains(&&Type::Size)) {
-            self.scope.origins.insert(sign, Origin::ComputedSize);
+        let has_unit = |kind: &Type| matches!(kind, Type::Size | Type::Duration);
+        if result.as_ref().is_some_and(has_unit)
+            || (operator == O::Multiply && (has_unit(&one) || has_unit(&two)))
+        {
+            self.scope.origins.insert(sign, Origin::ComputedUnit);
         }
         result.unwrap_or_else(|| {
             let help = if is_measure(&one) && is_measure(&two) {

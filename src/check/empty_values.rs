@@ -1,7 +1,14 @@
 //! Finds the places where an empty value would mean something else: no leader, every line, another file.
 
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use regex::Regex;
+
 use super::checker::Checker;
 use super::conventions::names_leader;
+use super::denied::name_of;
+use super::error::misleading::Misreading;
 use super::given::parts_given_to;
 use super::listed_words::constant_text;
 use super::misleading::uses_row;
@@ -9,7 +16,11 @@ use super::program::EmptyMeaning;
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::library::show_line;
-use crate::syntax::{CompareOperator, Expression, NodeExpression, TemplatePart, Variable, find_all};
+use crate::shell::{CommandText, place_values};
+use crate::syntax::{
+    CommandCall, CompareOperator, Expression, NodeExpression, Template, TemplatePart, Variable, find_all,
+};
+use crate::value::{Type, quote};
 
 pub(super) fn require_text(checker: &mut Checker<'_, '_>, variable: &Variable, meaning: EmptyMeaning) {
     let name = format!("${}", variable.name.node);
@@ -116,6 +127,93 @@ pub(super) fn note_exception(
             require_text(checker, variable, EmptyMeaning::SparesNothing);
         }
     }
+    if spares_in_each_turn(checker, turn, spared) {
+        checker.warn_misleading(Misreading::SparedInEachTurn, spared.span);
+    }
+}
+
+/// Whether a loop over measured items asks anew in each turn which one to spare. That may also be a setting that the
+/// loop changes, and that is empty at first, so the run does not stop.
+fn spares_in_each_turn(checker: &Checker<'_, '_>, turn: Option<Span>, spared: &Spanned<Expression>) -> bool {
+    let mut bindings = checker.scope.iter();
+    let Some(item) = bindings.find(|it| Some(it.span) == turn && it.role == Role::Loop) else {
+        return false;
+    };
+    let is_measured_here = |it: &Variable| {
+        checker.scope.get(&it.name.node).is_some_and(|it| {
+            it.span > item.span
+                && it.provenance == Provenance::Measured
+                && it.kind == Type::String
+                && !it.may_be_empty
+        })
+    };
+    let is_measured = !find_all::<CommandCall>(spared).is_empty()
+        || plain_variables(&spared.node).into_iter().any(is_measured_here);
+    let is_leader = name_of(&spared.node).is_some_and(|it| names_leader(&it));
+    is_measured
+        && innermost_loop(checker, spared) < turn
+        && (is_leader || (item.provenance == Provenance::Measured && item.kind != Type::Node))
+}
+
+/// Notes a text such as `"${line}d"`, which without its number makes `sed` change every line. As days, it is of no use either.
+pub(super) fn note_sed_address(checker: &mut Checker<'_, '_>, template: &Template) {
+    static COMMAND: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"^(d|s/.*/.*/\w*|[aic]\\.*)$").expect("it is tested"));
+    if let [first, second] = &template.parts[..]
+        && let (TemplatePart::Variable(variable), TemplatePart::Text(command)) = (&first.node, &second.node)
+        && COMMAND.is_match(command)
+        && must_have_text(checker, variable)
+    {
+        require_text(checker, variable, EmptyMeaning::WidensText);
+    }
+}
+
+/// Whether a value is measured, and the runbook does not expect it to be empty.
+fn must_have_text(checker: &Checker<'_, '_>, variable: &Variable) -> bool {
+    let binding = checker.scope.get(&variable.name.node);
+    binding.is_some_and(|it| !it.may_be_empty) && checker.provenance(variable) == Provenance::Measured
+}
+
+/// Notes the values inside the texts that a command uses, as if they stood in the command themselves.
+pub(super) fn note_inner_values(checker: &mut Checker<'_, '_>, command: &Template) {
+    let (mut whole, mut inner_values) = (CommandText::default(), Vec::new());
+    for part in &command.parts {
+        let inner = match &part.node {
+            TemplatePart::Text(text) => {
+                whole.add_text(text, part.span);
+                continue;
+            }
+            TemplatePart::Variable(variable) => checker.scope.get(&variable.name.node),
+        };
+        let Some(inner) = inner
+            .filter(|it| !it.may_be_empty)
+            .and_then(|it| it.template.as_ref())
+        else {
+            whole.add_value(None, part.span);
+            continue;
+        };
+        for part in &inner.parts {
+            match &part.node {
+                TemplatePart::Text(text) => whole.add_text(&quote(text), part.span),
+                TemplatePart::Variable(variable) => {
+                    whole.add_value(None, part.span);
+                    inner_values.push((part.span, variable.clone()));
+                }
+            }
+        }
+    }
+    inner_values.retain(|(_, variable)| must_have_text(checker, variable));
+    if inner_values.is_empty() {
+        return;
+    }
+    let placements = BTreeMap::from_iter(place_values(&whole));
+    for (at, variable) in inner_values {
+        if placements.get(&at).is_some_and(|it| {
+            (it.needs_text && (!it.names_file || it.is_removed_folder)) || it.is_whole_pattern
+        }) {
+            require_text(checker, &variable, EmptyMeaning::WidensText);
+        }
+    }
 }
 
 /// Where the innermost loop is written whose item goes into this value.
@@ -155,8 +253,9 @@ pub(super) fn note_test_for_empty(checker: &mut Checker<'_, '_>, variable: &Vari
     binding.may_be_empty = true;
     let (since, name) = (binding.span, format!("${}", variable.name.node));
     let nonempty = &mut checker.learned.nonempty;
-    let is_exception =
-        |(meaning, known): &(EmptyMeaning, String)| *meaning == EmptyMeaning::SparesNothing && *known == name;
+    let is_exception = |(meaning, known): &(EmptyMeaning, String)| {
+        matches!(meaning, EmptyMeaning::SparesNothing | EmptyMeaning::WidensText) && *known == name
+    };
     let earlier = nonempty.range(since..variable.name.span.max(since));
     for at in Vec::from_iter(earlier.filter(|(_, it)| is_exception(it)).map(|(at, _)| *at)) {
         nonempty.remove(&at);

@@ -1,6 +1,7 @@
 //! Follows the parameters of a runbook through `let`, so that a given value is judged where it ends up.
 
 use super::scope::{GivenPart, Provenance, Role, Scope};
+use crate::inventory::Inventory;
 use crate::syntax::{Expression, TemplatePart, Variable};
 
 pub(super) fn given_parts(written: &Expression, scope: &Scope) -> Vec<GivenPart> {
@@ -61,4 +62,11 @@ pub(super) fn begins_with_home(text: &str) -> bool {
             .all(|it| it.is_ascii_alphanumeric() || "-_".contains(it))
     };
     first.strip_prefix('~').is_some_and(is_user) || ["$HOME", "${HOME}"].contains(&first)
+}
+
+/// Whether a text such as `n3,n1` names nodes in another order than the one in which `on` takes them.
+pub(super) fn lists_unsorted_nodes(text: &str, inventory: &Inventory) -> bool {
+    let names = text.split([',', ' ', '\n']).filter(|it| !it.is_empty());
+    let nodes: Option<Vec<_>> = names.map(|it| inventory.find(it)).collect();
+    nodes.is_some_and(|it| !it.is_sorted())
 }

@@ -69,7 +69,14 @@ impl Hints {
         while let Some(line) = lines.next() {
             let is_comment = |line: &str| line.trim_start().starts_with('#');
             let backslashes = line.trim_end().len() - line.trim_end().trim_end_matches('\\').len();
-            if is_comment(line) && backslashes % 2 == 1 && lines.peek().is_some_and(|next| !is_comment(next))
+            let is_unquoted = |code: &str| ['\'', '"'].iter().all(|it| code.matches(*it).count() % 2 == 0);
+            let ends_with_comment = line
+                .trim_start_matches('"')
+                .split_once(" # ")
+                .is_some_and(|(code, _)| is_unquoted(code));
+            if (is_comment(line) || ends_with_comment)
+                && backslashes % 2 == 1
+                && lines.peek().is_some_and(|next| !is_comment(next))
             {
                 return Some(Span::new(start, start + line.trim_end().len() as u32));
             }

@@ -217,7 +217,11 @@ fn find_stale_part(test: &Test, definitions: &Definitions<'_>) -> Option<Span> {
             continue;
         };
         for part in [one, two] {
-            if let Expression::Compare { left, right, .. } = &part.node
+            let mut inner = part;
+            while let Expression::Group(grouped) = &inner.node {
+                inner = grouped;
+            }
+            if let Expression::Compare { left, right, .. } = &inner.node
                 && matches!(left.node, Expression::Variable(_))
                 && (right.node.plain_literal().is_some() || constant_text(&right.node).is_some())
                 && let Some(value) = definitions.behind(left, &Cell::new(1))

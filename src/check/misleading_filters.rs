@@ -143,9 +143,10 @@ static HEADING: LazyLock<Regex> =
 /// A pattern with its slashes, which is no likely part of a path.
 static SLASHED: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^/[^/]*([A-Z]{2}|[|^$ ])[^/]*/$").expect("it is tested"));
-/// `a\|b`, `[a]\+` and `\{3\}`, as basic `grep` writes them.
-static GREP_ALTERNATIVE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"[A-Za-z]{2}\\\|[A-Za-z]{2}|\]\\\+|\\\{[0-9,]+\\\}").expect("it is tested"));
+/// `a\|b`, `[a]\+`, `colou\?r` and `\{3\}`, as basic `grep` writes them.
+static GREP_ALTERNATIVE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"[A-Za-z]{2}\\\|[A-Za-z]{2}|\]\\\+|\\\{[0-9,]+\\\}|\\\(.*\\\|.*\\\)|^[^/=]*[A-Za-z]\\\?[A-Za-z:][^=]*$").expect("it is tested")
+});
 /// `[:digit:]` outside of brackets.
 static BARE_CLASS: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^([^\[]|\\\[)*\[:[a-z]{5,6}:\]").expect("it is tested"));

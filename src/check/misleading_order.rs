@@ -9,10 +9,17 @@ use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{Block, On, SimpleWord, Statement, Tree, Verb, find_all};
 
 pub(super) fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
-    let mut skipping = HashSet::new();
+    // A verb that skips its own change may be meant to return. One that only looks is a test for its caller.
+    let (mut skipping, mut returning) = (HashSet::new(), HashSet::new());
     for verb in find_all::<Verb>(root) {
-        if own_statements(&verb.body).iter().any(|it| skips(it, &skipping)) {
-            skipping.insert(verb.name.node.as_str());
+        let own = own_statements(&verb.body);
+        found.extend(find_call_before_change(&own, &returning).map(|it| Misreading::SkipAsReturn.at(it)));
+        let Some(skip) = own.iter().position(|it| skips(it, &skipping)) else {
+            continue;
+        };
+        skipping.insert(verb.name.node.as_str());
+        if own[skip..].iter().any(|it| changes(it)) {
+            returning.insert(verb.name.node.as_str());
         }
     }
     for on in find_all::<On>(root) {
@@ -26,7 +33,11 @@ pub(super) fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
             found.push(Misreading::FinallyAtEnd.at(keyword));
         }
         let own = own_statements(&on.body);
-        found.extend(find_skip_after_change(&own, &skipping).map(|it| Misreading::SkipKeepsChange.at(it)));
+        if let Some(skip) = find_skip_after_change(&own, &skipping) {
+            found.push(Misreading::SkipKeepsChange.at(skip));
+        } else if let Some(call) = find_call_before_change(&own, &returning) {
+            found.push(Misreading::SkipAsReturn.at(call));
+        }
         // A loop that only looks tests whether the node needs the rest of the block.
         for statement in own {
             if let Statement::For { body, .. } = &statement.node
@@ -57,6 +68,27 @@ pub(super) fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
                 found.extend(finally.map(|it| Misreading::LateFinally.at(it.span)));
             }
         }
+    }
+}
+
+/// A call of one of these verbs that another change follows.
+fn find_call_before_change(own: &[&Spanned<Statement>], verbs: &HashSet<&str>) -> Option<Span> {
+    let call = own.iter().position(
+        |it| matches!(&it.node, Statement::Verb(call) if verbs.contains(call.name.node.as_str())),
+    )?;
+    own[call + 1..]
+        .iter()
+        .any(|it| changes(it))
+        .then_some(own[call].span)
+}
+
+fn changes(statement: &Spanned<Statement>) -> bool {
+    match &statement.node {
+        Statement::Command(call) => call.acts,
+        other => matches!(
+            other,
+            Statement::Reboot(_) | Statement::Service(_) | Statement::Verb(_)
+        ),
     }
 }
 

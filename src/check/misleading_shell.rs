@@ -9,7 +9,7 @@ use crate::shell::{
     CommandText, expands_unset, has_doubtful_echo, has_escape, has_unawaited_output, may_evaluate_braces,
     needs_bash,
 };
-use crate::value::{Echo, Placement, Type};
+use crate::value::{Echo, Placement, Type, names_several};
 
 /// `pgrep -f` and `ps | grep`, up to the end of their command.
 static PROCESS_SEARCH: LazyLock<Regex> = LazyLock::new(|| {
@@ -34,6 +34,10 @@ static IGNORED_INTERPRETER: LazyLock<Regex> =
 /// `*`, `?`, `[12]` or `{a,b}`
 static SHELL_PATTERN: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"[*?]|\[[\w-]+\]|\{\w*,[\w,]*\}").expect("it is tested"));
+
+/// `for x in VALUE; do`
+static LOOP_OVER_ONE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"\bfor \w+ in \p{Co} *[;\n]").expect("it is tested"));
 
 static COMPARED_WITH_TRUE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"\p{Co} [=!]?= ['"]?(true|false)\b|\bcase \p{Co} in\s+(true|false)\)"#)
@@ -119,11 +123,12 @@ pub(super) fn misread_value(
     if *kind == Type::Nodes && (placement.needs_one_line || !reads_sets) {
         return Some(Misreading::FoldedSet);
     }
-    if (placement.names_file || placement.is_glob)
-        && *kind != Type::Command
-        && known.iter().any(|it| SHELL_PATTERN.is_match(it))
-    {
+    let is_pattern = |it: &String| SHELL_PATTERN.is_match(it) || (placement.names_file && names_several(it));
+    if (placement.names_file || placement.is_glob) && *kind != Type::Command && known.iter().any(is_pattern) {
         return Some(Misreading::QuotedWildcard);
+    }
+    if placement.is_loop && *kind == Type::String && LOOP_OVER_ONE.is_match(command) {
+        return Some(Misreading::TextAsOneName);
     }
     let removes = command.split_whitespace().any(|it| it == "rm");
     if removes && placement.names_file && placement.needs_text && known.iter().any(String::is_empty) {

@@ -316,6 +316,7 @@ fn make_program(
         refusals: learned.refusals,
         nonempty: learned.nonempty,
         file_parameters: learned.file_parameters,
+        serial_parameters: learned.serial_parameters,
         relayed_parameters: learned.relayed_parameters,
         command_parameters: learned.command_parameters,
         commands: learned.commands,

@@ -9,6 +9,7 @@ use super::error::{CommandError, NameError};
 use super::given::{given_parts, parts_given_to};
 use super::misleading::uses_row;
 use super::number_origin::Origin;
+use super::numbers::origin;
 use super::program::EmptyMeaning;
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
@@ -16,7 +17,8 @@ use crate::inventory::OUTSIDE_LIMIT;
 use crate::messages;
 use crate::shell::has_escape;
 use crate::syntax::{
-    Arguments, Expression, GuardCall, Statement, Template, TemplatePart, Tree, Variable, VerbCall, find_all,
+    Arguments, CommandCall, Expression, GuardCall, Statement, Template, TemplatePart, Tree, Variable,
+    VerbCall, find_all,
 };
 use crate::value::{Column, Echo, Placement, Type};
 
@@ -262,11 +264,25 @@ impl Checker<'_, '_> {
         }
     }
 
-    /// Whether a `*` or `~` in a value would be the author's: in the argument of a verb, or in a text with other values.
-    pub(super) fn may_be_written_pattern(&self, variable: &Variable) -> bool {
-        self.scope.get(&variable.name.node).is_some_and(|it| {
-            it.role == Role::Parameter || self.scope.origins.get(&it.span) == Some(&Origin::Pattern)
-        })
+    /// Whether a pattern or several names in a value would be meant for the shell. `misread_value` judges what it can see.
+    pub(super) fn may_name_several(
+        &self,
+        variable: &Variable,
+        kind: &Type,
+        provenance: Provenance,
+        may_be_missing: bool,
+    ) -> bool {
+        let Some(binding) = self.scope.get(&variable.name.node) else {
+            return false;
+        };
+        let is_unseen = provenance == Provenance::Written && self.known_words(variable).is_none();
+        if may_be_missing && !binding.is_listed {
+            return provenance == Provenance::Measured || is_unseen;
+        }
+        // Elsewhere, a wrong name makes the command fail, so only the author's own pattern is refused.
+        let is_authors = binding.role == Role::Parameter
+            || self.scope.origins.get(&binding.span) == Some(&Origin::Pattern);
+        is_authors && provenance == Provenance::Measured && !matches!(kind, Type::List(_))
     }
 
     /// Whether a value is a list, also if its type does not say so.
@@ -300,8 +316,8 @@ impl Checker<'_, '_> {
                     .push_overridable(ShellWarning::ListInInput { name, at });
             } else if binding.kind == Type::Nodes && variable.fields.is_empty() {
                 self.warn_misleading(Misreading::FoldedSet, at);
-            } else if self.scope.origins.get(&binding.span) == Some(&Origin::ComputedSize) && !is_prose {
-                self.warn_misleading(Misreading::ComputedSize, at);
+            } else if self.scope.origins.get(&binding.span) == Some(&Origin::ComputedUnit) && !is_prose {
+                self.warn_misleading(Misreading::ComputedUnit, at);
             } else if binding.kind == Type::Any && !variable.fields.is_empty() && !splits_input {
                 self.learned.placements.entry(at).or_default().is_joined = true;
             }
@@ -326,11 +342,43 @@ impl Checker<'_, '_> {
                     .iter()
                     .any(|it| self.has_written_escape(it)));
         let (has_empty_text, turn) = (has_empty_text(self, &written.node), innermost_loop(self, written));
+        let is_listed = self.is_listed(written);
+        let template = match &written.node {
+            Expression::Text(template) => Some(Arc::new(template.clone())),
+            Expression::Variable(other) => self
+                .scope
+                .get(&other.name.node)
+                .and_then(|it| it.template.clone()),
+            _ => None,
+        };
         self.bind_words(name, kind, role, words);
         if let Some(binding) = self.scope.newest() {
+            binding.is_listed = is_listed;
+            binding.template = template;
             (binding.has_empty_text, binding.turn) = (has_empty_text, turn);
             (binding.provenance, binding.given, binding.has_escape) = (provenance, given, has_escape);
         }
+    }
+
+    /// Whether a value has the names that `ls` or `find` prints, each by itself.
+    fn is_listed(&self, written: &Spanned<Expression>) -> bool {
+        let lists = |text: &str| {
+            let has = |names: &[&str]| text.split_whitespace().any(|it| names.contains(&it));
+            has(&["ls", "find"]) && !has(&["xargs", "tr", "paste", "echo", "-printf"])
+        };
+        let commands = find_all::<CommandCall>(written);
+        let mut parts = commands
+            .iter()
+            .flat_map(|it| find_all::<TemplatePart>(&it.command));
+        let mut bindings = find_all::<Variable>(written)
+            .into_iter()
+            .filter_map(|it| self.scope.get(&it.name.node));
+        (parts.any(|it| matches!(it, TemplatePart::Text(text) if lists(text)))
+            || bindings.any(|it| it.is_listed))
+            && !matches!(
+                origin(written, &self.scope),
+                Some(Origin::Pattern | Origin::Joined)
+            )
     }
 
     /// `copy` takes an empty `mode=` or `owner=` for none, and `fetch` an empty folder for the root.
@@ -406,15 +454,26 @@ impl Checker<'_, '_> {
             return;
         };
         let (role, provenance, declared) = (binding.role, binding.provenance, binding.span);
+        // After `-p`, a password or a prefix may be empty on purpose.
+        let names_options = |word: &str| {
+            ["arg", "extra", "flag", "opt"]
+                .iter()
+                .any(|it| word.starts_with(it))
+        };
+        let is_empty_option = binding.default.as_deref() == Some("")
+            && binding.name.split(['-', '_']).any(names_options)
+            && !self.scope.filled.contains(&binding.name);
         placement.refuses_mask = provenance == Provenance::Measured
             && matches!(kind, Type::String | Type::Path | Type::Any | Type::List(_))
             && self.masks_output();
-        // `echo` and `printf` only show a size.
-        if placement.needs_bare_line {
-            if role == Role::Parameter && *kind == Type::Size {
-                self.scope.origins.insert(declared, Origin::SentSize);
-            } else if self.scope.origins.get(&declared) == Some(&Origin::ComputedSize) {
-                self.warn_misleading(Misreading::ComputedSize, at);
+        if placement.is_among_options && is_empty_option {
+            self.warn_misleading(Misreading::EmptyArgument, at);
+        }
+        if placement.may_lose_unit {
+            if role == Role::Parameter && matches!(kind, Type::Size | Type::Duration) {
+                self.scope.origins.insert(declared, Origin::SentAmount);
+            } else if self.scope.origins.get(&declared) == Some(&Origin::ComputedUnit) {
+                self.warn_misleading(Misreading::ComputedUnit, at);
             }
         }
         // The run stops for one measured name, and `misread_value` sees those that are written out.
@@ -422,6 +481,11 @@ impl Checker<'_, '_> {
             || self.known_words(variable).is_some();
         if placement.names_file && !is_judged && self.scope.origins.get(&declared) == Some(&Origin::Pattern) {
             self.warn_misleading(Misreading::QuotedWildcard, at);
+        }
+        if (placement.names_file || placement.is_loop)
+            && self.scope.origins.get(&declared) == Some(&Origin::Joined)
+        {
+            self.warn_misleading(Misreading::TextAsOneName, at);
         }
         if !placement.may_widen {
             return;

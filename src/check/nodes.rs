@@ -4,6 +4,7 @@ use super::empty_values::note_excluded_nodes;
 use super::error::misleading::Misreading;
 use super::error::{NameError, NodeError, TypeError};
 use super::fit::{fits, name_type};
+use super::given::lists_unsorted_nodes;
 use super::misleading::{report_on, uses_row};
 use super::number_origin::Origin;
 use super::numbers::origin;
@@ -88,21 +89,24 @@ impl Checker<'_, '_> {
             }
             _ => None,
         };
-        let listed = match &on.nodes.node {
-            NodeExpression::Value(variable) if on.mode.is_some() => {
-                let is_list = self
-                    .scope
-                    .get(&variable.name.node)
-                    .is_none_or(|it| matches!(it.kind, Type::List(_)));
-                self.known_words(variable).filter(|_| is_list)
+        if on.mode.as_ref().is_some_and(|it| it.node == Mode::InParallel) {
+            return;
+        }
+        let mut is_unsorted = false;
+        if let (NodeExpression::Value(variable), Some(_)) = (&on.nodes.node, &on.mode) {
+            let binding = self.scope.get(&variable.name.node);
+            let is_given =
+                self.place.body == Body::Script && binding.is_some_and(|it| it.role == Role::Parameter);
+            if is_given || binding.is_none_or(|it| matches!(it.kind, Type::List(_))) {
+                let words = self.known_words(variable).unwrap_or_default();
+                is_unsorted = lists_unsorted_nodes(&words.join(","), self.inventory);
             }
-            _ => None,
-        };
-        let nodes: Option<Vec<_>> =
-            listed.and_then(|words| words.iter().map(|it| self.inventory.find(it)).collect());
-        if (matches!(origin, Some(Origin::Ordered(_))) || nodes.is_some_and(|it| !it.is_sorted()))
-            && !on.mode.as_ref().is_some_and(|it| it.node == Mode::InParallel)
-        {
+            if is_given {
+                let name = variable.name.node.clone();
+                self.learned.serial_parameters.push((name, on.nodes.span));
+            }
+        }
+        if matches!(origin, Some(Origin::Ordered(_))) || is_unsorted {
             self.warn_misleading(Misreading::LostOrder, on.nodes.span);
         }
     }

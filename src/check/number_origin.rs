@@ -19,14 +19,16 @@ pub(super) enum Origin {
     Passed,
     /// A text that is written with a `*`, or begins with `~/`.
     Pattern,
+    /// A text that has the items of a list, with spaces between them.
+    Joined,
     /// A column of rows whose type only the run knows.
     Column,
     /// A text whose lines have lost their indentation.
     Trimmed,
-    /// A size whose unit quorate chooses.
-    ComputedSize,
-    /// A size parameter that a program gets.
-    SentSize,
+    /// A size or duration whose unit quorate chooses.
+    ComputedUnit,
+    /// A size or duration that is a parameter, and that a program gets.
+    SentAmount,
     /// A list parameter that, if empty, may make a command apply to everything.
     MayWiden,
     /// A parameter of type `nodes` that a `for` goes through.

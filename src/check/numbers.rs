@@ -4,15 +4,16 @@ use std::collections::HashMap;
 
 use super::error::values::ValueFinding;
 use super::fit::is_numeric;
+use super::listed_words::constant_text;
 use super::number_origin::Origin;
 use super::scope::{Role, Scope};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
 use crate::syntax::{
     ArithmeticOperator, Block, CompareOperator, Expression, FilterCall, FilterForm, Literal, Statement,
-    TemplatePart, find_all,
+    TemplatePart, Variable, find_all,
 };
-use crate::value::Type;
+use crate::value::{Type, names_several};
 
 /// Finds a node's variable that has other digits than the inventory writes.
 pub(super) fn warn_of_spelling(
@@ -88,8 +89,8 @@ pub(super) fn may_bring_order(written: &Spanned<Expression>, scope: &Scope) -> b
 }
 
 pub(super) fn remember_fact(name: &str, value: &Spanned<Expression>, scope: &mut Scope) {
-    if origin(value, scope) == Some(Origin::ComputedSize) {
-        scope.size_facts.insert(name.to_owned());
+    if origin(value, scope) == Some(Origin::ComputedUnit) {
+        scope.amount_facts.insert(name.to_owned());
     }
 }
 
@@ -108,6 +109,13 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
         Expression::On(on) if on.any => return origin_of_block(&on.body, scope),
         Expression::Locally(body) => return origin_of_block(body, scope),
         Expression::Text(template) => {
+            let is_list = |it: &Variable| {
+                let binding = scope.get(&it.name.node);
+                binding.is_some_and(|it| matches!(it.kind, Type::List(_)))
+            };
+            if find_all::<Variable>(template).into_iter().any(is_list) {
+                return Some(Origin::Joined);
+            }
             let is_option = matches!(&template.parts[..], [first, _] if matches!(&first.node, TemplatePart::Text(it) if it.starts_with('-')));
             if let Some(part) = template
                 .parts
@@ -116,11 +124,11 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
                 && let TemplatePart::Variable(variable) = &part.node
             {
                 let origin = scope.origins.get(&scope.get(&variable.name.node)?.span);
-                return origin.copied().filter(|it| *it == Origin::ComputedSize);
+                return origin.copied().filter(|it| *it == Origin::ComputedUnit);
             }
             let mut parts = template.parts.iter().enumerate();
             let is_pattern = parts.any(|(index, part)| match &part.node {
-                TemplatePart::Text(text) => text.contains('*') || (index == 0 && text.starts_with("~/")),
+                TemplatePart::Text(text) => names_several(text) || (index == 0 && text.starts_with("~/")),
                 TemplatePart::Variable(_) => false,
             });
             return is_pattern.then_some(Origin::Pattern);
@@ -132,6 +140,9 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
         }
         Expression::Pipeline { filters, .. } if filters.last()?.node.name.node == "trim" => {
             return Some(Origin::Trimmed);
+        }
+        Expression::Pipeline { filters, .. } if joins_words(&filters.last()?.node) => {
+            return Some(Origin::Joined);
         }
         Expression::Pipeline { filters, .. } if filters.last()?.node.name.node == "sum" => {
             filters.last()?.node.name.span
@@ -157,8 +168,8 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
         | Expression::Call {
             name: Spanned { node: name, .. },
             ..
-        } if scope.size_facts.contains(name) => {
-            return Some(Origin::ComputedSize);
+        } if scope.amount_facts.contains(name) => {
+            return Some(Origin::ComputedUnit);
         }
         Expression::Name(name) if scope.quotient_columns.contains(name) => return Some(Origin::Quotient),
         Expression::Variable(variable)
@@ -184,6 +195,18 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
         _ => return None,
     };
     scope.origins.get(&at).copied()
+}
+
+/// `join " "`
+fn joins_words(filter: &FilterCall) -> bool {
+    let FilterForm::Plain(arguments) = &filter.form else {
+        return false;
+    };
+    let separator = arguments
+        .positional
+        .first()
+        .and_then(|it| constant_text(&it.node));
+    filter.name.node == "join" && separator.as_deref() == Some(" ")
 }
 
 /// A block has the value of its last statement.

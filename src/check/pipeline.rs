@@ -311,8 +311,8 @@ impl Checker<'_, '_> {
         };
         match (filter.gives)(flows_in, arguments) {
             Ok(kind) => {
-                if name.node == "sum" && kind == Type::Size {
-                    self.scope.origins.insert(name.span, Origin::ComputedSize);
+                if name.node == "sum" && matches!(kind, Type::Size | Type::Duration) {
+                    self.scope.origins.insert(name.span, Origin::ComputedUnit);
                 }
                 kind
             }

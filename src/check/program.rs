@@ -81,6 +81,8 @@ pub struct Program {
     pub(crate) nonempty: BTreeMap<Span, (EmptyMeaning, String)>,
     /// Where a parameter names a file for `rm` and its like.
     pub(super) file_parameters: Vec<(String, Span)>,
+    /// The parameters whose nodes an `on` takes one after another.
+    pub(super) serial_parameters: Vec<(String, Span)>,
     /// Where a parameter of type `command` is read by two shells.
     pub(super) relayed_parameters: Vec<(String, Span)>,
     /// Parameters of type `command` with each place where they run.
@@ -162,6 +164,8 @@ pub(crate) enum EmptyMeaning {
     NamesNoLeader,
     ExcludesNobody,
     SparesNothing,
+    /// A part of a name, a pattern or a program of `sed` that a command gets later.
+    WidensText,
     MatchesEverything,
     KeepsDefault,
     NamesAnotherFile,
@@ -178,6 +182,7 @@ impl EmptyMeaning {
             EmptyMeaning::NamesAnotherFile => crate::messages::empty_in_path(&bare),
             EmptyMeaning::NamesNoLeader => crate::messages::no_leader_named(&name),
             EmptyMeaning::ExcludesNobody => crate::messages::empty_as_node(&name),
+            EmptyMeaning::WidensText => crate::messages::empty_in_text(&name),
             EmptyMeaning::SparesNothing => crate::messages::empty_exception(&name),
             EmptyMeaning::MatchesEverything => crate::messages::empty_pattern(&name),
             EmptyMeaning::KeepsDefault => crate::messages::empty_option(&name),

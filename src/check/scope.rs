@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use super::argument_flow::ArgumentFlow;
 use crate::diagnostic::Span;
-use crate::syntax::{Expression, TemplatePart, Variable};
+use crate::syntax::{Expression, Template, TemplatePart, Variable};
 use crate::value::Type;
 
 /// A name that a script gives to a value.
@@ -30,6 +30,10 @@ pub(super) struct Binding {
     pub(super) may_be_empty: bool,
     /// Where the innermost loop is written whose item has gone into it.
     pub(super) turn: Option<Span>,
+    /// Whether it has the names that `ls` or `find` has printed.
+    pub(super) is_listed: bool,
+    /// The text that it is made of.
+    pub(super) template: Option<Arc<Template>>,
 }
 
 impl Binding {
@@ -50,6 +54,8 @@ impl Binding {
             has_empty_text: false,
             may_be_empty: false,
             turn: None,
+            is_listed: false,
+            template: None,
         }
     }
 }
@@ -101,8 +107,8 @@ pub(super) struct Scope {
     pub(super) origins: HashMap<Span, super::number_origin::Origin>,
     /// The columns of a `row` that hold a division without its remainder.
     pub(super) quotient_columns: HashSet<String>,
-    /// The facts whose value is a size with a unit of quorate's choice.
-    pub(super) size_facts: HashSet<String>,
+    /// The facts whose value is a size or duration with a unit of quorate's choice.
+    pub(super) amount_facts: HashSet<String>,
     /// The lists that the runbook has counted, and so may know to be empty.
     pub(super) counted: HashSet<String>,
     /// The values that an `if` or a `require` has shown not to be empty here, by their full names.
@@ -119,7 +125,7 @@ impl Scope {
     pub(super) fn clear(&mut self) {
         *self = Scope {
             origins: std::mem::take(&mut self.origins),
-            size_facts: std::mem::take(&mut self.size_facts),
+            amount_facts: std::mem::take(&mut self.amount_facts),
             flow: std::mem::take(&mut self.flow),
             ..Scope::default()
         };

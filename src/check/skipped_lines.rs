@@ -3,41 +3,39 @@
 use std::cell::Cell;
 use std::collections::HashSet;
 
-use super::denied::{acts, goes_on_after_no};
+use super::denied::acts;
 use super::error::misleading::{Misleading, Misreading};
 use super::listed_words::constant_text;
 use super::value_source::{Definitions, MOST_NAMES};
+use super::verdicts::{Decision, find_decisions};
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{
     Block, CompareOperator, Expression, FilterCall, FilterForm, Guard, Quantifier, SimpleWord, Statement,
-    Test, Tree, find_all,
+    Tree, find_all,
 };
 
 pub(super) fn find_skipped_lines(root: &dyn Tree, found: &mut Vec<Misleading>) {
     let names = Definitions::of(root);
     let (mut conditions, mut refusals, mut lists) = (Vec::new(), Vec::new(), Vec::new());
     let mut choices = HashSet::new();
-    for statement in find_all::<Statement>(root) {
-        match statement {
-            Statement::Check { condition, .. } => conditions.push(&**condition),
-            Statement::Require { test, .. } | Statement::Wait { test, .. } => {
-                if let Test::Condition(condition) = &test.node {
-                    conditions.push(condition);
-                }
-            }
-            Statement::If {
-                condition,
-                body,
-                otherwise,
-            } if refuses(body) || goes_on_after_no(body, otherwise.as_ref()) => refusals.push(&**condition),
+    for decision in find_decisions(root) {
+        match decision {
+            Decision::Guard(condition) => conditions.push(condition),
+            Decision::Refusal(condition, _) => refusals.push(condition),
+            Decision::Choice(condition, body) if refuses(body) => refusals.push(condition),
             // "If there are any" asks for no more than it finds.
-            Statement::If { condition, body, .. } if acts(body) && !asks_for_more(&condition.node) => {
+            Decision::Choice(condition, body) if acts(body) && !asks_for_more(&condition.node) => {
                 choices.insert(condition.span);
-                conditions.push(&**condition);
+                conditions.push(condition);
             }
-
-            Statement::For { list, body, .. } if refuses(body) => lists.push(&**list),
-            _ => {}
+            Decision::Choice(..) => {}
+        }
+    }
+    for statement in find_all::<Statement>(root) {
+        if let Statement::For { list, body, .. } = statement
+            && refuses(body)
+        {
+            lists.push(&**list);
         }
     }
     // Whatever makes a runbook fail is a guard that is turned around.

@@ -1,5 +1,6 @@
 use super::checker::{Checker, NodeInHand, RowNames};
 use super::command_findings::Purpose;
+use super::empty_values::note_sed_address;
 use super::error::lost::ShellWarning;
 use super::error::misleading::Misreading;
 use super::error::{CommandError, TypeError};
@@ -364,6 +365,7 @@ impl Checker<'_, '_> {
         {
             self.warn_misleading(Misreading::TableAsText, at);
         }
+        note_sed_address(self, template);
         let signs: &[char] = if is_word { &['/', '*'] } else { &['/'] };
         for (index, part) in template.parts.iter().enumerate() {
             let TemplatePart::Variable(variable) = &part.node else {
@@ -460,6 +462,12 @@ impl Checker<'_, '_> {
         }
         let known = [("no", Type::List(Box::new(Type::Int))), ("limit", Type::Duration)];
         self.named_arguments("`succeeds`", &arguments.named, &known);
+        for (_, statuses) in arguments.named.iter().filter(|(name, _)| name.node == "no") {
+            let written = self.declared.hints.text_at(statuses.span).unwrap_or_default();
+            if written.split(['[', ' ', ']']).any(|it| it == "0") {
+                self.warn_misleading(Misreading::ZeroAsNo, statuses.span);
+            }
+        }
     }
 
     fn on_value(&mut self, on: &On, at: Span) -> Type {

@@ -3,12 +3,14 @@
 use std::cell::Cell;
 use std::collections::BTreeSet;
 
-use super::denied::goes_on_after_no;
+use super::denied::{acts, goes_on_after_no};
 use super::value_source::{Definitions, MOST_NAMES};
 use crate::diagnostic::{Span, Spanned};
-use crate::syntax::{CompareOperator, Expression, Quantifier, SimpleWord, Statement, Test, Tree, find_all};
+use crate::syntax::{
+    Block, CompareOperator, Expression, Literal, Quantifier, SimpleWord, Statement, Test, Tree, find_all,
+};
 
-/// A comparison in a `require`, `wait`, `check`, or an `if` that guards what follows.
+/// A comparison in a `require`, `wait`, `check`, or an `if` that guards a change.
 pub(super) struct Verdict<'t> {
     pub left: &'t Spanned<Expression>,
     pub operator: &'t Spanned<CompareOperator>,
@@ -19,26 +21,60 @@ pub(super) struct Verdict<'t> {
     pub refuses: bool,
 }
 
-pub(super) fn find_verdicts<'t>(root: &'t dyn Tree, definitions: &'t Definitions<'t>) -> Vec<Verdict<'t>> {
+/// A condition, and what depends on it.
+pub(super) enum Decision<'t> {
+    /// Of a `require`, `wait` or `check`.
+    Guard(&'t Spanned<Expression>),
+    /// Of an `if` after whose no the runbook goes on, with the block for a yes.
+    Refusal(&'t Spanned<Expression>, &'t Block),
+    /// Of any other `if`.
+    Choice(&'t Spanned<Expression>, &'t Block),
+}
+
+pub(super) fn find_decisions(root: &dyn Tree) -> Vec<Decision<'_>> {
     let mut found = Vec::new();
     for statement in find_all::<Statement>(root) {
-        let (condition, passing, refuses) = match statement {
-            Statement::Check { condition, .. } => (&**condition, true, true),
-            Statement::Require { test, .. } | Statement::Wait { test, .. } => match &test.node {
-                Test::Condition(condition) => (&**condition, true, true),
-                Test::Guard(_) => continue,
-            },
+        match statement {
+            Statement::Check { condition, .. } => found.push(Decision::Guard(condition)),
+            Statement::Require { test, .. } | Statement::Wait { test, .. } => {
+                if let Test::Condition(condition) = &test.node {
+                    found.push(Decision::Guard(condition));
+                }
+            }
             Statement::If {
                 condition,
                 body,
                 otherwise,
-            } if goes_on_after_no(body, otherwise.as_ref()) => {
+            } if goes_on_after_no(body, otherwise.as_ref()) => found.push(Decision::Refusal(condition, body)),
+            Statement::If { condition, body, .. } => found.push(Decision::Choice(condition, body)),
+            _ => {}
+        }
+    }
+    found
+}
+
+fn compares_with_zero(condition: &Spanned<Expression>) -> bool {
+    find_all::<Expression>(condition).into_iter().any(|it| {
+        matches!(it, Expression::Compare { right, .. } if matches!(right.node.plain_literal(), Some(Literal::Int(0))))
+    })
+}
+
+pub(super) fn find_verdicts<'t>(root: &'t dyn Tree, definitions: &'t Definitions<'t>) -> Vec<Verdict<'t>> {
+    let mut found = Vec::new();
+    for decision in find_decisions(root) {
+        let (condition, passing, refuses) = match decision {
+            Decision::Guard(condition) => (condition, true, true),
+            Decision::Refusal(condition, body) => {
                 let fails = body
                     .iter()
                     .any(|it| matches!(it.node, Statement::Simple(SimpleWord::Fail, _)));
-                (&**condition, false, fails)
+                (condition, false, fails)
             }
-            _ => continue,
+            // "If there are any" and "if there are none" count whatever there is.
+            Decision::Choice(condition, body) if acts(body) && !compares_with_zero(condition) => {
+                (condition, true, false)
+            }
+            Decision::Choice(..) => continue,
         };
         let names = Cell::new(MOST_NAMES);
         let mut open = vec![(condition, passing)];

@@ -99,12 +99,12 @@ fn calculate(left: &Value, operator: ArithmeticOperator, right: &Value) -> Calcu
                 _ => return Calculated::Mixed,
             }
         }
-        (Value::Int(number), Value::Duration(length)) if operator == Multiply => {
-            let Ok(number) = u32::try_from(number) else {
-                return Calculated::OutOfRange;
-            };
-            length.checked_mul(number).map(Value::Duration)
+        (Value::Int(_), Value::Duration(_) | Value::Size(_)) | (Value::Percent(_), Value::Size(_))
+            if operator == Multiply =>
+        {
+            return calculate(right, operator, left);
         }
+        (Value::Size(bytes), Value::Percent(_)) if operator == Multiply => share_of(bytes, right),
         (Value::Size(left), Value::Size(right)) => match operator {
             Add => left.checked_add(right).map(Value::Size),
             Subtract => left.checked_sub(right).map(Value::Size),
@@ -141,6 +141,15 @@ fn calculate(left: &Value, operator: ArithmeticOperator, right: &Value) -> Calcu
         _ => return Calculated::Mixed,
     };
     found.map_or(Calculated::OutOfRange, Calculated::Value)
+}
+
+/// A percentage of a size, in whole bytes.
+fn share_of(bytes: u64, share: &Value) -> Option<Value> {
+    let product = Value::Int(i64::try_from(bytes).ok()?)
+        .decimal()?
+        .checked_mul(&share.decimal()?)?;
+    let hundredfold: u128 = product.to_string().split('.').next()?.parse().ok()?;
+    Some(Value::Size(u64::try_from(hundredfold / 100).ok()?))
 }
 
 /// Calculates in decimal digits; `make` gives the result its type.

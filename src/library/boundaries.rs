@@ -78,6 +78,30 @@ pub(super) fn goes_on_with_thousands(after: &str) -> bool {
         .is_some_and(|it| it.bytes().take_while(u8::is_ascii_digit).count() == 3)
 }
 
+/// Whether a number is a part of one whose thousands are marked, as in `1,234`.
+pub(super) fn is_in_thousands(before: &str, number: &str, after: &str) -> bool {
+    static GROUPED: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"^[1-9][0-9]{0,2}([,'_][0-9]{3})+([.][0-9]+)?$").expect("it is tested"));
+    let goes_on = |it: &u8| it.is_ascii_digit() || b",'_.".contains(it);
+    let start = before.len() - before.bytes().rev().take(40).take_while(goes_on).count();
+    let end = after.bytes().take(40).take_while(goes_on).count();
+    let whole = format!("{}{number}{}", &before[start..], &after[..end]);
+    GROUPED.is_match(whole.trim_matches([',', '\'', '_', '.']))
+}
+
+/// Whether a number is the end of `1 234 567 bytes`. Without the unit, that is more likely a row of numbers.
+pub(super) fn ends_spaced_size(before: &str, number: &str, after: &str) -> bool {
+    static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
+        [
+            r"(^|[^0-9A-Za-z.])[0-9]{1,3} [0-9]{3} $",
+            r"^ (bytes|[kKMG]?i?B)($|[^A-Za-z])",
+        ]
+        .map(|it| Regex::new(it).expect("it is tested"))
+    });
+    let [groups, unit] = &*PATTERNS;
+    number.len() == 3 && unit.is_match(after) && groups.is_match(before)
+}
+
 /// Whether a comma joins more to a word, as in `n1,n2` and `slave,s_down`. In `up,since=5`, it begins the next key.
 pub(super) fn goes_on_after_comma(word: &str, after: &str) -> bool {
     let Some(rest) = after.strip_prefix(',') else {

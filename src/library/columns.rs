@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::error::{is_message, show_line, show_lines};
 use super::table_lines::{
-    has_mixed_gaps, is_border, is_row_count, is_ruler, is_spaced, is_title, is_total, without_legend,
+    has_mixed_gaps, is_bar, is_border, is_row_count, is_ruler, is_spaced, is_title, is_total, without_legend,
 };
 use super::{
     Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
@@ -66,10 +66,13 @@ struct Layout<'a> {
     /// Where each header stands.
     headers: Vec<Range<usize>>,
     tabs: usize,
+    /// Which headers are the bars of a box.
+    bars: Vec<usize>,
     /// Where the last header begins, if some headers may belong together. A row that reaches there has its last cell.
     last_begins: Option<usize>,
     /// Whether it ends with the `Mounted on` of df. The `Used by` of lsmod looks alike, and is two columns.
     ends_with_phrase: bool,
+    begins_with_device: bool,
 }
 
 /// A line that begins so is no header.
@@ -125,12 +128,19 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
         wide: find_wide(&columns, arguments.named_text("wide"))?,
         headers: find_words(headers),
         tabs: headers.matches('\t').count(),
+        bars: Vec::from_iter(
+            (0..)
+                .zip(headers.split_whitespace())
+                .filter(|(_, it)| is_bar(it))
+                .map(|(at, _)| at),
+        ),
         last_begins: has_mixed_gaps(headers).then(|| {
             let before_last = headers
                 .trim_end()
                 .trim_end_matches(|it: char| !it.is_ascii_whitespace());
             before_last.len()
         }),
+        begins_with_device: headers.starts_with("Filesystem "),
         ends_with_phrase: headers.trim_end().ends_with("Mounted on"),
     };
     if let Some(name) = mark_name {
@@ -251,6 +261,11 @@ impl Layout<'_> {
             None if self.is_last_there(line, words.len()) => None,
             None => self.read_plain(&words),
         }
+        .filter(|cells| {
+            self.bars
+                .iter()
+                .all(|at| !matches!(&cells[*at], Value::Text(it) if !is_bar(it)))
+        })
         .unwrap_or_else(|| {
             let hint = match self.wide {
                 None if words.len() > self.width => messages::several_words_in_cell(),
@@ -361,8 +376,17 @@ impl Layout<'_> {
 
     /// The rest of the line belongs to the last but one header.
     fn read_phrase(&self, line: &str, words: &[&str]) -> Option<Vec<Value>> {
-        let (first, rest) = words.split_at_checked(self.width - 2)?;
-        let mut cells = Vec::from_iter(first.iter().map(|word| Value::text(*word)));
+        // The name of the device may have spaces, too.
+        let mut later = words.get(self.width - 2..)?.iter();
+        let surplus = later
+            .position(|it| it.starts_with('/'))
+            .filter(|_| self.begins_with_device)
+            .unwrap_or(0);
+        let (first, rest) = words.split_at(self.width - 2 + surplus);
+        let mut cells = Vec::from_iter(first[surplus..].iter().map(|word| Value::text(*word)));
+        if surplus > 0 {
+            cells[0] = Value::text(first[..=surplus].join(" "));
+        }
         let mut before = line.trim_end();
         for word in rest.iter().rev() {
             before = before.trim_end().strip_suffix(word)?;

@@ -11,6 +11,10 @@ pub(super) fn has_mixed_gaps(headers: &str) -> bool {
     gaps.contains(&" ") && gaps.iter().any(|gap| *gap != " ")
 }
 
+pub(super) fn is_bar(word: &str) -> bool {
+    word == "|" || word == "│"
+}
+
 pub(super) fn is_ruler(line: &str) -> bool {
     (line.contains("--") || line.contains("==")) && line.chars().all(|it| "-=+| \t\r".contains(it))
 }

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use regex::{Captures, Regex};
 
 use super::boundaries::{
-    follows_dotted_word, follows_larger_unit, goes_on_after, goes_on_after_comma, goes_on_before,
-    goes_on_with_thousands, has_prefix, is_below_line, is_exponent, is_grouped, is_joined, is_next_key,
-    is_prerelease, precedes_smaller_unit,
+    ends_spaced_size, follows_dotted_word, follows_larger_unit, goes_on_after, goes_on_after_comma,
+    goes_on_before, goes_on_with_thousands, has_prefix, is_below_line, is_exponent, is_grouped,
+    is_in_thousands, is_joined, is_next_key, is_prerelease, precedes_smaller_unit,
 };
 use super::error::{accept_none, keep_lines_first, show_line};
 use super::template_pattern::{field_pattern, foreign_pattern, push_text};
@@ -264,11 +264,18 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
             || has_thousands
             || (index == 1 && template.has_open_start && (is_cut_before || is_denominator))
             || (index == last && template.has_open_end && is_cut_after);
+        let value = Value::read_spelled(part.as_str().trim(), &column.kind, &|_| None);
+        let is_in_group = ((is_cut || value.is_err()) && is_in_thousands(before, part.as_str(), after))
+            || (all.start == part.start() && ends_spaced_size(before, part.as_str(), after));
+        // `known` must not drop the largest number.
+        if is_in_group && matches!(column.kind, Type::Int | Type::Number) {
+            let why = messages::part_of_longer(&show_line(part.as_str()));
+            return Value::unknown(messages::ambiguous(&why));
+        }
         if is_cut {
             let shown = show_line(part.as_str());
             return Value::unknown(messages::part_of_longer(&shown));
         }
-        let value = Value::read_spelled(part.as_str().trim(), &column.kind, &|_| None);
         value.unwrap_or_else(|error| Value::unknown(format!("in column `{}`, {error}", column.name)))
     });
     Row {

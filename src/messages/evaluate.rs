@@ -40,6 +40,7 @@ messages! {
     partly_in(some) = "only {some} of these nodes are in the set; to demand that none is, write `((… & …) | count) is 0`, and otherwise `not (… in …)`";
     no_leader_named(what) = "{what} is empty, as it would be during an election; if that is fine, make it a list with another name";
     empty_as_node(what) = "{what} is an empty text, which names no node; if it may be empty, make a list of it with `| lines`";
+    empty_in_text(name) = "`{name}` is empty, so this text would mean another file or every line; if it may be empty, compare it with `\"\"`";
     empty_exception(what) = "{what} is empty, so every item differs from it; if that is fine, compare it with `\"\"` first";
     no_rows_to_judge() = "the table has no rows; if that is as good as a yes, add `or none`, and otherwise test its `count` first";
     spaced_item(name) = "`{name}` is split at spaces and commas, its outer brackets are removed, and quotes and ranges are not interpreted; for such items, declare a `string` and use `| lines`";
@@ -80,7 +81,7 @@ messages! {
     empty_in_path(name) = "`${name}` is empty, so the command would mean another file, or everything; test for that first with `if`";
     evaluated_value(name) = "`${name}` has a substitution in brackets, which bash would run if this command took the value for a number or a name; pass it as `input=`";
     lost_bytes(text) = "`{text}` is not UTF-8, so the two texts may differ in the bytes that were replaced; compare them with `cmp` or by a checksum";
-    quoted_pattern(name) = "`${name}` has a `*` or `~` that would stay a plain character; write that sign in the command itself";
+    quoted_pattern(name) = "`${name}` looks like a pattern, a `~` or several names, but the command would get it as one plain name; write a pattern in the command itself, and make a list with `| split \" \"`";
     echoed_backslash(name) = "`${name}` has a backslash, which `echo` may read as an escape; print it with `printf`";
     ended_line(name) = "`${name}` has a stray line end, which the command would get as a part of the word; remove it with `| trim`";
     lines_as_one_word(name) = "`${name}` has several lines, which the command would get as one name; make a list of it with `| lines`";

@@ -337,11 +337,12 @@ impl Project {
         let Some(program) = &self.program else {
             return problems;
         };
+        Program::report_environment(&self.inventory, &mut problems);
         for parameter in &program.parameters {
             let Some(text) = given.get(&parameter.name) else {
                 continue;
             };
-            program.report_given_list(parameter, text, &mut problems);
+            program.report_given_list(parameter, text, &self.inventory, &mut problems);
             if parameter.kind == Type::Command {
                 let base = self
                     .sources

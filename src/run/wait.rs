@@ -137,7 +137,7 @@ impl Executor<'_> {
             }
             let is_blind = blind_since.is_some_and(|since| now.saturating_sub(since) >= UNMEASURED_LIMIT);
             let mut reason = describe_look(look, &verdict.reason, needed);
-            // What cannot be measured is no reason to give up: the limit still ends the wait.
+            // What cannot be measured is no reason to give up, but that time does not count as held.
             let broken = match as_long_as {
                 Some(test) => {
                     let verdict = self
@@ -145,6 +145,10 @@ impl Executor<'_> {
                         .await??;
                     if let Truth::Unknown(_) = verdict.truth {
                         reason = messages::while_is_unknown(&reason, &verdict.reason);
+                        // The journal of an earlier version has no further looks.
+                        if !self.plan.inventory.installation.is_older_run {
+                            window = Holding::default();
+                        }
                     }
                     let why = || messages::wait_is_pointless(&describe_test(&test.node), &verdict.reason);
                     matches!(verdict.truth, Truth::No).then(why)

@@ -27,10 +27,12 @@ pub(crate) enum LossKind {
     GrepLines,
     /// A pipe into a `grep` that takes a failure for a no.
     GrepAnswer,
-    /// A checked pipe in which the status 1 of an earlier part, such as `grep` or `diff`, decides.
+    /// A checked pipe that gives the answer of the text, which a failure of an earlier part makes a no.
     EarlierAnswer,
-    /// A checked pipe before `||`, which the no of an earlier `grep` starts.
+    /// A checked pipe that chooses what runs next, so that a failure of an earlier part chooses too.
     EarlierFallback,
+    /// `set -e` ends a substitution at a status that the text reads or drops.
+    CutShort,
     /// An earlier statement, whose failure ends the text with a status that `ok=` may accept.
     EarlierStatement,
 }

@@ -29,6 +29,7 @@ mod read;
 mod removal;
 mod services;
 mod status;
+mod surroundings;
 #[cfg(test)]
 mod tests;
 mod text;

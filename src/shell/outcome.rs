@@ -344,6 +344,14 @@ pub(super) fn part_may_fail(part: &Stmt, source: &str) -> bool {
         }
 }
 
+/// Whether a part before the last one may fail for a reason of its own. A plain filter only passes its input on.
+pub(super) fn may_fail_early(parts: &[&Stmt], source: &str) -> bool {
+    const FILTERS: [&str; 9] = ["cat", "cut", "head", "sed", "sort", "tail", "tr", "uniq", "wc"];
+    let is_filter = |part| program_name(part, source).is_some_and(|it| FILTERS.contains(&it.as_str()));
+    let mut earlier = parts[..parts.len() - 1].iter().enumerate();
+    earlier.any(|(index, part)| part_may_fail(part, source) && (index == 0 || !is_filter(part)))
+}
+
 /// `exit 1`, after which no success can be reported.
 pub(super) fn ends_badly(statement: &Stmt, source: &str) -> bool {
     let code = match &statement.command {

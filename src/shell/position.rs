@@ -10,7 +10,7 @@ use super::behind::{WrappedCommand, behind, logs_in, passes_through_sudo_shell};
 use super::echo::{has_sure_echo, relies_on_echo};
 use super::outcome::{numeric_operands, wrapped_program};
 use super::read::{parse_strictly, read_command};
-use super::removal::find_removed_values;
+use super::removal::{find_removed_values, removes_folders};
 use super::text::derived_mark;
 use super::tree::{
     WordRole, all_statements, arithmetic_text, assignments, children, has_option, here_documents, patterns,
@@ -238,6 +238,30 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             placement.names_file = placement.needs_one_line
                 && role == WordRole::Argument
                 && !matches!(statement.command, Command::Compound(_));
+            // With an ending of its own, as in `$host.pem`, the value is a part of one name.
+            placement.may_be_missing = word.span.slice(source).ends_with(mark)
+                && program == "rm"
+                && (has_option(&arguments, 'f') || arguments.contains(&"--force"));
+            placement.is_removed_folder = removes_folders(statement, source);
+            let is_time = ["sleep", "timeout"].contains(&name.as_str())
+                && arguments
+                    .iter()
+                    .take_while(|it| !it.starts_with(|it: char| it.is_ascii_lowercase() || it == '/'))
+                    .any(|it| it.contains(mark));
+            // A sentence is for people, and so is what goes to the screen.
+            let is_setting = (!statement.redirects.is_empty() || source.contains("| "))
+                && !source.contains(">&2")
+                && role == WordRole::Argument
+                && (placement.is_joined || arguments.len() == 1 || program == "printf");
+            placement.may_lose_unit = (placement.needs_bare_line && !is_time) || is_setting;
+            let is_alone = |it: &&str| it.chars().eq([mark]);
+            placement.is_among_options = placement.needs_bare_line
+                && !["[", "test"].contains(&program.as_str())
+                && arguments.iter().position(is_alone).is_some_and(|at| {
+                    at + 1 < arguments.len()
+                        && (at == 0
+                            || (arguments[at - 1].starts_with('-') && !arguments[at - 1].starts_with("--")))
+                });
             // These would make a file with a line break in its name, or find none.
             let is_file = ["cp", "find", "install", "ln", "mv", "rsync", "tee"].contains(&program.as_str())
                 || (placement.needs_text
@@ -324,8 +348,16 @@ fn widens_if_empty(program: &str, arguments: &[&str], mark: char) -> bool {
                 .next()
                 .unwrap_or_default();
             let is_option = |it: &&str| it.starts_with('-') && !it.starts_with("--expression") && *it != "-f";
-            let is_program = own.last() == Some(&"-e") || own.iter().all(is_option);
-            let bare = word.replace(['\'', '"'], "");
+            let attached = match word.strip_prefix("--") {
+                Some(long) => long.strip_prefix("expression="),
+                None => word
+                    .strip_prefix('-')
+                    .and_then(|it| it.trim_start_matches(['E', 'n', 'r', 's', 'z']).strip_prefix('e')),
+            };
+            let is_program = attached.is_some()
+                || own.last().is_some_and(|it| ["-e", "--expression"].contains(it))
+                || own.iter().all(is_option);
+            let bare = attached.unwrap_or(word).replace(['\'', '"'], "");
             is_program && SED_ADDRESS.find_iter(&bare).any(|it| it.as_str().contains(mark))
         }
         "awk" | "gawk" | "mawk" => {

@@ -19,7 +19,7 @@ static LAST_NAME: LazyLock<Regex> = LazyLock::new(|| {
 static EXPANSION: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\$\((?:basename|echo) (\p{Co})\)|\$\{(\w+)\}").expect("it is tested"));
 
-fn removes_folders(statement: &Stmt, source: &str) -> bool {
+pub(super) fn removes_folders(statement: &Stmt, source: &str) -> bool {
     let arguments = written_arguments(statement, source);
     let is_recursive =
         "rR".chars().any(|it| has_option(&arguments, it)) || arguments.contains(&"--recursive");

@@ -12,32 +12,14 @@ use shuck_ast::{
 use super::fate::{Fate, LossKind, LossyPipeline, Site, Statuses};
 use super::outcome::{
     counts, ends_badly, find_unfollowed, is_bash_test, is_grep, is_test, judges_json, may_fail,
-    may_fail_in_pipe, may_find_nothing, only_answers, part_may_fail, reads_status, runs_for_each_file,
-    set_option, waits_for_several,
+    may_fail_early, may_fail_in_pipe, may_find_nothing, only_answers, part_may_fail, reads_status,
+    runs_for_each_file, set_option, waits_for_several,
 };
+use super::surroundings::Surroundings;
 use super::tree::{
     WordRole, all_statements, children, flatten, has_option, is_block, is_pipe, program_name, substitutions,
     written_arguments,
 };
-
-/// What surrounds a statement.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
-struct Surroundings {
-    fate: Fate,
-    /// The fate of the innermost shell, which `set -e` and `exit` end.
-    shell: Fate,
-    /// Whether `fate` holds only because of `set -e`.
-    relies_on_set_e: bool,
-    /// In a condition, the shell ignores `set -e`.
-    ignores_set_e: bool,
-    is_inverted: bool,
-    is_condition: bool,
-    in_subshell: bool,
-    is_captured: bool,
-    is_substituted: bool,
-    /// In quotes, a pipe has always had the status of its last part.
-    is_quoted: bool,
-}
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 struct Options {
@@ -65,6 +47,7 @@ pub(super) fn follow_statuses<'t>(body: &'t StmtSeq, source: &'t str) -> Statuse
         waits_for_all: statements
             .iter()
             .any(|it| is(it, "wait") && written_arguments(it, source).is_empty()),
+        inherits_set_e: false,
         functions: HashMap::new(),
         call: None,
         calls: HashSet::new(),
@@ -77,6 +60,8 @@ pub(super) fn follow_statuses<'t>(body: &'t StmtSeq, source: &'t str) -> Statuse
         ignores_set_e: false,
         is_inverted: false,
         is_condition: false,
+        chooses: false,
+        is_cut_short: false,
         in_subshell: false,
         is_captured: statements
             .iter()
@@ -100,29 +85,6 @@ pub(super) fn follow_statuses<'t>(body: &'t StmtSeq, source: &'t str) -> Statuse
     scan.found
 }
 
-impl Surroundings {
-    fn with(self, fate: Fate) -> Self {
-        let fate = if self.fate == Fate::Ignored {
-            Fate::Ignored
-        } else {
-            fate
-        };
-        Surroundings {
-            fate,
-            relies_on_set_e: false,
-            is_condition: false,
-            ..self
-        }
-    }
-
-    fn as_condition(self, fate: Fate) -> Self {
-        Surroundings {
-            ignores_set_e: true,
-            ..self.with(fate)
-        }
-    }
-}
-
 struct Scan<'t> {
     source: &'t str,
     options: Options,
@@ -130,6 +92,8 @@ struct Scan<'t> {
     /// A text that begins like `for …; do` is a program, whose pipes have always been the shell's own.
     has_plain_pipes: bool,
     waits_for_all: bool,
+    /// In a substitution that `set -e` reaches in `sh`, but not in bash.
+    inherits_set_e: bool,
     functions: HashMap<String, &'t Stmt>,
     /// The fate of the function that is being followed.
     call: Option<Fate>,
@@ -153,7 +117,11 @@ impl<'t> Scan<'t> {
             let own = match (next, statement.terminator) {
                 (_, Some(StmtTerminator::Background(_))) => self.in_background(around, end),
                 (None, _) => around,
-                (Some(next), _) if reads_status(next, self.source) => around.with(Fate::Handled),
+                (Some(next), _) if reads_status(next, self.source) => Surroundings {
+                    chooses: true,
+                    is_cut_short: self.inherits_set_e,
+                    ..around.with(Fate::Handled)
+                },
                 (Some(_), _) if fails_anyway && !self.stops(around) => around.with(Fate::Dropped),
                 (Some(_), Some(StmtTerminator::Semicolon)) => {
                     let is_bare =
@@ -180,10 +148,14 @@ impl<'t> Scan<'t> {
         if self.stops(around) {
             return Surroundings {
                 relies_on_set_e: true,
+                chooses: around.shell != Fate::Final,
                 ..around.with(around.shell)
             };
         }
-        around.with(self.lost(kind, at))
+        Surroundings {
+            is_cut_short: self.inherits_set_e && around.fate == Fate::Ignored,
+            ..around.with(self.lost(kind, at))
+        }
     }
 
     fn lost(&self, kind: LossKind, at: usize) -> Fate {
@@ -220,6 +192,7 @@ impl<'t> Scan<'t> {
             around = Surroundings {
                 is_inverted: !around.is_inverted,
                 is_condition: around.is_condition,
+                chooses: around.chooses || !around.is_condition,
                 ..around.as_condition(fate)
             };
         }
@@ -235,6 +208,9 @@ impl<'t> Scan<'t> {
             && is_leaf
         {
             self.note_loss(statement, kind, at);
+        }
+        if around.is_cut_short && self.options.errexit.is_none() && function.is_none() && is_leaf {
+            self.note_loss(statement, LossKind::CutShort, statement.span.start.offset());
         }
         if around.fate != Fate::Ignored
             && self.options.errexit != Some(false)
@@ -359,11 +335,13 @@ impl<'t> Scan<'t> {
                 is_quoted: around.is_quoted || !is_bare,
                 ..own
             };
-            let (options, refuses) = (self.options, self.refuses_semicolons);
+            let (options, refuses, inherits) = (self.options, self.refuses_semicolons, self.inherits_set_e);
+            self.inherits_set_e |=
+                options.errexit == Some(true) && !options.pipefail && !self.source.starts_with("#!");
             self.refuses_semicolons &= options.errexit.is_none();
             self.options.errexit = options.errexit.filter(|is_set| !is_set);
             self.sequence(inner.body, own);
-            (self.options, self.refuses_semicolons) = (options, refuses);
+            (self.options, self.refuses_semicolons, self.inherits_set_e) = (options, refuses, inherits);
         }
     }
 
@@ -384,6 +362,10 @@ impl<'t> Scan<'t> {
         let mut first = around.as_condition(fate);
         // The text goes on after a no, with `a && exit 1` and with `a || b`.
         first.is_inverted ^= (list.op == BinaryOp::And) == fails;
+        first.chooses = match list.op {
+            BinaryOp::Or => !fails && !is_ignored && !self.passes_failure_on(right),
+            _ => around.chooses || fails || !matches!(fate, Fate::Final | Fate::Handled),
+        };
         // A question is not asked by its failure alone: `a | grep -q x && exit 1`.
         if list.op == BinaryOp::And && fails && matches!(fate, Fate::Lost(..)) {
             first.fate = Fate::Tested;
@@ -402,6 +384,14 @@ impl<'t> Scan<'t> {
                 }
             },
         );
+    }
+
+    /// `exit $?`, or a function such as `die`.
+    fn passes_failure_on(&self, statement: &Stmt) -> bool {
+        let function = program_name(statement, self.source).and_then(|it| self.functions.get(&it));
+        function.is_some_and(|body| ends_badly(body, self.source))
+            || matches!(&statement.command, Command::Builtin(BuiltinCommand::Exit(exit))
+                if exit.code.as_ref().is_none_or(|it| it.span.slice(self.source) != "0"))
     }
 
     fn pipeline(&mut self, statement: &'t Stmt, start: usize, around: Surroundings) {
@@ -456,31 +446,30 @@ impl<'t> Scan<'t> {
             self.options = options;
         }
         if let (true, Some(last)) = (is_checked, parts.last()) {
+            let is_sure = only_answers(last, self.source);
+            let is_question = is_sure || judges_json(last, self.source);
+            // The operator's own shell takes the status of the last part. The run sees where that says yes to a question.
+            let is_doubted = is_question && matches!(around.fate, Fate::Final | Fate::Tested | Fate::Handled);
+            // An earlier question makes that stop likely.
             let has_asked = parts[..parts.len() - 1]
                 .iter()
                 .any(|it| may_find_nothing(it, self.source));
-            // Python ends with 1 when `head` closes its pipe.
-            let is_head = program_name(last, self.source).as_deref() == Some("head");
-            if around.fate == Fate::Final
-                && (has_asked || (is_grep(last, self.source) && !only_answers(last, self.source)))
+            let kind = match around.fate {
+                _ if around.chooses => Some(LossKind::EarlierFallback),
+                Fate::Tested | Fate::Handled if has_asked => Some(LossKind::EarlierFallback),
+                Fate::Final => Some(LossKind::EarlierAnswer),
+                _ => None,
+            };
+            if let Some(kind) =
+                kind.filter(|_| (has_asked || !is_doubted) && may_fail_early(&parts, self.source))
             {
-                self.note_loss(last, LossKind::EarlierAnswer, signs[0]);
+                self.found.losses.entry(kind).or_insert(signs[0]);
             }
-            if matches!(around.fate, Fate::Handled | Fate::Tested)
-                && !is_grep(last, self.source)
-                && (has_asked || (around.fate == Fate::Tested && is_head))
-            {
-                self.found
-                    .losses
-                    .entry(LossKind::EarlierFallback)
-                    .or_insert(signs[0]);
-            }
-            let is_sure = only_answers(last, self.source);
             let pipeline = LossyPipeline {
                 rough_start: start,
                 rough_end: last.span.end.offset(),
                 ends_with_block: matches!(last.command, Command::Compound(_)),
-                answer: (is_sure || judges_json(last, self.source)).then_some(around.fate),
+                answer: is_question.then_some(around.fate),
                 needs_input: !is_sure,
                 signs,
             };
@@ -534,6 +523,7 @@ impl<'t> Scan<'t> {
         };
         if let Some(test) = test {
             let mut asked = around.as_condition(Fate::Tested);
+            asked.chooses = true;
             asked.is_inverted = matches!(compound, CompoundCommand::While(_));
             self.sequence(test, asked);
         }
@@ -562,8 +552,13 @@ impl<'t> Scan<'t> {
             .into_iter()
             .chain(further)
         {
+            let after_failure = match test.last() {
+                Some(last) if last.negated => Some(body),
+                _ => branch.else_branch.as_ref(),
+            };
             let asked = Surroundings {
                 is_condition: true,
+                chooses: !after_failure.is_some_and(fails),
                 is_inverted: fails(body) || branch.else_branch.as_ref().is_some_and(|it| !fails(it)),
                 ..around.as_condition(Fate::Tested)
             };

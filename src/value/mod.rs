@@ -23,7 +23,7 @@ pub(crate) use order::{
     Reading, Unordered, bare_text, is_ambiguous, is_local_date, is_time_of_day, readings, sort_readings,
     text_of, two_readings,
 };
-pub(crate) use placement::{Hazard, Placement};
+pub(crate) use placement::{Hazard, Placement, names_several};
 pub(crate) use quote::{CommandKind, Echo, Privilege, StatusChecks, Transfer, name_command};
 pub use quote::{CommandLine, as_root_anywhere, as_root_text, quote, with_environment};
 pub use secret::Secret;

@@ -309,6 +309,23 @@ fn may_end_with_year(one: &str, two: &str, same: usize) -> bool {
     is_date(one) && is_date(two) && groups.any(|(one, two)| one > two)
 }
 
+/// Whether two times of about the same day have different zones, such as `CEST` and `UTC`.
+fn zones_may_decide(one: &str, two: &str) -> bool {
+    static TIME: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"([0-9]{4})-([0-9]{2})-([0-9]{2})[ T][0-9]+:[0-9:.]+ ?([-+][0-9:]+|[A-Z]{1,2}[SD]T|[CEW]ET|UTC|GMT|MSK|Z)$")
+            .expect("it is tested")
+    });
+    let read = |text| {
+        let (_, [year, month, day, zone]) = TIME.captures(text)?.extract();
+        let [year, month, day] = [year, month, day].map(|it| it.parse::<u32>().unwrap_or_default());
+        Some((year * 372 + month * 31 + day, month, zone))
+    };
+    // By this count, the first of March is four days after the last of February.
+    read(one).zip(read(two)).is_some_and(|(one, two)| {
+        one.2 != two.2 && one.0.abs_diff(two.0) <= if one.1 == two.1 { 1 } else { 4 }
+    })
+}
+
 /// Whether the letters of two texts, which are in their order, say the same as any number or date in them.
 fn is_surely_before(one: &str, two: &str) -> bool {
     static FORMS: LazyLock<[Regex; 7]> = LazyLock::new(|| {
@@ -345,6 +362,7 @@ fn is_surely_before(one: &str, two: &str) -> bool {
         (0, 1..) if same > 0 && one.as_bytes()[same - 1].is_ascii_digit() => true,
         (0, _) | (_, 0) if month.is_match(one) && month.is_match(two) => false,
         (0, _) | (_, 0) => name.is_match(one) && name.is_match(two),
+        _ if zones_may_decide(one, two) => false,
         _ if may_end_with_year(one, two, same) || size_at(one) != size_at(two) => false,
         (first, second) => first <= second && !local_date.is_match(one) && zone(one) == zone(two),
     }

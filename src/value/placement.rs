@@ -61,7 +61,15 @@ pub(crate) struct Placement {
     pub needs_bare_line: bool,
     /// Whether it is the name of a file, and not an item of a loop.
     pub names_file: bool,
-    /// Whether a `*` or a leading `~/` in that name was meant for the shell.
+    /// Whether `rm -f` gets that name, and says nothing if there is no such file.
+    pub may_be_missing: bool,
+    /// Whether `rm -r` gets that name.
+    pub is_removed_folder: bool,
+    /// Whether a program may read it that does not know quorate's units.
+    pub may_lose_unit: bool,
+    /// Whether it is a whole argument where options stand, and no long option may take it as its value.
+    pub is_among_options: bool,
+    /// Whether a pattern, a leading `~/` or several names in that name were meant for the shell.
     pub refuses_pattern: bool,
     /// Whether it may come from output in which quorate has replaced a secret.
     pub refuses_mask: bool,
@@ -134,6 +142,7 @@ impl Placement {
             || self.needs_one_line
             || self.needs_bare_line
             || self.refuses_mask
+            || self.refuses_pattern
             || self.refuses_backslash
             || self.is_unquoted
             || self.is_whole_command
@@ -217,7 +226,7 @@ impl Placement {
         if self.meets_login_shell && items.iter().any(|it| is_changed_by_login_shell(it)) {
             return Err(messages::through_login_shell(&name));
         }
-        if self.refuses_pattern && items.iter().any(|it| it.contains('*') || it.starts_with("~/")) {
+        if self.refuses_pattern && items.iter().any(|it| names_several(it) || it.starts_with("~/")) {
             return Err(messages::quoted_pattern(&name));
         }
         if self.may_be_evaluated && items.iter().any(|it| has_active_subscript(it)) {
@@ -268,6 +277,21 @@ impl Placement {
         }
         Ok(words.join(" "))
     }
+}
+
+/// Whether a text is more likely a pattern or a row of names than the name of one file.
+pub(crate) fn names_several(text: &str) -> bool {
+    static PATTERN: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"\*|\.\?|\[[0-9a-z]-[0-9a-z]\]|\{[^{} "]*(,|\.\.)[^{} "]*\}"#).expect("it is tested")
+    });
+    // Names in a row share their folder, their stem or their extension.
+    let words = Vec::from_iter(text.split([' ', '\t']).filter(|it| !it.is_empty()));
+    let share = |part: fn(&str) -> Option<&str>| {
+        words.len() > 1 && part(words[0]).is_some() && words.iter().all(|it| part(it) == part(words[0]))
+    };
+    PATTERN.is_match(text)
+        || share(|it| Some(it.split_once(['/', '.'])?.0))
+        || share(|it| Some(it.rsplit_once('.')?.1))
 }
 
 /// A command with an `x` for each part in quotes.

@@ -558,6 +558,64 @@ fn misleading_statuses_are_reported() {
     }
 }
 
+/// `tool` prints its finding and ends with 1, as a monitoring plugin does. bash is the judge.
+#[test]
+fn pipe_chooses_as_in_bash_or_is_reported() {
+    let host = Host::new("dash", Way::Run);
+    let tool = "sh -c 'echo WARN && exit 1'";
+    let readers = [
+        "cat",
+        "tail -1",
+        "awk '/WARN/ { exit 0 }'",
+        "cat | grep -q WARN",
+        "cat | grep WARN",
+    ];
+    let frames = [
+        "@ && save a || true",
+        "@ || save a",
+        "set +e; @ && save a; true",
+        "if @; then save a; fi",
+        "if @; then save a; else save b; fi",
+        "if ! @; then save a; fi",
+        "! @ || save a",
+        "while @; do save a && break; done",
+        "x=$(@) || x=none; save $x",
+        "{ @ && save a; } || true",
+        "@ && save a || exit 1",
+        "@\nsave $?",
+        "set -e\n( @; save a ) &\nwait $! || true",
+        "set -e\nsave \"$(@ >/dev/null; echo $?)\"",
+        "set -e\nx=$(for i in 1 2; do false && @; false; echo $i; done) || true\nsave $x",
+        "set -e\nf() { false; echo $?; }\nif [ \"$(f)\" = 1 ]; then save a; fi",
+    ];
+    for (frame, reader) in frames.iter().flat_map(|it| readers.map(|reader| (it, reader))) {
+        let code = frame.replace('@', &format!("{tool} | {reader}"));
+        let step = format!("run {}", quoted(&code));
+        if !host.findings(&step).is_empty() {
+            continue;
+        }
+        host.finish(Command::new("bash"), &["-c", &code]);
+        let wanted = host.take("saved");
+        let ran = host.run(&step);
+        let saved = host.take("saved");
+        assert!(!ran.status.success() || saved == wanted, "{code}");
+    }
+    for code in [
+        "fine | cat || exit 1",
+        "if ! fine | cat; then exit 1; fi",
+        "fine | cat || true",
+        "fine | cat || exit $?",
+        "set -e\nx=$(set +e; fails; echo $?)\nsave $x",
+        "#!/bin/bash\nset -e\nx=$(fails; echo $?)\nsave $x",
+        "{ fine || true; } | sort | wc -l || save a",
+    ] {
+        assert!(
+            host.findings(&format!("run {}", quoted(code))).is_empty(),
+            "{code}"
+        );
+    }
+}
+
 /// Output, a condition on it, and its answer if it has one.
 #[test]
 fn doubtful_text_gives_no_answer() {

@@ -9,6 +9,127 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    ("Mounted on\n/", "$v | columns | get mounted", Some("[/]")),
+    (
+        "Used Avail Filesystem Mounted on\n95 7 map auto /mnt",
+        "$v | columns | get avail",
+        Some("[7]"),
+    ),
+    ("", "2 * 1GB / 1MB", Some("[2048]")),
+    ("", "1GB * 25% / 1MB", Some("[256]")),
+    ("", "12.5% * 1GB / 1B", Some("[134217728]")),
+    ("", "1B * 10% / 1B", Some("[0]")),
+    ("", "1GB * -5%", None),
+    (
+        "took 1 234 567 bytes",
+        r#"$v | match "{n: int} bytes" | get n"#,
+        None,
+    ),
+    (
+        "sda 8 512 bytes",
+        r#"$v | match "{n: int} bytes" | get n"#,
+        Some("[512]"),
+    ),
+    (
+        "cpu 10 200 300 4",
+        r#"$v | match "cpu {n: int}" | get n"#,
+        Some("[10]"),
+    ),
+    (
+        "100 200 300",
+        r#"$v | match "{n: int}" | get n"#,
+        Some("[100][200][300]"),
+    ),
+    (
+        "lag 1,234\nlag 5",
+        r#"$v | match "lag {n: int}" | known | get n | max"#,
+        None,
+    ),
+    (
+        "1,234 ms\n5 ms",
+        r#"$v | match "{n: int} ms" | known | get n | max"#,
+        None,
+    ),
+    (
+        "lag 00:45\nlag 5",
+        r#"$v | match "lag {n: int}" | known | get n"#,
+        Some("[5]"),
+    ),
+    (
+        "| id | name | note |\n| 1 |  | a b |",
+        "$v | columns | get name",
+        None,
+    ),
+    (
+        "| id | name | note |\n| 1 | a | b |",
+        "$v | columns | get name",
+        Some("[a]"),
+    ),
+    (
+        "id | name | note\n1 | a | b c",
+        "$v | columns wide=note | get note",
+        Some("[b c]"),
+    ),
+    (
+        "Filesystem Size Use% Mounted on\n//srv/a 10G 1% /mnt/my disk",
+        "$v | columns | get size",
+        Some("[10G]"),
+    ),
+    (
+        "2024-05-01 12:00:00 CEST\n2024-05-01 11:30:00 UTC",
+        "$v | lines | max",
+        None,
+    ),
+    (
+        "2024-05-01 00:10:00 CEST\n2024-04-30 23:30:00 UTC",
+        "$v | lines | max",
+        None,
+    ),
+    (
+        "2024-05-01 12:00:00 CEST\n2024-01-01 11:30:00 CET",
+        "$v | lines | max",
+        Some("[2024-05-01 12:00:00 CEST]"),
+    ),
+    (
+        "2024-05-01 12:00:00 UTC\n2024-05-01 11:30:00 UTC",
+        "$v | lines | max",
+        Some("[2024-05-01 12:00:00 UTC]"),
+    ),
+    (
+        "n1 1 234 567 bytes",
+        r#"$v | match "{n: int} bytes" | get n"#,
+        None,
+    ),
+    (
+        "sda1 100 200 bytes",
+        r#"$v | match "{n: int} bytes" | get n"#,
+        Some("[200]"),
+    ),
+    (
+        "12 140 980 app.log",
+        r#"$v | match "{n: int} app.log" | get n"#,
+        Some("[980]"),
+    ),
+    (
+        "lag 1'234\nlag 5",
+        r#"$v | match "lag {n: int}" | known | get n | max"#,
+        None,
+    ),
+    (
+        "2024-10-25 01:00:00 OK\n2024-10-26 01:00:00 FAILED",
+        "$v | lines | max",
+        Some("[2024-10-26 01:00:00 FAILED]"),
+    ),
+    (
+        "2024-10-27 01:00:00 CEST\n2024-10-29 11:30:00 CET",
+        "$v | lines | max",
+        Some("[2024-10-29 11:30:00 CET]"),
+    ),
+    (
+        "Filesystem Size Use% Mounted on\n//srv/My Share 10G 1% /mnt/a b",
+        r#"$v | columns | each "${it.filesystem}=${it.size}=${it.mounted}""#,
+        Some("[//srv/My Share=10G=/mnt/a b]"),
+    ),
     (
         "errors=0\neth0.errors=5",
         r#"$v | match "errors={p: int}" | known | get p | max"#,
@@ -785,6 +906,130 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        "locally <\nlet h = probe \"echo '*.example.com'\"\nrun \"rm -f $h.pem && save done\"\n>",
+        Some("[done]"),
+    ),
+    (
+        "locally <\nlet n = probe \"true\"\nlet age = \"${n}d\"\nif $n is \"\" < run \"save $age\" >\n>",
+        Some("[d]"),
+    ),
+    (
+        "locally <\nlet n = probe \"true\"\nlet p = \"$n\"\nif $p is not \"\" < run \"grep $p value\" >\nrun \"save done\"\n>",
+        Some("[done]"),
+    ),
+    (
+        "locally <\nlet x = probe \"printf 'a.log\\\\tb.log'\"\nrun \"rm -f $x && save done\"\n>",
+        None,
+    ),
+    (
+        "locally <\nlet x = probe \"echo 'a.log b.log'\"\nrun \"rm -f $x && save done\"\n>",
+        None,
+    ),
+    (
+        "locally <\nlet x = probe \"echo '/gone/a /gone/b'\"\nrun \"rm -f $x && save done\"\n>",
+        None,
+    ),
+    (
+        "locally <\nlet x = probe \"echo '*.tmp'\"\nrun \"rm -f $x && save done\"\n>",
+        None,
+    ),
+    (
+        "locally <\nlet x = probe \"echo '{x.tmp,y.bak}'\"\nrun \"rm -f $x && save done\"\n>",
+        None,
+    ),
+    (
+        "locally <\nlet x = probe \"echo 'a{1..2}'\"\nrun \"rm -f $x && save done\"\n>",
+        None,
+    ),
+    (
+        "locally <\nlet x = probe \"echo 'app.[1-9]'\"\nrun \"rm -f $x && save done\"\n>",
+        None,
+    ),
+    (
+        "locally <\nlet x = probe \"echo 'old logs'\"\nrun \"rm -f $x && save done\"\n>",
+        Some("[done]"),
+    ),
+    (
+        "locally <\nlet x = probe \"echo 'my report.txt'\"\nrun \"rm -f $x && save done\"\n>",
+        Some("[done]"),
+    ),
+    (
+        "locally <\nlet x = probe \"echo 'gone/my disk/x'\"\nrun \"rm -f $x && save done\"\n>",
+        Some("[done]"),
+    ),
+    (
+        "locally <\nlet r = row p=\"*.tmp\"\nrun \"rm -f ${r.p} && save done\"\n>",
+        None,
+    ),
+    (
+        "locally <\nrun \"mkdir -p d && touch 'd/*.tmp'\"\nfor f in (probe \"ls d\" | lines) < run \"rm d/$f && save $f\" >\n>",
+        Some("[*.tmp]"),
+    ),
+    (
+        "locally <\nlet n = probe \"true\"\nlet code = \"${n}d\"\nrun \"sed -i $code value && save done\"\n>",
+        None,
+    ),
+    (
+        "locally <\nlet n = probe \"true\"\nrun \"sed -i --expression=${n}d value && save done\"\n>",
+        None,
+    ),
+    (
+        "locally <\nlet n = probe \"true\"\nlet name = \"app$n\"\nif $n is not \"\" < run \"rm -f $name\" >\nrun \"save done\"\n>",
+        Some("[done]"),
+    ),
+    (
+        r#"if ((on all_nodes in parallel < probe "test $node = a" >) | count) at least 2 < locally < run "save done" > >"#,
+        None,
+    ),
+    (
+        "locally <\nwait up to 3s until (succeeds \"true\") holding 1s as long as (succeeds \"exit 7\")\nrun \"save done\"\n>",
+        None,
+    ),
+    (
+        "locally <\nwait up to 3s until (succeeds \"true\") as long as (succeeds \"exit 7\")\nrun \"save done\"\n>",
+        Some("[done]"),
+    ),
+    (
+        "locally <\nlet x = probe \"echo 'd/a d/b'\"\nrun \"rm -f $x && save done\"\n>",
+        None,
+    ),
+    (
+        "locally <\nlet x = probe \"echo 'a.log.1 a.log.2'\"\nrun \"rm -f $x && save done\"\n>",
+        None,
+    ),
+    (
+        "locally <\nlet x = probe \"echo 'example.com access.log'\"\nrun \"rm -f $x && save done\"\n>",
+        Some("[done]"),
+    ),
+    (
+        "locally <\nlet d = probe \"echo '*.example.com'\"\nrun \"mkdir -p $d && save done\"\n>",
+        Some("[done]"),
+    ),
+    (
+        "locally <\nlet n = probe \"true\"\nlet name = \"app$n\"\nrun \"rm -rf $name && save done\"\n>",
+        None,
+    ),
+    (
+        "locally <\nlet n = probe \"true\"\nlet name = \"app${n}.pid\"\nrun \"rm -f $name && save done\"\n>",
+        Some("[done]"),
+    ),
+    (
+        "locally <\nlet n = probe \"true\"\nrun \"sed -i -Ee${n}d value && save done\"\n>",
+        None,
+    ),
+    (
+        "verb edit(code: string) < run \"sed -i $code value && save done\" >\nlocally <\nlet n = probe \"true\"\nedit \"${n}d\"\n>",
+        None,
+    ),
+    (
+        "locally <\nlet n = probe \"true\"\nlet a = \"${n},9d\"\nlet b = $a\nrun \"sed -i $b value && save done\"\n>",
+        None,
+    ),
+    (
+        "locally <\nfor want in [one two] < if (probe \"true\") is not $want < run \"save $want\" > >\n>",
+        Some("[one][two]"),
+    ),
     (
         r#"on a < run "head -c 8 /dev/zero >img"; if (succeeds "test \$(cat img | wc -c) -eq 8") < run "save y" > >"#,
         Some("[y]"),
@@ -2127,7 +2372,57 @@ fn given_path_that_would_mean_other_files_draws_a_warning() {
             ("d=$HOME/old", true),
             ("d=old/~a", false),
             ("d=*.log", true),
+            ("d={a,b}", true),
+            ("d=a.log b.log", true),
+            ("d=old logs", false),
         ],
+    );
+}
+
+#[test]
+fn environment_that_needs_a_shell_draws_a_warning() {
+    let host = Host::new("dash", Way::Run);
+    let inventory = fs::read_to_string(host.file("cluster.toml")).expect("the host has one");
+    for (value, is_doubtful) in [
+        ("/opt:$CONF", true),
+        ("${HOME}/a", true),
+        ("~/a", true),
+        ("pa$$word", false),
+    ] {
+        host.write(
+            "cluster.toml",
+            &format!("{inventory}\n[environment]\nCONF = '{value}'\n"),
+        );
+        assert_eq!(
+            !host.findings(r#"run "save a""#).is_empty(),
+            is_doubtful,
+            "{value}"
+        );
+    }
+}
+
+#[test]
+fn comment_after_a_command_swallows_no_line_in_silence() {
+    let host = Host::new("dash", Way::Run);
+    for (line, swallows) in [("save a # old \\", true), ("save 'a # b' \\", false)] {
+        let findings = host.findings(&format!("run \"\"\"\nset -e\n{line}\nsave b\n\"\"\""));
+        assert_eq!(
+            findings.iter().any(|it| it == "continued_comment"),
+            swallows,
+            "{line}"
+        );
+    }
+}
+
+#[test]
+fn given_order_of_nodes_is_not_lost_in_silence() {
+    assert_warns_of_given(
+        &[Way::Run],
+        (
+            "param order: nodes\non $order serially < run \"save $node\" >",
+            r#"run "save a""#,
+        ),
+        &[("order=b,a", true), ("order=a,b", false)],
     );
 }
 
@@ -2886,6 +3181,70 @@ fn each_host_gets_its_own_local_probe() {
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
     (
+        "let d = 30s * 4\nrun \"timeout 5 drain $d\"",
+        "let d = 30s * 4\nrun \"timeout -k 5 -s KILL $d drain\"",
+    ),
+    (
+        "let d = 45s * 2\nrun \"echo timeout=$d > f\"",
+        "let d = 45s * 2\nrun \"echo it took $d in all >> f\"",
+    ),
+    (
+        "let s = 3GB / 2\nrun \"echo $s > f\"",
+        "let s = 3GB / 2\nrun \"echo $s\"",
+    ),
+    (
+        r#"require (not ($v matches /colou\?r/))"#,
+        r#"require (not ($v matches /health\?full=1/))"#,
+    ),
+    (
+        r#"require (not ($v matches /\(errors\|x\)/))"#,
+        "require (not ($v matches /(errors|x)/))",
+    ),
+    (
+        "let all = $v | lines\nlet x = \"$all\"\nrun \"rm -f $x\"",
+        "let all = $v | lines\nrun \"rm -f $all\"",
+    ),
+    (
+        "let x = $v | lines | join \" \"\nrun \"rm -f $x\"",
+        "let x = $v | lines | join \" \"\nrun \"logger $x\"",
+    ),
+    (
+        r#"run "for x in $v; do touch \$x || exit; done""#,
+        "let all = $v | lines\nrun \"for x in $all; do touch \\$x || exit; done\"",
+    ),
+    (
+        "let x = \"a.log b.log\"\nrun \"rm -f $x\"",
+        "let x = \"old logs\"\nrun \"rm -f $x\"",
+    ),
+    (
+        "let x = \"{x.tmp,y.bak}\"\nrun \"rm -f $x\"",
+        "let x = [\"x.tmp\" \"y.bak\"]\nrun \"rm -f $x\"",
+    ),
+    (
+        "let d = 30s * 4\nrun \"drain $d\"",
+        "let d = 30s * 4 / 1s\nrun \"drain $d\"",
+    ),
+    (
+        r#"require (succeeds "id" no=[0])"#,
+        r#"require (succeeds "id" no=[1 2])"#,
+    ),
+    (
+        r#"wait up to 5s until (($v is 5) and (succeeds "id"))"#,
+        r#"wait up to 5s until (((probe "id") is 5) and (succeeds "id"))"#,
+    ),
+    (
+        r#"for r in ($v | lines) < if $r is not (probe "readlink a") < run "rm $r" > >"#,
+        "let c = probe \"readlink a\"\nfor r in ($v | lines) < if $r is not $c < run \"rm $r\" > >",
+    ),
+    (
+        r#"for r in ($v | lines) < let c = probe "readlink a"; if $r is not $c < run "rm $r" > >"#,
+        r#"for r in ($v | lines) < let c = probe "readlink a"; if $c is not "" and $r is not $c < run "rm $r" > >"#,
+    ),
+    (
+        "let d = 30s + 5s\nrun \"timeout 5 drain $d\"",
+        "let d = 30s + 5s\nrun \"timeout $d drain\"",
+    ),
+    (
         r#"undo < run "touch u" >; if $v is "x" < run "touch f" >; if $v is "y" < skip "no" >; run "touch g""#,
         r#"undo < run "touch u" >; if $v is "x" < run "touch f" > else < skip "no" >; run "touch g""#,
     ),
@@ -3327,6 +3686,26 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        "param flags: string = \"\"\non a < run \"ls $flags f\" >",
+        "param target: string = \"\"\non a < run \"cp -a $target f\" >",
+    ),
+    (
+        "param opts: string = \"\"\non a < run \"ls $opts f\" >",
+        "param opts: string = \"\"\non a < if $opts is not \"\" < run \"ls $opts f\" > >",
+    ),
+    (
+        "param extra: string = \"\"\non a < run \"grep -q $extra x f\" >",
+        "param extra: string... = []\non a < run \"grep -q $extra x f\" >",
+    ),
+    (
+        "verb v < if (succeeds \"id\") < skip \"done\" >; run \"a\" >\non a < v; run \"b\" >",
+        "verb v < if (succeeds \"id\") < skip \"done\" > >\non a < v; run \"b\" >",
+    ),
+    (
+        "param order: nodes = \"b,a\"\non $order serially < run \"a\" >",
+        "param order: nodes = \"a,b\"\non $order serially < run \"a\" >",
+    ),
     (
         r#"verb need() < if (succeeds "true") < skip "no" > >; on a < undo < run "touch u" >; run "touch f"; need; run "touch g" >"#,
         r#"verb need() < if (succeeds "true") < skip "no" > >; on a < need; undo < run "touch u" >; run "touch f"; run "touch g" >"#,

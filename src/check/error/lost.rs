@@ -71,6 +71,13 @@ pub(in crate::check) enum ShellWarning {
     #[error("{}", crate::messages::spaced_item(.name))]
     #[diagnostic(code(check::misleading), severity(Warning))]
     SpacedItem { name: String },
+    #[error("no shell expands the `$` or `~` in the inventory's environment variable `{name}`")]
+    #[diagnostic(
+        code(check::misleading),
+        severity(Warning),
+        help("write the value out in full")
+    )]
+    LiteralEnvironment { name: String },
     #[error("the list `${name}` touches other text, so the step fails unless it has exactly one item")]
     #[diagnostic(
         code(check::joined_list),
@@ -243,8 +250,12 @@ impl ShellWarning {
                 "give this part a step of its own, or write `PART || exit 99`",
             ),
             LossKind::EarlierFallback => (
-                "the status 1 of an earlier part of this pipe counts as a failure, although the last part has printed its result",
-                "write `{ PART || true; } |` for that part; if finding nothing is a failure, begin with `set -o pipefail;`",
+                "a failure of any part of this pipe chooses what runs next; in your shell, only the last part does",
+                "if that is meant, begin with `set -o pipefail;`; if a part may fail, write `{ PART || true; } |`",
+            ),
+            LossKind::CutShort => (
+                "`set -e` ends this substitution at a failure here, as `sh` does; bash would go on",
+                "begin the substitution with `set +e;`, or the command with `#!/bin/bash`",
             ),
             LossKind::Pipe => (
                 "this pipe has only the status of its last part",

@@ -84,7 +84,7 @@ pub(in crate::check) enum Misreading {
     FactAsColumn,
     ComparedWithItself,
     IgnoredInterpreter,
-    ComputedSize,
+    ComputedUnit,
     TouchesSyntax,
     NestedList,
     PatternInList,
@@ -118,6 +118,11 @@ pub(in crate::check) enum Misreading {
     OverwrittenInLoop,
     SkipKeepsChange,
     ValueAsColumn,
+    TextAsOneName,
+    SkipAsReturn,
+    ZeroAsNo,
+    SparedInEachTurn,
+    EmptyArgument,
 }
 
 impl Misreading {
@@ -288,6 +293,26 @@ impl Misreading {
                 "this is a value, not a column, so every row gets the same answer",
                 "write the column without `$`; for the column that a value names, write `($it | get $name)`",
             ),
+            Self::TextAsOneName => (
+                "a text is one word here, even if it has several names",
+                "give the command a list; `| split \" \"` and `| lines` make one",
+            ),
+            Self::SkipAsReturn => (
+                "a `skip` in this verb ends the node's whole block, so the steps after this call do not run either",
+                "to end only the verb, put its rest into an `if`; to end the block, write the `skip` here",
+            ),
+            Self::SparedInEachTurn => (
+                "if this is empty, every item differs from it, and the loop spares none",
+                "name it with `let` above the loop, where an empty text stops the run; or name it here, and test it against `\"\"` first",
+            ),
+            Self::EmptyArgument => (
+                "by default this is an empty argument, which the program may take for its pattern or its file",
+                "for options that may be absent, declare a list: `string... = []`",
+            ),
+            Self::ZeroAsNo => (
+                "the status 0 is always a yes",
+                "remove the 0; for the opposite answer, write `not (succeeds …)`",
+            ),
             Self::OrAsDefault => (
                 "after `get`, this is the default for a missing key, not a second condition",
                 "write `(… | get KEY) or …`",
@@ -408,9 +433,9 @@ impl Misreading {
                 "the options of a `#!` line have no effect in a command",
                 "set them on the next line, as in `set -eu`",
             ),
-            Self::ComputedSize => (
-                "a computed size such as 1024MB is sent as `1GB`, which many programs read as 1,000,000,000 bytes",
-                "send the bytes: `let bytes = $size / 1B`",
+            Self::ComputedUnit => (
+                "quorate chooses the unit of a computed value, and a program may misread it: 1024MB is sent as `1GB`, and 120s as `2m`",
+                "send a number: `let bytes = $size / 1B`, or `let seconds = $time / 1s`, which rounds down",
             ),
             Self::ComparedWithItself => (
                 "this name is compared with itself",
@@ -453,8 +478,8 @@ impl Misreading {
                 "write each backslash twice, or `copy` the file",
             ),
             Self::QuotedWildcard => (
-                "quorate quotes this value, so its `*`, `?`, `[ ]` or `{ }` is plain text",
-                "write the pattern in the command itself, or use `find -name $pattern`",
+                "quorate quotes this value, so it is one name, and its `*`, `?`, `[ ]` or `{ }` is plain text",
+                "write the pattern in the command itself, or use `find -name $pattern`; for several names, use a list",
             ),
             Self::ListAsJson => (
                 "a list of the inventory is one word of JSON here",
@@ -469,7 +494,7 @@ impl Misreading {
                 "use double quotes",
             ),
             Self::GrepAlternative => (
-                "`\\|`, `\\+` and `\\{` are plain characters here, as in `grep -E`",
+                "`\\|`, `\\+`, `\\?` and `\\{` are plain characters here, as in `grep -E`",
                 "remove the backslash; for the character itself, write `[|]` or `[+]`",
             ),
             Self::EscapeInSed => (

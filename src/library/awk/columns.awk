@@ -18,11 +18,14 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     for (at = 1; at <= count; at++) if (is_border(lines[at])) lines[at] = "\n"
     for (at = 1; at <= count && trim(lines[at]) == ""; at++);
     width = at <= count ? split_words(lines[at], names) : 0
+    for (place = 1; place <= width; place++) header_bar[place] = is_bar(names[place])
+    place = 0
     header = name_columns(names, width)
     headers = lines[at] ""
     begins = width && has_mixed_gaps(lines[at]) ? match(lines[at], /[^ \t\r]+[ \t\r]*$/) - 1 : 0
     find_words(lines[at], header_start, header_end)
     header_tabs = count_tabs(lines[at])
+    begins_with_device = lines[at] ~ /^Filesystem /
     ends_with_phrase = lines[at] ~ /Mounted on[ \t\r]*$/
     if (is_textual(wide)) {
         place = find_column(header, argument_text(wide))
@@ -88,6 +91,11 @@ function is_prose(line, headers, width,    starts, ends, at, header) {
 function ignores_headers(line, width,    starts, ends) {
     if (width < 2 || header_tabs || index(line, "\t") || index(trim(line), "  ") || find_words(line, starts, ends) < 2) return 0
     return starts[2] < header_start[2] && ends[2] != header_end[2]
+}
+
+# Whether a word is a bar between two cells.
+function is_bar(word) {
+    return word ~ /^([|]|\342\224\202)$/
 }
 
 # Whether a line is a part of the box that mysql and etcdctl draw around a table.
@@ -174,7 +182,7 @@ function name_columns(names, count,    at, free, number, known, header, spelled,
 
 # The cells of a row, in the order of the headers, and the mark after them. A row whose cells
 # cannot be matched to the headers is entirely unknown. Only the last cell may be missing.
-function read_row(line, width, mark, place, begins,    words, count, at, marked, first, last, why, row, v) {
+function read_row(line, width, mark, place, begins,    words, count, at, marked, first, last, why, row, v, surplus) {
     count = split_words(line, words)
     first = 1
     if (is_textual(mark)) {
@@ -189,14 +197,22 @@ function read_row(line, width, mark, place, begins,    words, count, at, marked,
         why = "?" (count == width || (place && count > width) ? @shifted_row(show_line(trim(line))) : uneven(line, count, width, place, begins))
     else if (!place && ends_with_phrase && count + 1 >= width) {
         # The rest of the line belongs to the last but one header.
+        # The name of the device may have spaces, too.
+        for (surplus = 0; width - 1 + surplus <= count && words[width + first - 2 + surplus] !~ /^\//; surplus++);
+        if (width - 1 + surplus > count || !begins_with_device) surplus = 0
         v = trim(line)
-        for (at = 1; at < width + first - 2; at++) v = trim(substr(v, index(v, words[at]) + length(words[at])))
+        for (at = 1; at < width + first - 2 + surplus; at++) v = trim(substr(v, index(v, words[at]) + length(words[at])))
+        words[first] = join_words(words, first, first + surplus)
+        for (at = first + 1; at < width + first - 2; at++) words[at] = words[at + surplus]
         # mawk crashes if one chained assignment does both.
         words[width + first - 2] = v
         words[width + first - 1] = v
         count = width
     } else if (place ? last < place : count != width && (count + 1 != width || width < 2 || is_last_there(line, begins)))
         why = "?" uneven(line, count, width, place, begins)
+    for (at = 1; at <= width && why == ""; at++)
+        if (header_bar[at] && at <= count && !is_bar(words[at + first - 1 + (place && at > place ? last - place : 0)]))
+            why = "?" (count == width || (place && count > width) ? @shifted_row(show_line(trim(line))) : uneven(line, count, width, place, begins))
     for (at = 1; at <= width; at++) {
         if (why != "") v = why
         else if (at == count + 1 && !place) v = "?" @empty_last_cell()

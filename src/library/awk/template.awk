@@ -61,7 +61,7 @@ function rows_of_lines(text,    lines, count, at, rows, end) {
 # The cells of the last match, or `instead` in each of them.
 function matched_row(instead,    count, piece, row) {
     for (piece = 1; piece <= piece_count; piece++)
-        if (piece in field_name) row = row (count++ ? "\037" : "") esc(instead != "" ? instead : read_field_value(piece))
+        if (piece in field_name) row = row (count++ ? "\037" : "") esc(instead != "" ? instead : unless_in_thousands(piece, read_field_value(piece)))
     return row
 }
 
@@ -105,6 +105,20 @@ function read_field_value(piece,    text, v) {
     if (index("ifds%rv", field_kind[piece]) && is_part_of_number(piece, text)) return "?" @part_of_longer(show_line(text))
     v = read_value(trim(text), field_kind[piece])
     return failed(v) ? "?in column `" field_name[piece] "`, " message(v) : v
+}
+
+# A field's value, unless it is a part of 1,234 or ends "1 234 567 bytes". `known` must not drop the largest number.
+function unless_in_thousands(piece, v,    text, before, after, whole) {
+    if (!index("if", field_kind[piece])) return v
+    text = substr(match_text, field_start[piece], field_end[piece] - field_start[piece])
+    before = letters_before(field_start[piece], 40)
+    after = substr(match_text, field_end[piece], 40)
+    if (piece == 1 && length(text) == 3 && after " " ~ /^ (bytes|[kKMG]?i?B)[^A-Za-z]/ && " " before ~ /[^0-9A-Za-z.][0-9][0-9]?[0-9]? [0-9][0-9][0-9] $/)
+        return as_ambiguous(@part_of_longer(show_line(text)))
+    if (!is_unknown(v)) return v
+    whole = (match(before, /[0-9,'_.]+$/) ? substr(before, RSTART) : "") text
+    if (match(after, /^[0-9,'_.]+/)) whole = whole substr(after, 1, RLENGTH)
+    return whole ~ /^[,'_.]*[1-9][0-9]?[0-9]?([,'_][0-9][0-9][0-9])+([.][0-9]+)?[,'_.]*$/ ? as_ambiguous(@part_of_longer(show_line(text))) : v
 }
 
 # Whether a comma joins more to a word, as in n1,n2 and slave,s_down. A mount's later options do not change ro or rw.

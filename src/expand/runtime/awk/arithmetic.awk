@@ -74,7 +74,12 @@ function calculate(a, tag, sign, b, other,    one, two, sum) {
         sum = reckon_whole(one, sign, two)
         return sum ~ /^-/ ? ">" : with_tag(tag, sum)
     }
-    if (tag == "i" && other == "d" && sign == "*") return calculate(b, other, sign, a, tag)
+    if ((tag sign other) ~ /^(i[*][ds]|%[*]s)$/) return calculate(b, other, sign, a, tag)
+    if ((tag sign other) == "s*%") {
+        sum = reckon_decimal(one, sign, decimal_of(b))
+        sub(/[.].*/, "", sum)
+        return sum ~ /^[-> ]/ || sum == "" ? ">" : "s" (length(sum) > 2 ? substr(sum, 1, length(sum) - 2) : 0)
+    }
     if (index("ds", tag) && other == "i") {
         if (two ~ /^-/ || (tag == "d" && compare_digits(two, "4294967295") > 0)) return ">"
         if (sign !~ /[*\/]/) return ""

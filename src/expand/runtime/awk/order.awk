@@ -168,10 +168,26 @@ function is_surely_before(one, two,    at, first, second) {
     second = match(substr(two, at), /^[0-9]+/) ? RLENGTH : 0
     if (!first && second && at > 1 && substr(one, at - 1, 1) ~ /[0-9]/) return 1
     if (!first || !second) return is_plain_name(one) && is_plain_name(two) && !(has_month(one) && has_month(two))
+    if (zones_may_decide(one, two)) return 0
     if (may_end_with_year(one, two, at) || size_unit(substr(one, at)) != size_unit(substr(two, at))) return 0
     if ((" " one " ") ~ "[^0-9][0-9][0-9][-./][0-9][0-9][-./](19|20)[0-9][0-9][^0-9]") return 0
     if ((" " one " ") ~ "[^0-9]([0-3][0-9][0-3][0-9]20[0-9][0-9][^0-9]|[0-9][0-9]?[-_ ]?(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[-_ ]?[0-9])") return 0
     return first <= second && !compare_texts(zone_of(one), zone_of(two))
+}
+
+# Whether two times of about the same day have different zones, such as CEST and UTC.
+function zones_may_decide(one, two,    form, days) {
+    form = "[0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9][ T][0-9]+:[0-9:.]+ ?([-+][0-9:]+|[A-Z][A-Z]?[SD]T|[CEW]ET|UTC|GMT|MSK|Z)$"
+    if (!match(one, form)) return 0
+    one = substr(one, RSTART)
+    if (!match(two, form)) return 0
+    two = substr(two, RSTART)
+    days = (substr(one, 1, 4) - substr(two, 1, 4)) * 372 + (substr(one, 6, 2) - substr(two, 6, 2)) * 31 + substr(one, 9, 2) - substr(two, 9, 2)
+    # By this count, the first of March is four days after the last of February.
+    if (days * days > (compare_texts(substr(one, 6, 2), substr(two, 6, 2)) ? 16 : 1)) return 0
+    sub(/^...........[0-9:.]+ ?/, "", one)
+    sub(/^...........[0-9:.]+ ?/, "", two)
+    return compare_texts(one, two) != 0
 }
 
 # The letter of the size with which a text begins.

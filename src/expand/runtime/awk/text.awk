@@ -54,7 +54,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
         if ((index(rules, "b") && has_stray_line_end(text)) || (index(rules, "r") && text ~ /\n$/)) return "!f" @ended_line(name)
         if (index(rules, "k") && text ~ /\\[abcefnrtv0-7\\]/) return "!f" @echoed_backslash(name)
         if (index(rules, "u") && text ~ /\n|[$][-A-Za-z0-9_$]/) return "!f" @through_login_shell(name)
-        if (index(rules, "p") && text ~ /[*]|^~\//) return "!f" @quoted_pattern(name)
+        if (index(rules, "p") && (names_several(text) || text ~ /^~\//)) return "!f" @quoted_pattern(name)
         if (index(rules, "e") && text ~ /[A-Za-z0-9_]\[[^]]*(\$[({]|`)/) return "!f" @evaluated_value(name)
         if (index(rules, "a") && item(list, at) ~ /^i/) text = read_whole(text) ""
         word = quote(text) ""
@@ -68,6 +68,24 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
     }
     if (index(rules, "x")) words = show(v)
     return "c" (index(rules, "q") ? quote(words) : words)
+}
+
+# Whether a text is more likely a pattern or a row of names than the name of one file.
+function names_several(text,    words, count, at, starts, ends, first_start, first_end) {
+    if (text ~ /[*]|[.][?]|\[[0-9a-z]-[0-9a-z]\]|[{][^{} "]*(,|[.][.])[^{} "]*[}]/) return 1
+    # Names in a row share their folder, their stem or their extension.
+    count = split(text, words, " ")
+    for (at = 1; at <= count; at++) {
+        if (match(words[at], /[.\/]/)) {
+            if (at == 1) first_start = "t" substr(words[at], 1, RSTART - 1)
+            starts += first_start == "t" substr(words[at], 1, RSTART - 1)
+        }
+        if (match(words[at], /[.][^.]*$/)) {
+            if (at == 1) first_end = "t" substr(words[at], RSTART)
+            ends += first_end == "t" substr(words[at], RSTART)
+        }
+    }
+    return count > 1 && (starts == count || ends == count)
 }
 
 # Whether a command, as it is written, has several statements.

@@ -315,7 +315,7 @@ poll_until() {
             waited_for=$reason
             judge "$6" || return 1
             if [ "$truth" = n ]; then broken=yes waited_for="@wait_is_pointless($7, $reason)"; fi
-            if [ "$truth" = u ]; then waited_for="@while_is_unknown($waited_for, $reason)"; fi
+            if [ "$truth" = u ]; then since='' waited_for="@while_is_unknown($waited_for, $reason)"; fi
             reason=$waited_for
         fi
         if [ "$now" -ge "$wait_end" ] || [ -n "$blind$broken" ]; then
