@@ -92,19 +92,6 @@ impl Program {
         }
     }
 
-    /// Warns of an environment variable such as `PATH = "/opt/bin:$PATH"`.
-    pub(crate) fn report_environment(inventory: &Inventory, problems: &mut Problems) {
-        let is_for_shell = |name: &str, value: &str| {
-            let names =
-                |other: &str| value.contains(&format!("${other}")) || value.contains(&format!("${{{other}"));
-            begins_with_home(value) || [name, "HOME", "PATH", "USER"].into_iter().any(names)
-        };
-        let mut variables = inventory.nodes().flat_map(|it| &it.environment);
-        if let Some((name, _)) = variables.find(|(name, value)| is_for_shell(name, value)) {
-            problems.push(ShellWarning::LiteralEnvironment { name: name.clone() });
-        }
-    }
-
     /// Whether a parameter of type `command` is a part of another command.
     pub(crate) fn embeds_command(&self, parameter: &str) -> bool {
         let mut uses = self.command_parameters.iter();

@@ -6,6 +6,7 @@ use super::error::TypeError;
 use super::error::misleading::Misreading;
 use super::fit::{are_alike, fits, has_order, is_numeric, is_text, name_type};
 use super::hints::READ_NUMBER;
+use super::inventory_types::{inventory_type, note_compared};
 use super::listed_words::constant_text;
 use super::misleading::{compares_constants, find_absorbed, names_value};
 use super::number_origin::Origin;
@@ -205,8 +206,16 @@ impl Checker<'_, '_> {
         if operator.node == O::Matches {
             note_pattern(self, right);
         }
+        if matches!(operator.node, O::Is | O::IsNot) {
+            note_compared(self, left, (right, &two));
+            note_compared(self, right, (left, &one));
+        }
+        let [left_type, right_type] = [left, right].map(|it| inventory_type(self, it));
         self.findings.push_value(warn_of_order(
-            [(left, &one), (right, &two)],
+            [
+                (left, left_type.as_ref().unwrap_or(&one)),
+                (right, right_type.as_ref().unwrap_or(&two)),
+            ],
             operator.node,
             &self.scope,
         ));

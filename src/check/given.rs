@@ -1,5 +1,7 @@
 //! Follows the parameters of a runbook through `let`, so that a given value is judged where it ends up.
 
+use super::error::lost::ShellWarning;
+use super::findings::Findings;
 use super::scope::{GivenPart, Provenance, Role, Scope};
 use crate::inventory::Inventory;
 use crate::syntax::{Expression, TemplatePart, Variable};
@@ -69,4 +71,17 @@ pub(super) fn lists_unsorted_nodes(text: &str, inventory: &Inventory) -> bool {
     let names = text.split([',', ' ', '\n']).filter(|it| !it.is_empty());
     let nodes: Option<Vec<_>> = names.map(|it| inventory.find(it)).collect();
     nodes.is_some_and(|it| !it.is_sorted())
+}
+
+/// Warns of an environment variable such as `PATH = "/opt/bin:$PATH"`.
+pub(super) fn report_environment(inventory: &Inventory, findings: &mut Findings) {
+    let is_for_shell = |name: &str, value: &str| {
+        let names =
+            |other: &str| value.contains(&format!("${other}")) || value.contains(&format!("${{{other}"));
+        begins_with_home(value) || [name, "HOME", "PATH", "USER"].into_iter().any(names)
+    };
+    let mut variables = inventory.nodes().flat_map(|it| &it.environment);
+    if let Some((name, _)) = variables.find(|(name, value)| is_for_shell(name, value)) {
+        findings.push_overridable(ShellWarning::LiteralEnvironment { name: name.clone() });
+    }
 }

@@ -483,14 +483,24 @@ fn is_range(item: &Expression) -> bool {
     )
 }
 
-/// Whether a text opens a block beside its quote, and all further lines have an indentation that will be removed.
+/// Whether a text opens a block beside its quote, or is indented there, and all further lines have an indentation that will be removed.
 fn loses_nesting(written: &str) -> bool {
     let mut lines = written
         .trim_end_matches('"')
         .lines()
         .filter(|it| !it.trim().is_empty());
-    let opens_block = lines.next().is_some_and(|it| it.trim_end().ends_with(':'));
+    let first = lines.next().unwrap_or_default().trim_start_matches('"');
     let rest = Vec::from_iter(lines);
+    let is_recipe = first.contains(": ") && rest.iter().all(|it| it.starts_with('\t'));
+    // In a command, the text may begin at a quote of the shell.
+    let has_open_quote = first.matches('\'').count() % 2 == 1;
+    let text = first
+        .rsplit('\'')
+        .next()
+        .filter(|_| has_open_quote)
+        .unwrap_or(first);
+    let is_nested = !text.trim().is_empty() && ["  ", "\t", "- "].iter().any(|it| text.starts_with(it));
+    let opens_block = first.trim_end().ends_with(':') || is_recipe || is_nested;
     opens_block && !rest.is_empty() && rest.iter().all(|it| it.starts_with([' ', '\t']))
 }
 

@@ -49,6 +49,12 @@ static SAVED_ASSIGNMENT: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"\becho "(?:export )?(\w*PATH)=[^"$\\]*\$\{?(\w+)[^"]*" *[>|]"#).expect("it is tested")
 });
 
+/// The same line in a here-document that the shell expands.
+static ASSIGNMENT_IN_DOCUMENT: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"<<-? *EO[A-Z]+\b.*\n(?:(?:[^E\n].*)?\n)*?[ \t]*(?:export )?(\w*PATH)=[^$\\\n]*\$\{?(\w+)"#)
+        .expect("it is tested")
+});
+
 /// `{1..VALUE}`
 static BRACED_RANGE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\{(\p{Co}\.\.[\w\p{Co}]+|\w+\.\.\p{Co})\}").expect("it is tested"));
@@ -83,7 +89,10 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
     if PROCESS_SEARCH.find_iter(text).any(|it| finds_itself(it.as_str())) && !text.contains("grep -v grep") {
         return Some(Misreading::FindsItself);
     }
-    if SAVED_ASSIGNMENT.captures_iter(text).any(|it| it[1] == it[2]) {
+    let mut saved = SAVED_ASSIGNMENT
+        .captures_iter(text)
+        .chain(ASSIGNMENT_IN_DOCUMENT.captures_iter(text));
+    if saved.any(|it| it[1] == it[2]) {
         return Some(Misreading::ExpandedTooEarly);
     }
     if BRACED_RANGE.is_match(text) {

@@ -21,6 +21,7 @@ mod impact;
 mod impact_rules;
 mod implied;
 mod input;
+mod inventory_types;
 mod late_findings;
 pub(crate) use impact::{Effect, Impact};
 mod blank_rows;
@@ -183,6 +184,7 @@ fn check_declared(
     if extent == Extent::Whole {
         idle::report_idle_texts(&body, findings);
         misleading::report_outer_skips(&body, findings);
+        given::report_environment(inventory, findings);
     }
     for module in modules.iter().filter(|it| !it.is_built_in).chain([main]) {
         idle::report_idle_undos(&module.script.statements, findings);
@@ -316,6 +318,7 @@ fn make_program(
         refusals: learned.refusals,
         nonempty: learned.nonempty,
         file_parameters: learned.file_parameters,
+        typed_variables: learned.typed_variables,
         serial_parameters: learned.serial_parameters,
         relayed_parameters: learned.relayed_parameters,
         command_parameters: learned.command_parameters,

@@ -81,6 +81,8 @@ pub struct Program {
     pub(crate) nonempty: BTreeMap<Span, (EmptyMeaning, String)>,
     /// Where a parameter names a file for `rm` and its like.
     pub(super) file_parameters: Vec<(String, Span)>,
+    /// The inventory variables that are compared as a number or a boolean, by the place of their names.
+    pub(crate) typed_variables: BTreeMap<Span, Type>,
     /// The parameters whose nodes an `on` takes one after another.
     pub(super) serial_parameters: Vec<(String, Span)>,
     /// Where a parameter of type `command` is read by two shells.

@@ -238,6 +238,12 @@ impl Context<'_> {
         for field in &variable.fields {
             value = self.field(value, &field.node, field.span)?;
         }
+        if let (Some(kind), Value::Text(text)) =
+            (self.program.typed_variables.get(&variable.name.span), &value)
+            && let Ok(typed) = Value::read(text, kind, &|_| None)
+        {
+            return Ok(typed);
+        }
         let value = self.unless_empty(value, variable.name.span);
         if matches!(&value, Value::Text(text) | Value::Path(text) if text.contains('\n'))
             && self.program.one_line.contains(&variable.name.span)

@@ -100,8 +100,18 @@ impl Context<'_> {
             command.status_checks = StatusChecks::None;
             return Ok(Value::text(checked_text(&command, command.as_str())));
         }
+        if matches!(value, Value::List(_))
+            && template.takes_no_list(variable, at)
+            && template.is_json_value(at)
+        {
+            return Ok(Value::unknown(crate::messages::list_without_brackets(
+                &variable.full_name(),
+            )));
+        }
         let truth = match &value {
             Value::Bool(holds) => Some(*holds),
+            // An inventory's `true` is the text `yes`.
+            Value::Text(text) if ["yes", "no"].contains(&&**text) => Some(&**text == "yes"),
             Value::Truth(truth) => truth.known(),
             _ => None,
         };

@@ -41,6 +41,7 @@ messages! {
     no_leader_named(what) = "{what} is empty, as it would be during an election; if that is fine, make it a list with another name";
     empty_as_node(what) = "{what} is an empty text, which names no node; if it may be empty, make a list of it with `| lines`";
     empty_in_text(name) = "`{name}` is empty, so this text would mean another file or every line; if it may be empty, compare it with `\"\"`";
+    list_without_brackets(name) = "`${name}` is a list, and would lose its brackets in this JSON; name its items with `join \", \"`, and write the brackets";
     empty_exception(what) = "{what} is empty, so every item differs from it; if that is fine, compare it with `\"\"` first";
     no_rows_to_judge() = "the table has no rows; if that is as good as a yes, add `or none`, and otherwise test its `count` first";
     spaced_item(name) = "`{name}` is split at spaces and commas, its outer brackets are removed, and quotes and ranges are not interpreted; for such items, declare a `string` and use `| lines`";

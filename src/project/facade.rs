@@ -337,7 +337,6 @@ impl Project {
         let Some(program) = &self.program else {
             return problems;
         };
-        Program::report_environment(&self.inventory, &mut problems);
         for parameter in &program.parameters {
             let Some(text) = given.get(&parameter.name) else {
                 continue;

@@ -316,9 +316,9 @@ fn zones_may_decide(one: &str, two: &str) -> bool {
             .expect("it is tested")
     });
     let read = |text| {
-        let (_, [year, month, day, zone]) = TIME.captures(text)?.extract();
-        let [year, month, day] = [year, month, day].map(|it| it.parse::<u32>().unwrap_or_default());
-        Some((year * 372 + month * 31 + day, month, zone))
+        let (_, [date @ .., zone]) = TIME.captures(text)?.extract::<4>();
+        let date = date.map(|it| it.parse::<u32>().unwrap_or_default());
+        Some((date[0] * 372 + date[1] * 31 + date[2], date[1], zone))
     };
     // By this count, the first of March is four days after the last of February.
     read(one).zip(read(two)).is_some_and(|(one, two)| {

@@ -907,6 +907,14 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        "locally <\nlet j = probe \"\"\"echo '{\"p\":[80]}'\"\"\" | json\nrun \"cat >saved\" input=\"\"\"{\"p\": ${j.p}}\\n\"\"\"\n>",
+        None,
+    ),
+    (
+        "locally <\nlet j = probe \"\"\"echo '{\"p\":[80]}'\"\"\" | json\nrun \"cat >saved\" input=\"\"\"{\"p\": [${j.p}]}\\n\"\"\"\n>",
+        Some("{\"p\": [80]}\n"),
+    ),
+    (
         "locally <\nlet h = probe \"echo '*.example.com'\"\nrun \"rm -f $h.pem && save done\"\n>",
         Some("[done]"),
     ),
@@ -2380,6 +2388,35 @@ fn given_path_that_would_mean_other_files_draws_a_warning() {
 }
 
 #[test]
+fn inventory_variable_answers_as_its_literal() {
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        let inventory = fs::read_to_string(host.file("cluster.toml")).expect("the host has one");
+        let variables = "[variables]\nflag = true\nweight = 10\nratio = 1.10\n";
+        host.write("cluster.toml", &format!("{inventory}\n{variables}"));
+        for (variable, literal) in [("$flag", "yes"), ("$weight", "10")] {
+            for output in ["", "t", "TRUE", "10", "10.0", "11", "ERROR"] {
+                let passes = |value: &str| {
+                    let block = format!("require ((probe \"echo {output}\") is not {value})");
+                    host.run(&block).status.success()
+                };
+                assert_eq!(
+                    passes(variable),
+                    passes(literal),
+                    "{:?} {variable} {output}",
+                    host.way
+                );
+            }
+        }
+        host.run(r#"run "cat >saved" input="""{"on": $flag}\n""""#);
+        assert_eq!(host.take("saved").as_deref(), Some("{\"on\": true}\n"));
+        for (limit, is_reported) in [("$ratio", true), ("$weight", false)] {
+            let block = format!("let n = probe \"id\" | lines | count\nrequire ($n / 4 at most {limit})");
+            assert_eq!(!host.findings(&block).is_empty(), is_reported, "{limit}");
+        }
+    }
+}
+
+#[test]
 fn environment_that_needs_a_shell_draws_a_warning() {
     let host = Host::new("dash", Way::Run);
     let inventory = fs::read_to_string(host.file("cluster.toml")).expect("the host has one");
@@ -2887,8 +2924,12 @@ fn order_waits_for_a_leader_that_is_an_empty_text() {
 #[test]
 fn count_of_a_search_for_processes_draws_a_warning() {
     let host = Host::new("dash", Way::Run);
-    for (options, warns) in [("-C x", true), ("-p 1", true), ("-e", false)] {
-        let runbook = format!(r#"on a < show (succeeds "n=\$(ps {options} | wc -l) && [ \$n -lt 2 ]") >"#);
+    for (search, warns) in [
+        ("ps -C x", true),
+        ("ps -p 1", true),
+        ("{ ps -C x || true; }", false),
+    ] {
+        let runbook = format!(r#"on a < show (succeeds "n=\$({search} | wc -l) && [ \$n -lt 2 ]") >"#);
         assert_eq!(!host.findings_of_whole(&runbook).is_empty(), warns, "{runbook}");
     }
 }
@@ -3180,6 +3221,22 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        "run \"cat >> o\" input=\"  - name: a\n    port: 80\n\"",
+        "run \"cat >> o\" input=\"\n  - name: a\n    port: 80\n\"",
+    ),
+    (
+        "run \"cat >> o\" input=\"- name: a\n  port: 80\n\"",
+        "run \"cat >> o\" input=\"name: a\n  port: 80\n\"",
+    ),
+    (
+        "run \"echo '  - name: a\n    port: 80' >> o\"",
+        "run \"awk '{ print\n    next }' o\"",
+    ),
+    (
+        "run \"cat >> o <<EOF\nexport PATH=\\$PATH:/opt\nEOF\"",
+        "run \"cat >> o <<'EOF'\nexport PATH=\\$PATH:/opt\nEOF\"",
+    ),
     (
         "let d = 30s * 4\nrun \"timeout 5 drain $d\"",
         "let d = 30s * 4\nrun \"timeout -k 5 -s KILL $d drain\"",

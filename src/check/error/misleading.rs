@@ -407,7 +407,7 @@ impl Misreading {
             ),
             Self::ExpandedTooEarly => (
                 "quorate removes the backslash before `$`, so the file gets today's value of this variable",
-                "to keep the variable in the file, put the line in single quotes",
+                "to keep the variable in the file, put the line in single quotes, or write `<<'EOF'`",
             ),
             Self::UndoEndsWithTurn => (
                 "the undos of this verb are discarded at the end of each turn, so no later failure runs them",

@@ -322,6 +322,10 @@ impl Expander<'_> {
             self.variables.names.insert(field.node.clone());
             code = format!("field({code}, {})", awk_string(&field.node));
         }
+        if let Some(kind) = self.plan.program.typed_variables.get(&variable.name.span) {
+            let tag = if *kind == Type::Bool { "b" } else { "i" };
+            code = format!("as_typed({code}, {})", awk_string(tag));
+        }
         if self.plan.program.one_line.contains(&variable.name.span) {
             code = format!("one_line({code}, {})", awk_string(name));
         }
@@ -332,7 +336,11 @@ impl Expander<'_> {
     pub fn variable_in(&mut self, scope: &Scope, template: &Template, variable: &Variable, at: Span) -> Code {
         let code = self.variable(scope, variable)?;
         if template.is_json_value(at) {
-            return Ok(format!("in_json({code})"));
+            let name = template.takes_no_list(variable, at).then(|| variable.full_name());
+            return Ok(format!(
+                "in_json({code}, {})",
+                awk_string(&name.unwrap_or_default())
+            ));
         }
         let placement = self.plan.program.placements.get(&at);
         if !placement.is_some_and(|it| it.touches_value && it.default.as_deref() != Some("")) {

@@ -21,12 +21,13 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     for (place = 1; place <= width; place++) header_bar[place] = is_bar(names[place])
     place = 0
     header = name_columns(names, width)
-    headers = lines[at] ""
-    begins = width && has_mixed_gaps(lines[at]) ? match(lines[at], /[^ \t\r]+[ \t\r]*$/) - 1 : 0
-    find_words(lines[at], header_start, header_end)
-    header_tabs = count_tabs(lines[at])
-    begins_with_device = lines[at] ~ /^Filesystem /
-    ends_with_phrase = lines[at] ~ /Mounted on[ \t\r]*$/
+    # gawk 5.2.1 corrupts its memory if a function gets an element that does not exist.
+    headers = at <= count ? lines[at] "" : ""
+    begins = width && has_mixed_gaps(headers) ? match(headers, /[^ \t\r]+[ \t\r]*$/) - 1 : 0
+    find_words(headers, header_start, header_end)
+    header_tabs = count_tabs(headers)
+    begins_with_device = headers ~ /^Filesystem /
+    ends_with_phrase = headers ~ /Mounted on[ \t\r]*$/
     if (is_textual(wide)) {
         place = find_column(header, argument_text(wide))
         if (!place && width) return no_column("columns", argument_text(wide))
@@ -211,7 +212,7 @@ function read_row(line, width, mark, place, begins,    words, count, at, marked,
     } else if (place ? last < place : count != width && (count + 1 != width || width < 2 || is_last_there(line, begins)))
         why = "?" uneven(line, count, width, place, begins)
     for (at = 1; at <= width && why == ""; at++)
-        if (header_bar[at] && at <= count && !is_bar(words[at + first - 1 + (place && at > place ? last - place : 0)]))
+        if (header_bar[at] && at <= count && !is_bar(words[at + first - 1 + (place && at > place ? last - place : 0)] ""))
             why = "?" (count == width || (place && count > width) ? @shifted_row(show_line(trim(line))) : uneven(line, count, width, place, begins))
     for (at = 1; at <= width; at++) {
         if (why != "") v = why

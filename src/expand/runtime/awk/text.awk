@@ -201,9 +201,16 @@ function some_nodes(v, name) {
     return v == "N" ? "?" @empty_as_node(name) : v
 }
 
-# A value at a place of JSON, which has its own words for yes and no.
-function in_json(v) {
-    return v == "byes" ? "ttrue" : v == "bno" ? "tfalse" : v
+# A value at a place of JSON, which has its own words for yes and no. With a name, a list would lose its brackets here.
+function in_json(v, name) {
+    if (name != "" && v ~ /^L/) return "?" @list_without_brackets(name)
+    return v ~ /^[bt]yes$/ ? "ttrue" : v ~ /^[bt]no$/ ? "tfalse" : v
+}
+
+# An inventory variable as the number or boolean that it was written as.
+function as_typed(v, code,    typed) {
+    typed = v ~ /^t/ ? read_value(substr(v, 2), code) : v
+    return failed(typed) ? v : typed
 }
 
 # How many items of a list are more than an empty text.
