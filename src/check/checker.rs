@@ -151,6 +151,7 @@ pub(super) struct Learned {
     pub(super) nonempty: BTreeMap<Span, (super::program::EmptyMeaning, String)>,
     pub(super) file_parameters: Vec<(String, Span)>,
     pub(super) typed_variables: BTreeMap<Span, Type>,
+    pub(super) word_parameters: Vec<(String, Span, crate::value::Placement)>,
     pub(super) serial_parameters: Vec<(String, Span)>,
     pub(super) relayed_parameters: Vec<(String, Span)>,
     /// Parameters of type `command` with each place where they run.

@@ -10,6 +10,7 @@ use super::error::{CheckError, CommandError, EffectError};
 use super::given::{begins_with_home, lists_unsorted_nodes};
 use super::misleading_shell::misread_command;
 use super::program::{ParameterDefinition, Program};
+use super::several_words::misread_words;
 use crate::diagnostic::{Problems, Span};
 use crate::inventory::Inventory;
 use crate::shell::{
@@ -118,6 +119,13 @@ impl Program {
             && value.flat_texts().iter().any(|it| names_several(it))
         {
             problems.push(Misreading::QuotedWildcard.at(*at));
+        } else {
+            let mut places = self.word_parameters.iter().filter(|(name, ..)| name == parameter);
+            if let Some(warning) =
+                places.find_map(|(_, at, place)| Some(misread_words(parameter, &text, place)?.at(*at)))
+            {
+                problems.push(warning);
+            }
         }
         for (_, at) in self
             .placed_parameters
@@ -146,6 +154,18 @@ impl Program {
         }
         if self.file_parameters.iter().any(|(name, _)| name == parameter) {
             patterns.push(r"*\** | *\{*,*\}* | *\{*..*\}* | /*\ /* | *.[a-z]*\ *.[a-z]*");
+        }
+        // A sample stands for each kind of text.
+        for (sample, pattern) in [
+            ("", "''"),
+            ("-a -b", r"-*\ -*"),
+            ("A=1 B=2", r"*=*\ *=*"),
+            ("a b", r"*\ *"),
+        ] {
+            let mut places = self.word_parameters.iter().filter(|(name, ..)| name == parameter);
+            if places.any(|(.., place)| misread_words(parameter, sample, place).is_some()) {
+                patterns.push(pattern);
+            }
         }
         patterns
     }

@@ -348,13 +348,11 @@ impl Checker<'_, '_> {
         {
             self.warn_misleading(Misreading::ReachesSecondShell, at);
         }
-        if let Some(misreading) = misread_value(
-            &placement,
-            (kind, is_plain, words.is_some()),
-            &self.texts_of(variable),
-            text,
-        ) {
-            self.warn_misleading(misreading, at);
+        let texts = self.texts_of(variable);
+        match misread_value(&placement, (kind, is_plain, words.is_some()), &texts, text) {
+            Some(misreading) => self.warn_misleading(misreading, at),
+            None if *kind == Type::String => self.judge_words(variable, &texts, &placement, at),
+            None => {}
         }
         if placement.is_program || placement.hazard.is_some() {
             self.place_program((variable, kind, at), placement.is_program, provenance);

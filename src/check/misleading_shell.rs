@@ -104,7 +104,7 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
 /// Whether a text looks as if a shell should complete it, as `backup-$(date +%F)` and `$HOME/backup` do.
 pub(super) fn has_expansion(text: &str) -> bool {
     static EXPANSION: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"^[\w./-]*(\$\((date|hostname|uname|whoami|pwd)\b|\$\{?[A-Z]{3,}\}?([-./]|$))")
+        Regex::new(r"^[\w./-]*((\$\(|`)(date|hostname|id|uname|whoami|pwd)\b|\$\{?[A-Z]{3,}\}?([-./]|$))")
             .expect("it is tested")
     });
     EXPANSION.is_match(text)

@@ -57,6 +57,7 @@ mod safety;
 mod scope;
 mod services;
 mod settings;
+mod several_words;
 mod shadows;
 mod skipped_lines;
 mod statements;
@@ -319,6 +320,7 @@ fn make_program(
         nonempty: learned.nonempty,
         file_parameters: learned.file_parameters,
         typed_variables: learned.typed_variables,
+        word_parameters: learned.word_parameters,
         serial_parameters: learned.serial_parameters,
         relayed_parameters: learned.relayed_parameters,
         command_parameters: learned.command_parameters,

@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use super::checker::{Checker, Definition, RowNames};
+use super::checker::{Body, Checker, Definition, RowNames};
 use super::collect::Found;
 use super::empty_values::{has_empty_text, innermost_loop, require_text};
 use super::error::lost::ShellWarning;
@@ -12,6 +12,7 @@ use super::number_origin::Origin;
 use super::numbers::origin;
 use super::program::EmptyMeaning;
 use super::scope::{Provenance, Role};
+use super::several_words::misread_words;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::OUTSIDE_LIMIT;
 use crate::messages;
@@ -433,6 +434,32 @@ impl Checker<'_, '_> {
         }
     }
 
+    /// Warns of a text that is meant as several arguments, or as none. A given one is judged when it is known.
+    pub(super) fn judge_words(
+        &mut self,
+        variable: &Variable,
+        texts: &[String],
+        placement: &Placement,
+        at: Span,
+    ) {
+        let name = variable.full_name();
+        let binding = self.scope.get(&variable.name.node);
+        // An item of a list was written as one.
+        if binding.is_some_and(|it| it.role == Role::Loop) {
+            return;
+        }
+        if self.place.body == Body::Script && binding.is_some_and(|it| it.role == Role::Parameter) {
+            self.learned
+                .word_parameters
+                .push((name.clone(), at, placement.clone()));
+        }
+        let is_tested = self.scope.filled.contains(&name);
+        let mut texts = texts.iter().filter(|it| !(is_tested && it.is_empty()));
+        if let Some(misreading) = texts.find_map(|it| misread_words(&name, it, placement)) {
+            self.warn_misleading(misreading, at);
+        }
+    }
+
     /// Judges a value in a command by where it comes from.
     pub(super) fn judge_source(
         &mut self,
@@ -454,21 +481,9 @@ impl Checker<'_, '_> {
             return;
         };
         let (role, provenance, declared) = (binding.role, binding.provenance, binding.span);
-        // After `-p`, a password or a prefix may be empty on purpose.
-        let names_options = |word: &str| {
-            ["arg", "extra", "flag", "opt"]
-                .iter()
-                .any(|it| word.starts_with(it))
-        };
-        let is_empty_option = binding.default.as_deref() == Some("")
-            && binding.name.split(['-', '_']).any(names_options)
-            && !self.scope.filled.contains(&binding.name);
         placement.refuses_mask = provenance == Provenance::Measured
             && matches!(kind, Type::String | Type::Path | Type::Any | Type::List(_))
             && self.masks_output();
-        if placement.is_among_options && is_empty_option {
-            self.warn_misleading(Misreading::EmptyArgument, at);
-        }
         if placement.may_lose_unit {
             if role == Role::Parameter && matches!(kind, Type::Size | Type::Duration) {
                 self.scope.origins.insert(declared, Origin::SentAmount);

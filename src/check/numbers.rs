@@ -313,7 +313,7 @@ pub(super) fn warn_of_order(
         let is_declared = is_numeric(its_type) && origin(other, scope) != Some(Origin::Untyped);
         let may_be_read = matches!(its_type, Type::String | Type::Any | Type::Number);
         match origin(side, scope) {
-            Some(Origin::Quotient) if may_be_read => {
+            Some(Origin::Quotient) if may_be_read && (is_order || *its_type != Type::String) => {
                 return Some(ValueFinding::WholeQuotient { at: side.span });
             }
             Some(Origin::Untyped)

@@ -83,6 +83,8 @@ pub struct Program {
     pub(super) file_parameters: Vec<(String, Span)>,
     /// The inventory variables that are compared as a number or a boolean, by the place of their names.
     pub(crate) typed_variables: BTreeMap<Span, Type>,
+    /// The places of the parameters of type `string`, where a given text may be meant as several arguments.
+    pub(super) word_parameters: Vec<(String, Span, Placement)>,
     /// The parameters whose nodes an `on` takes one after another.
     pub(super) serial_parameters: Vec<(String, Span)>,
     /// Where a parameter of type `command` is read by two shells.

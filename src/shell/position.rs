@@ -255,13 +255,23 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
                 && (placement.is_joined || arguments.len() == 1 || program == "printf");
             placement.may_lose_unit = (placement.needs_bare_line && !is_time) || is_setting;
             let is_alone = |it: &&str| it.chars().eq([mark]);
-            placement.is_among_options = placement.needs_bare_line
-                && !["[", "test"].contains(&program.as_str())
-                && arguments.iter().position(is_alone).is_some_and(|at| {
-                    at + 1 < arguments.len()
-                        && (at == 0
-                            || (arguments[at - 1].starts_with('-') && !arguments[at - 1].starts_with("--")))
-                });
+            let place = arguments.iter().position(is_alone);
+            let previous = place.and_then(|at| arguments.get(at.checked_sub(1)?));
+            let is_value = previous
+                .is_some_and(|it| (it.starts_with("--") && !it.contains('=')) || ["-e", "-o"].contains(it));
+            placement.is_among_options =
+                place.is_some() && placement.needs_bare_line && !needs_operand && !is_value;
+            placement.misreads_empty = placement.is_among_options
+                && place.is_some_and(|at| {
+                    at + 1 < arguments.len() && arguments[..at].iter().all(|it| it.starts_with('-'))
+                })
+                && ["awk", "grep", "rsync", "sed"]
+                    .iter()
+                    .any(|it| program.ends_with(it));
+            placement.is_among_assignments = !placement.is_joined
+                && (["env", "make"].contains(&name.as_str())
+                    || statement.span.slice(source).starts_with("export "))
+                && placement.hazard.is_none();
             // These would make a file with a line break in its name, or find none.
             let is_file = ["cp", "find", "install", "ln", "mv", "rsync", "tee"].contains(&program.as_str())
                 || (placement.needs_text

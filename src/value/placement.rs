@@ -69,6 +69,10 @@ pub(crate) struct Placement {
     pub may_lose_unit: bool,
     /// Whether it is a whole argument where options stand, and no long option may take it as its value.
     pub is_among_options: bool,
+    /// Whether the program takes an empty argument there for its pattern, its code or the current folder.
+    pub misreads_empty: bool,
+    /// Whether it is a whole argument of a program that takes `NAME=value`.
+    pub is_among_assignments: bool,
     /// Whether a pattern, a leading `~/` or several names in that name were meant for the shell.
     pub refuses_pattern: bool,
     /// Whether it may come from output in which quorate has replaced a secret.

@@ -2452,6 +2452,20 @@ fn comment_after_a_command_swallows_no_line_in_silence() {
 }
 
 #[test]
+fn given_options_are_not_one_argument_in_silence() {
+    assert_warns_of_given(
+        &[Way::Run, Way::Script],
+        ("param opts: string = \"-a\"", r#"run "save $opts f""#),
+        &[
+            ("opts=-b", false),
+            ("opts=", true),
+            ("opts=-a -b", true),
+            ("opts=a b", false),
+        ],
+    );
+}
+
+#[test]
 fn given_order_of_nodes_is_not_lost_in_silence() {
     assert_warns_of_given(
         &[Way::Run],
@@ -3221,6 +3235,38 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        "let d = \"backup-`date +%F`\"\nrun \"mkdir -p $d\"",
+        "let d = probe \"date +backup-%F\"\nrun \"mkdir -p $d\"",
+    ),
+    (
+        "let x = \"--exclude=a --exclude=b\"\nrun \"tar -c $x d\"",
+        "let x = \"--label=old logs\"\nrun \"tar -c $x d\"",
+    ),
+    (
+        "let x = \"-e a -e b\"\nrun \"grep -v $x f\"",
+        "let x = \"-p 5433\"\nrun \"pg_ctl -o $x start\"",
+    ),
+    (
+        "let x = \"LANG=C DRY=1\"\nrun \"env $x tool\"",
+        "let x = \"host=a port=5\"\nrun \"psql $x\"",
+    ),
+    (
+        "let x = \"A=1 B=2\"\nrun \"export $x && tool\"",
+        "let x = \"a b\"\nrun \"export A=$x && tool\"",
+    ),
+    (
+        "let x = \"r1 r2\"\nrun \"rm -rf $x\"",
+        "let x = \"old logs\"\nrun \"rm -rf $x\"",
+    ),
+    (
+        "let dirs = \"logs cache\"\nrun \"mkdir -p $dirs\"",
+        "let dirs = [logs cache]\nrun \"mkdir -p $dirs\"",
+    ),
+    (
+        "let icase = \"\"\nrun \"grep -q $icase done log\"",
+        "let phrase = \"\"\nrun \"ssh-keygen -N $phrase -f key\"",
+    ),
     (
         "run \"cat >> o\" input=\"  - name: a\n    port: 80\n\"",
         "run \"cat >> o\" input=\"\n  - name: a\n    port: 80\n\"",

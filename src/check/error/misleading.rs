@@ -294,8 +294,8 @@ impl Misreading {
                 "write the column without `$`; for the column that a value names, write `($it | get $name)`",
             ),
             Self::TextAsOneName => (
-                "a text is one word here, even if it has several names",
-                "give the command a list; `| split \" \"` and `| lines` make one",
+                "a text is one argument here, even if it has several names or options",
+                "give the command a list, such as a `string...` or `$text | split \" \"`; for one name, declare a `path`",
             ),
             Self::SkipAsReturn => (
                 "a `skip` in this verb ends the node's whole block, so the steps after this call do not run either",
@@ -306,7 +306,7 @@ impl Misreading {
                 "name it with `let` above the loop, where an empty text stops the run; or name it here, and test it against `\"\"` first",
             ),
             Self::EmptyArgument => (
-                "by default this is an empty argument, which the program may take for its pattern or its file",
+                "this value can be an empty argument, which the program may take for its pattern or its file",
                 "for options that may be absent, declare a list: `string... = []`",
             ),
             Self::ZeroAsNo => (
