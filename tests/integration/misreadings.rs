@@ -2391,8 +2391,13 @@ fn given_path_that_would_mean_other_files_draws_a_warning() {
 fn inventory_variable_answers_as_its_literal() {
     for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
         let inventory = fs::read_to_string(host.file("cluster.toml")).expect("the host has one");
-        let variables = "[variables]\nflag = true\nweight = 10\nratio = 1.10\n";
+        let variables = "variables.flag = true\nvariables.weight = 10\nvariables.ratio = 1.10\n";
         host.write("cluster.toml", &format!("{inventory}\n{variables}"));
+        assert!(
+            host.run(r#"require ((probe "echo 10.0") is $weight)"#)
+                .status
+                .success()
+        );
         for (variable, literal) in [("$flag", "yes"), ("$weight", "10")] {
             for output in ["", "t", "TRUE", "10", "10.0", "11", "ERROR"] {
                 let passes = |value: &str| {
