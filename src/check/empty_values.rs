@@ -132,8 +132,8 @@ pub(super) fn note_exception(
     }
 }
 
-/// Whether a loop over measured items asks anew in each turn which one to spare. That may also be a setting that the
-/// loop changes, and that is empty at first, so the run does not stop.
+/// Whether a loop over measured items looks up the one to spare on every iteration. The value could also be a setting
+/// that starts out empty and that the loop changes, so the run does not stop.
 fn spares_in_each_turn(checker: &Checker<'_, '_>, turn: Option<Span>, spared: &Spanned<Expression>) -> bool {
     let mut bindings = checker.scope.iter();
     let Some(item) = bindings.find(|it| Some(it.span) == turn && it.role == Role::Loop) else {
