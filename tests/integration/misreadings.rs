@@ -1044,6 +1044,10 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     ),
     (
         r#"let t = (on web < probe "test $node = a" >); if ($t | count) more than 1 < on a < run "save x" > >"#,
+        None,
+    ),
+    (
+        r#"let t = (on web < probe "test $node = a" >); if ($t | count) more than 0 < on a < run "save x" > >"#,
         Some("[x]"),
     ),
     (
@@ -1996,6 +2000,10 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     ),
     (
         r#"on a < let p = probe "echo '*.log'"; run "rm -f $p && save $p" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "touch '*.log'"; let p = probe "ls *.log"; run "rm -f $p && save $p" >"#,
         Some("[*.log]"),
     ),
     (
