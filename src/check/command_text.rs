@@ -14,6 +14,7 @@ use super::input::judge_program;
 use super::listed_words::constant_text;
 use super::misleading_shell::{misread_command, misread_value};
 use super::passed_command::place_all;
+use super::pasted_escapes::misread_escapes;
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::shell::{CommandText, NODE, Reading, find_outer_variables, find_unread_variables, read_command};
@@ -275,6 +276,7 @@ impl Checker<'_, '_> {
             });
         } else if !is_standard
             && let Some(misreading) = misread_command(&text, purpose == Purpose::Look("`probe`"))
+                .or_else(|| misread_escapes(self.declared.hints.text_at(at)?, text.text()))
         {
             self.warn_misleading(misreading, at);
         }

@@ -9,6 +9,7 @@ use super::hints::READ_NUMBER;
 use super::inventory_types::{inventory_type, note_compared};
 use super::listed_words::constant_text;
 use super::misleading::{compares_constants, find_absorbed, names_value};
+use super::node_texts::{note_lookup, note_node_text};
 use super::number_origin::Origin;
 use super::numbers::{find_date, warn_of_order, warn_of_product};
 use crate::diagnostic::{Span, Spanned};
@@ -154,6 +155,7 @@ impl Checker<'_, '_> {
         {
             note_test_for_empty(self, variable);
         }
+        note_lookup(self, left, operator, right);
         let passes_by_difference = match operator.node {
             O::Is | O::In => self.usage.accepts_no,
             O::IsNot | O::NotIn => !self.usage.accepts_no,
@@ -209,6 +211,8 @@ impl Checker<'_, '_> {
         if matches!(operator.node, O::Is | O::IsNot) {
             note_compared(self, left, (right, &two));
             note_compared(self, right, (left, &one));
+            note_node_text(self, operator.span, &one, (right, &two));
+            note_node_text(self, operator.span, &two, (left, &one));
         }
         let [left_type, right_type] = [left, right].map(|it| inventory_type(self, it));
         self.findings.push_value(warn_of_order(

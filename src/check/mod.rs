@@ -41,12 +41,14 @@ mod misleading_shell;
 mod mode;
 mod model;
 mod names;
+mod node_texts;
 mod nodes;
 mod number_origin;
 mod numbers;
 mod observed;
 mod origin;
 mod passed_command;
+mod pasted_escapes;
 mod pattern;
 mod pipeline;
 mod program;
@@ -194,7 +196,7 @@ fn check_declared(
         idle::report_commas(&module.script.statements, findings);
         misleading::report_statements(&module.script.statements, &declared.hints, findings);
         misleading_filters::report_patterns(&module.script.statements, findings);
-        note_doubts(&module.script.statements, &mut learned);
+        note_doubts(&module.script.statements, &mut learned, findings);
         let inline = misleading::find_inline::<crate::syntax::CommandCall>(&module.script.statements);
         for call in inline.into_iter().filter(|it| it.acts) {
             let at = call.command.span;
@@ -255,11 +257,12 @@ fn promises_of(main: &Module) -> Block {
     main.script.statements.iter().filter_map(promise).collect()
 }
 
-/// Notes where a run must doubt a value that would otherwise help it past a guard.
-fn note_doubts(root: &dyn crate::syntax::Tree, learned: &mut checker::Learned) {
+/// Notes where a run must doubt a value that would otherwise help it past a guard, and warns where it cannot.
+fn note_doubts(root: &dyn crate::syntax::Tree, learned: &mut checker::Learned, findings: &mut Findings) {
     let definitions = value_source::Definitions::of(root);
     let verdicts = verdicts::find_verdicts(root, &definitions);
     learned.refusals.extend(verdicts::find_refusals(&verdicts));
+    node_texts::report_node_texts(root, &learned.node_texts, &verdicts, findings);
     let inline = misleading::find_inline(root);
     learned.doubts_rows.extend(blank_rows::find_uses_of_blank_rows(
         root,

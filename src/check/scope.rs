@@ -28,6 +28,8 @@ pub(super) struct Binding {
     pub(super) has_empty_text: bool,
     /// Whether the author expects it to be empty at times: that is its default, or the runbook tests for it.
     pub(super) may_be_empty: bool,
+    /// Whether the runbook has compared it with a set or a written word.
+    pub(super) is_looked_up: bool,
     /// Where the innermost loop is written whose item has gone into it.
     pub(super) turn: Option<Span>,
     /// Whether it has the names that `ls` or `find` has printed.
@@ -53,6 +55,7 @@ impl Binding {
             has_escape: false,
             has_empty_text: false,
             may_be_empty: false,
+            is_looked_up: false,
             turn: None,
             is_listed: false,
             template: None,

@@ -21,6 +21,17 @@ pub(super) struct Verdict<'t> {
     pub refuses: bool,
 }
 
+impl Verdict<'_> {
+    /// Whether it speaks for going on if the two sides differ.
+    pub fn wants_difference(&self) -> bool {
+        match self.operator.node {
+            CompareOperator::Is | CompareOperator::In => !self.passing,
+            CompareOperator::IsNot | CompareOperator::NotIn => self.passing,
+            _ => false,
+        }
+    }
+}
+
 /// A condition, and what depends on it.
 pub(super) enum Decision<'t> {
     /// Of a `require`, `wait` or `check`.
@@ -112,11 +123,6 @@ pub(super) fn find_verdicts<'t>(root: &'t dyn Tree, definitions: &'t Definitions
 
 /// The operators of the comparisons that fail the run unless their sides differ.
 pub(super) fn find_refusals(verdicts: &[Verdict<'_>]) -> BTreeSet<Span> {
-    let wants_difference = |it: &&Verdict<'_>| match it.operator.node {
-        CompareOperator::Is | CompareOperator::In => !it.passing,
-        CompareOperator::IsNot | CompareOperator::NotIn => it.passing,
-        _ => false,
-    };
-    let refusals = verdicts.iter().filter(|it| it.refuses).filter(wants_difference);
+    let refusals = verdicts.iter().filter(|it| it.refuses && it.wants_difference());
     refusals.map(|it| it.operator.span).collect()
 }

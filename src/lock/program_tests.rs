@@ -4,6 +4,7 @@ use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::Command;
+use std::time::Instant;
 
 use crate::library::LOCK_PROGRAM;
 
@@ -19,8 +20,17 @@ fn on_node(shell: &str, words: &[&str]) -> String {
     String::from_utf8_lossy(&output.stdout).replace("quorate-lock: ", "")
 }
 
+/// Writes 0 for the age of a lock, if the test itself has taken that long.
+fn without_age(heard: String, started: Instant) -> String {
+    let ages = 1..=started.elapsed().as_secs() + 1;
+    ages.fold(heard, |it, age| {
+        it.replace(&format!("theirs {age}\n"), "theirs 0\n")
+    })
+}
+
 #[test]
 fn a_node_does_each_thing_in_one_go() {
+    let started = Instant::now();
     for shell in ["dash", "bash", "busybox sh"] {
         let folder = tempfile::tempdir().expect("a folder");
         let file = folder.path().join("lock");
@@ -55,8 +65,7 @@ fn a_node_does_each_thing_in_one_go() {
             (&["free", file, "b"], "free\n"),
         ];
         for (words, said) in cases {
-            // The second may turn between two questions.
-            let heard = on_node(shell, words).replace("theirs 1\n", "theirs 0\n");
+            let heard = without_age(on_node(shell, words), started);
             assert_eq!(heard, said, "{shell} {words:?}");
         }
         let left = std::fs::read_dir(folder.path()).expect("it is there").count();
@@ -91,6 +100,7 @@ fn whoever_has_left_is_in_nobodys_way() {
 
 #[test]
 fn a_node_knows_who_is_there_under_another_name() {
+    let started = Instant::now();
     for shell in ["dash", "bash", "busybox sh"] {
         let folder = tempfile::tempdir().expect("a folder");
         let at = |name: &str| folder.path().join(format!("quorate-lock-{name}"));
@@ -131,8 +141,7 @@ fn a_node_knows_who_is_there_under_another_name() {
             (&["free", other, b, "", "beside"], "free\n", false, false),
         ];
         for (words, said, has_one, has_two) in cases {
-            // The second may turn between two questions.
-            let heard = on_node(shell, words).replace("theirs 1\n", "theirs 0\n");
+            let heard = without_age(on_node(shell, words), started);
             assert_eq!(heard, said, "{shell} {words:?}");
             assert_eq!(
                 (one.exists(), two.exists()),

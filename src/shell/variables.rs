@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{Command, CompoundCommand, Stmt};
 
-use super::behind::{WrappedCommand, behind};
+use super::behind::{WrappedCommand, behind, logs_in};
 use super::is_mark;
 use super::outcome::wrapped_program;
 use super::read::parse_strictly;
@@ -129,7 +129,7 @@ fn sets_positional(arguments: &[&str]) -> bool {
 }
 
 /// Many commands set a variable, and each of them has its name without a `$`.
-fn may_set(text: &str, name: &str) -> bool {
+pub(super) fn may_set(text: &str, name: &str) -> bool {
     let is_letter = |it: char| it.is_ascii_alphanumeric() || it == '_';
     text.match_indices(name).any(|(at, _)| {
         let (before, after) = (&text[..at], &text[at + name.len()..]);
@@ -245,8 +245,8 @@ pub(super) fn find_passed_on(statements: &[(&Stmt, bool)], source: &str) -> Vec<
     found.chars().filter(|it| is_mark(*it)).collect()
 }
 
-/// The programs that a function's statements give to a second shell, as far as the first one expands them.
-fn second_programs(body: &[(&Stmt, bool)], source: &str) -> Vec<String> {
+/// The programs that statements give to a second shell, as far as the first one expands them.
+pub(super) fn second_programs(body: &[(&Stmt, bool)], source: &str) -> Vec<String> {
     let mut programs = Vec::new();
     for (statement, _) in body {
         let name = program_name(statement, source).unwrap_or_default();
@@ -260,14 +260,18 @@ fn second_programs(body: &[(&Stmt, bool)], source: &str) -> Vec<String> {
         });
         let command = Vec::from_iter([name].into_iter().chain(expanded).map(|it| vec![it]));
         let mut wrapped = behind(&command);
+        let mut reads_input = logs_in(&command, &wrapped);
         while let Some(inner) = wrapped.pop() {
             match inner {
                 WrappedCommand::Words(words) if words.len() < command.len() => wrapped.extend(behind(&words)),
                 WrappedCommand::Text(texts, _) => programs.extend(texts),
                 WrappedCommand::Elsewhere(_, text) => programs.push(text),
+                WrappedCommand::Input(_) => reads_input = true,
                 _ => {}
             }
         }
+        let documents = here_documents(statement).filter(|it| reads_input && it.delimiter.expands_body);
+        programs.extend(documents.map(|it| it.body.span.slice(source).to_owned()));
     }
     programs
 }

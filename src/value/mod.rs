@@ -1,5 +1,6 @@
 //! What expressions yield: values, their types and units, tables, and quoting.
 
+mod data;
 mod decimal;
 mod fingerprint;
 mod masking;
@@ -13,9 +14,8 @@ mod table;
 mod truth;
 mod types;
 mod unit;
-#[allow(clippy::module_inception)] // the module is named after its main type
-mod value;
 
+pub use data::{CommandText, Piece, Spelled, Value, ValueError};
 pub(crate) use decimal::Decimal;
 pub(crate) use masking::{masked_facts, unmasked_value};
 pub use order::compare_values;
@@ -38,4 +38,3 @@ pub use unit::{
     UnitError, Version, read_duration, read_percent, read_ratio, read_size, read_version, write_duration,
     write_size,
 };
-pub use value::{CommandText, Piece, Spelled, Value, ValueError};

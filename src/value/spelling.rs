@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::value::list_words;
+use super::data::list_words;
 use super::{Decimal, Row, Spelled, Table, Type, Value, ValueError};
 use crate::inventory::NodeName;
 

@@ -3248,6 +3248,64 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (r#"run "tr -d \\r <f""#, r#"run "tr -d \\\\r <f""#),
+    (r#"run "grep a\\.b f""#, r#"run "grep 'a\\.b' f""#),
+    (r#"run "x=a\\b && save \$x""#, r#"run "\\cp a\\ b c\\*""#),
+    (
+        r#"run """awk '{ gsub("\\.", "_") } 1' f""""#,
+        r#"run """awk '{ gsub("\\\\.", "_"); gsub(/\\./, "\\t") } 1' f""""#,
+    ),
+    (
+        r#"run "chown 'CORP\nagios' f""#,
+        r#"run "chown 'CORP\\nagios' f""#,
+    ),
+    (r#"run "echo 'C:\temp' >f""#, r#"run "printf 'NAME\tsize' >f""#),
+    (r#"run "ssh db1 \"ls \$HOME\"""#, r#"run "ssh db1 'ls \$HOME'""#),
+    (
+        r#"run """sudo -u app sh -c "cd /srv && echo \${PWD} >f" """"#,
+        r#"run """here=\$PWD && sudo -u app sh -c "cd /srv && echo \$here >f" """"#,
+    ),
+    (
+        r#"run "su app -c \"touch \$(hostname)\"""#,
+        r#"run "su app -c \"touch \\\$(hostname)\"""#,
+    ),
+    (
+        "run \"ssh db1 <<EOF\nls \\$HOME\nEOF\"",
+        "run \"ssh db1 <<'EOF'\nls \\$HOME\nEOF\"",
+    ),
+    (
+        "run \"sudo sh <<EOF\nls \\$HOME\nEOF\"",
+        "run \"sudo tee f <<EOF\nhome = \\$HOME\nEOF\"",
+    ),
+    (
+        "run \"cat >f <<EOF\n0 3 * * * root save \\$(date)\nEOF\"",
+        "run \"cat >f <<EOF\n# written \\$(date)\n0 3 * * * root save \\\\\\$(date)\nEOF\"",
+    ),
+    (
+        "run \"cat >f <<EOF\n#!/bin/sh\nsave \\$HOME\nEOF\"",
+        "run \"cat >f <<'EOF'\n#!/bin/sh\nsave \\$HOME\nEOF\"",
+    ),
+    (
+        r#"run "echo \"@daily root save \$(date)\" >f""#,
+        r#"run "echo \"saved at \$(date)\" >f""#,
+    ),
+    (
+        r#"if $node is $v < skip "leader" >; run "save""#,
+        r#"require ($v in all_nodes); if $node is $v < skip "leader" >; run "save""#,
+    ),
+    (
+        r#"if $v is not $node < run "save" >"#,
+        r#"if $v is not "$node" < run "save" >"#,
+    ),
+    ("require ($node is not $v)", "require ($node is $v)"),
+    (
+        r#"if $node is ($v | json | get leader) < run "save" >"#,
+        r#"if $node is not ($v | json | get leader) < fail "no leader" >"#,
+    ),
+    (
+        r#"if $node is $v < run "save" >"#,
+        r#"if $v is "none" < note "free" > else if $node is $v < run "save" >"#,
+    ),
     (
         "let d = \"backup-`date +%F`\"\nrun \"mkdir -p $d\"",
         "let d = probe \"date +backup-%F\"\nrun \"mkdir -p $d\"",
@@ -3802,6 +3860,14 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        "fact boss: string < on any db < probe \"id\" > >\non db < if $node is not boss < run \"save\" > >",
+        "fact boss: node < on any db < probe \"id\" > >\non db < if $node is not boss < run \"save\" > >",
+    ),
+    (
+        "on a <\nlet l = probe \"id\"\nfor n in db < if $n is not $l < run \"save $n\" > >\n>",
+        "on a <\nfor l in (probe \"id\" | lines) < if $node is not $l < run \"save $l\" > >\n>",
+    ),
     (
         "param flags: string = \"\"\non a < run \"ls $flags f\" >",
         "param target: string = \"\"\non a < run \"cp -a $target f\" >",

@@ -123,6 +123,10 @@ pub(in crate::check) enum Misreading {
     ZeroAsNo,
     SparedInEachTurn,
     EmptyArgument,
+    TextAsNode,
+    ExpandedByFirstShell,
+    HalvedBackslashes,
+    EscapeInName,
 }
 
 impl Misreading {
@@ -309,6 +313,22 @@ impl Misreading {
                 "this value can be an empty argument, which the program may take for its pattern or its file",
                 "for options that may be absent, declare a list: `string... = []`",
             ),
+            Self::TextAsNode => (
+                "if this text is `null`, or a name or address that the inventory lacks, it differs from every node",
+                "declare a fact of type `node`, or test it first: `require ($name in all_nodes)`; to compare the texts, write `\"$node\"`",
+            ),
+            Self::ExpandedByFirstShell => (
+                "quorate removes the backslash before `$`, so the first shell expands this, not the second one",
+                "for the second shell, put its program in single quotes; for the first, assign the value to a variable first",
+            ),
+            Self::HalvedBackslashes => (
+                "quorate sends `\\\\` as one backslash, which the shell or awk then drops",
+                "write four backslashes to send two; if none is needed, remove them",
+            ),
+            Self::EscapeInName => (
+                "quorate reads this backslash and the next letter as a line break, a tab or another control character",
+                "for a backslash, write it twice; for the control character, use `printf`",
+            ),
             Self::ZeroAsNo => (
                 "the status 0 is always a yes",
                 "remove the 0; for the opposite answer, write `not (succeeds …)`",
@@ -406,8 +426,8 @@ impl Misreading {
                 "write the key as `$it.NAME`",
             ),
             Self::ExpandedTooEarly => (
-                "quorate removes the backslash before `$`, so the file gets today's value of this variable",
-                "to keep the variable in the file, put the line in single quotes, or write `<<'EOF'`",
+                "quorate removes the backslash before `$`, so the file gets today's value",
+                "to keep the `$` in the file, put the line in single quotes, or write `<<'EOF'`; for today's value, assign it to a variable first",
             ),
             Self::UndoEndsWithTurn => (
                 "the undos of this verb are discarded at the end of each turn, so no later failure runs them",

@@ -1,0 +1,81 @@
+//! Finds a measured text that is compared with a node, and that nothing shows to be a node's name.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::checker::Checker;
+use super::empty_values::innermost_loop;
+use super::error::misleading::Misreading;
+use super::findings::Findings;
+use super::listed_words::constant_text;
+use super::misleading::uses_row;
+use super::scope::{Provenance, Role};
+use super::verdicts::Verdict;
+use crate::diagnostic::{Span, Spanned};
+use crate::syntax::{CompareOperator, Expression, Tree, Variable, Written, find_all};
+use crate::value::Type;
+
+/// Notes `$node is $leader`: a host that the inventory knows by another name differs from every node.
+pub(super) fn note_node_text(
+    checker: &mut Checker<'_, '_>,
+    operator: Span,
+    node: &Type,
+    (text, kind): (&Written, &Type),
+) {
+    // A bare name without a type is an error already.
+    let is_text = *kind == Type::String || (*kind == Type::Any && !matches!(text.node, Expression::Name(_)));
+    if *node != Type::Node || !is_text || checker.is_built_in {
+        return;
+    }
+    // A table or a list may well have hosts of other clusters.
+    let is_item = (!checker.rows.is_empty() && uses_row(text, &|name| checker.is_column(name)))
+        || innermost_loop(checker, text).is_some();
+    let is_accounted_for = find_all::<Variable>(text).iter().any(|it| {
+        let binding = checker.scope.get(&it.name.node);
+        binding.is_some_and(|it| it.is_looked_up || matches!(it.role, Role::Parameter | Role::Given))
+    });
+    let is_measured = Provenance::of(text, |it| checker.provenance(it)) == Provenance::Measured;
+    if is_measured && !is_item && !is_accounted_for {
+        checker.learned.node_texts.insert(operator, text.span);
+    }
+}
+
+/// Notes that the runbook tests what a value is, as in `$leader in db` or `$owner is "none"`.
+pub(super) fn note_lookup(
+    checker: &mut Checker<'_, '_>,
+    left: &Written,
+    operator: &Spanned<CompareOperator>,
+    right: &Written,
+) {
+    let is_lookup = match operator.node {
+        CompareOperator::In | CompareOperator::NotIn => true,
+        CompareOperator::Is | CompareOperator::IsNot => {
+            constant_text(&right.node).is_some_and(|it| !it.is_empty())
+        }
+        _ => false,
+    };
+    if is_lookup
+        && let Expression::Variable(variable) = &left.node
+        && let Some(binding) = checker.scope.get_mut(&variable.name.node)
+    {
+        binding.is_looked_up = true;
+    }
+}
+
+/// Reports the noted texts, except where a difference fails the run anyway.
+pub(super) fn report_node_texts(
+    root: &dyn Tree,
+    noted: &BTreeMap<Span, Span>,
+    verdicts: &[Verdict<'_>],
+    findings: &mut Findings,
+) {
+    let demands = verdicts.iter().filter(|it| it.refuses && !it.wants_difference());
+    let demands = BTreeSet::from_iter(demands.map(|it| it.operator.span));
+    for expression in find_all::<Expression>(root) {
+        if let Expression::Compare { operator, .. } = expression
+            && let Some(text) = noted.get(&operator.span)
+            && !demands.contains(&operator.span)
+        {
+            findings.push_overridable(Misreading::TextAsNode.at(*text));
+        }
+    }
+}
