@@ -22,6 +22,8 @@ pub(super) struct ArgumentFlow {
     /// Each parameter of type `command`, with a place where it runs.
     pub(super) commands: Vec<(Span, CommandUse)>,
     pub(super) arguments: Vec<(Span, Argument)>,
+    /// The pairs of parameters whose difference lets their verb or guard go on.
+    pub(super) differences: HashSet<(Span, Span)>,
 }
 
 impl ArgumentFlow {

@@ -3,6 +3,7 @@ use std::sync::Arc;
 use super::argument_flow::Argument;
 use super::checker::{Checker, Definition};
 use super::collect::Found;
+use super::empty_values::note_passed_exceptions;
 use super::error::misleading::Misreading;
 use super::error::{NameError, TypeError};
 use super::findings::list_names;
@@ -111,6 +112,7 @@ impl Checker<'_, '_> {
         at: Span,
     ) {
         let mut given: Vec<&str> = Vec::new();
+        let mut passed = Vec::new();
         for value in arguments
             .positional
             .iter()
@@ -140,6 +142,7 @@ impl Checker<'_, '_> {
             }
             self.expect(value, &parameter.kind, &format!("`{}`", parameter.name));
             self.pass_on(value, parameter);
+            passed.push((parameter.span, value));
         }
         let mut words = arguments.positional.iter();
         for parameter in parameters {
@@ -157,12 +160,14 @@ impl Checker<'_, '_> {
             } else if let Some(word) = words.next() {
                 self.expect(word, &parameter.kind, &what_for);
                 self.pass_on(word, parameter);
+                passed.push((parameter.span, word));
                 is_given = true;
             }
             if !is_given && parameter.default.is_none() && !parameter.is_rest {
                 self.report_missing(what, parameter, at);
             }
         }
+        note_passed_exceptions(self, &passed);
         if let Some(extra) = words.next() {
             self.infer(extra);
             let names: Vec<&str> = parameters.iter().map(|it| it.name.as_str()).collect();

@@ -10,7 +10,7 @@ use super::error::lost::{ShellWarning, Usage};
 use super::error::misleading::Misreading;
 use super::fit::name_type;
 use super::given::begins_with_home;
-use super::input::judge_program;
+use super::input::{judge_input_values, judge_program};
 use super::listed_words::constant_text;
 use super::misleading_shell::{misread_command, misread_value};
 use super::passed_command::place_all;
@@ -97,7 +97,7 @@ impl Checker<'_, '_> {
             .is_some_and(|it| it.contains("xargs"));
         for (name, value) in &mut named {
             if let ("input", Expression::Text(template)) = (name.node.as_str(), &mut value.node) {
-                self.judge_input_lists(template, splits_input);
+                judge_input_values(self, template, splits_input);
                 template.parts.retain(|part| !self.takes_secret(&part.node));
             }
         }

@@ -9,7 +9,7 @@ use super::hints::READ_NUMBER;
 use super::inventory_types::{inventory_type, note_compared};
 use super::listed_words::constant_text;
 use super::misleading::{compares_constants, find_absorbed, names_value};
-use super::node_texts::{note_lookup, note_node_text};
+use super::node_texts::{judge_quoted_node, note_lookup, note_node_text};
 use super::number_origin::Origin;
 use super::numbers::{find_date, warn_of_order, warn_of_product};
 use crate::diagnostic::{Span, Spanned};
@@ -208,11 +208,16 @@ impl Checker<'_, '_> {
         if operator.node == O::Matches {
             note_pattern(self, right);
         }
+        let (mut one, mut two) = (one, two);
         if matches!(operator.node, O::Is | O::IsNot) {
-            note_compared(self, left, (right, &two));
-            note_compared(self, right, (left, &one));
-            note_node_text(self, operator.span, &one, (right, &two));
-            note_node_text(self, operator.span, &two, (left, &one));
+            for ((this, its_type), other) in [((left, &one), (right, &two)), ((right, &two), (left, &one))] {
+                note_compared(self, this, other);
+                note_node_text(self, operator.span, its_type, other);
+                judge_quoted_node(self, this, other);
+            }
+        } else if operator.node != O::Matches && one == Type::String && two == Type::String {
+            one = note_compared(self, left, (right, &two)).unwrap_or(one);
+            two = note_compared(self, right, (left, &one)).unwrap_or(two);
         }
         let [left_type, right_type] = [left, right].map(|it| inventory_type(self, it));
         self.findings.push_value(warn_of_order(

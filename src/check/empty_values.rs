@@ -120,16 +120,57 @@ pub(super) fn note_exception(
         let is_other_node = names_leader(&variable.full_name())
             && find_all::<Variable>(item).iter().any(|it| it.name.node == "node");
         let is_item = is_of_row || is_other_node || turn > Some(value.span);
-        let is_measured = matches!(value.role, Role::Value | Role::Parameter)
-            && value.provenance == Provenance::Measured
-            && !value.may_be_empty;
-        if is_item && is_measured {
+        let is_unseen = matches!(
+            (value.role, value.provenance),
+            (Role::Value | Role::Parameter, Provenance::Measured) | (Role::Parameter, Provenance::Given)
+        );
+        if is_item && is_unseen && !value.may_be_empty {
             require_text(checker, variable, EmptyMeaning::SparesNothing);
         }
     }
-    if spares_in_each_turn(checker, turn, spared) {
+    if spares_in_each_turn(checker, turn, spared) || (is_of_row && is_text_fact(checker, spared)) {
         checker.warn_misleading(Misreading::SparedInEachTurn, spared.span);
     }
+    // Only the caller knows which of two parameters is the item.
+    if let (Some(item), Some(spared)) = (parameter_of(checker, item), parameter_of(checker, spared)) {
+        checker.scope.flow.differences.insert((item, spared));
+    }
+}
+
+/// The same for the arguments of a call, each with its parameter.
+pub(super) fn note_passed_exceptions(
+    checker: &mut Checker<'_, '_>,
+    arguments: &[(Span, &Spanned<Expression>)],
+) {
+    for (one, item) in arguments {
+        for (two, spared) in arguments {
+            if checker.scope.flow.differences.contains(&(*one, *two)) {
+                note_exception(checker, item, spared);
+            }
+        }
+    }
+}
+
+/// Where the parameter is declared that a value is, unless it may be empty.
+fn parameter_of(checker: &Checker<'_, '_>, written: &Spanned<Expression>) -> Option<Span> {
+    let [variable] = plain_variables(&written.node)[..] else {
+        return None;
+    };
+    let binding = checker.scope.get(&variable.name.node)?;
+    (binding.role == Role::Parameter && !binding.may_be_empty).then_some(binding.span)
+}
+
+/// Whether a value is a fact that gives a text, and the same one for each row.
+fn is_text_fact(checker: &Checker<'_, '_>, written: &Spanned<Expression>) -> bool {
+    let name = match &written.node {
+        Expression::Group(inner) => return is_text_fact(checker, inner),
+        Expression::Name(name) => name,
+        Expression::Call { name, .. } => &name.node,
+        _ => return false,
+    };
+    let fact = checker.declared.facts.get(&checker.module, name);
+    fact.is_some_and(|it| matches!(it.item.kind, Type::String | Type::Path))
+        && !(!checker.rows.is_empty() && uses_row(written, &|name| checker.is_column(name)))
 }
 
 /// Whether a loop over measured items looks up the one to spare on every iteration. The value could also be a setting
@@ -148,6 +189,7 @@ fn spares_in_each_turn(checker: &Checker<'_, '_>, turn: Option<Span>, spared: &S
         })
     };
     let is_measured = !find_all::<CommandCall>(spared).is_empty()
+        || is_text_fact(checker, spared)
         || plain_variables(&spared.node).into_iter().any(is_measured_here);
     let is_leader = name_of(&spared.node).is_some_and(|it| names_leader(&it));
     is_measured
@@ -169,7 +211,7 @@ pub(super) fn note_sed_address(checker: &mut Checker<'_, '_>, template: &Templat
 }
 
 /// Whether a value is measured, and the runbook does not expect it to be empty.
-fn must_have_text(checker: &Checker<'_, '_>, variable: &Variable) -> bool {
+pub(super) fn must_have_text(checker: &Checker<'_, '_>, variable: &Variable) -> bool {
     let binding = checker.scope.get(&variable.name.node);
     binding.is_some_and(|it| !it.may_be_empty) && checker.provenance(variable) == Provenance::Measured
 }

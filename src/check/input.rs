@@ -3,8 +3,12 @@
 use super::checker::Checker;
 use super::command_findings::lost_in_second_shell;
 use super::command_use::CommandUse;
+use super::empty_values::{must_have_text, require_text};
 use super::error::lost::ShellWarning;
+use super::error::misleading::Misreading;
+use super::number_origin::Origin;
 use super::passed_command::judge_use;
+use super::program::EmptyMeaning;
 use super::scope::Provenance;
 use crate::shell::{LossKind, reads_program};
 use crate::syntax::{CommandCall, Expression, Template, TemplatePart, Variable};
@@ -52,6 +56,44 @@ fn open_end(template: &Template) -> Option<&Variable> {
         }
     }
     first
+}
+
+/// A list in the text of `input=` becomes one line of words. Only the run knows whether a value from JSON is one.
+/// With `splits_input`, the words become arguments, and so may be paths.
+pub(super) fn judge_input_values(checker: &mut Checker<'_, '_>, template: &Template, splits_input: bool) {
+    if checker.is_built_in {
+        return;
+    }
+    for (index, part) in template.parts.iter().enumerate() {
+        let TemplatePart::Variable(variable) = &part.node else {
+            continue;
+        };
+        // A size in a sentence is for people.
+        let next = template.parts.get(index + 1).map(|it| &it.node);
+        let is_prose = matches!(next, Some(TemplatePart::Text(it)) if it.starts_with([' ', '.']));
+        let (name, at) = (variable.name.node.clone(), part.span);
+        let previous = template.parts.get(index.wrapping_sub(1)).map(|it| &it.node);
+        let touches_folder = matches!(previous, Some(TemplatePart::Text(it)) if it.ends_with('/'))
+            || matches!(next, Some(TemplatePart::Text(it)) if it.starts_with('/'));
+        if splits_input && touches_folder && must_have_text(checker, variable) {
+            require_text(checker, variable, EmptyMeaning::WidensText);
+        }
+        let Some(binding) = checker.scope.get(&name) else {
+            continue;
+        };
+        if checker.is_list(variable, &binding.kind) {
+            checker
+                .findings
+                .push_overridable(ShellWarning::ListInInput { name, at });
+        } else if binding.kind == Type::Nodes && variable.fields.is_empty() {
+            checker.warn_misleading(Misreading::FoldedSet, at);
+        } else if checker.scope.origins.get(&binding.span) == Some(&Origin::ComputedUnit) && !is_prose {
+            checker.warn_misleading(Misreading::ComputedUnit, at);
+        } else if binding.kind == Type::Any && !splits_input {
+            let placement = checker.learned.placements.entry(at).or_default();
+            (placement.is_joined, placement.may_be_array) = (true, true);
+        }
+    }
 }
 
 fn is_command(checker: &Checker<'_, '_>, variable: &Variable) -> bool {

@@ -23,18 +23,23 @@ pub(super) fn inventory_type(checker: &Checker<'_, '_>, written: &Written) -> Op
     texts.iter().all(is_whole).then_some(Type::Int)
 }
 
-/// Lets such a variable compare with a measured text as its literal would.
+/// Lets such a variable compare with a measured text as its literal would, and returns the type that it then has.
 pub(super) fn note_compared(
     checker: &mut Checker<'_, '_>,
     written: &Written,
     (other, its_type): (&Written, &Type),
-) {
+) -> Option<Type> {
     if let (Expression::Variable(variable), Some(kind)) = (&written.node, inventory_type(checker, written))
         && *its_type == Type::String
         && !checker.is_built_in
         && inventory_type(checker, other).is_none()
         && Provenance::of(other, |it| checker.provenance(it)) == Provenance::Measured
     {
-        checker.learned.typed_variables.insert(variable.name.span, kind);
+        checker
+            .learned
+            .typed_variables
+            .insert(variable.name.span, kind.clone());
+        return Some(kind);
     }
+    None
 }

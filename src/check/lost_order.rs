@@ -5,6 +5,7 @@ use super::error::misleading::Misreading;
 use super::number_origin::Origin;
 use super::numbers::origin;
 use crate::diagnostic::{Span, Spanned};
+use crate::inventory::NodeName;
 use crate::syntax::{ArithmeticOperator, Expression};
 
 type Written = Spanned<Expression>;
@@ -33,8 +34,27 @@ pub(super) fn note_set_operation(
 ) {
     let moves_node = operator == ArithmeticOperator::Add
         && (takes_out(checker, left, right) || takes_out(checker, right, left));
-    if moves_node || has_own_order(checker, left) {
+    let summed = [left, right].map(|it| summed_nodes(checker, it));
+    let is_listed = operator == ArithmeticOperator::Add
+        && matches!(&summed, [Some(one), Some(two)] if !one.iter().chain(two).is_sorted());
+    if moves_node || is_listed || has_own_order(checker, left) {
         checker.scope.origins.insert(sign, Origin::Reordered);
+    }
+}
+
+/// The nodes of `a + b + c`, as they are written.
+fn summed_nodes(checker: &Checker<'_, '_>, written: &Written) -> Option<Vec<NodeName>> {
+    match &written.node {
+        Expression::Name(name) => Some(vec![checker.inventory.find(name)?]),
+        Expression::Group(inner) => summed_nodes(checker, inner),
+        Expression::Arithmetic {
+            left,
+            operator,
+            right,
+        } if operator.node == ArithmeticOperator::Add => {
+            Some([summed_nodes(checker, left)?, summed_nodes(checker, right)?].concat())
+        }
+        _ => None,
     }
 }
 

@@ -168,24 +168,6 @@ pub(super) fn report_on(on: &On, set: Option<&NodeSet>, inventory: &Inventory, f
     }
 }
 
-/// Outside of any `on`, a `skip` ends the runbook.
-pub(super) fn report_outer_skips(body: &Block, findings: &mut Findings) {
-    let mut own = Vec::new();
-    collect_own(body, &mut own);
-    let mut in_loops = Vec::new();
-    for statement in own {
-        if let Statement::For { body, .. } = &statement.node {
-            collect_own(body, &mut in_loops);
-        }
-    }
-    if let Some(skip) = in_loops
-        .iter()
-        .find(|it| matches!(it.node, Statement::Simple(SimpleWord::Skip, _)))
-    {
-        findings.push_overridable(Misreading::SkipInLoop.at(skip.span));
-    }
-}
-
 /// The commands or blocks inside the expressions of a script. They are evaluated, not run as steps.
 pub(super) fn find_inline<T: Tree>(root: &dyn Tree) -> Vec<&T> {
     let node = root as &dyn Any;
@@ -391,6 +373,12 @@ fn find_in_calls(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
         let Some(input) = option(call, "input") else {
             continue;
         };
+        if hints
+            .text_at(input.span)
+            .is_some_and(|it| it.starts_with('\'') && it.ends_with("\\n'"))
+        {
+            found.push(Misreading::EscapeInSingleQuotes.at(input.span));
+        }
         let text = hints.text_at(input.span).filter(is_quoted).unwrap_or_default();
         if loses_nesting(text) {
             found.push(Misreading::LostIndentation.at(input.span));

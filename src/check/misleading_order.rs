@@ -5,6 +5,7 @@ use std::collections::HashSet;
 
 use super::denied::acts;
 use super::error::misleading::{Misleading, Misreading};
+use super::findings::Findings;
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{Block, On, SimpleWord, Statement, Tree, Verb, find_all};
 
@@ -58,15 +59,35 @@ pub(super) fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
             Some(Statement::Simple(SimpleWord::Fail, _))
         );
         for statement in block.iter().rev().skip(1) {
-            if ends_with_failure
-                && matches!(&statement.node, Statement::Verb(call) if call.name.node == "copy")
-            {
+            if ends_with_failure && is_copy(statement) {
                 found.push(Misreading::CopyBeforeFail.at(statement.span));
             }
             if let Statement::Within { body, .. } | Statement::Locally(body) = &statement.node {
                 let finally = body.iter().find(|it| matches!(it.node, Statement::Finally(_)));
                 found.extend(finally.map(|it| Misreading::LateFinally.at(it.span)));
             }
+        }
+    }
+}
+
+/// Outside of any `on`, a `skip` ends the runbook, and not only its loop or its `locally`.
+pub(super) fn report_outer_skips(body: &Block, findings: &mut Findings) {
+    let is_skip = |it: &&Spanned<Statement>| matches!(it.node, Statement::Simple(SimpleWord::Skip, _));
+    for statement in own_statements(body) {
+        let (inner, misreading) = match &statement.node {
+            Statement::For { body, .. } => (own_statements(body), Misreading::SkipInLoop),
+            Statement::Locally(body) => (own_statements(body), Misreading::SkipInLocally),
+            _ => continue,
+        };
+        let Some(skip) = inner.iter().position(is_skip) else {
+            continue;
+        };
+        // A `locally` that changes nothing after its `skip` is a test for the whole runbook.
+        let skips_own_change = inner[skip..].iter().any(|it| changes(it))
+            && body.last().is_some_and(|it| it.span.start > statement.span.start);
+        if matches!(misreading, Misreading::SkipInLoop) || skips_own_change {
+            findings.push_overridable(misreading.at(inner[skip].span));
+            return;
         }
     }
 }
@@ -82,6 +103,10 @@ fn find_call_before_change(own: &[&Spanned<Statement>], verbs: &HashSet<&str>) -
         .then_some(own[call].span)
 }
 
+fn is_copy(statement: &Spanned<Statement>) -> bool {
+    matches!(&statement.node, Statement::Verb(call) if call.name.node == "copy")
+}
+
 fn changes(statement: &Spanned<Statement>) -> bool {
     match &statement.node {
         Statement::Command(call) => call.acts,
@@ -92,17 +117,20 @@ fn changes(statement: &Spanned<Statement>) -> bool {
     }
 }
 
-/// A `skip` after a change that a failure would take back: a `copy`, or a command after an `undo`.
+/// A `skip` after a change that a failure would take back: a `copy`, or a change before or after an `undo`.
 fn find_skip_after_change(own: &[&Spanned<Statement>], skipping: &HashSet<&str>) -> Option<Span> {
-    let mut undo_end = None;
+    let (mut undo_end, mut has_changed) = (None, false);
     let change = own.iter().position(|it| match &it.node {
         Statement::Undo { .. } => {
             undo_end.get_or_insert(it.span.end);
+            has_changed
+        }
+        _ if undo_end.is_none() && changes(it) && !is_copy(it) => {
+            has_changed = true;
             false
         }
         Statement::Command(call) => call.acts && undo_end.is_some_and(|end| end <= it.span.start),
-        Statement::Verb(call) => call.name.node == "copy",
-        _ => false,
+        _ => is_copy(it),
     })?;
     // In the `else` of the block with the change, that has not been made, or has been taken back.
     let is_inside = |block: &Block, at: Span| {

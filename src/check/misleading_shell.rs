@@ -6,8 +6,8 @@ use regex::Regex;
 
 use super::error::misleading::Misreading;
 use crate::shell::{
-    CommandText, expands_unset, has_doubtful_echo, has_escape, has_unawaited_output, may_evaluate_braces,
-    needs_bash,
+    CommandText, expands_unset, has_doubtful_echo, has_escape, has_open_document, has_unawaited_output,
+    may_evaluate_braces, needs_bash,
 };
 use crate::value::{Echo, Placement, Type, names_several};
 
@@ -63,6 +63,9 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
     let text = command.text();
     if IGNORED_INTERPRETER.is_match(text) {
         return Some(Misreading::IgnoredInterpreter);
+    }
+    if has_open_document(text) {
+        return Some(Misreading::OpenDocument);
     }
     if is_probe && has_unawaited_output(text) {
         return Some(Misreading::UnawaitedOutput);
@@ -150,6 +153,14 @@ pub(super) fn misread_value(
         return Some(Misreading::ListAsJson);
     }
     let is_truth = *kind == Type::Bool || (!is_written && known.iter().any(|it| it == "yes" || it == "no"));
+    if placement.is_awk_variable {
+        if is_truth && !command.contains("\"yes\"") && !command.contains("\"no\"") {
+            return Some(Misreading::BoolAsYes);
+        }
+        if matches!(kind, Type::Percent | Type::Size | Type::Duration) && command.contains(['<', '>']) {
+            return Some(Misreading::UnitInAwk);
+        }
+    }
     // It may be a `true` from JSON.
     if *kind == Type::Any && COMPARED_WITH_TRUE.is_match(command) {
         return Some(Misreading::BoolAsYes);

@@ -186,7 +186,7 @@ fn check_declared(
     let body = body_of(main);
     if extent == Extent::Whole {
         idle::report_idle_texts(&body, findings);
-        misleading::report_outer_skips(&body, findings);
+        misleading_order::report_outer_skips(&body, findings);
         given::report_environment(inventory, findings);
     }
     for module in modules.iter().filter(|it| !it.is_built_in).chain([main]) {

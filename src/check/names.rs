@@ -3,7 +3,6 @@ use std::sync::Arc;
 use super::checker::{Body, Checker, Definition, RowNames};
 use super::collect::Found;
 use super::empty_values::{has_empty_text, innermost_loop, require_text};
-use super::error::lost::ShellWarning;
 use super::error::misleading::Misreading;
 use super::error::{CommandError, NameError};
 use super::given::{given_parts, parts_given_to};
@@ -294,35 +293,6 @@ impl Checker<'_, '_> {
             .and_then(|it| self.scope.origins.get(&it.span));
         matches!(kind, Type::List(_))
             || (*kind == Type::Any && variable.fields.is_empty() && origin == Some(&Origin::Column))
-    }
-
-    /// A list in the text of `input=` becomes one line of words. Only the run knows whether a field of JSON is one.
-    pub(super) fn judge_input_lists(&mut self, template: &Template, splits_input: bool) {
-        if self.is_built_in {
-            return;
-        }
-        for (index, part) in template.parts.iter().enumerate() {
-            let TemplatePart::Variable(variable) = &part.node else {
-                continue;
-            };
-            // A size in a sentence is for people.
-            let next = template.parts.get(index + 1).map(|it| &it.node);
-            let is_prose = matches!(next, Some(TemplatePart::Text(it)) if it.starts_with([' ', '.']));
-            let (name, at) = (variable.name.node.clone(), part.span);
-            let Some(binding) = self.scope.get(&name) else {
-                continue;
-            };
-            if self.is_list(variable, &binding.kind) {
-                self.findings
-                    .push_overridable(ShellWarning::ListInInput { name, at });
-            } else if binding.kind == Type::Nodes && variable.fields.is_empty() {
-                self.warn_misleading(Misreading::FoldedSet, at);
-            } else if self.scope.origins.get(&binding.span) == Some(&Origin::ComputedUnit) && !is_prose {
-                self.warn_misleading(Misreading::ComputedUnit, at);
-            } else if binding.kind == Type::Any && !variable.fields.is_empty() && !splits_input {
-                self.learned.placements.entry(at).or_default().is_joined = true;
-            }
-        }
     }
 
     /// Gives a name to what an expression yields, or to each of its items.

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::checker::Checker;
+use super::conventions::names_leader;
+use super::denied::name_of;
 use super::empty_values::innermost_loop;
 use super::error::misleading::Misreading;
 use super::findings::Findings;
@@ -11,7 +13,7 @@ use super::misleading::uses_row;
 use super::scope::{Provenance, Role};
 use super::verdicts::Verdict;
 use crate::diagnostic::{Span, Spanned};
-use crate::syntax::{CompareOperator, Expression, Tree, Variable, Written, find_all};
+use crate::syntax::{CompareOperator, Expression, TemplatePart, Tree, Variable, Written, find_all};
 use crate::value::Type;
 
 /// Notes `$node is $leader`: a host that the inventory knows by another name differs from every node.
@@ -36,6 +38,21 @@ pub(super) fn note_node_text(
     let is_measured = Provenance::of(text, |it| checker.provenance(it)) == Provenance::Measured;
     if is_measured && !is_item && !is_accounted_for {
         checker.learned.node_texts.insert(operator, text.span);
+    }
+}
+
+/// Warns of `"$node" is $leader`, which compares letters.
+pub(super) fn judge_quoted_node(
+    checker: &mut Checker<'_, '_>,
+    node: &Written,
+    (text, kind): (&Written, &Type),
+) {
+    let Expression::Text(template) = &node.node else {
+        return;
+    };
+    let is_node = matches!(&template.parts[..], [part] if matches!(&part.node, TemplatePart::Variable(it) if it.full_name() == "node"));
+    if is_node && *kind != Type::Node && name_of(&text.node).is_some_and(|it| names_leader(&it)) {
+        checker.warn_misleading(Misreading::QuotedNode, node.span);
     }
 }
 

@@ -42,6 +42,9 @@ impl Checker<'_, '_> {
             return;
         }
         report_filters(filters, self.findings);
+        if filters.iter().all(|it| it.node.name.node == "trim") {
+            self.place_in_path(&source.node);
+        }
         if let Expression::Variable(list) = &source.node
             && filters.iter().any(|it| it.node.name.node == "count")
         {

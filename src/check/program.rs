@@ -195,6 +195,12 @@ impl EmptyMeaning {
 }
 
 impl Program {
+    /// Whether a value from JSON stands where a list would lose its brackets.
+    pub(crate) fn takes_no_list(&self, template: &Template, variable: &Variable, at: Span) -> bool {
+        let may_be_array = self.placements.get(&at).is_some_and(|it| it.may_be_array);
+        (may_be_array || !variable.fields.is_empty()) && template.follows_colon(at)
+    }
+
     /// How many keys of a sort need an unambiguous order, because only one end is used. Alphabetical order may break a
     /// tie in favour of the lowest name, but not of the highest: `r-9` sorts after `r-10`.
     pub(crate) fn picking_keys(&self, sort: Span, keys: &[(Spanned<String>, bool)]) -> usize {

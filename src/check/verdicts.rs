@@ -1,13 +1,14 @@
 //! Finds the comparisons that decide whether a runbook goes on, also behind `not`, a quantifier or a name.
 
 use std::cell::Cell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 
-use super::denied::{acts, goes_on_after_no};
+use super::denied::{acts, ends_block, goes_on_after_no};
 use super::value_source::{Definitions, MOST_NAMES};
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{
-    Block, CompareOperator, Expression, Literal, Quantifier, SimpleWord, Statement, Test, Tree, find_all,
+    Block, CompareOperator, Expression, Literal, Quantifier, SimpleWord, Statement, Test, Tree, Verb,
+    find_all,
 };
 
 /// A comparison in a `require`, `wait`, `check`, or an `if` that guards a change.
@@ -34,7 +35,7 @@ impl Verdict<'_> {
 
 /// A condition, and what depends on it.
 pub(super) enum Decision<'t> {
-    /// Of a `require`, `wait` or `check`.
+    /// Of a `require`, `wait` or `check`, or of an `if` whose `else` fails.
     Guard(&'t Spanned<Expression>),
     /// Of an `if` after whose no the runbook goes on, with the block for a yes.
     Refusal(&'t Spanned<Expression>, &'t Block),
@@ -55,6 +56,11 @@ pub(super) fn find_decisions(root: &dyn Tree) -> Vec<Decision<'_>> {
             Statement::If {
                 condition,
                 body,
+                otherwise: Some(otherwise),
+            } if fails(otherwise) && !ends_block(body) => found.push(Decision::Guard(condition)),
+            Statement::If {
+                condition,
+                body,
                 otherwise,
             } if goes_on_after_no(body, otherwise.as_ref()) => found.push(Decision::Refusal(condition, body)),
             Statement::If { condition, body, .. } => found.push(Decision::Choice(condition, body)),
@@ -62,6 +68,18 @@ pub(super) fn find_decisions(root: &dyn Tree) -> Vec<Decision<'_>> {
         }
     }
     found
+}
+
+fn fails(body: &Block) -> bool {
+    body.iter()
+        .any(|it| matches!(it.node, Statement::Simple(SimpleWord::Fail, _)))
+}
+
+/// Whether a block surely fails, also in a verb, or only asks a person whether to go on.
+fn objects(body: &Block, failing_verbs: &HashSet<&str>) -> bool {
+    let calls_one = |it: &Spanned<Statement>| matches!(&it.node, Statement::Verb(call) if failing_verbs.contains(call.name.node.as_str()));
+    let asks = |it: &Spanned<Statement>| matches!(it.node, Statement::Confirm { .. });
+    fails(body) || body.iter().any(calls_one) || (body.iter().any(asks) && !acts(body))
 }
 
 fn compares_with_zero(condition: &Spanned<Expression>) -> bool {
@@ -72,15 +90,17 @@ fn compares_with_zero(condition: &Spanned<Expression>) -> bool {
 
 pub(super) fn find_verdicts<'t>(root: &'t dyn Tree, definitions: &'t Definitions<'t>) -> Vec<Verdict<'t>> {
     let mut found = Vec::new();
+    let failing_verbs = find_all::<Verb>(root).into_iter().filter(|it| fails(&it.body));
+    let failing_verbs = HashSet::from_iter(failing_verbs.map(|it| it.name.node.as_str()));
     for decision in find_decisions(root) {
         let (condition, passing, refuses) = match decision {
             Decision::Guard(condition) => (condition, true, true),
-            Decision::Refusal(condition, body) => {
-                let fails = body
-                    .iter()
-                    .any(|it| matches!(it.node, Statement::Simple(SimpleWord::Fail, _)));
-                (condition, false, fails)
+            Decision::Refusal(condition, body) | Decision::Choice(condition, body)
+                if objects(body, &failing_verbs) =>
+            {
+                (condition, false, true)
             }
+            Decision::Refusal(condition, _) => (condition, false, false),
             // "If there are any" and "if there are none" count whatever there is.
             Decision::Choice(condition, body) if acts(body) && !compares_with_zero(condition) => {
                 (condition, true, false)

@@ -101,7 +101,7 @@ impl Context<'_> {
             return Ok(Value::text(checked_text(&command, command.as_str())));
         }
         if matches!(value, Value::List(_))
-            && template.takes_no_list(variable, at)
+            && self.program.takes_no_list(template, variable, at)
             && template.is_json_value(at)
         {
             return Ok(Value::unknown(crate::messages::list_without_brackets(

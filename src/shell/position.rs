@@ -227,6 +227,9 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
                 (tests_operand && role == WordRole::Argument) || starts == mark.to_string();
             placement.needs_one_line = takes_names && role != WordRole::Assigned;
             placement.meets_login_shell = meets_login_shell && role == WordRole::Argument;
+            placement.is_awk_variable = program.ends_with("awk")
+                && role == WordRole::Argument
+                && word.span.slice(source).ends_with(&format!("={mark}"));
             placement.is_assigned = role == WordRole::Assigned;
             placement.is_wrapped = role == WordRole::Argument && program.starts_with(mark);
             placement.is_loop = matches!(statement.command, Command::Compound(CompoundCommand::For(_)));

@@ -86,7 +86,7 @@ impl Expression {
 /// Whether it is a word, a text in quotes with no value but `$node`, or a list of those.
 pub(crate) fn is_written_text(written: &Expression) -> bool {
     match written {
-        Expression::Word(_) => true,
+        Expression::Word(_) | Expression::Literal(crate::syntax::Literal::Int(_)) => true,
         Expression::Text(template) => find_all::<Variable>(template)
             .iter()
             .all(|it| it.name.node == "node"),

@@ -85,6 +85,10 @@ pub(crate) struct Placement {
     pub is_glob: bool,
     /// Whether a variable of the shell gets it.
     pub is_assigned: bool,
+    /// It is the value in `awk -v name=VALUE`.
+    pub is_awk_variable: bool,
+    /// It may be a list from JSON, which would lose its brackets.
+    pub may_be_array: bool,
     /// Whether it is a whole statement among others, so that a `command` with several parts needs braces.
     pub is_statement: bool,
     /// Whether it is a `command` with nothing around it.

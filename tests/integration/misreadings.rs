@@ -907,6 +907,70 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        "verb prune(r: string, cur: string) < if $r is not $cur < run \"save $r\" > >\non a <\nlet cur = probe \"true\"\nfor r in (probe \"seq 2\" | lines) < prune $r $cur >\n>",
+        None,
+    ),
+    (
+        "verb prune(r: string, cur: string) < if $r is not $cur < run \"save $r\" > >\non a <\nlet cur = probe \"echo 1\"\nfor r in (probe \"seq 2\" | lines) < prune cur=$cur r=$r >\n>",
+        Some("[2]"),
+    ),
+    (
+        "verb prune(r: string, cur: string) < if $r is not $cur < run \"save $r\" > >\non a <\nlet cur = probe \"true\"\nprune new $cur\n>",
+        Some("[new]"),
+    ),
+    (
+        "guard is-old(r: string, cur: string) < check $r is not $cur >\non a <\nlet cur = probe \"true\"\nfor r in (probe \"seq 2\" | lines) < if holds is-old $r $cur < run \"save $r\" > >\n>",
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; let p = "old/$e" | trim; run "save $p" >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "true"; run "xargs save" input="old/$e\n" >"#,
+        None,
+    ),
+    (
+        r#"on a < let e = probe "echo x"; run "xargs save" input="old/$e\n" >"#,
+        Some("[old/x]"),
+    ),
+    (
+        r#"on a < if (probe "echo up && echo failed") is not "failed" < run "save x" > else < fail "failed" > >"#,
+        None,
+    ),
+    (
+        r#"on a < if (probe "echo up && echo up") is not "failed" < run "save x" > else < fail "failed" > >"#,
+        Some("[x]"),
+    ),
+    (
+        "verb give-up() < fail \"failed\" >\non a < if (probe \"echo up && echo failed\") is \"failed\" < give-up >; run \"save x\" >",
+        None,
+    ),
+    (
+        r#"on a < if (probe "echo up && echo failed") is "failed" < confirm "Go on?" >; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < if (probe "echo Timing && echo 1") is 1 < fail "in recovery" >; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < if (probe "echo none") is 1 < fail "in recovery" >; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let ids = '{"ids": [7]}' | json | get ids; run "cat >saved" input="""{"ids": $ids}""" >"#,
+        None,
+    ),
+    (
+        r#"on a < let ids = '{"ids": [7, 8]}' | json | get ids; run "cat >saved" input="$ids\n" >"#,
+        None,
+    ),
+    (
+        r#"on a < let id = '{"id": 7}' | json | get id; run "cat >saved" input="""{"id": $id}""" >"#,
+        Some("{\"id\": 7}"),
+    ),
+    (
         "locally <\nlet j = probe \"\"\"echo '{\"p\":[80]}'\"\"\" | json\nrun \"cat >saved\" input=\"\"\"{\"p\": ${j.p}}\\n\"\"\"\n>",
         None,
     ),
@@ -3248,6 +3312,39 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        "run \"set -e\ncat >f <<EOF\nport=80\n  EOF\nsave\"",
+        "run \"set -e\ncat >f <<EOF\nport=80\nEOF\nsave\"",
+    ),
+    (
+        "run \"set -e\ncat >f <<'EOF'\nport=80\nEOF \nsave\"",
+        "run \"cat >f <<-'EOF'\nport=80\n\tEOF\"",
+    ),
+    (
+        "run \"cat >f <<EOF\nport=80\nEOT\"",
+        r#"run "echo 'a <<b' \$((1 << 2))""#,
+    ),
+    (
+        r#"let dry = no; run "awk -v dry=$dry '!dry' f""#,
+        r#"let dry = no; run "awk -v dry=$dry 'dry == \"no\"' f""#,
+    ),
+    (
+        r#"let most = 80%; run "awk -v most=$most '\$5 > most' f""#,
+        r#"let most = 80% / 1%; run "awk -v most=$most '\$5 > most' f""#,
+    ),
+    (r#"run "cat >>f" input='a b\n'"#, r#"run "cat >>f" input="a b\n""#),
+    (
+        r#"run "drain"; undo < run "serve" >; if $v is "x" < skip "done" >; run "save""#,
+        r#"if $v is "x" < skip "done" >; run "drain"; undo < run "serve" >; run "save""#,
+    ),
+    (
+        r#"let leader = $v; if "$node" is $leader < skip "leader" >; run "save""#,
+        r#"let leader = $v; require ($leader in db); if $node is $leader < skip "leader" >; run "save""#,
+    ),
+    (
+        r#"for h in (c + a + b) < run "save $h" >"#,
+        r#"for h in (a + b + c) < run "save $h" >"#,
+    ),
     (r#"run "tr -d \\r <f""#, r#"run "tr -d \\\\r <f""#),
     (r#"run "grep a\\.b f""#, r#"run "grep 'a\\.b' f""#),
     (r#"run "x=a\\b && save \$x""#, r#"run "\\cp a\\ b c\\*""#),
@@ -3860,6 +3957,18 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        "fact current: string < probe \"id\" >\non a < for r in (probe \"ls\" | lines) < if $r is not current < run \"save $r\" > > >",
+        "fact current: string < probe \"id\" >\non a < let kept = current; for r in (probe \"ls\" | lines) < if $r is not $kept < run \"save $r\" > > >",
+    ),
+    (
+        "fact current: string < probe \"id\" >\non a < show (probe \"ls\" | lines | where it is not current) >",
+        "fact current: string < probe \"id\" >\non a < show (probe \"ls\" | lines | where it is current) >",
+    ),
+    (
+        "param n: int = 1\nlocally < if $n is 1 < skip \"built\" >; run \"build\" >\non a < run \"save\" >",
+        "param n: int = 1\nlocally < run \"build\"; if $n is 1 < skip \"no change\" > >\non a < run \"save\" >",
+    ),
     (
         "fact boss: string < on any db < probe \"id\" > >\non db < if $node is not boss < run \"save\" > >",
         "fact boss: node < on any db < probe \"id\" > >\non db < if $node is not boss < run \"save\" > >",

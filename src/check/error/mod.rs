@@ -3,6 +3,7 @@ mod effects;
 pub(super) mod idle;
 pub(super) mod lost;
 pub(super) mod misleading;
+mod misleading_texts;
 mod names;
 mod nodes;
 pub(super) mod probes;

@@ -336,7 +336,11 @@ impl Expander<'_> {
     pub fn variable_in(&mut self, scope: &Scope, template: &Template, variable: &Variable, at: Span) -> Code {
         let code = self.variable(scope, variable)?;
         if template.is_json_value(at) {
-            let name = template.takes_no_list(variable, at).then(|| variable.full_name());
+            let name = self
+                .plan
+                .program
+                .takes_no_list(template, variable, at)
+                .then(|| variable.full_name());
             return Ok(format!(
                 "in_json({code}, {})",
                 awk_string(&name.unwrap_or_default())

@@ -172,11 +172,10 @@ impl Template {
         text.contains('"') && PLACE.is_match(&text)
     }
 
-    /// Whether a field of JSON stands right after a `:`, where a list would lose its brackets.
-    pub(crate) fn takes_no_list(&self, variable: &Variable, at: Span) -> bool {
+    /// Whether a part stands right after a `:`, as a value in an object of JSON does.
+    pub(crate) fn follows_colon(&self, at: Span) -> bool {
         let before = self.parts.iter().take_while(|it| it.span != at).last();
-        !variable.fields.is_empty()
-            && matches!(before.map(|it| &it.node), Some(TemplatePart::Text(it)) if it.trim_end_matches([' ', '\'']).ends_with(':'))
+        matches!(before.map(|it| &it.node), Some(TemplatePart::Text(it)) if it.trim_end_matches([' ', '\'']).ends_with(':'))
     }
 
     /// Whether what follows a part looks like the name of a field, as in `"$row.name"`.
