@@ -1,6 +1,6 @@
 //! Finds the parameters to which every call gives something that the author has written out.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use super::command_use::CommandUse;
 use crate::diagnostic::Span;
@@ -17,13 +17,13 @@ pub(super) enum Argument {
 /// Parameters are identified by the span of their declaration.
 #[derive(Debug, Default)]
 pub(super) struct ArgumentFlow {
-    /// Each parameter, with a place where it stands in a command or a path.
+    /// Each parameter, with a place where it stands in a command or a path, or spares an item.
     pub(super) uses: Vec<(Span, Span)>,
     /// Each parameter of type `command`, with a place where it runs.
     pub(super) commands: Vec<(Span, CommandUse)>,
     pub(super) arguments: Vec<(Span, Argument)>,
-    /// The pairs of parameters whose difference lets their verb or guard go on.
-    pub(super) differences: HashSet<(Span, Span)>,
+    /// The pairs of parameters whose difference lets their verb or guard go on, with where the second is compared.
+    pub(super) differences: HashMap<(Span, Span), Span>,
 }
 
 impl ArgumentFlow {

@@ -148,6 +148,7 @@ pub(super) struct Learned {
     pub(super) one_line: BTreeSet<Span>,
     pub(super) doubts_rows: BTreeSet<Span>,
     pub(super) refusals: BTreeSet<Span>,
+    pub(super) exceptions: BTreeSet<Span>,
     /// The measured texts that are compared with a node, by the operator.
     pub(super) node_texts: BTreeMap<Span, Span>,
     pub(super) nonempty: BTreeMap<Span, (super::program::EmptyMeaning, String)>,

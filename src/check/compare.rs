@@ -1,4 +1,6 @@
 use super::checker::Checker;
+use super::conventions::names_leader;
+use super::denied::name_of;
 use super::empty_values::{
     note_exception, note_excluded_variable, note_exclusion, note_pattern, note_test_for_empty,
 };
@@ -162,8 +164,8 @@ impl Checker<'_, '_> {
             _ => false,
         };
         if passes_by_difference {
-            note_exception(self, left, right);
-            note_exception(self, right, left);
+            note_exception(self, left, right, right.span);
+            note_exception(self, right, left, left.span);
         }
         if !self.rows.is_empty() && compares_constants(&left.node, right) {
             self.warn_misleading(Misreading::QuotedColumn, left.span);
@@ -175,7 +177,7 @@ impl Checker<'_, '_> {
             self.warn_misleading(Misreading::ValueInPattern, right.span);
         }
         if matches!(operator.node, O::In | O::NotIn) {
-            return self.compare_in(&one, left, words, right);
+            return self.compare_in(&one, left, operator, right);
         }
         // A constant text is read as what stands on the other side.
         if let Some(text) = constant_text(&right.node)
@@ -187,6 +189,12 @@ impl Checker<'_, '_> {
         {
             if let Expression::Text(template) = &right.node {
                 self.template(template);
+            }
+            if one == Type::Node
+                && self.inventory.find(&text).is_none()
+                && self.is_set_name(&text, right.span)
+            {
+                self.warn_misleading(Misreading::GroupInList, right.span);
             }
             if has_order(&one) || matches!(operator.node, O::Is | O::IsNot) {
                 return self.read_compared(&text, &one, right.span);
@@ -212,7 +220,7 @@ impl Checker<'_, '_> {
         if matches!(operator.node, O::Is | O::IsNot) {
             for ((this, its_type), other) in [((left, &one), (right, &two)), ((right, &two), (left, &one))] {
                 note_compared(self, this, other);
-                note_node_text(self, operator.span, its_type, other);
+                note_node_text(self, operator.span, its_type, (other.0, other.1));
                 judge_quoted_node(self, this, other);
             }
         } else if operator.node != O::Matches && one == Type::String && two == Type::String {
@@ -272,13 +280,20 @@ impl Checker<'_, '_> {
         }
     }
 
-    pub(super) fn compare_in(&mut self, one: &Type, left: &Written, words: &'static str, right: &Written) {
+    fn compare_in(
+        &mut self,
+        one: &Type,
+        left: &Written,
+        operator: &Spanned<CompareOperator>,
+        right: &Written,
+    ) {
+        let words = operator.node.words();
         if let Expression::List(items) = &right.node {
             for item in items {
                 let text = constant_text(&item.node);
                 match text {
                     Some(text) if is_text(one) || has_order(one) || matches!(one, Type::Node) => {
-                        if *one == Type::Node
+                        if (*one == Type::Node || name_of(&left.node).is_some_and(|it| names_leader(&it)))
                             && self.inventory.find(&text).is_none()
                             && self.is_set_name(&text, item.span)
                         {
@@ -289,6 +304,7 @@ impl Checker<'_, '_> {
                     }
                     _ => {
                         let two = self.infer(item);
+                        note_node_text(self, operator.span, one, (item, &two));
                         let two = if let Type::List(inner) = two { *inner } else { two };
                         if !are_alike(one, &two) {
                             self.cannot_compare(one, left, words, &two, item, None);

@@ -59,6 +59,7 @@ pub(super) fn check_bodies(
         if let Some(placement) = checker.learned.placements.get_mut(&at) {
             (placement.needs_text, placement.touches_value) = (false, false);
         }
+        checker.learned.nonempty.remove(&at);
     }
     checker.learned
 }

@@ -20,7 +20,7 @@ use crate::shell::{CommandText, place_values};
 use crate::syntax::{
     CommandCall, CompareOperator, Expression, NodeExpression, Template, TemplatePart, Variable, find_all,
 };
-use crate::value::{Type, quote};
+use crate::value::{Placement, Type, quote};
 
 pub(super) fn require_text(checker: &mut Checker<'_, '_>, variable: &Variable, meaning: EmptyMeaning) {
     let name = format!("${}", variable.name.node);
@@ -102,17 +102,23 @@ fn exclusion_by(name: &str) -> EmptyMeaning {
 }
 
 /// Notes the one item that a loop or a `where` spares, as in `if $release is not $current`. The caller knows that a
-/// difference between the two lets the runbook go on.
+/// difference between the two lets the runbook go on. Behind a call, `compared_at` is the operand in its body.
 pub(super) fn note_exception(
     checker: &mut Checker<'_, '_>,
     item: &Spanned<Expression>,
     spared: &Spanned<Expression>,
+    compared_at: Span,
 ) {
     let is_of_row = !checker.rows.is_empty() && uses_row(item, &|name| checker.is_column(name));
     if checker.is_built_in {
         return;
     }
     let turn = innermost_loop(checker, item);
+    let is_loop_item = matches!(&item.node, Expression::Variable(it)
+        if checker.scope.get(&it.name.node).is_some_and(|it| it.role == Role::Loop));
+    if (is_of_row || is_loop_item) && matches!(spared.node, Expression::Variable(_)) {
+        checker.learned.exceptions.insert(compared_at);
+    }
     for variable in plain_variables(&spared.node) {
         let Some(value) = checker.scope.get(&variable.name.node) else {
             continue;
@@ -120,12 +126,28 @@ pub(super) fn note_exception(
         let is_other_node = names_leader(&variable.full_name())
             && find_all::<Variable>(item).iter().any(|it| it.name.node == "node");
         let is_item = is_of_row || is_other_node || turn > Some(value.span);
-        let is_unseen = matches!(
-            (value.role, value.provenance),
-            (Role::Value | Role::Parameter, Provenance::Measured) | (Role::Parameter, Provenance::Given)
-        );
-        if is_item && is_unseen && !value.may_be_empty {
+        if !is_item || value.may_be_empty {
+            continue;
+        }
+        let (role, provenance, declared) = (value.role, value.provenance, value.span);
+        let is_list = matches!(value.kind, Type::List(_) | Type::Nodes);
+        if matches!(role, Role::Value | Role::Parameter) && provenance == Provenance::Measured {
             require_text(checker, variable, EmptyMeaning::SparesNothing);
+        }
+        if role != Role::Parameter {
+            continue;
+        }
+        checker.scope.flow.uses.push((declared, variable.name.span));
+        if provenance == Provenance::Given && !is_list && matches!(spared.node, Expression::Variable(_)) {
+            let placement = Placement {
+                is_exception: true,
+                ..Placement::default()
+            };
+            let name = variable.name.node.clone();
+            checker
+                .learned
+                .word_parameters
+                .push((name, spared.span, placement));
         }
     }
     if spares_in_each_turn(checker, turn, spared) || (is_of_row && is_text_fact(checker, spared)) {
@@ -133,7 +155,7 @@ pub(super) fn note_exception(
     }
     // Only the caller knows which of two parameters is the item.
     if let (Some(item), Some(spared)) = (parameter_of(checker, item), parameter_of(checker, spared)) {
-        checker.scope.flow.differences.insert((item, spared));
+        checker.scope.flow.differences.insert((item, spared), compared_at);
     }
 }
 
@@ -144,8 +166,8 @@ pub(super) fn note_passed_exceptions(
 ) {
     for (one, item) in arguments {
         for (two, spared) in arguments {
-            if checker.scope.flow.differences.contains(&(*one, *two)) {
-                note_exception(checker, item, spared);
+            if let Some(&compared_at) = checker.scope.flow.differences.get(&(*one, *two)) {
+                note_exception(checker, item, spared, compared_at);
             }
         }
     }
@@ -170,7 +192,7 @@ fn is_text_fact(checker: &Checker<'_, '_>, written: &Spanned<Expression>) -> boo
     };
     let fact = checker.declared.facts.get(&checker.module, name);
     fact.is_some_and(|it| matches!(it.item.kind, Type::String | Type::Path))
-        && !(!checker.rows.is_empty() && uses_row(written, &|name| checker.is_column(name)))
+        && (checker.rows.is_empty() || !uses_row(written, &|name| checker.is_column(name)))
 }
 
 /// Whether a loop over measured items looks up the one to spare on every iteration. The value could also be a setting
@@ -294,6 +316,13 @@ pub(super) fn note_test_for_empty(checker: &mut Checker<'_, '_>, variable: &Vari
     };
     binding.may_be_empty = true;
     let (since, name) = (binding.span, format!("${}", variable.name.node));
+    checker
+        .scope
+        .flow
+        .differences
+        .retain(|(_, spared), _| *spared != since);
+    let parameters = &mut checker.learned.word_parameters;
+    parameters.retain(|(known, _, place)| !(place.is_exception && *known == variable.name.node));
     let nonempty = &mut checker.learned.nonempty;
     let is_exception = |(meaning, known): &(EmptyMeaning, String)| {
         matches!(meaning, EmptyMeaning::SparesNothing | EmptyMeaning::WidensText) && *known == name

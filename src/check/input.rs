@@ -90,8 +90,12 @@ pub(super) fn judge_input_values(checker: &mut Checker<'_, '_>, template: &Templ
         } else if checker.scope.origins.get(&binding.span) == Some(&Origin::ComputedUnit) && !is_prose {
             checker.warn_misleading(Misreading::ComputedUnit, at);
         } else if binding.kind == Type::Any && !splits_input {
+            // On a line of its own, a list may be meant as a line for each item.
+            let is_line = matches!(next, Some(TemplatePart::Text(it)) if it.starts_with('\n'))
+                && previous.is_none_or(|it| matches!(it, TemplatePart::Text(it) if it.ends_with('\n')));
             let placement = checker.learned.placements.entry(at).or_default();
-            (placement.is_joined, placement.may_be_array) = (true, true);
+            placement.is_joined = is_line || !variable.fields.is_empty();
+            placement.may_be_array = true;
         }
     }
 }

@@ -23,6 +23,12 @@ static WANTS_TRUE: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
+/// A comparison with 1 or 0, a `case` for one of these, or a `printf` that makes JSON.
+static WANTS_OTHER_TRUTH: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"\p{Co} [=!]?= ['"]?[01]\b|\bcase \p{Co} in\s+[\w|]*\b(true|false|0|1)\b|": *%s[,}]"#)
+        .expect("it is tested")
+});
+
 /// `[ VALUE ]`, which also holds for `no`.
 static TESTED_ALONE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(\[|\btest) (! |-n )?\p{Co}( \]| *($|[;&|\n]))").expect("it is tested"));
@@ -157,7 +163,10 @@ pub(super) fn misread_value(
         if is_truth && !command.contains("\"yes\"") && !command.contains("\"no\"") {
             return Some(Misreading::BoolAsYes);
         }
-        if matches!(kind, Type::Percent | Type::Size | Type::Duration) && command.contains(['<', '>']) {
+        let mut programs = command.split('\'').skip(1).step_by(2);
+        let has_unit = matches!(kind, Type::Size | Type::Duration)
+            || (*kind == Type::Percent && !command.replace(' ', "").contains("+0"));
+        if has_unit && programs.any(|it| it.contains(['<', '>'])) {
             return Some(Misreading::UnitInAwk);
         }
     }
@@ -166,5 +175,10 @@ pub(super) fn misread_value(
         return Some(Misreading::BoolAsYes);
     }
     let is_tested = (placement.names_file || placement.needs_item) && TESTED_ALONE.is_match(command);
-    (is_truth && (is_tested || WANTS_TRUE.is_match(command))).then_some(Misreading::BoolAsYes)
+    let mut words = command.split(|it: char| !it.is_alphanumeric());
+    let is_misread = is_tested
+        || placement.is_statement
+        || WANTS_TRUE.is_match(command)
+        || (WANTS_OTHER_TRUTH.is_match(command) && !words.any(|it| it == "yes" || it == "no"));
+    (is_truth && is_misread).then_some(Misreading::BoolAsYes)
 }

@@ -320,6 +320,7 @@ fn make_program(
         one_line: learned.one_line,
         doubts_rows: learned.doubts_rows,
         refusals: learned.refusals,
+        exceptions: learned.exceptions,
         nonempty: learned.nonempty,
         file_parameters: learned.file_parameters,
         typed_variables: learned.typed_variables,

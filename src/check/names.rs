@@ -6,6 +6,7 @@ use super::empty_values::{has_empty_text, innermost_loop, require_text};
 use super::error::misleading::Misreading;
 use super::error::{CommandError, NameError};
 use super::given::{given_parts, parts_given_to};
+use super::listed_words::constant_text;
 use super::misleading::uses_row;
 use super::number_origin::Origin;
 use super::numbers::origin;
@@ -20,7 +21,7 @@ use crate::syntax::{
     Arguments, CommandCall, Expression, GuardCall, Statement, Template, TemplatePart, Tree, Variable,
     VerbCall, find_all,
 };
-use crate::value::{Column, Echo, Placement, Type};
+use crate::value::{Column, Echo, Placement, Type, names_several};
 
 impl Checker<'_, '_> {
     /// Whether `name` is a group, or a fact that may give nodes.
@@ -314,6 +315,9 @@ impl Checker<'_, '_> {
                     .any(|it| self.has_written_escape(it)));
         let (has_empty_text, turn) = (has_empty_text(self, &written.node), innermost_loop(self, written));
         let is_listed = self.is_listed(written);
+        if role == Role::Loop && origin(written, &self.scope) == Some(Origin::Pattern) {
+            self.scope.origins.insert(name.span, Origin::Pattern);
+        }
         let template = match &written.node {
             Expression::Text(template) => Some(Arc::new(template.clone())),
             Expression::Variable(other) => self
@@ -398,10 +402,23 @@ impl Checker<'_, '_> {
                     .path_parameters
                     .push((given.name.clone(), at, needs_text));
             }
-            if names_file {
-                self.learned.file_parameters.push((given.name, at));
+            if !names_file {
+                continue;
             }
+            if self.lists_pattern_by_default(&given.name) {
+                self.warn_misleading(Misreading::QuotedWildcard, at);
+            }
+            self.learned.file_parameters.push((given.name, at));
         }
+    }
+
+    fn lists_pattern_by_default(&self, parameter: &str) -> bool {
+        let declared = self.declared.parameters.iter().find(|it| it.name == parameter);
+        let Some(Expression::List(items)) = declared.and_then(|it| Some(&it.default.as_ref()?.node)) else {
+            return false;
+        };
+        let mut texts = items.iter().filter_map(|it| constant_text(&it.node));
+        texts.any(|it| names_several(&it))
     }
 
     /// Warns of a text that is meant as several arguments, or as none. A given one is judged when it is known.

@@ -21,7 +21,7 @@ pub(super) fn note_node_text(
     checker: &mut Checker<'_, '_>,
     operator: Span,
     node: &Type,
-    (text, kind): (&Written, &Type),
+    (text, kind): (&Spanned<Expression>, &Type),
 ) {
     // A bare name without a type is an error already.
     let is_text = *kind == Type::String || (*kind == Type::Any && !matches!(text.node, Expression::Name(_)));
@@ -31,10 +31,14 @@ pub(super) fn note_node_text(
     // A table or a list may well have hosts of other clusters.
     let is_item = (!checker.rows.is_empty() && uses_row(text, &|name| checker.is_column(name)))
         || innermost_loop(checker, text).is_some();
-    let is_accounted_for = find_all::<Variable>(text).iter().any(|it| {
+    let is_looked_up =
+        |it: &Expression| name_of_value(it).is_some_and(|it| checker.scope.looked_up.contains(&it));
+    let is_passed = |it: &&Variable| {
         let binding = checker.scope.get(&it.name.node);
-        binding.is_some_and(|it| it.is_looked_up || matches!(it.role, Role::Parameter | Role::Given))
-    });
+        binding.is_some_and(|it| matches!(it.role, Role::Parameter | Role::Given))
+    };
+    let is_accounted_for = find_all::<Expression>(text).into_iter().any(is_looked_up)
+        || find_all::<Variable>(text).iter().any(is_passed);
     let is_measured = Provenance::of(text, |it| checker.provenance(it)) == Provenance::Measured;
     if is_measured && !is_item && !is_accounted_for {
         checker.learned.node_texts.insert(operator, text.span);
@@ -50,7 +54,10 @@ pub(super) fn judge_quoted_node(
     let Expression::Text(template) = &node.node else {
         return;
     };
-    let is_node = matches!(&template.parts[..], [part] if matches!(&part.node, TemplatePart::Variable(it) if it.full_name() == "node"));
+    let [part] = &template.parts[..] else {
+        return;
+    };
+    let is_node = matches!(&part.node, TemplatePart::Variable(it) if it.full_name() == "node");
     if is_node && *kind != Type::Node && name_of(&text.node).is_some_and(|it| names_leader(&it)) {
         checker.warn_misleading(Misreading::QuotedNode, node.span);
     }
@@ -70,11 +77,15 @@ pub(super) fn note_lookup(
         }
         _ => false,
     };
-    if is_lookup
-        && let Expression::Variable(variable) = &left.node
-        && let Some(binding) = checker.scope.get_mut(&variable.name.node)
-    {
-        binding.is_looked_up = true;
+    if is_lookup {
+        checker.scope.looked_up.extend(name_of_value(&left.node));
+    }
+}
+
+fn name_of_value(written: &Expression) -> Option<String> {
+    match written {
+        Expression::Variable(variable) => Some(format!("${}", variable.full_name())),
+        other => name_of(other),
     }
 }
 

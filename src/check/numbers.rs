@@ -1,6 +1,9 @@
 //! Finds numbers that may not mean what they seem to.
 
 use std::collections::HashMap;
+use std::sync::LazyLock;
+
+use regex::Regex;
 
 use super::error::values::ValueFinding;
 use super::fit::is_numeric;
@@ -10,8 +13,8 @@ use super::scope::{Role, Scope};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
 use crate::syntax::{
-    ArithmeticOperator, Block, CompareOperator, Expression, FilterCall, FilterForm, Literal, Statement,
-    TemplatePart, Variable, find_all,
+    ArithmeticOperator, Block, CommandCall, CompareOperator, Expression, FilterCall, FilterForm, Literal,
+    Statement, TemplatePart, Variable, find_all,
 };
 use crate::value::{Type, names_several};
 
@@ -103,6 +106,17 @@ pub(super) fn remember_column(name: &str, cell: &Spanned<Expression>, scope: &mu
     }
 }
 
+/// Whether a command prints the names of files with spaces between them.
+fn lists_on_one_line(call: &CommandCall) -> bool {
+    static JOINED: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(
+            r#"\b(ls|find) .*(\| *(xargs( echo)?|tr ['"](\\n|\n)['"] ['"] ['"]|paste -s[^|,]*)|-printf ['"]%[pPf] ['"]) *$"#,
+        )
+        .expect("it is tested")
+    });
+    matches!(&call.command.node, Expression::Text(it) if JOINED.is_match(&it.with_placeholder("x")))
+}
+
 pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Origin> {
     let at = match &written.node {
         Expression::Group(inner) => return origin(inner, scope),
@@ -133,6 +147,11 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
             });
             return is_pattern.then_some(Origin::Pattern);
         }
+        Expression::List(items) => {
+            let mut origins = items.iter().filter_map(|it| origin(it, scope));
+            return origins.find(|it| *it == Origin::Pattern);
+        }
+        Expression::Command(call) => return lists_on_one_line(call).then_some(Origin::Joined),
         Expression::Literal(literal) => {
             // Both readings of `5.0` agree with everything.
             let is_fraction = literal.value().decimal()?.scale() > 0 && literal.value().is_untyped();

@@ -7,9 +7,9 @@ use regex::Regex;
 use super::error::misleading::Misreading;
 use crate::shell::{drops_backslash, expands_for_second_shell, expands_in_saved_code};
 
-/// `CORP\nagios` or `C:\temp`, at the start of a word.
+/// `CORP\nagios` or `C:\temp`, right after a quote.
 static WINDOWS_NAME: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"[\s'"=](\\\\[\w.-]+|[A-Z][A-Z0-9-]+|[A-Z]:)\\[enrt][a-z]"#).expect("it is tested")
+    Regex::new(r#"['"](\\\\[\w.-]+|[A-Z][A-Z0-9-]+|[A-Z]:)\\[enrt][a-z]"#).expect("it is tested")
 });
 
 /// The format of `printf` and the text of `echo -e`, whose escapes mean the same as quorate's.

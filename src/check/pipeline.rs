@@ -10,7 +10,7 @@ use super::numbers::{find_order, may_bring_order, origin};
 use super::scope::Provenance;
 use crate::diagnostic::Spanned;
 use crate::library::{FilterArguments, ParameterKind, filter_names, find_filter};
-use crate::syntax::{Arguments, CommandCall, Expression, FilterCall, FilterForm, On, find_all};
+use crate::syntax::{Arguments, CommandCall, Expression, FilterCall, FilterForm, On, TemplatePart, find_all};
 use crate::value::{Column, Type, Value};
 
 impl Checker<'_, '_> {
@@ -42,7 +42,10 @@ impl Checker<'_, '_> {
             return;
         }
         report_filters(filters, self.findings);
-        if filters.iter().all(|it| it.node.name.node == "trim") {
+        let is_path = !find_all::<TemplatePart>(source).iter().any(
+            |it| matches!(it, TemplatePart::Text(text) if text.contains(char::is_whitespace) || text.contains("://")),
+        );
+        if is_path && filters.iter().all(|it| it.node.name.node == "trim") {
             self.place_in_path(&source.node);
         }
         if let Expression::Variable(list) = &source.node

@@ -77,6 +77,8 @@ pub struct Program {
     pub(crate) doubts_rows: BTreeSet<Span>,
     /// The operators of the comparisons that fail the run unless their sides differ.
     pub(crate) refusals: BTreeSet<Span>,
+    /// The operands that name the one item which a loop spares.
+    pub(crate) exceptions: BTreeSet<Span>,
     /// The measured texts that are unknown if they are empty.
     pub(crate) nonempty: BTreeMap<Span, (EmptyMeaning, String)>,
     /// Where a parameter names a file for `rm` and its like.
@@ -186,7 +188,7 @@ impl EmptyMeaning {
             EmptyMeaning::NamesAnotherFile => crate::messages::empty_in_path(&bare),
             EmptyMeaning::NamesNoLeader => crate::messages::no_leader_named(&name),
             EmptyMeaning::ExcludesNobody => crate::messages::empty_as_node(&name),
-            EmptyMeaning::WidensText => crate::messages::empty_in_text(&name),
+            EmptyMeaning::WidensText => crate::messages::empty_in_text(&name.trim_matches('`')),
             EmptyMeaning::SparesNothing => crate::messages::empty_exception(&name),
             EmptyMeaning::MatchesEverything => crate::messages::empty_pattern(&name),
             EmptyMeaning::KeepsDefault => crate::messages::empty_option(&name),

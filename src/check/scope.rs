@@ -28,8 +28,6 @@ pub(super) struct Binding {
     pub(super) has_empty_text: bool,
     /// Whether the author expects it to be empty at times: that is its default, or the runbook tests for it.
     pub(super) may_be_empty: bool,
-    /// Whether the runbook has compared it with a set or a written word.
-    pub(super) is_looked_up: bool,
     /// Where the innermost loop is written whose item has gone into it.
     pub(super) turn: Option<Span>,
     /// Whether it has the names that `ls` or `find` has printed.
@@ -55,7 +53,6 @@ impl Binding {
             has_escape: false,
             has_empty_text: false,
             may_be_empty: false,
-            is_looked_up: false,
             turn: None,
             is_listed: false,
             template: None,
@@ -114,6 +111,8 @@ pub(super) struct Scope {
     pub(super) amount_facts: HashSet<String>,
     /// The lists that the runbook has counted, and so may know to be empty.
     pub(super) counted: HashSet<String>,
+    /// The values and facts that the runbook has compared with a set or a written word.
+    pub(super) looked_up: HashSet<String>,
     /// The values that an `if` or a `require` has shown not to be empty here, by their full names.
     pub(super) filled: Vec<String>,
     /// For each name of a text, the places of the values that went into it and may be rows.

@@ -5,6 +5,9 @@ use crate::value::Placement;
 
 /// What is wrong if the value of this name has this text at this place.
 pub(super) fn misread_words(name: &str, text: &str, placement: &Placement) -> Option<Misreading> {
+    if placement.is_exception {
+        return text.is_empty().then_some(Misreading::EmptyException);
+    }
     if placement.hazard.is_some() || placement.is_joined || placement.is_program {
         return None;
     }

@@ -349,7 +349,7 @@ impl Checker<'_, '_> {
         let (Expression::Text(template), false) = (written, self.is_built_in) else {
             return;
         };
-        if constant_text(written).is_some_and(|it| has_expansion(&it))
+        if has_expansion(&template.with_placeholder("x"))
             && let Some(part) = template.parts.first()
         {
             self.warn_misleading(Misreading::QuotedExpansion, part.span);

@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::collections::{BTreeSet, HashSet};
 
-use super::denied::{acts, ends_block, goes_on_after_no};
+use super::denied::{acts, goes_on_after_no};
 use super::value_source::{Definitions, MOST_NAMES};
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{
@@ -37,13 +37,17 @@ impl Verdict<'_> {
 pub(super) enum Decision<'t> {
     /// Of a `require`, `wait` or `check`, or of an `if` whose `else` fails.
     Guard(&'t Spanned<Expression>),
-    /// Of an `if` after whose no the runbook goes on, with the block for a yes.
-    Refusal(&'t Spanned<Expression>, &'t Block),
+    /// Of an `if` after whose no the runbook goes on, with whether its yes fails or needs a person's consent.
+    Refusal(&'t Spanned<Expression>, bool),
     /// Of any other `if`.
     Choice(&'t Spanned<Expression>, &'t Block),
 }
 
 pub(super) fn find_decisions(root: &dyn Tree) -> Vec<Decision<'_>> {
+    let verbs = find_all::<Verb>(root).into_iter();
+    let failing_verbs = verbs.filter(|it| fails(&it.body, &HashSet::new()));
+    let failing_verbs = HashSet::from_iter(failing_verbs.map(|it| it.name.node.as_str()));
+    let objects = |body: &Block| fails(body, &failing_verbs) || only_asks(body);
     let mut found = Vec::new();
     for statement in find_all::<Statement>(root) {
         match statement {
@@ -56,30 +60,32 @@ pub(super) fn find_decisions(root: &dyn Tree) -> Vec<Decision<'_>> {
             Statement::If {
                 condition,
                 body,
-                otherwise: Some(otherwise),
-            } if fails(otherwise) && !ends_block(body) => found.push(Decision::Guard(condition)),
-            Statement::If {
-                condition,
-                body,
                 otherwise,
-            } if goes_on_after_no(body, otherwise.as_ref()) => found.push(Decision::Refusal(condition, body)),
-            Statement::If { condition, body, .. } => found.push(Decision::Choice(condition, body)),
+            } => found.push(if objects(body) {
+                Decision::Refusal(condition, true)
+            } else if otherwise.as_ref().is_some_and(objects) {
+                Decision::Guard(condition)
+            } else if goes_on_after_no(body, otherwise.as_ref()) {
+                Decision::Refusal(condition, false)
+            } else {
+                Decision::Choice(condition, body)
+            }),
             _ => {}
         }
     }
     found
 }
 
-fn fails(body: &Block) -> bool {
-    body.iter()
-        .any(|it| matches!(it.node, Statement::Simple(SimpleWord::Fail, _)))
+/// Whether a block surely fails, by itself or in one of these verbs.
+fn fails(body: &Block, failing_verbs: &HashSet<&str>) -> bool {
+    body.iter().any(|it| match &it.node {
+        Statement::Verb(call) => failing_verbs.contains(call.name.node.as_str()),
+        other => matches!(other, Statement::Simple(SimpleWord::Fail, _)),
+    })
 }
 
-/// Whether a block surely fails, also in a verb, or only asks a person whether to go on.
-fn objects(body: &Block, failing_verbs: &HashSet<&str>) -> bool {
-    let calls_one = |it: &Spanned<Statement>| matches!(&it.node, Statement::Verb(call) if failing_verbs.contains(call.name.node.as_str()));
-    let asks = |it: &Spanned<Statement>| matches!(it.node, Statement::Confirm { .. });
-    fails(body) || body.iter().any(calls_one) || (body.iter().any(asks) && !acts(body))
+fn only_asks(body: &Block) -> bool {
+    body.iter().any(|it| matches!(it.node, Statement::Confirm { .. })) && !acts(body)
 }
 
 fn compares_with_zero(condition: &Spanned<Expression>) -> bool {
@@ -90,17 +96,10 @@ fn compares_with_zero(condition: &Spanned<Expression>) -> bool {
 
 pub(super) fn find_verdicts<'t>(root: &'t dyn Tree, definitions: &'t Definitions<'t>) -> Vec<Verdict<'t>> {
     let mut found = Vec::new();
-    let failing_verbs = find_all::<Verb>(root).into_iter().filter(|it| fails(&it.body));
-    let failing_verbs = HashSet::from_iter(failing_verbs.map(|it| it.name.node.as_str()));
     for decision in find_decisions(root) {
         let (condition, passing, refuses) = match decision {
             Decision::Guard(condition) => (condition, true, true),
-            Decision::Refusal(condition, body) | Decision::Choice(condition, body)
-                if objects(body, &failing_verbs) =>
-            {
-                (condition, false, true)
-            }
-            Decision::Refusal(condition, _) => (condition, false, false),
+            Decision::Refusal(condition, refuses) => (condition, false, refuses),
             // "If there are any" and "if there are none" count whatever there is.
             Decision::Choice(condition, body) if acts(body) && !compares_with_zero(condition) => {
                 (condition, true, false)

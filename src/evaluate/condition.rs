@@ -1,5 +1,6 @@
 use std::sync::Arc;
 
+use super::compare::unless_among_lines;
 use super::describe::{describe, describe_compared, describe_demand, describe_quantifier};
 use super::sieve::Sieve;
 use super::{Ask, Context, EvaluateError, Frame, Polarity, Reply, Stop};
@@ -52,6 +53,11 @@ impl Context<'_> {
                     } else if is_written_text(&left.node) {
                         two = self.unless_nearly(two, &one);
                     }
+                }
+                if self.program.exceptions.contains(&right.span) {
+                    two = unless_among_lines(two, &one);
+                } else if self.program.exceptions.contains(&left.span) {
+                    one = unless_among_lines(one, &two);
                 }
                 self.compare_at(&one, operator.node, &two, polarity, written.span)
             }

@@ -47,6 +47,7 @@ messages! {
     spaced_item(name) = "`{name}` is split at spaces and commas, its outer brackets are removed, and quotes and ranges are not interpreted; for such items, declare a `string` and use `| lines`";
     nearly_node(text, node) = "`{text}` differs from `{node}` only in case or by further words; use the exact name, or `in` with `| lines`";
     one_of_its_lines(text) = "`{text}` is only one line of an item of the list; make a list of that item with `| lines`";
+    spared_lines(item) = "`{item}` is one of several lines of the text beside it; to spare each of them, write `not in ($name | lines)`";
     nearly_written(text) = "the text has `{text}` as one of several lines, or in another case or colour; say what counts, as in `matches /(?im)^…$/`";
     same_node(text, node) = "`{text}` is another name of the node {node}; write the node without quotes, or compare with a group";
     differs_in_slash(path) = "the two paths differ only in a `/` after `{path}`; give both without it";

@@ -1,17 +1,19 @@
 //! Finds the signs that pasted shell has lost a backslash on its way into a command.
 
+use std::collections::{BTreeSet, HashSet};
 use std::sync::LazyLock;
 
 use regex::Regex;
 use shuck_ast::{Stmt, WordPart};
 
+use super::is_mark;
 use super::outcome::wrapped_program;
 use super::read::parse_strictly;
 use super::tree::{
-    WordRole, all_statements, expanded_names, here_documents, program_name, substitutions, words,
-    written_arguments,
+    WordRole, all_statements, assignments, expanded_names, here_documents, program_name, substitutions,
+    words, written_arguments,
 };
-use super::variables::{may_set, second_programs};
+use super::variables::{loop_variables, second_programs};
 
 /// A backslash that is not itself escaped, before a character that needs none in the shell.
 static NEEDLESS_IN_SHELL: LazyLock<Regex> =
@@ -36,16 +38,18 @@ pub(crate) fn drops_backslash(text: &str) -> bool {
         return false;
     };
     all_statements(&body).iter().any(|(statement, _)| {
-        let arguments = words(statement)
-            .into_iter()
-            .filter(|(role, _)| matches!(role, WordRole::Argument | WordRole::Assigned));
+        // Before a program's name, a backslash keeps an alias away.
+        let program = wrapped_program(statement, text).unwrap_or_default();
+        let arguments = words(statement).into_iter().filter(|(role, word)| {
+            matches!(role, WordRole::Argument | WordRole::Assigned) && word.span.slice(text) != program
+        });
         let mut parts = arguments.flat_map(|(_, word)| &word.parts);
         if parts.any(|it| {
             matches!(it.kind, WordPart::Literal(_)) && NEEDLESS_IN_SHELL.is_match(it.span.slice(text))
         }) {
             return true;
         }
-        wrapped_program(statement, text).is_some_and(|it| it.ends_with("awk"))
+        program.ends_with("awk")
             && written_arguments(statement, text)
                 .iter()
                 .filter(|it| it.starts_with('\''))
@@ -56,60 +60,71 @@ pub(crate) fn drops_backslash(text: &str) -> bool {
 
 /// Whether this shell fills in a part of the program that it gives to a second one, as in `ssh db1 "echo $HOME"`.
 pub(crate) fn expands_for_second_shell(text: &str) -> bool {
-    let Ok(body) = parse_strictly(text) else {
-        return false;
-    };
-    all_statements(&body).into_iter().any(|found| {
-        let expansions = find_expansions(found.0, text);
-        if expansions.is_empty() || program_name(found.0, text).as_deref() == Some("eval") {
+    has_expansion(text, |statement, expansion| {
+        // Outside of quotes, nobody writes code for the second shell. Both shells know the same time.
+        let mut arguments = written_arguments(statement, text).into_iter();
+        let is_quoted = arguments.any(|it| it.starts_with('"') && it.contains(expansion))
+            || here_documents(statement).next().is_some();
+        let is_eval = program_name(statement, text).as_deref() == Some("eval");
+        if !is_quoted || is_eval || expansion.starts_with("$(date") {
             return false;
         }
-        second_programs(&[found], text).iter().any(|program| {
-            let program = program.replace('"', "");
-            // An expansion that is the whole program can only be meant for this shell.
-            expansions.iter().any(|it| {
-                let expansion = it.replace('"', "");
+        let expansion = expansion.replace('"', "");
+        second_programs(&[(statement, false)], text)
+            .iter()
+            .any(|program| {
+                let program = program.replace('"', "");
+                // An expansion that is the whole program can only be meant for this shell.
                 program.contains(&expansion) && program.trim() != expansion
             })
-        })
     })
 }
 
 /// Whether this shell fills in a part of a script or of a cron job that it writes, which is to run later.
 pub(crate) fn expands_in_saved_code(text: &str) -> bool {
-    let Ok(body) = parse_strictly(text) else {
-        return false;
-    };
-    all_statements(&body).into_iter().any(|(statement, _)| {
+    has_expansion(text, |statement, expansion| {
+        // A program has the same path later.
+        if expansion.starts_with("$(command -v ") || expansion.starts_with("$(which ") {
+            return false;
+        }
         let documents = here_documents(statement).map(|it| it.body.span);
-        let mut texts = documents.chain(words(statement).into_iter().map(|(_, it)| it.span));
-        let expansions = find_expansions(statement, text);
-        texts.any(|span| {
+        let mut spans = documents.chain(words(statement).into_iter().map(|(_, it)| it.span));
+        spans.any(|span| {
             let written = span.slice(text);
             let is_script = written.trim_start_matches('"').starts_with("#!");
-            let mut lines = written.lines().filter(|it| !it.trim_start().starts_with('#'));
-            lines.any(|line| {
-                let mut places = expansions.iter().filter_map(|it| line.find(it.as_str()));
-                places.any(|at| !line[..at].ends_with('\\') && (is_script || SCHEDULE.is_match(&line[..at])))
-            })
+            let lines = written.lines().filter(|it| !it.trim_start().starts_with('#'));
+            let mut starts = lines.filter_map(|line| Some(line.split_once(expansion)?.0));
+            starts.any(|it| !it.ends_with('\\') && (is_script || SCHEDULE.is_match(it)))
         })
     })
 }
 
-/// A statement's substitutions and variables of the environment, as they are written. A variable that the command
-/// sets is meant for this shell.
-fn find_expansions(statement: &Stmt, source: &str) -> Vec<String> {
-    let mut found = Vec::new();
-    for (_, substitution) in substitutions(statement) {
-        let written = source.get(substitution.at).unwrap_or_default();
-        if written.starts_with("$(") {
-            found.push(written.to_owned());
-        }
+/// Whether a statement has a substitution or a variable, as it is written, that passes this test. A variable that
+/// this shell sets is meant for it.
+fn has_expansion(text: &str, test: impl Fn(&Stmt, &str) -> bool) -> bool {
+    let Ok(body) = parse_strictly(text) else {
+        return false;
+    };
+    let statements = all_statements(&body);
+    let (mut own, mut reads_file) = (HashSet::new(), false);
+    for (statement, _) in &statements {
+        own.extend(assignments(statement).iter().map(|it| it.target.name.as_str()));
+        own.extend(loop_variables(statement, text));
+        reads_file |= matches!(program_name(statement, text).as_deref(), Some("." | "source"));
     }
-    for name in expanded_names(statement) {
-        if name.starts_with(|it: char| it.is_ascii_uppercase()) && !may_set(source, name) {
-            found.extend([format!("${name}"), format!("${{{name}}}")]);
+    statements.iter().any(|(statement, _)| {
+        let mut found = BTreeSet::new();
+        for (_, substitution) in substitutions(statement) {
+            // One with a value of the runbook in it was not pasted.
+            let written = text.get(substitution.at);
+            let written = written.filter(|it| it.starts_with("$(") && !it.contains(is_mark));
+            found.extend(written.map(str::to_owned));
         }
-    }
-    found
+        for name in expanded_names(statement) {
+            if name.starts_with(char::is_alphabetic) && !own.contains(name) && !reads_file {
+                found.extend([format!("${name}"), format!("${{{name}}}")]);
+            }
+        }
+        found.iter().any(|it| test(statement, it))
+    })
 }

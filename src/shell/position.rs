@@ -185,6 +185,7 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
     let takes_names = matches!(statement.command, Command::Compound(CompoundCommand::For(_)))
         || (["rm", "ls", "mkdir", "touch", "truncate", "[", "test"].contains(&program.as_str())
             && !tests_text)
+        || (program == "install" && has_option(&written_arguments(statement, source), 'd'))
         // As in `$sudo rm`.
         || (program.starts_with(is_mark) && written_arguments(statement, source).first() == Some(&"rm"));
     let arguments = written_arguments(statement, source);
@@ -238,9 +239,8 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
                 && role == WordRole::Argument
                 && (has_option(&arguments, 'v')
                     || !(has_option(&arguments, 'x') || arguments.contains(&"--line-regexp")));
-            placement.names_file = placement.needs_one_line
-                && role == WordRole::Argument
-                && !matches!(statement.command, Command::Compound(_));
+            placement.names_file = (placement.needs_one_line && role == WordRole::Argument)
+                || (placement.is_loop && role == WordRole::Other && placement.needs_text);
             // With an ending of its own, as in `$host.pem`, the value is a part of one name.
             placement.may_be_missing = word.span.slice(source).ends_with(mark)
                 && program == "rm"

@@ -37,7 +37,7 @@ pub(crate) fn find_unread_variables(text: &str) -> Vec<String> {
 }
 
 /// The names that a `for` or a `read` sets.
-fn loop_variables<'s>(statement: &Stmt, source: &'s str) -> Vec<&'s str> {
+pub(super) fn loop_variables<'s>(statement: &Stmt, source: &'s str) -> Vec<&'s str> {
     match &statement.command {
         Command::Compound(CompoundCommand::For(turns)) => {
             turns.targets.iter().map(|it| it.span.slice(source)).collect()
@@ -129,7 +129,7 @@ fn sets_positional(arguments: &[&str]) -> bool {
 }
 
 /// Many commands set a variable, and each of them has its name without a `$`.
-pub(super) fn may_set(text: &str, name: &str) -> bool {
+fn may_set(text: &str, name: &str) -> bool {
     let is_letter = |it: char| it.is_ascii_alphanumeric() || it == '_';
     text.match_indices(name).any(|(at, _)| {
         let (before, after) = (&text[..at], &text[at + name.len()..]);

@@ -89,6 +89,8 @@ pub(crate) struct Placement {
     pub is_awk_variable: bool,
     /// It may be a list from JSON, which would lose its brackets.
     pub may_be_array: bool,
+    /// It names the one item that a loop spares.
+    pub is_exception: bool,
     /// Whether it is a whole statement among others, so that a `command` with several parts needs braces.
     pub is_statement: bool,
     /// Whether it is a `command` with nothing around it.

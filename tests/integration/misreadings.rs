@@ -907,6 +907,58 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        "on a <\nlet keep = probe \"seq 2\"\nfor r in (probe \"seq 3\" | lines) < if $r is not $keep < run \"save $r\" > >\n>",
+        None,
+    ),
+    (
+        "on a <\nlet keep = probe \"seq 2\"\nfor r in (probe \"seq 3\" | lines | where it is not $keep) < run \"save $r\" >\n>",
+        None,
+    ),
+    (
+        "verb prune(r: string, kept: string) < if $kept is not $r < run \"save $r\" > >\non a <\nlet keep = probe \"seq 2\"\nfor r in (probe \"seq 3\" | lines) < prune $r $keep >\n>",
+        None,
+    ),
+    (
+        "on a <\nlet keep = probe \"seq 2\"\nfor r in (probe \"seq 3\" | lines) < if $r not in ($keep | lines) < run \"save $r\" > >\n>",
+        Some("[3]"),
+    ),
+    (
+        "on a <\nlet keep = probe \"seq 2\"\nfor n in [1 2] < let have = probe \"seq $n\"; if $have is not $keep < run \"save $n\" > >\n>",
+        Some("[1]"),
+    ),
+    (
+        "verb clean(p: string) < run \"for f in logs/$p; do save \\$f || exit; done\" >\non a < clean \"*.log\" >",
+        None,
+    ),
+    (
+        "verb ensure(have: string, want: string) < if $have is not $want < run \"save $want\" >; if $have is \"\" < note \"new\" > >\non a <\nlet have = probe \"true\"\nfor w in [x] < ensure $have $w >\n>",
+        Some("[x]"),
+    ),
+    (
+        "verb go(except: string) < for s in [x y] < if $s is not $except < run \"save $s\" > > >\non a < go \"\" >",
+        Some("[x][y]"),
+    ),
+    (
+        "verb go(except: string) < for s in [x y] < if $s is not $except < run \"save $s\" > > >\non a < let e = probe \"true\"; go $e >",
+        None,
+    ),
+    (
+        r#"on a < let names = '["x", "y"]' | json; run "cat >saved" input="servers $names" >"#,
+        Some("servers x y"),
+    ),
+    (
+        r#"on a < let e = probe "true"; let s = "failed: $e/4" | trim; run "save $s" >"#,
+        Some("[failed: /4]"),
+    ),
+    (
+        "verb give-up() < fail \"failed\" >\non a < if (probe \"echo FAILED\") is not \"failed\" < run \"save x\" > else < give-up > >",
+        None,
+    ),
+    (
+        r#"on a < if (probe "echo FAILED") is not "failed" < run "save x"; skip "well" > else < fail "failed" > >"#,
+        None,
+    ),
+    (
         "verb prune(r: string, cur: string) < if $r is not $cur < run \"save $r\" > >\non a <\nlet cur = probe \"true\"\nfor r in (probe \"seq 2\" | lines) < prune $r $cur >\n>",
         None,
     ),
@@ -3090,6 +3142,26 @@ fn empty_given_leader_excludes_no_node_in_silence() {
 }
 
 #[test]
+fn empty_given_exception_draws_a_warning() {
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        for (declared, given, warns) in [
+            ("string", "kept=", true),
+            ("string", "kept=z", false),
+            ("string = \"\"", "kept=", false),
+        ] {
+            let body = r#"on a < for name in [x y] < if $name is not $kept < run "save $name" > > >"#;
+            let ran = host.run_whole(&format!("param kept: {declared}\n{body}"), &[given]);
+            let has_warned = match host.way {
+                Way::Script => !ran.stderr.is_empty(),
+                _ => told(&ran).contains("check::misleading"),
+            };
+            let found = (host.take("saved"), has_warned);
+            assert_eq!(found, (Some("[x][y]".to_owned()), warns), "{}", told(&ran));
+        }
+    }
+}
+
+#[test]
 fn step_after_a_stop_waits_until_the_service_has_stopped() {
     // After its stop, the service says once more that it runs.
     let control =
@@ -3312,6 +3384,76 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"let dir = "logs"; for f in ["$dir/*.log" "$dir/*.gz"] < run "rm -f $f" >"#,
+        r#"let dir = "logs"; for f in ["$dir/a.log" "$dir/a.gz"] < run "rm -f $f" >"#,
+    ),
+    (
+        r#"let dirs = "x y"; run "install -d $dirs""#,
+        r#"let dirs = [x y]; run "install -d $dirs""#,
+    ),
+    (
+        r#"let b = yes; run "if [ $b = 1 ]; then save; fi""#,
+        r#"let b = yes; run "if [ $b = yes ]; then save; fi""#,
+    ),
+    (
+        r#"let b = yes; run "case $b in false|0) save ;; esac""#,
+        r#"let b = yes; run "case $b in false|no|0) save ;; esac""#,
+    ),
+    (
+        r#"let b = yes; run "if $b; then save; fi""#,
+        r#"let b = yes; if $b < run "save" >"#,
+    ),
+    (r#"require ($node is not "web")"#, "require ($node not in web)"),
+    (
+        "let leader = $v; require ($leader not in [web])",
+        "let leader = $v; require ($leader not in web)",
+    ),
+    (
+        r#"let pat = "*.log"; run "for f in logs/$pat; do gzip \$f || exit; done""#,
+        r#"let pat = "a.log"; run "for f in logs/$pat; do gzip \$f || exit; done""#,
+    ),
+    (
+        r#"let d = "backup-${node}-\$(date +%F)"; run "mkdir $d""#,
+        r#"let day = probe "date +%F"; let d = "backup-${node}-$day"; run "mkdir $d""#,
+    ),
+    (
+        r#"let old = probe "ls logs | xargs"; run "rm -f $old""#,
+        r#"let old = probe "cat name | xargs"; run "rm -f $old""#,
+    ),
+    (
+        r#"let old = probe "find logs -printf '%p '"; run "rm -f $old""#,
+        r#"let old = probe "find logs -printf '%p\\n'" | lines; run "rm -f $old""#,
+    ),
+    (
+        r#"run "ssh db1 \"D=old && rm -rf /srv/\$D\"""#,
+        r#"run "D=old && ssh db1 \"rm -rf /srv/\$D\"""#,
+    ),
+    (
+        r#"run "ssh db1 \"for f in a b; do rm /srv/\$f || exit 1; done\"""#,
+        r#"run "ssh db1 \"touch /srv/\$(date +%F)\"""#,
+    ),
+    (
+        r#"run "ssh db1 \"mkdir /srv/\$(hostname)\"""#,
+        r#"run "ssh db1 mkdir /srv/\$(hostname)""#,
+    ),
+    (r#"run "sudo cp a\\b c""#, r#"run "sudo \\cp a c""#),
+    (
+        "run \"cat >f <<EOF\n#!/bin/sh\nDIR=old\nrm -r /srv/\\$DIR\nEOF\"",
+        r#"run "cat >f << EOF\nfoo\nEOF""#,
+    ),
+    (
+        r#"if $node not in [$v] < run "save" >"#,
+        r#"if $node not in [a] < run "save" >"#,
+    ),
+    (
+        r#"let j = $v | json; require ($j.state is "ok"); if $node is $j.leader < run "save" >"#,
+        r#"let j = $v | json; require ($j.leader in db); if $node is $j.leader < run "save" >"#,
+    ),
+    (
+        r#"let most = 2h; run "awk -v most=$most '\$5 > most' f""#,
+        r#"let most = 2h; run "awk -v most=$most 'BEGIN { print most }' >f""#,
+    ),
     (
         "run \"set -e\ncat >f <<EOF\nport=80\n  EOF\nsave\"",
         "run \"set -e\ncat >f <<EOF\nport=80\nEOF\nsave\"",
@@ -3957,6 +4099,14 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        "param pats: string... = [\"*.log\" \"*.gz\"]\non a < for pat in $pats < run \"rm -f logs/$pat\" > >",
+        "param pats: string... = [log gz]\non a < for pat in $pats < run \"rm -f logs/*.$pat\" > >",
+    ),
+    (
+        "fact boss: string < on any db < probe \"id\" > >\non db < if $node is boss < run \"save\" > >",
+        "fact boss: string < on any db < probe \"id\" > >\nrequire (boss in db)\non db < if $node is boss < run \"save\" > >",
+    ),
     (
         "fact current: string < probe \"id\" >\non a < for r in (probe \"ls\" | lines) < if $r is not current < run \"save $r\" > > >",
         "fact current: string < probe \"id\" >\non a < let kept = current; for r in (probe \"ls\" | lines) < if $r is not $kept < run \"save $r\" > > >",

@@ -131,6 +131,7 @@ pub(in crate::check) enum Misreading {
     UnitInAwk,
     SkipInLocally,
     QuotedNode,
+    EmptyException,
 }
 
 impl Misreading {

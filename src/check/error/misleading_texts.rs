@@ -15,7 +15,7 @@ impl Misreading {
                 "write the column without quotes; if its name has other signs, write `($it | get \"Use%\")`",
             ),
             Self::GroupInList => (
-                "in a list, the name of a group is only a word, which no node equals",
+                "in a list or in quotes, the name of a group is only a word, which no node equals",
                 "write `in GROUP`, or `in (GROUP + NODE)`",
             ),
             Self::SharedProbe => (
@@ -184,7 +184,7 @@ impl Misreading {
             ),
             Self::TextAsNode => (
                 "if this text is `null`, or a name or address that the inventory lacks, it differs from every node",
-                "declare a fact of type `node`, or test it first: `require ($name in all_nodes)`; to compare the texts, write `\"$node\"`",
+                "declare a fact of type `node`, or test it first: `require ($name in all_nodes)`; to compare the spelling of a host name, write `\"$node\"`",
             ),
             Self::ExpandedByFirstShell => (
                 "quorate removes the backslash before `$`, so the first shell expands this, not the second one",
@@ -213,6 +213,10 @@ impl Misreading {
             Self::QuotedNode => (
                 "in quotes, the node is only a text, which differs from its address and from its name with a domain",
                 "write `$node` without quotes",
+            ),
+            Self::EmptyException => (
+                "this parameter is empty, so every item differs from it, and the loop spares none",
+                "give it a value; if it may be empty, compare it with `\"\"`, or make that its default",
             ),
             Self::ZeroAsNo => (
                 "the status 0 is always a yes",

@@ -82,6 +82,11 @@ impl Expander<'_> {
                         two = format!("unless_nearly({two}, {one})");
                     }
                 }
+                if self.plan.program.exceptions.contains(&right.span) {
+                    two = format!("unless_among_lines({two}, {one})");
+                } else if self.plan.program.exceptions.contains(&left.span) {
+                    one = format!("unless_among_lines({one}, {two})");
+                }
                 Ok(lazily(function, &name, &one, &two))
             }
             Expression::Quantified {

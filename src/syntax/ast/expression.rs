@@ -172,6 +172,14 @@ impl Template {
         text.contains('"') && PLACE.is_match(&text)
     }
 
+    /// The text, with a placeholder for each value.
+    pub(crate) fn with_placeholder(&self, placeholder: &str) -> String {
+        String::from_iter(self.parts.iter().map(|part| match &part.node {
+            TemplatePart::Text(text) => text,
+            TemplatePart::Variable(_) => placeholder,
+        }))
+    }
+
     /// Whether a part stands right after a `:`, as a value in an object of JSON does.
     pub(crate) fn follows_colon(&self, at: Span) -> bool {
         let before = self.parts.iter().take_while(|it| it.span != at).last();

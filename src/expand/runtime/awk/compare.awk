@@ -98,6 +98,14 @@ function unless_nearly(v, written,    text, lines, count, at, place, word) {
     return v
 }
 
+# The text that a loop spares, or unknown if the item is only one of its lines.
+function unless_among_lines(spared, v,    line) {
+    if (spared !~ /^t/ || !index(spared, "\n") || failed(v) || is_unknown(v)) return spared
+    line = show(v)
+    if (line == "" || index(line, "\n") || !index("\n" substr(spared, 2) "\n", "\n" line "\n")) return spared
+    return "?" @spared_lines(show_line(line))
+}
+
 # Whether a value is a number, with or without a unit, or yes or no.
 function is_amount(v) {
     return index("iafv%sdrb", substr(v, 1, 1)) > 0
