@@ -3144,13 +3144,9 @@ fn empty_given_leader_excludes_no_node_in_silence() {
 #[test]
 fn empty_given_exception_draws_a_warning() {
     for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        for (declared, given, warns) in [
-            ("string", "kept=", true),
-            ("string", "kept=z", false),
-            ("string = \"\"", "kept=", false),
-        ] {
+        for (default, given, warns) in [("z", "kept=", true), ("z", "kept=w", false), ("", "kept=", false)] {
             let body = r#"on a < for name in [x y] < if $name is not $kept < run "save $name" > > >"#;
-            let ran = host.run_whole(&format!("param kept: {declared}\n{body}"), &[given]);
+            let ran = host.run_whole(&format!("param kept: string = {default:?}\n{body}"), &[given]);
             let has_warned = match host.way {
                 Way::Script => !ran.stderr.is_empty(),
                 _ => told(&ran).contains("check::misleading"),
