@@ -587,3 +587,45 @@ fn a_terminal_that_is_gone_ends_the_session_in_good_order() {
         "{events}"
     );
 }
+
+#[test]
+fn save_keeps_guards_and_downloads_inside_a_block() {
+    let folder = TempDir::new().expect("a folder");
+    let inventory = "name = \"saving\"\n[nodes.a]\nconnection = \"local\"\n";
+    fs::write(folder.path().join("cluster.toml"), inventory).expect("the folder is writable");
+    let words = ["repl", "-i", "cluster.toml", "--yes"];
+    let mut terminal = Terminal::start((300, 200), folder.path(), &words, &[("NO_COLOR", "1")]);
+    // Each line, and whether the runbook needs it. The first text in quotes tells them apart.
+    let lines = [
+        (r#"on a < require (succeeds "test -n one") >"#, true),
+        (r#"on a < wait up to 5s until (succeeds "test -n two") >"#, true),
+        (r#"on a < if succeeds "test -z three" < fail "no" > >"#, true),
+        (r#"on a < probe "echo four" expect=/four/ >"#, true),
+        (r#"on a < probe "echo five" output-file=five >"#, true),
+        (r#"on a < fetch "cluster.toml" to "got" >"#, true),
+        (r#"on a < probe "echo six" >"#, false),
+    ];
+    let mut row = None;
+    for line in lines
+        .iter()
+        .map(|(it, _)| *it)
+        .chain([":save saved.runbook", ":quit"])
+    {
+        terminal.wait("the prompt", |terminal| {
+            let (at, before) = terminal.cursor();
+            Some(at) > row && before.trim_end().ends_with('>')
+        });
+        row = Some(terminal.cursor().0);
+        terminal.press(&format!("{line}\r"));
+    }
+    assert_eq!(terminal.end().0, Some(0));
+    let saved = fs::read_to_string(folder.path().join("saved.runbook")).expect("it is saved");
+    for (line, is_kept) in lines {
+        let quoted = line.split('"').nth(1).expect("each line has quotes");
+        assert_eq!(
+            saved.contains(&format!("\"{quoted}\"")),
+            is_kept,
+            "{line}\n{saved}"
+        );
+    }
+}

@@ -13,8 +13,8 @@ use crate::project::complete_cluster;
 use crate::project::load::{Implied, Texts, load_script};
 use crate::run::{SessionState, WatchedGuard};
 use crate::syntax::{
-    Block, CommandCall, Declaration, Expression, GuardCall, Script, Statement, Test, Variable, VerbCall,
-    find_all, parse_script,
+    Block, CommandCall, Declaration, Expression, GuardCall, Script, SimpleWord, Statement, Test, Variable,
+    VerbCall, find_all, parse_script,
 };
 use crate::value::Type;
 
@@ -93,6 +93,7 @@ impl CheckedLine {
             Some(Statement::Let { name, .. }) if name.node != SessionState::LAST => {
                 DoneKind::Name(name.node.clone())
             }
+            Some(_) if body.iter().any(matters_to_later_steps) => DoneKind::Guard,
             Some(_) => DoneKind::Look,
         }
     }
@@ -524,4 +525,18 @@ fn keep_value(value: Spanned<Expression>) -> Statement {
         name: Spanned::new(SessionState::LAST.to_owned(), value.span),
         value: Box::new(value),
     }
+}
+
+/// Whether a statement that changes no node can refuse, or saves a file on this machine.
+fn matters_to_later_steps(statement: &Spanned<Statement>) -> bool {
+    let calls = find_all::<CommandCall>(statement);
+    let mut options = calls.iter().flat_map(|it| &it.named);
+    options.any(|(name, _)| ["expect", "output-file"].contains(&name.node.as_str()))
+        || find_all::<Statement>(statement).iter().any(|it| match it {
+            Statement::Verb(call) => call.name.node == "fetch",
+            other => matches!(
+                other,
+                Statement::Require { .. } | Statement::Wait { .. } | Statement::Simple(SimpleWord::Fail, _)
+            ),
+        })
 }

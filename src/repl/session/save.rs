@@ -48,7 +48,7 @@ pub enum DoneKind {
     Declaration,
     /// It changes something.
     Act,
-    /// It asks a guard, or waits for one.
+    /// It asks a guard, waits for one, or saves a file that a later step may need.
     Guard,
     /// It names a value.
     Name(String),
@@ -262,6 +262,15 @@ fn choose_statements(done: &[Done]) -> Vec<String> {
         let text = one.written.trim();
         let (name, text) = match &one.kind {
             DoneKind::Declaration => continue,
+            // A block with a guard in it has a value, too.
+            DoneKind::Guard
+                if !text.starts_with("require")
+                    && !text.starts_with("wait")
+                    && wanted.remove(SessionState::LAST) =>
+            {
+                let name = SessionState::LAST.to_owned();
+                (name, format!("let {} = {text}", SessionState::LAST))
+            }
             DoneKind::Act | DoneKind::Guard => (String::new(), text.to_owned()),
             DoneKind::Name(name) if wanted.remove(name) => (name.clone(), text.to_owned()),
             DoneKind::Look if wanted.remove(SessionState::LAST) => {
