@@ -1,4 +1,4 @@
-//! Finds a backslash that pasted shell has for its own ends, and that quorate reads first.
+//! Finds a backslash in pasted shell code that quorate takes for one of its own escapes.
 
 use std::sync::LazyLock;
 

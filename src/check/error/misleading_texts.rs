@@ -1,4 +1,4 @@
-//! What `check` says of each misreading.
+//! The message and the help text of each `check::misleading` warning.
 
 use super::misleading::Misreading;
 
