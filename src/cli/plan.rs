@@ -77,22 +77,25 @@ fn print_script(flags: &PlanFlags, prepared: &PreparedPlan, heading: &str) -> Re
         true => page_code(text),
         false => text.to_owned(),
     };
-    let (mut declarations, mut uses_files, mut has_secret) = (Vec::new(), false, false);
+    let (mut declarations, mut has_secret) = (Vec::new(), false);
     for statement in parse_script(&code, 0, &mut Problems::default()).statements {
         let Statement::Declaration(declaration) = &statement.node else {
             continue;
         };
-        match **declaration {
+        let (start, end) = (statement.span.start as usize, statement.span.end as usize);
+        declarations.push(match &**declaration {
             Declaration::Runbook(_) | Declaration::Param { .. } | Declaration::Promise { .. } => continue,
-            Declaration::Use {
-                is_file, ref module, ..
-            } => {
-                uses_files |= is_file || !prepared.plan.program.loads_standard(&module.node);
+            // The checks start in the operator's folder, as a run does, and have no file to look beside.
+            Declaration::Use { is_file, module, .. }
+                if *is_file || !prepared.plan.program.loads_standard(&module.node) =>
+            {
+                let ending = if *is_file { "" } else { ".runbook" };
+                let path = absolute(&file.with_file_name(format!("{}{ending}", module.node)));
+                format!("use \"{path}\"{}", &code[module.span.end as usize..end])
             }
-            _ => {}
-        }
+            _ => code[start..end].to_owned(),
+        });
         has_secret |= declares_secret(&prepared.plan.program, &statement);
-        declarations.push(code[statement.span.start as usize..statement.span.end as usize].to_owned());
     }
     let ssh_config = flags.ssh.ssh_config.as_ref().map(|it| absolute(Path::new(it)));
     let options = ScriptOptions {
@@ -101,7 +104,6 @@ fn print_script(flags: &PlanFlags, prepared: &PreparedPlan, heading: &str) -> Re
         ssh_config: ssh_config.as_deref(),
         declarations,
         declares_secret: has_secret,
-        folder: uses_files.then(|| absolute(&file.with_file_name("."))),
         flags: flags_of_checks(flags, prepared, ssh_config.as_deref()),
     };
     let (script, stops) = write_script(&prepared.plan, &options);

@@ -1,11 +1,15 @@
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::order::order_services;
 use crate::check::{Program, ServiceDefinition};
 use crate::evaluate::{ExecutionTarget, Frame};
 use crate::syntax::ServiceAction;
 use crate::value::Value;
+
+/// How long a service without `after start` or `after stop` may take to report its new state.
+pub(crate) const STATUS_GRACE: Duration = Duration::from_secs(120);
 
 /// A service that a statement names, and which of its instances.
 #[derive(Debug, Clone)]

@@ -33,6 +33,43 @@ fn item(command: &Command, text: String, knows_input: bool, input: Option<String
     }
 }
 
+/// `$name`
+pub(super) fn variable(name: &str) -> Spanned<Expression> {
+    let variable = Variable {
+        name: Spanned::new(name.to_owned(), Span::default()),
+        fields: Vec::new(),
+    };
+    Spanned::new(Expression::Variable(variable), Span::default())
+}
+
+/// The arguments of a `copy`, as words of a command.
+pub(crate) struct CopyOperands {
+    /// That of a folder ends in `/`.
+    pub file: String,
+    pub target: String,
+    owner: String,
+    pub mode: String,
+    pub is_folder: bool,
+}
+
+impl CopyOperands {
+    /// What the node runs with the file or the archive as its input. `write_file` serves for a single file.
+    pub fn command(&self, write_file: String) -> String {
+        let target = &self.target;
+        let (mut text, all) = match self.is_folder {
+            true => (format!("mkdir -p {target} && tar -xpof - -C {target}"), " -R"),
+            false => (write_file, ""),
+        };
+        for (program, value) in [("chown", &self.owner), ("chmod", &self.mode)] {
+            if value != "''" {
+                text.push_str(&format!(" && {program}{all} {value} {target}"));
+            }
+        }
+        // All of it reads from the pipe.
+        if self.is_folder { format!("({text})") } else { text }
+    }
+}
+
 impl PreviewBuilder<'_> {
     pub fn command(&self, scope: &Scope, command: &Command, call: &CommandCall) -> PreviewItem {
         if self.resolver.plan.program.origin(call.command.span) == Origin::PACKAGES {
@@ -48,44 +85,41 @@ impl PreviewBuilder<'_> {
         item(command, text, has_input && has_file.unwrap_or(true), file)
     }
 
-    /// The command with which a person would copy, and how a run differs. `scope` is that of the verb's body.
-    pub fn copy(&self, scope: &Scope) -> Vec<PreviewItem> {
-        let written = |name: &str| {
-            let variable = Variable {
-                name: Spanned::new(name.to_owned(), Span::default()),
-                fields: Vec::new(),
-            };
-            Spanned::new(Expression::Variable(variable), Span::default())
-        };
-        let parameter = |name: &str| self.resolver.word(scope, &written(name));
-        let [(mut file, has_file), (mut target, has_target)] = ["file", "target"].map(parameter);
-        let own = match self.resolver.value(scope, &written("file")) {
+    /// What a `copy` is given. `scope` is that of the verb's body, and `word` writes one of its variables.
+    pub fn copy_operands(
+        &self,
+        scope: &Scope,
+        mut word: impl FnMut(&Spanned<Expression>) -> String,
+    ) -> CopyOperands {
+        let [mut file, mut target, owner, mode] =
+            ["file", "target", "owner", "mode"].map(|name| word(&variable(name)));
+        let own = match self.resolver.value(scope, &variable("file")) {
             Some(Value::Path(path)) => path.to_string(),
             _ => file.clone(),
         };
         let is_folder = (self.resolver.plan.is_folder)(&own);
         // What is in `conf.d/` goes without the name of the folder.
         let name = own.rsplit('/').next().unwrap_or(&own);
-        if target.ends_with('/') && !["", ".", ".."].contains(&name) {
+        if target.trim_end_matches('\'').ends_with('/') && !["", ".", ".."].contains(&name) {
             target.push_str(&quote(name));
         }
-        let (mut text, all) = match is_folder {
-            true => (format!("mkdir -p {target} && tar -xof - -C {target}"), " -R"),
-            false => (format!("cat >{target}"), ""),
-        };
-        for (program, name) in [("chown", "owner"), ("chmod", "mode")] {
-            let (value, _) = parameter(name);
-            if value != "''" {
-                text.push_str(&format!(" && {program}{all} {value} {target}"));
-            }
+        if is_folder && !file.ends_with('/') {
+            file.push('/');
         }
-        if is_folder {
-            // All of it reads from the pipe.
-            text = format!("({text})");
-            if !file.ends_with('/') {
-                file.push('/');
-            }
+        CopyOperands {
+            file,
+            target,
+            owner,
+            mode,
+            is_folder,
         }
+    }
+
+    /// A `copy` in short, for a reader, and how a run differs.
+    pub fn copy(&self, scope: &Scope) -> Vec<PreviewItem> {
+        let operands = self.copy_operands(scope, |it| self.resolver.word(scope, it).0);
+        let [has_file, has_target] = ["file", "target"].map(|it| self.resolver.word(scope, &variable(it)).1);
+        let text = operands.command(format!("cat >{}", operands.target));
         let command = Command::new(
             scope,
             self.resolver.stand_in(scope, text, Default::default(), None),
@@ -95,7 +129,7 @@ impl PreviewBuilder<'_> {
             remark(
                 "copies the files; a run also verifies them, replaces old files atomically, and restores those if the block fails",
             ),
-            item(&command, with_sudo(&command), has_file, Some(file)),
+            item(&command, with_sudo(&command), has_file, Some(operands.file)),
         ]
     }
 

@@ -11,7 +11,7 @@ use crate::inventory::NodeName;
 use crate::journal::{EventKind, RunFailureKind};
 use crate::library::UnitState;
 use crate::messages;
-use crate::plan::ServiceTarget;
+use crate::plan::{STATUS_GRACE, ServiceTarget};
 use crate::syntax::ServiceAction;
 use crate::transport::StepPath;
 
@@ -19,8 +19,6 @@ use crate::transport::StepPath;
 const STARTING_EVERY: Duration = Duration::from_secs(1);
 /// How long after a boot a container may take to appear. Its engine starts it, so systemd has no job for it.
 const CONTAINER_GRACE: Duration = Duration::from_secs(60);
-/// How long a service without `after start` or `after stop` may take to report its new state.
-const STATUS_GRACE: Duration = Duration::from_secs(120);
 
 impl Executor<'_> {
     /// Whether a service runs; `None` if that is unknown, or its instances differ.

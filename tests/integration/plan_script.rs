@@ -399,7 +399,8 @@ fn script_applies_expect_as_a_run_does() {
         ("7", "[[:digit:]d&&0-9]", 0),
         (r"a\nb\n", "a[[:space:]]b", 0),
         (r"a\nb\n", "^b", 1),
-        (r"a\n", "a$", 1),
+        (r"a\n", "a$", 0),
+        (r"a\n\n", "a$", 1),
         ("a 12", r"^a\s\d+$", 0),
         ("é", "^..$", 1),
         ("é ok", "ok", 0),
@@ -410,6 +411,45 @@ fn script_applies_expect_as_a_run_does() {
         lab.write("output", &output.replace(r"\n", "\n"));
         lab.expect("a", code, if code == 0 { "b\n" } else { "" });
     }
+}
+
+#[test]
+fn script_starts_only_what_is_stopped() {
+    let lab = Lab::new("on db serially < start app >");
+    lab.write("down-n2", "");
+    lab.expect("a", 0, "start n2\n");
+}
+
+#[test]
+fn script_pauses_and_checks_in_the_operators_folder() {
+    let lab = Lab::new("");
+    fs::create_dir(lab.at("books")).expect("a folder");
+    lab.write(
+        "books/own.runbook",
+        "module own\nguard saved < check succeeds \"test -e backup\" >",
+    );
+    for line in ["use own", "use \"own.runbook\""] {
+        let steps = "on n1 < pause 1ms; require saved; run \"echo removed >> log\" >";
+        lab.write("books/b.runbook", &format!("{line}\n{steps}"));
+        for (folder, code, log) in [("books", 1, ""), (".", 0, "removed\n")] {
+            lab.write(&format!("{folder}/backup"), "");
+            lab.expect("books/b.runbook -i cluster.toml", code, log);
+            fs::remove_file(lab.at(folder).join("backup")).expect("it is there");
+        }
+    }
+}
+
+#[test]
+fn script_waits_for_a_reboot_without_any_module() {
+    let lab = Lab::new("");
+    lab.write("cluster.toml", "name = \"lab\"\n[groups]\ndb = \"n1\"\n");
+    lab.write("a.runbook", "on n1 < reboot >");
+    lab.install("ssh", "#!/bin/sh\ncat /proc/sys/kernel/random/boot_id\n");
+    lab.install(
+        "quorate",
+        &format!("#!/bin/sh\necho asked >> log; exec {PROGRAM} check - -i cluster.toml\n"),
+    );
+    lab.expect("a", 0, "asked\nasked\n");
 }
 
 #[test]

@@ -1,14 +1,16 @@
 //! The commands of a script, and the checks and waits that a run puts around them.
 
 use super::super::PreviewItem;
+use super::super::command::variable;
 use super::super::text::{quote_visibly, read_from};
 use super::{Debt, Writer, word};
+use crate::check::VerbDefinition;
 use crate::library::write_extended;
 use crate::plan::resolve::{Command, Part, Resolved, Role, Scope};
-use crate::plan::{ServiceTarget, StepKind};
+use crate::plan::{STATUS_GRACE, ServiceTarget, StepKind};
 use crate::shell::text_for_shell;
 use crate::syntax::{Arguments, CommandCall, ServiceAction};
-use crate::value::{CommandLine, Value, write_duration};
+use crate::value::{CommandLine, Type, Value, write_duration};
 
 /// The options of a command that need nothing but its line, or that the script applies.
 const KNOWN_OPTIONS: [&str; 7] = [
@@ -163,6 +165,12 @@ impl<'p> Writer<'p> {
         }
     }
 
+    fn check_deadlines(&mut self) {
+        for number in self.deadlines.clone() {
+            self.line(format!("in_time \"$deadline_{number}\""));
+        }
+    }
+
     /// `helpers` are those that judge the command or feed it.
     fn send(&mut self, scope: &Scope, item: &PreviewItem, helpers: &str) {
         let call = match self.call(scope, item) {
@@ -172,9 +180,7 @@ impl<'p> Writer<'p> {
                 return self.comment(&line);
             }
         };
-        for number in self.deadlines.clone() {
-            self.line(format!("in_time \"$deadline_{number}\""));
-        }
+        self.check_deadlines();
         let call = format!("{helpers}send {call}");
         let line = match item {
             // The status of a pipe is that of its last command.
@@ -219,15 +225,27 @@ impl<'p> Writer<'p> {
         self.send(scope, &item, &helpers);
     }
 
-    pub(super) fn copy(&mut self, parts: &[Part<'p>]) {
-        if let Some(Part::Body(_, scope, _)) = parts.last() {
-            for item in self.builder.copy(scope) {
-                match &item {
-                    PreviewItem::Remark { text } => self.comment(text),
-                    command => self.send(scope, command, ""),
+    /// Leaves a `copy` or `fetch` to quorate: `cat` and `tar` would treat modes, owners and links differently.
+    pub(super) fn transfer(&mut self, verb: &VerbDefinition, parts: &[Part<'p>]) {
+        let Some(Part::Body(_, scope, _)) = parts.last() else {
+            return;
+        };
+        self.check_deadlines();
+        self.ask("transfer", scope, |it| {
+            let mut text = verb.name.clone();
+            for parameter in &verb.parameters {
+                let value = it.value(&variable(&parameter.name));
+                match &parameter.default {
+                    None if matches!(parameter.kind, Type::Choice(_)) => {
+                        text += &format!(" {}", value.trim_matches('"'))
+                    }
+                    None => text += &format!(" {value}"),
+                    Some(default) if it.value(default) == value => {}
+                    Some(_) => text += &format!(" {}={value}", parameter.name),
                 }
             }
-        }
+            text
+        });
     }
 
     /// On a real host a run defines `service` and `systemctl` as functions first. Here they arrive on standard input.
@@ -271,8 +289,19 @@ impl<'p> Writer<'p> {
                 it.owe(Debt::Stopped(one.full_key(), node.to_string()), &starts);
             }
             let (item, helper) = it.with_units(command, if needs_peers { "with_peers=yes; " } else { "" });
-            it.send(scope, &item, helper);
-            if *action != ServiceAction::Stop {
+            // A second start of a unit does nothing, but that of a script may start a second process.
+            let is_plain = helper.is_empty() && !it.hosts.inventory.is_simulated;
+            match it.status_calls(scope, one).as_deref() {
+                Ok([status]) if is_plain && *action == ServiceAction::Start => {
+                    it.line(format!("if ! {status} >/dev/null; then"));
+                    it.nested(|it| it.send(scope, &item, helper));
+                    it.line("fi");
+                }
+                _ => it.send(scope, &item, helper),
+            }
+            if *action == ServiceAction::Stop {
+                it.check_stopped(scope, one);
+            } else {
                 it.settle(&debt);
                 it.after_all_starts(scope.in_outage, |it| it.check_running(scope, one, 0));
             }
@@ -312,17 +341,39 @@ impl<'p> Writer<'p> {
         if !one.service.after_start.is_empty() {
             return;
         }
+        match self.status_calls(scope, one) {
+            Ok(calls) => calls
+                .iter()
+                .for_each(|it| self.line(format!("running {patience} {it}"))),
+            Err(why) => self.gap(why),
+        }
+    }
+
+    fn check_stopped(&mut self, scope: &Scope, one: &ServiceTarget) {
+        if !self.builder.resolver.plan.confirms_stop(&one.service) {
+            return;
+        }
+        match self.status_calls(scope, one) {
+            Ok(calls) => calls
+                .iter()
+                .for_each(|it| self.line(format!("stopped {} {it}", STATUS_GRACE.as_secs()))),
+            Err(why) => self.gap(why),
+        }
+    }
+
+    /// The words that ask for the status of each instance.
+    fn status_calls(&mut self, scope: &Scope, one: &ServiceTarget) -> Result<Vec<String>, &'static str> {
+        let mut calls = Vec::new();
         for status in self
             .builder
             .resolver
             .service_commands(scope, one, ServiceAction::Status)
         {
             let (item, helper) = self.with_units(&status, "");
-            match self.call(scope, &item) {
-                Ok(call) => self.line(format!("running {patience} {helper}{call}")),
-                Err((_, why)) => self.gap(why),
-            }
+            let call = self.call(scope, &item).map_err(|(_, why)| why)?;
+            calls.push(format!("{helper}{call}"));
         }
+        Ok(calls)
     }
 
     fn reboot(&mut self, scope: &Scope, command: &Command, arguments: &Arguments) {
@@ -351,6 +402,7 @@ impl<'p> Writer<'p> {
             "boot=$({read} | grep -Ex '[0-9a-f-]{{36}}') || stop 'the boot id is unknown'"
         ));
         self.send(scope, &command.into(), "accept '0 255' ");
+        let wait = wait.after("use base");
         let text = wait.word().replace("BOOT_ID", "'\"$boot\"'");
         self.line(format!("await {text}{}", wait.limit_word()));
     }

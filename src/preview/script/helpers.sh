@@ -26,6 +26,10 @@ await() {
   printf 'wait: %s\n' "$1" >&2
   ask_quorate "$1" "${2-}" || { printf '%s\n' "$said" >&2; stop "this wait failed: $1"; }
 }
+transfer() {
+  printf '+ %s\n' "$1" >&2
+  ask_quorate "$1" "${2-}" || { printf '%s\n' "$said" >&2; stop "this step failed: $1"; }
+}
 # decide YES NO: sets $answer. A no needs its own proof, because a check also fails if the answer is unknown.
 decide() {
   if ask_quorate "$1" "${3-}" --dry-run; then answer=yes
@@ -59,7 +63,8 @@ expect() {
   [ "$letters" = any ] || [ "$(printf '%s' "$said" | LC_ALL=C tr -d '\001-\177' | wc -c)" -eq 0 ] ||
     stop "only a run can match /$pattern/ against output that is not ASCII"
   printf '%s\n' "$said" | PATTERN=$pattern LC_ALL=C awk '{ text = text between $0; between = "\n" }
-    END { exit !(substr(text, 1, length(text) - 1) ~ ENVIRON["PATTERN"]) }' ||
+    END { line = text = substr(text, 1, length(text) - 1); sub(/\n$/, "", line)
+      exit !(text ~ ENVIRON["PATTERN"] || line ~ ENVIRON["PATTERN"]) }' ||
     stop "the last command did not print /$pattern/"
 }
 installed() { "$@"; case $? in 0) ;; 1) return 1 ;; *) stop 'it is unknown whether the service is installed' ;; esac; }
@@ -67,6 +72,10 @@ installed() { "$@"; case $? in 0) ;; 1) return 1 ;; *) stop 'it is unknown wheth
 running() {
   end=$(($(date +%s) + $1)); shift
   until "$@" >/dev/null; do [ "$(date +%s)" -lt "$end" ] || stop 'the service is not running'; sleep 2; done
+}
+stopped() {
+  end=$(($(date +%s) + $1)); shift
+  while "$@" >/dev/null; do [ "$(date +%s)" -lt "$end" ] || stop 'the service is still running'; sleep 2; done
 }
 in_time() { [ "$(date +%s)" -lt "$1" ] || stop 'the time for these steps is up'; }
 with_units() { unit_functions | "$@"; }

@@ -32,8 +32,6 @@ pub(crate) struct ScriptOptions<'o> {
     pub declarations: Vec<String>,
     /// Whether one of them contains a secret, so that the script must not repeat them.
     pub declares_secret: bool,
-    /// The folder in which `use` looks for files, if it names any.
-    pub folder: Option<String>,
     /// The flags with which `quorate run` reaches the same cluster; `None` if it cannot be read a second time.
     pub flags: Option<Vec<String>>,
 }
@@ -242,16 +240,10 @@ impl Writer<'_> {
                     .map(|it| format!(" {}", word(it)))
                     .collect::<String>()
             };
-            let folder = self
-                .options
-                .folder
-                .as_ref()
-                .map(|it| format!("cd {} && ", word(it)));
             text += &format!(
-                "limit={}\ndeclarations() {{ printf '%s\\n'{}; }}\nrun_quorate() {{ {}quorate run -{} \"$@\"; }}\n",
+                "limit={}\ndeclarations() {{ printf '%s\\n'{}; }}\nrun_quorate() {{ quorate run -{} \"$@\"; }}\n",
                 word(self.options.limit.map_or("", |(text, _)| text)),
                 words(&self.options.declarations),
-                folder.unwrap_or_default(),
                 words(flags),
             );
         }

@@ -43,19 +43,13 @@ impl<'p> Writer<'p> {
             StepKind::Verb { verb, .. } if program.is_summarised(verb.span) => {
                 return self.unfilled(resolved, "this step calls the API of another system");
             }
-            StepKind::Verb { verb, .. }
-                if program.origin(verb.span) == Origin::FILES && verb.name == "copy" =>
-            {
-                return self.copy(parts);
+            StepKind::Verb { verb, .. } if program.origin(verb.span) == Origin::FILES => {
+                return self.transfer(verb, parts);
             }
             StepKind::Verb { verb, .. } if verb.name.starts_with(ON_HAND_OVER) => {
                 return self.hand_over(resolved, &verb.name);
             }
-            StepKind::Undo(..) | StepKind::Finally(_)
-                if program.origin(step.span) == Origin::FILES || program.is_summarised(step.span) =>
-            {
-                return;
-            }
+            StepKind::Undo(..) | StepKind::Finally(_) if program.is_summarised(step.span) => return,
             StepKind::Undo(..) | StepKind::Finally(_) => self.cleanup(resolved),
             StepKind::Let { name, value, source } => {
                 let is_settled = parts.is_empty()
@@ -129,10 +123,13 @@ impl<'p> Writer<'p> {
         else {
             return;
         };
-        match self.builder.is_pause(scope, &test.node) {
-            true => self.comment("pause"),
-            false => self.comment(&format!("wait: {}", self.builder.about(scope, test))),
+        if self.builder.is_pause(scope, &test.node)
+            && let Some(length) = holding
+            && let Some(Value::Duration(length)) = self.builder.resolver.value(scope, length)
+        {
+            return self.line(format!("sleep {} || stop", length.as_millis().div_ceil(1000)));
         }
+        self.comment(&format!("wait: {}", self.builder.about(scope, test)));
         self.ask("await", scope, |it| {
             let mut text = format!("wait up to {} until {}", it.value(limit), it.test(&test.node));
             for (keyword, length) in [("holding", holding), ("every", every)] {
