@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use super::line::Line;
+use super::line::{Line, SHELL_WORD};
 use super::variables::{Measured, Variables};
 use crate::inventory::{NodeName, NodeSet, forget_node, name_node};
 use crate::journal::EventKind;
@@ -110,6 +110,10 @@ pub(super) fn write(entries: Vec<Entry>, turns: &Turns, variables: &Variables, h
         };
         lines.extend(written.into_iter().map(|line| "  ".repeat(row.depth) + &line));
         rest = &rest[count..];
+    }
+    let (name, body) = SHELL_WORD;
+    if lines.iter().any(|it| it.contains(&format!("$({name} "))) {
+        lines.insert(0, format!("{name}() {{ {body}; }}"));
     }
     lines.into_iter().map(|line| line + "\n").collect()
 }

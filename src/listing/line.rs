@@ -1,16 +1,48 @@
 //! One command, as it is typed on the operator's machine.
 
 use crate::inventory::{NodeName, NodeSet, forget_node};
-use crate::preview::{Hosts, PreviewItem};
-use crate::value::{as_root_text, name_command, quote};
+use crate::preview::Hosts;
+use crate::value::{name_command, quote};
 
-/// Stands before and after the name of a variable of the operator's shell. No command has this letter.
+/// Stands before and after something that the operator's shell expands. No command has this letter.
 const MARK: char = '\0';
+/// Begins a marked expansion whose result may contain quotes.
+const QUOTED: char = '\'';
 /// A module's script that is longer appears by its title.
 const LONGEST_SCRIPT: usize = 240;
+/// The function that does for the operator's shell what `quote` does.
+pub(super) const SHELL_WORD: (&str, &str) = (
+    "shell_word",
+    r#"case $1 in '' | *[!A-Za-z0-9%+,./:=@_-]*) printf "'%s'" "$(printf %s "$1" | sed "s/'/'\\\\''/g")" ;; *) printf %s "$1" ;; esac"#,
+);
 
-pub(super) fn mark(variable: &str) -> String {
-    format!("{MARK}{variable}{MARK}")
+/// What follows a `$` in the operator's shell, for a value that needs no quotes on the node, or does not get there.
+pub(super) fn mark(expansion: &str) -> String {
+    format!("{MARK}{expansion}{MARK}")
+}
+
+/// The same for words that are quoted already.
+pub(super) fn mark_words(expansion: &str) -> String {
+    mark(&format!("{QUOTED}{expansion}"))
+}
+
+/// The same for any text, which the node's shell is to read as one word.
+pub(super) fn mark_text(expansion: &str) -> String {
+    mark_words(&format!("({} \"${expansion}\")", SHELL_WORD.0))
+}
+
+/// A command as the program of a further shell on the node.
+pub(super) fn quote_program(command: &str) -> String {
+    let pieces = command
+        .split(MARK)
+        .enumerate()
+        .filter(|(_, piece)| !piece.is_empty());
+    let pieces = pieces.map(|(at, piece)| match (at % 2, piece.strip_prefix(QUOTED)) {
+        (0, _) => quote(piece).into_owned(),
+        (_, Some(words)) => mark_text(words),
+        (_, None) => mark(piece),
+    });
+    pieces.collect()
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -47,21 +79,6 @@ impl Line {
             title: Some(title),
             ..Line::default()
         }
-    }
-
-    pub fn of_item(item: PreviewItem) -> Option<Line> {
-        let PreviewItem::Command {
-            command,
-            input,
-            as_root,
-            ..
-        } = item
-        else {
-            return None;
-        };
-        let mut line = Line::new(as_root.as_ref().unwrap_or(&command), as_root.is_some());
-        input.inspect(|file| line.read_from(file));
-        Some(line)
     }
 
     pub fn read_from(&mut self, file: &str) {
@@ -102,7 +119,7 @@ impl Line {
         match (self.as_root, is_plain(&self.command) && !sets_variable) {
             (false, _) => self.command.clone(),
             (true, true) => format!("sudo {}", self.command),
-            (true, false) => as_root_text(&self.command),
+            (true, false) => under_sudo(&self.command),
         }
     }
 
@@ -134,19 +151,14 @@ impl Line {
         };
         let remote = |node: &NodeName| match hosts.inventory.node(node.as_str()) {
             Some(known) if !known.environment.is_empty() && self.as_root => {
-                hosts.with_environment(node, &as_root_text(&self.command), Some(&self.command))
+                under_sudo(&hosts.with_environment(node, &self.command, None))
             }
             _ => hosts.with_environment(node, &self.with_sudo(), None),
         };
         let send = |login: &str, command: &str| around(format!("{login} {}", quote_for(login, command)));
         let Some(first) = nodes.first() else {
-            let needs_shell = !(is_plain(&self.command) || self.before.is_empty() && self.after.is_empty());
-            let command = self.with_sudo();
-            return vec![if needs_shell {
-                send("sh -c", &command)
-            } else {
-                around(expand_marks(&command))
-            }];
+            // In the operator's own shell, a `cd` or `export` would outlast its step.
+            return vec![send("sh -c", &self.with_sudo())];
         };
         if let Some(host) = &self.host {
             let config = hosts
@@ -188,20 +200,26 @@ impl Line {
     }
 }
 
-/// Whether both shells leave a command as it is.
-fn is_plain(command: &str) -> bool {
-    !command.contains("  ")
-        && command
-            .chars()
-            .all(|it| it.is_ascii_alphanumeric() || " -_./:=@%+,".contains(it) || it == MARK)
+fn under_sudo(command: &str) -> String {
+    format!("sudo -n sh -c {}", quote_program(command))
 }
 
-fn expand_marks(text: &str) -> String {
+/// Whether both shells leave a command as it is.
+fn is_plain(command: &str) -> bool {
+    let mut letters = command.split(MARK).step_by(2).flat_map(str::chars);
+    !command.contains("  ") && letters.all(|it| it.is_ascii_alphanumeric() || " -_./:=@%+,".contains(it))
+}
+
+fn expand(marked: &str) -> String {
+    format!("\"${}\"", marked.trim_start_matches(QUOTED))
+}
+
+pub(super) fn expand_marks(text: &str) -> String {
     let pieces = text.split(MARK).enumerate();
     pieces
         .map(|(at, piece)| {
             if at % 2 == 1 {
-                format!("\"${piece}\"")
+                expand(piece)
             } else {
                 piece.to_owned()
             }
@@ -220,7 +238,7 @@ fn quote_for(login: &str, command: &str) -> String {
         .enumerate()
         .filter(|(_, piece)| !piece.is_empty());
     let pieces = pieces.map(|(at, piece)| match at % 2 {
-        1 => format!("\"${piece}\""),
+        1 => expand(piece),
         _ if piece.contains('\'') && !piece.contains(['"', '$', '`', '\\', '!']) => format!("\"{piece}\""),
         _ => quote(piece).into_owned(),
     });

@@ -169,6 +169,9 @@ impl<'p> Listing<'p> {
 
     fn add(&mut self, path: &StepPath, scope: &Scope, mut item: Item) {
         if let Item::Command(line) = &mut item {
+            for index in std::mem::take(&mut self.variables.unread) {
+                self.add(path, scope, Item::Value(index));
+            }
             line.host = self.hosts.get(&path.body().parent()).cloned();
         }
         self.entries.push(Entry {
@@ -183,6 +186,7 @@ impl<'p> Listing<'p> {
             return;
         };
         self.enter_body(step, path, &whole);
+        self.end_lets(path);
         let scope = self.variables.hide(path, &whole);
         self.scopes.insert(path.clone(), whole);
         let program = &self.plan.program;
@@ -245,6 +249,26 @@ impl<'p> Listing<'p> {
                 false => self.variables.mention(path, &comment),
             };
             self.add(path, &scope, Item::Comment(comment));
+        }
+    }
+
+    /// Has a person read the value of each `let` above this step whose commands stood in blocks of their own.
+    fn end_lets(&mut self, path: &StepPath) {
+        let ended = self
+            .variables
+            .awaited
+            .extract_if(|it, _| it.parent() == path.parent());
+        for (at, index) in Vec::from_iter(ended) {
+            // Its commands are listed above, unless they are a module's.
+            if self
+                .entries
+                .iter()
+                .any(|it| it.path.is_in(&at) && matches!(it.item, Item::Command(_)))
+            {
+                self.variables.measured[index].finders.clear();
+            }
+            self.variables.measured[index].is_output = false;
+            self.add(&at, &self.scopes[&at].clone(), Item::Value(index));
         }
     }
 
@@ -372,14 +396,26 @@ impl<'p> Listing<'p> {
                 }
                 Part::Body(Role::Main, inner, _) => {
                     self.variables.know_others(path, inner);
-                    let copy = is_copy.then(|| self.words.copy(inner)).into_iter().flatten();
-                    for line in Vec::from_iter(copy.filter_map(Line::of_item)) {
-                        self.add(path, scope, Item::Command(line));
+                    if is_copy {
+                        self.add_copy(path, scope, inner);
                     }
                 }
                 _ => {}
             }
         }
+    }
+
+    fn add_copy(&mut self, path: &StepPath, scope: &Scope, inner: &Scope) {
+        let (line, folder) = self
+            .variables
+            .write_copy(&self.words, (&path.child("copy"), inner, inner));
+        if let Some(folder) = folder {
+            let check = format!(
+                "check: {folder} does not exist on $node; if it does, use `quorate copy`, which keeps its modes, owners and links"
+            );
+            self.add(path, scope, Item::Comment(check));
+        }
+        self.add(path, scope, Item::Command(line));
     }
 
     /// Leaves a comment for an `if` or `for` that a real run decides by what it measures.

@@ -5,12 +5,13 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::line::{Line, mark};
+use super::line::{Line, expand_marks, mark, mark_text, mark_words, quote_program};
 use crate::diagnostic::Spanned;
 use crate::evaluate::{Stop, describe};
 use crate::inventory::NodeName;
 use crate::plan::resolve::{Command, Scope};
 use crate::preview::PreviewBuilder;
+use crate::shell::{as_typed, needs_bash};
 use crate::syntax::{Arguments, CommandCall, Expression, TemplatePart, Variable, find_all};
 use crate::transport::StepPath;
 use crate::value::{Value, quote};
@@ -41,6 +42,10 @@ pub(super) struct Variables {
     pub measured: Vec<Measured>,
     /// The `let`s whose commands have not begun.
     pub awaited: HashMap<StepPath, usize>,
+    /// The values that the line in hand has brought up. They must be read before it.
+    pub unread: Vec<usize>,
+    /// The variables of the line in hand that a run would refuse if they were empty.
+    required: Vec<String>,
     /// The variables of each block; `None` for one that is known beforehand.
     bindings: HashMap<(StepPath, String), Option<usize>>,
     /// Which statement has taken each name of the shell.
@@ -175,44 +180,69 @@ impl Variables {
         named.into_owned()
     }
 
-    /// The words of a value in a command: the value itself, or the mark of its variable.
+    /// The words of a value: the value itself, or the mark of its variable. `is_sent` says whether a second shell
+    /// reads them.
     fn write_word(
         &mut self,
         words: &PreviewBuilder<'_>,
         (path, scope, whole): Place<'_>,
         written: &Spanned<Expression>,
+        is_sent: bool,
     ) -> String {
         let simulated = words.resolver.value(whole, written);
-        let index = match &written.node {
-            Expression::Variable(variable) => self.find(path, &variable.name.node).zip(Some(variable)),
-            _ => None,
-        };
-        match (words.resolver.value(scope, written), index) {
-            (Some(Value::Secret(_)), _) => {
+        let name = match words.resolver.value(scope, written) {
+            Some(Value::Secret(_)) => {
                 let name = describe(&written.node).replace(|it: char| !it.is_ascii_alphanumeric(), "_");
                 let name = name.trim_matches('_').to_owned();
                 self.secrets
                     .extend((!self.secrets.contains(&name)).then(|| name.clone()));
-                mark(&name)
+                name
             }
-            (Some(value), _) => value.command_words(),
-            (None, Some((index, variable))) => {
-                let measured = &mut self.measured[index];
-                let fields = variable
-                    .fields
-                    .iter()
-                    .map(|it| format!("_{}", it.node.replace('-', "_")));
-                let name = fields.fold(measured.name.clone(), |name, field| name + &field);
-                if !measured.uses.iter().any(|it| it.0 == name) {
-                    measured.uses.push((
-                        name.clone(),
-                        simulated.map(|it| it.command_words()).unwrap_or_default(),
-                    ));
-                }
-                mark(&name)
-            }
-            (None, None) => quote(&describe(&written.node)).into_owned(),
+            Some(value) => return value.command_words(),
+            None => self.use_variable(words, (path, scope), written, simulated.as_ref()),
+        };
+        let placement = words.resolver.plan.program.placements.get(&written.span);
+        if placement.is_some_and(|it| it.needs_text || it.needs_item || it.misreads_empty) {
+            self.required.push(name.clone());
         }
+        match simulated {
+            _ if !is_sent => mark(&name),
+            Some(Value::Int(_) | Value::Bool(_) | Value::Node(_)) => mark(&name),
+            Some(Value::List(_) | Value::Nodes(_) | Value::Command(_)) => mark_words(&name),
+            _ => mark_text(&name),
+        }
+    }
+
+    /// The shell's name for a measured value.
+    fn use_variable(
+        &mut self,
+        words: &PreviewBuilder<'_>,
+        (path, scope): (&StepPath, &Scope),
+        written: &Spanned<Expression>,
+        simulated: Option<&Value>,
+    ) -> String {
+        let bound = match &written.node {
+            Expression::Variable(it) => self.find(path, &it.name.node).zip(Some(&it.fields[..])),
+            _ => None,
+        };
+        let (index, fields) = bound.unwrap_or_else(|| {
+            let about = words.english(scope).value(written);
+            let name = format!("value{}", self.measured.len());
+            let index = self.measure(words, (path, scope), (path, &name), about, written);
+            self.unread.push(index);
+            (index, &[])
+        });
+        let measured = &mut self.measured[index];
+        let fields = fields.iter().map(|it| format!("_{}", it.node.replace('-', "_")));
+        let name = fields.fold(measured.name.clone(), |name, field| name + &field);
+        if !measured.uses.iter().any(|it| it.0 == name) {
+            let example = match simulated {
+                Some(several @ (Value::List(_) | Value::Nodes(_))) => several.command_words(),
+                other => other.map(ToString::to_string).unwrap_or_default(),
+            };
+            measured.uses.push((name.clone(), example));
+        }
+        name
     }
 
     fn write_text(
@@ -223,7 +253,7 @@ impl Variables {
         is_command: bool,
     ) -> String {
         let Expression::Text(template) = &written.node else {
-            return self.write_word(words, place, written);
+            return self.write_word(words, place, written, is_command);
         };
         let parts = template.parts.iter().map(|part| match &part.node {
             TemplatePart::Text(text) if is_command => text.clone(),
@@ -232,6 +262,7 @@ impl Variables {
                 words,
                 place,
                 &Spanned::new(Expression::Variable(it.clone()), part.span),
+                is_command,
             ),
         });
         parts.collect()
@@ -260,8 +291,18 @@ impl Variables {
             };
         }
         let mut line = match is_complete {
-            true => Line::new(&crate::shell::as_typed(&line), as_root),
-            false => Line::new(self.write_text(words, place, &call.command, true).trim(), as_root),
+            true => Line::new(&as_typed(&line), as_root),
+            false => {
+                let mut text = self
+                    .write_text(words, place, &call.command, true)
+                    .trim()
+                    .to_owned();
+                let is_own = !plan.program.origin(call.command.span).is_standard();
+                if is_own && !plan.inventory.is_simulated && needs_bash(line.as_str()) {
+                    text = format!("bash -c {}", quote_program(&text));
+                }
+                Line::new(&text, as_root)
+            }
         };
         for (name, value) in &call.named {
             let mut text = || self.write_text(words, place, value, false);
@@ -272,7 +313,38 @@ impl Variables {
                 _ => {}
             }
         }
+        self.require_values(line)
+    }
+
+    /// Makes the shell drop a line if it lacks a value without which it would mean something else.
+    fn require_values(&mut self, mut line: Line) -> Line {
+        for name in self.required.drain(..) {
+            line.before = format!(": {}; {}", mark(&format!("{{{name}:?}}")), line.before);
+        }
         line
+    }
+
+    /// The line for a `copy`, and the target if that is a folder. `place` is in the verb's body.
+    pub fn write_copy(&mut self, words: &PreviewBuilder<'_>, place: Place<'_>) -> (Line, Option<String>) {
+        let operands = words.copy_operands(place.1, |it| {
+            let is_local = matches!(&it.node, Expression::Variable(it) if it.name.node == "file");
+            self.write_word(words, place, it, !is_local)
+        });
+        let target = &operands.target;
+        let mode = match operands.mode.bytes().all(|it| it.is_ascii_digit()) {
+            true => operands.mode.clone(),
+            false => mark(&format!("(stat -L -c %a {})", expand_marks(&operands.file))),
+        };
+        // The target may be the source itself. An old file keeps its owner and mode, and a new one gets the source's mode.
+        let text = operands.command(format!(
+            "t=$(mktemp) && cat >\"$t\" && if test -e {target}; then cat \"$t\" >{target}; else install -m {mode} \"$t\" {target}; fi && rm \"$t\""
+        ));
+        let sent = words
+            .resolver
+            .stand_in(place.1, text.clone(), Default::default(), None);
+        let mut line = Line::new(&text, sent.runs_as_root(place.1.as_root));
+        line.read_from(&operands.file);
+        (line, operands.is_folder.then(|| expand_marks(target)))
     }
 
     /// Puts variables for the measured instances in the command of a service.
@@ -301,10 +373,10 @@ impl Variables {
                     .last()
                     .map(|it| (it.get(1).map_or(0, |it| it.end()), value.len()))
             }) {
-                let word = self.write_word(words, place, argument);
+                let word = self.write_word(words, place, argument, true);
                 line.command.replace_range(found.0..found.0 + found.1, &word);
             }
         }
-        line
+        self.require_values(line)
     }
 }

@@ -58,3 +58,4 @@ mod stored;
 mod support;
 mod terminal;
 mod transfers;
+mod typed_commands;
