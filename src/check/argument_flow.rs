@@ -3,6 +3,7 @@
 use std::collections::{HashMap, HashSet};
 
 use super::command_use::CommandUse;
+use super::number_origin::Edge;
 use crate::diagnostic::Span;
 
 /// What a call gives a parameter.
@@ -24,6 +25,8 @@ pub(super) struct ArgumentFlow {
     pub(super) arguments: Vec<(Span, Argument)>,
     /// The pairs of parameters whose difference lets their verb or guard go on, with where the second is compared.
     pub(super) differences: HashMap<(Span, Span), Span>,
+    /// The parameters at whose edge no empty value may stand.
+    pub(super) decisive_edges: HashSet<(Span, Edge)>,
 }
 
 impl ArgumentFlow {

@@ -37,6 +37,8 @@ pub(super) struct Declared {
     pub(super) service_notes: Vec<ServiceNotes>,
     /// The script's own parameters.
     pub(super) parameters: Vec<ParameterDefinition>,
+    /// In a session, what is known of those.
+    pub(super) earlier: super::scope::KnownValues,
     /// Which groups each module says that it needs.
     pub(super) module_groups: HashMap<String, HashSet<String>>,
     /// What a module says of a group of its own.

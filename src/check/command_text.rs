@@ -213,6 +213,7 @@ impl Checker<'_, '_> {
         if !is_standard {
             let placements = place_all(self, &text, &values);
             note_inner_values(self, template);
+            super::text_edges::note_command_edges(self, template, &placements);
             let unread = if values.is_empty() {
                 Vec::new()
             } else {

@@ -293,7 +293,10 @@ impl Checker<'_, '_> {
                 let text = constant_text(&item.node);
                 match text {
                     Some(text) if is_text(one) || has_order(one) || matches!(one, Type::Node) => {
-                        if (*one == Type::Node || name_of(&left.node).is_some_and(|it| names_leader(&it)))
+                        // Several words may be roles that are named like groups. For one, people write `is`.
+                        if (*one == Type::Node
+                            || items.len() == 1
+                            || name_of(&left.node).is_some_and(|it| names_leader(&it)))
                             && self.inventory.find(&text).is_none()
                             && self.is_set_name(&text, item.span)
                         {

@@ -352,6 +352,7 @@ impl Checker<'_, '_> {
         self.defaults(&declared.parameters);
         let mark = self.scope.mark();
         self.bind_given(&declared.parameters, extent.given());
+        super::earlier::recall_values(self);
         // Before the steps, of whose names a promise knows nothing.
         for declaration in declarations(&main.script) {
             if let Declaration::Promise { test, otherwise } = declaration {
@@ -367,7 +368,7 @@ impl Checker<'_, '_> {
         match extent {
             Extent::Whole => self.close(mark),
             // What a line names is for the lines to come.
-            Extent::Line => drop(self.scope.close(mark)),
+            Extent::Line => super::earlier::keep_values(self),
         }
     }
 }

@@ -131,7 +131,7 @@ pub(super) fn note_exception(
         }
         let (role, provenance, declared) = (value.role, value.provenance, value.span);
         let is_list = matches!(value.kind, Type::List(_) | Type::Nodes);
-        if matches!(role, Role::Value | Role::Parameter) && provenance == Provenance::Measured {
+        if (role.is_let() || role == Role::Parameter) && provenance == Provenance::Measured {
             require_text(checker, variable, EmptyMeaning::SparesNothing);
         }
         if role != Role::Parameter {
@@ -378,9 +378,14 @@ pub(super) fn note_pattern(checker: &mut Checker<'_, '_>, pattern: &Spanned<Expr
         return;
     };
     let binding = checker.scope.get(&variable.name.node);
-    if binding.is_some_and(|it| it.role == Role::Value)
-        && checker.provenance(variable) == Provenance::Measured
-    {
+    // A name for `"^$id"` is not empty itself.
+    if let Some(template) = binding.and_then(|it| it.template.as_deref()) {
+        return note_pattern(
+            checker,
+            &Spanned::new(Expression::Text(template.clone()), pattern.span),
+        );
+    }
+    if binding.is_some_and(|it| it.role.is_let()) && checker.provenance(variable) == Provenance::Measured {
         require_text(checker, variable, EmptyMeaning::MatchesEverything);
     }
 }

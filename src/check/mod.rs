@@ -25,6 +25,7 @@ mod inventory_types;
 mod late_findings;
 pub(crate) use impact::{Effect, Impact};
 mod blank_rows;
+mod earlier;
 mod empty_values;
 mod error;
 mod findings;
@@ -64,13 +65,13 @@ mod shadows;
 mod skipped_lines;
 mod statements;
 mod symbol_table;
+mod text_edges;
 mod types;
 mod uses;
 mod value_source;
 mod verdicts;
 mod visibility;
 
-#[doc(hidden)]
 pub use crate::shell::{CarriedOut, find_carried_out, find_power_command, is_harmless, is_harmless_text};
 pub use error::{
     CheckError, CommandError, EffectError, NameError, NodeError, SafetyError, ServiceError, TypeError,
@@ -85,6 +86,8 @@ pub use program::{
     Program, ServiceDefinition, VerbDefinition,
 };
 pub use reading::{NamedValue, Reading, Reference};
+#[doc(hidden)]
+pub(crate) use scope::{KnownValue, KnownValues};
 pub(crate) use settings::{Setting, UnitDefinition, is_setting_statement};
 pub use uses::{Use, find_uses};
 
@@ -142,6 +145,17 @@ pub fn check_line(
     inventory: &Inventory,
     problems: &mut Problems,
 ) -> Option<Program> {
+    check_next_line(modules, line, (earlier, KnownValues::new()), inventory, problems)
+}
+
+/// The same, with what the checks of earlier lines have found out about their values.
+pub(crate) fn check_next_line(
+    modules: &[Module],
+    line: &Module,
+    (earlier, known): (&[(String, Type)], KnownValues),
+    inventory: &Inventory,
+    problems: &mut Problems,
+) -> Option<Program> {
     let (modules, line) = implied::write_out(modules, line);
     let (modules, line) = (&*modules, &*line);
     let mut findings = Findings::new(problems);
@@ -151,15 +165,20 @@ pub fn check_line(
             uses::refuse_in_session(declaration, statement.span, &mut findings);
         }
     }
-    let given = earlier.iter().map(|(name, kind)| ParameterDefinition {
-        name: name.clone(),
-        kind: kind.clone(),
-        is_rest: false,
-        default: None,
-        says: None,
-        span: Span::default(),
-    });
+    let given = earlier
+        .iter()
+        .zip(0..)
+        .map(|((name, kind), at)| ParameterDefinition {
+            name: name.clone(),
+            kind: kind.clone(),
+            is_rest: false,
+            default: None,
+            says: None,
+            // The checker tells values apart by their places.
+            span: Span::new(at, at),
+        });
     declared.parameters = given.collect();
+    declared.earlier = known;
     check_declared(modules, line, Extent::Line, inventory, declared, &mut findings).into_program()
 }
 
@@ -316,6 +335,7 @@ fn make_program(
         path_parameters: learned.path_parameters,
         placed_parameters: learned.placed_parameters,
         picking_sorts,
+        named_values: learned.named_values,
         rowless: learned.rowless,
         one_line: learned.one_line,
         doubts_rows: learned.doubts_rows,

@@ -326,10 +326,11 @@ impl Checker<'_, '_> {
                 .and_then(|it| it.template.clone()),
             _ => None,
         };
+        let edges = super::text_edges::find_edges(self, &written.node);
         self.bind_words(name, kind, role, words);
         if let Some(binding) = self.scope.newest() {
             binding.is_listed = is_listed;
-            binding.template = template;
+            (binding.template, binding.edges) = (template, edges);
             (binding.has_empty_text, binding.turn) = (has_empty_text, turn);
             (binding.provenance, binding.given, binding.has_escape) = (provenance, given, has_escape);
         }
@@ -506,7 +507,7 @@ impl Checker<'_, '_> {
             return;
         }
         match self.scope.get(name).map(|it| (it.role, it.provenance, it.span)) {
-            Some((Role::Value, Provenance::Measured, _)) => {
+            Some((Role::Value | Role::Earlier, Provenance::Measured, _)) => {
                 self.warn_misleading(Misreading::VanishingList, at)
             }
             Some((Role::Parameter, _, parameter)) => {

@@ -93,8 +93,10 @@ impl Checker<'_, '_> {
             return;
         }
         let mut is_unsorted = false;
-        if let (NodeExpression::Value(variable), Some(_)) = (&on.nodes.node, &on.mode) {
-            let binding = self.scope.get(&variable.name.node);
+        if let NodeExpression::Value(variable) = &on.nodes.node
+            && let binding = self.scope.get(&variable.name.node)
+            && (on.mode.is_some() || binding.is_some_and(|it| matches!(it.kind, Type::List(_))))
+        {
             let is_given =
                 self.place.body == Body::Script && binding.is_some_and(|it| it.role == Role::Parameter);
             if is_given || binding.is_none_or(|it| matches!(it.kind, Type::List(_))) {

@@ -1,6 +1,7 @@
 //! What the checker knows of a value beyond its type.
 
 use crate::diagnostic::Span;
+use crate::syntax::Variable;
 
 /// Where a value comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,4 +36,20 @@ pub(super) enum Origin {
     Looped,
     /// A set of nodes that is made of a list in another order.
     Reordered,
+}
+
+/// An end of a text.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Edge {
+    Start,
+    End,
+}
+
+/// What stands at an edge of a value, or of its items.
+#[derive(Debug, Clone)]
+pub(super) enum EdgeValue {
+    /// A measured value, with the place of its declaration.
+    Measured(Variable, Span),
+    /// Whatever the caller passes for the parameter that is declared here.
+    Passed(Span),
 }

@@ -69,6 +69,8 @@ pub struct Program {
     pub(super) placed_parameters: Vec<(String, Span)>,
     /// Each `sort` whose order decides which item a later `first` or `last` takes, and whether that is the last.
     pub(crate) picking_sorts: BTreeSet<(Span, bool)>,
+    /// The values that a line of a session names.
+    pub(crate) named_values: super::scope::KnownValues,
     /// The values in texts that may not be a whole row, which would be written as `name value`.
     pub(crate) rowless: BTreeSet<Span>,
     /// The measured texts that name a file, and so are unknown if they have several lines.

@@ -2,6 +2,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use super::argument_flow::ArgumentFlow;
+use super::number_origin::{Edge, EdgeValue, Origin};
 use crate::diagnostic::Span;
 use crate::syntax::{Expression, Template, TemplatePart, Variable};
 use crate::value::Type;
@@ -34,6 +35,7 @@ pub(super) struct Binding {
     pub(super) is_listed: bool,
     /// The text that it is made of.
     pub(super) template: Option<Arc<Template>>,
+    pub(super) edges: Vec<(Edge, EdgeValue)>,
 }
 
 impl Binding {
@@ -56,9 +58,20 @@ impl Binding {
             turn: None,
             is_listed: false,
             template: None,
+            edges: Vec::new(),
         }
     }
 }
+
+/// What the checker has found out about a named value. It has no place in its line, because each line counts from the start.
+#[derive(Debug, Clone)]
+pub(crate) struct KnownValue {
+    pub(super) binding: Binding,
+    pub(super) origin: Option<Origin>,
+    pub(super) is_table: bool,
+}
+
+pub(crate) type KnownValues = HashMap<String, KnownValue>;
 
 /// A parameter inside a value.
 #[derive(Debug, Clone)]
@@ -97,6 +110,13 @@ pub(super) enum Role {
     Given,
 }
 
+impl Role {
+    /// Whether a `let` has given the name, also on an earlier line of a session.
+    pub(super) fn is_let(self) -> bool {
+        matches!(self, Role::Value | Role::Earlier)
+    }
+}
+
 /// The names that are seen at a place, newest last.
 #[derive(Debug, Default)]
 pub(super) struct Scope {
@@ -104,7 +124,7 @@ pub(super) struct Scope {
     by_name: HashMap<String, Vec<usize>>,
     loops: usize,
     /// What is known of numbers beyond their types, by the place of an operator or of a name.
-    pub(super) origins: HashMap<Span, super::number_origin::Origin>,
+    pub(super) origins: HashMap<Span, Origin>,
     /// The columns of a `row` that hold a division without its remainder.
     pub(super) quotient_columns: HashSet<String>,
     /// The facts whose value is a size or duration with a unit of quorate's choice.

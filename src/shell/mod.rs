@@ -62,7 +62,7 @@ pub(crate) use programs::{ProgramCall, find_program_calls};
 pub(crate) use read::read_command;
 pub(crate) use services::{killed, managed};
 pub(crate) use text::{CommandText, NODE, UNKNOWN, is_mark};
-pub(crate) use variables::{expands_unset, find_outer_variables, find_unread_variables};
+pub(crate) use variables::{expands_outer, expands_unset, find_outer_variables, find_unread_variables};
 
 use std::ops::Range;
 use std::rc::Rc;

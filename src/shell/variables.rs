@@ -85,6 +85,20 @@ pub(crate) fn find_outer_variables(text: &str) -> Vec<String> {
     used
 }
 
+/// Whether a text expands this variable, outside of single quotes and without setting it.
+pub(crate) fn expands_outer(text: &str, name: &str) -> bool {
+    let Ok(body) = parse_strictly(text) else {
+        return false;
+    };
+    // To a shell, `$last-good` is `$last`.
+    let stem = name.split('-').next().unwrap_or(name);
+    let is_named = |it: &String| it == name || it.split('-').next() == Some(name);
+    find_outer_variables(text).iter().any(is_named)
+        && all_statements(&body)
+            .iter()
+            .any(|(it, _)| expanded_names(it).contains(&stem))
+}
+
 /// Whether a text expands a variable that nothing sets, and that is not of the environment by its capitals.
 pub(crate) fn expands_unset(text: &str) -> bool {
     if !text.contains('$') {

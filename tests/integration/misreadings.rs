@@ -907,6 +907,62 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        "verb drop(p: path) < run \"rm -rf $p\" >\non a < let s = probe \"true\"; drop \"d/app$s\"; run \"save x\" >",
+        None,
+    ),
+    (
+        "verb drop(p: path) < run \"rm -rf $p\" >\nverb outer(p: path) < drop $p >\non a < let s = probe \"true\"; let p = \"d/app$s\"; outer $p; run \"save x\" >",
+        None,
+    ),
+    (
+        "verb drop(p: path) < run \"rm -rf $p\" >\nverb outer(s: string) < drop \"d/app$s\" >\non a < outer \"\"; run \"save x\" >",
+        Some("[x]"),
+    ),
+    (
+        "verb drop(p: path) < run \"rm -rf $p\" >\non a < let s = probe \"echo 1\"; drop \"d/app$s\"; run \"save x\" >",
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let s = probe "true"; for p in ["d/app$s"] < run "rm -rf $p" >; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let s = probe "true"; let all = [a b] | each "d/$it$s"; run "rm -rf $all"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let s = probe "true"; let p = "d/app$s"; if $s is "" < note "none" >; run "rm -f $p*"; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let id = probe "true"; let start = "app-$id"; run "rm -f $start*.log"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let id = probe "echo 7"; let start = "app-$id"; run "rm -f $start*.log"; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let id = probe "true"; let end = "$id.log"; run "rm -f d/*$end"; run "save x" >"#,
+        None,
+    ),
+    (
+        "verb clean(start: string) < run \"rm -f $start*.log\" >\non a < let id = probe \"true\"; clean \"app-$id\"; run \"save x\" >",
+        None,
+    ),
+    (
+        r#"on a < let id = probe "true"; let p = "^$id"; if "abc" matches $p < run "save x" > >"#,
+        None,
+    ),
+    (
+        r#"on a < let id = probe "true"; let p = "^a$id"; if "abc" matches $p < run "save x" > >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < run "time echo x > log 2>&1"; run "save \$(cat log)" >"#,
+        Some("[x]"),
+    ),
+    (
         "on a <\nlet keep = probe \"seq 2\"\nfor r in (probe \"seq 3\" | lines) < if $r is not $keep < run \"save $r\" > >\n>",
         None,
     ),
@@ -3381,6 +3437,14 @@ fn each_host_gets_its_own_local_probe() {
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
     (
+        r#"run "cat >> hosts" input='10.0.0.1 db1\n'"#,
+        r#"run "cat >> hosts" input="10.0.0.1 db1\n""#,
+    ),
+    (
+        r#"if $v in [all_nodes] < run "true" >"#,
+        r#"if $v in all_nodes < run "true" >"#,
+    ),
+    (
         r#"let dir = "logs"; for f in ["$dir/*.log" "$dir/*.gz"] < run "rm -f $f" >"#,
         r#"let dir = "logs"; for f in ["$dir/a.log" "$dir/a.gz"] < run "rm -f $f" >"#,
     ),
@@ -4095,6 +4159,10 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        "param order: node... = [b a]\non $order < run \"true\" >",
+        "param order: node... = [a b]\non $order < run \"true\" >",
+    ),
     (
         "param pats: string... = [\"*.log\" \"*.gz\"]\non a < for pat in $pats < run \"rm -f logs/$pat\" > >",
         "param pats: string... = [log gz]\non a < for pat in $pats < run \"rm -f logs/*.$pat\" > >",

@@ -33,6 +33,8 @@ pub(in crate::check) enum Misreading {
     QuotedPattern,
     FoldedSet,
     EchoEscape,
+    EarlierSort,
+    LiteralNewline,
     RepeatedProbe,
     UnknownExclusion,
     ParameterOrder,

@@ -466,6 +466,14 @@ impl Misreading {
                 "a fact, guard or expression sends equal probes once, so this one gets the earlier answer",
                 "measure twice in a verb or an `on` block, with a `let` for each",
             ),
+            Self::LiteralNewline => (
+                "in single quotes, `\\n` is a backslash and an `n`, and the file gets those",
+                "for a newline, use double quotes; for the two characters, write `\"\\\\n\"`",
+            ),
+            Self::EarlierSort => (
+                "an earlier line has sorted this, and the order of texts may put `r-9` after `r-10`",
+                "sort and choose in one line, which stops where the order is in doubt",
+            ),
             Self::EchoEscape => (
                 "`echo` reads this backslash where `sh` is dash, and prints it where `sh` is bash",
                 "write `echo -e` to read it, or `echo -E` to print it",

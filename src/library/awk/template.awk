@@ -95,6 +95,9 @@ function read_field_value(piece,    text, v) {
     # A template without text before its word finds the next item by itself.
     if (piece > 1 && piece == piece_count && field_kind[piece] == "t" && letters_before(field_start[piece], 1) != "," && goes_on_after_comma(text, field_end[piece]))
         return as_ambiguous(@first_of_list(show_line(text)))
+    # A run ends a word at any of Unicode's spaces.
+    if (piece_kind[piece] == "word" && text ~ /\302[\205\240]|\342\200[\200-\212\250\251\257]|\342\201\237|\343\200\200/)
+        return as_ambiguous(@part_of_longer(show_line(text)))
     # The space may be a part of the path.
     if (piece == piece_count && field_kind[piece] == "p" && substr(match_text, field_end[piece], 200) ~ /^[ \t\r]*[^ \t\r\n]/)
         return "?" @part_of_longer(show_line(text))
