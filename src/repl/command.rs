@@ -415,7 +415,7 @@ impl Conversation {
         let done = self.done.clone();
         let saved = self.session.save(text, &done)?;
         Project::write_text(path, &saved.text).map_err(|error| error.to_string())?;
-        say!("saved as {text}; `quorate check {text}` finds no problem");
+        say!("saved the changes and guards as {text}, but not the lines that only looked");
         for left in &saved.left_out {
             say!("  left out of the file: {}", neutralise_text(left));
         }

@@ -104,6 +104,8 @@ pub(super) struct Conversation {
     pub is_refusal_shown: bool,
     /// What was done, in order.
     pub done: Vec<Done>,
+    /// Whether the line that `:save` takes for the source of `$_` has indeed given it.
+    pub is_last_repeatable: bool,
     pub is_over: bool,
 }
 
@@ -176,6 +178,7 @@ pub fn converse(project: Project, manner: PromptOptions) -> Result<(), ProjectEr
         all_left_out: None,
         is_refusal_shown: false,
         done: Vec::new(),
+        is_last_repeatable: false,
         is_over: false,
     };
     conversation.hold();

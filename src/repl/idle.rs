@@ -4,11 +4,9 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
+use super::session::Done;
 use crate::inventory::NodeSet;
 use crate::journal::{Event, EventKind, Recorder, StepResult};
-
-/// The outcome of a change that found nothing to act on.
-pub(super) const NOTHING_TO_DO: &str = "nothing to do";
 
 /// Reports a node as skipped if all its steps were passed over.
 pub(super) struct WithIdle<R> {
@@ -57,7 +55,7 @@ impl<R: Recorder> Recorder for WithIdle<R> {
             } if self.passed_over.contains(node) && !self.busy.contains(node) => {
                 let mut event = event.clone();
                 if let EventKind::NodeEnded { result, .. } = &mut event.what {
-                    *result = StepResult::Skipped(NOTHING_TO_DO.to_owned());
+                    *result = StepResult::Skipped(Done::NOTHING_TO_DO.to_owned());
                 }
                 return self.inner.record(&event);
             }

@@ -10,10 +10,12 @@ use super::speech::say;
 use super::words::split_words;
 use crate::driver::write_now;
 use crate::project::read_limit;
+use crate::shell::expands_outer;
 
 impl Conversation {
     /// Runs a runbook as `quorate run` does. On real nodes it has a journal of its own, so that it can be resumed.
     pub fn run_runbook(&mut self, text: &str) -> Result<(), String> {
+        self.refuse_values(text)?;
         let mut words = split_words(text)?.into_iter();
         let file = words.next().ok_or("write `:run FILE NAME=VALUE`")?;
         let words: Vec<String> = words.collect();
@@ -70,8 +72,21 @@ impl Conversation {
         Ok(())
     }
 
+    /// Refuses a value of the session in a line that is no statement, and so would not get it.
+    fn refuse_values(&self, text: &str) -> Result<(), String> {
+        for (name, _) in self.session.session_state().values() {
+            if std::env::var_os(&name).is_none() && expands_outer(text, &name) {
+                return Err(format!(
+                    "`${name}` is a value of this session, and only statements can read it: type the value itself"
+                ));
+            }
+        }
+        Ok(())
+    }
+
     /// Shows the plan of a runbook.
     pub fn show_runbook(&mut self, text: &str) -> Result<(), String> {
+        self.refuse_values(text)?;
         let failed = |error| format!("cannot start quorate: {error}");
         let mut words = split_words(text)?.into_iter();
         let mut command = Command::new(std::env::current_exe().map_err(failed)?);
@@ -117,6 +132,7 @@ impl Conversation {
         if text.is_empty() {
             return Err("write `!COMMAND` to run a command on this machine".to_owned());
         }
+        self.refuse_values(text)?;
         let ended = Command::new("sh").args(["-c", text]).status();
         match ended.map_err(|error| format!("cannot start a shell: {error}"))? {
             status if status.success() => {}

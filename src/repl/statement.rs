@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::conversation::{Conversation, Refusal};
 use super::editor::Read;
-use super::idle::{NOTHING_TO_DO, WithIdle};
+use super::idle::WithIdle;
 use super::page::print_paged;
 use super::session::{CheckedLine, Done, HIDDEN_STATUS, JournaledLine, SessionEvent};
 use super::speech::{say, write_out};
@@ -273,8 +273,8 @@ impl Conversation {
         self.screen.close();
         let outcome = match &ending.failure {
             Some(failure) => failure.kind.word(),
-            None if self.person.has_skipped.get() => "done, except for what was skipped",
-            None if acts && is_idle.get() => NOTHING_TO_DO,
+            None if self.person.has_skipped.get() => Done::PARTLY,
+            None if acts && is_idle.get() => Done::NOTHING_TO_DO,
             None => Done::WELL,
         };
         self.keep(line, acts, outcome);
@@ -367,13 +367,18 @@ impl Conversation {
     /// Keeps what was said and how it ended.
     fn keep(&mut self, line: &CheckedLine, acts: bool, outcome: &str) {
         let limit = self.options().limit.filter(|_| acts);
+        let reads_last = line.reads_last();
         let only_here = match (line.holds_secret, limit) {
             (true, _) => Some("it contains a secret".to_owned()),
             (false, Some(limit)) => Some(format!("you had limited the session to {limit} when it ran")),
             (false, None) if !self.overrides.is_empty() => Some("it used an override".to_owned()),
+            (false, None) if outcome == Done::PARTLY => Some("you skipped a part of it".to_owned()),
+            (false, None) if reads_last && !self.is_last_repeatable => {
+                Some("it is unclear which line gave its `$_`; name that value with `let`".to_owned())
+            }
             (false, None) => None,
         };
-        self.done.push(Done {
+        let done = Done {
             at: write_now(),
             text: match line.holds_secret {
                 true => "***".to_owned(),
@@ -385,7 +390,13 @@ impl Conversation {
             outcome: outcome.to_owned(),
             only_here,
             is_runbook: false,
-        });
+        };
+        let has_yielded = self.session.session_state().take_yield();
+        if has_yielded || done.may_give_last() {
+            let is_single = line.program().is_some_and(|it| it.body.len() == 1);
+            self.is_last_repeatable = has_yielded && done.may_give_last() && is_single;
+        }
+        self.done.push(done);
     }
 
     /// How statements are carried out now.

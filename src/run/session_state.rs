@@ -1,4 +1,4 @@
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 
 use super::execution_context::StepOutcome;
 use super::state::State;
@@ -16,6 +16,7 @@ use crate::value::Value;
 pub struct SessionState {
     pub(super) state: RefCell<State>,
     values: RefCell<Vec<(String, Value)>>,
+    has_yielded: Cell<bool>,
 }
 
 impl SessionState {
@@ -46,12 +47,18 @@ impl SessionState {
                 last = outcome.as_ref().ok();
             }
         }
-        if let Some(value) = last.filter(|value| **value != Value::text("")) {
+        if let Some(value) = last.filter(|value| **value != Value::text("") || ends_with_value(steps)) {
             self.set_value(Self::LAST, value.clone());
         }
     }
 
+    /// Whether `_` has got a value since the last call.
+    pub(crate) fn take_yield(&self) -> bool {
+        self.has_yielded.take()
+    }
+
     fn set_value(&self, name: &str, value: Value) {
+        self.has_yielded.update(|it| it || name == Self::LAST);
         let mut values = self.values.borrow_mut();
         values.retain(|(known, _)| known != name);
         values.push((name.to_owned(), value));
@@ -109,5 +116,15 @@ impl SessionState {
         changed
             .map(|(group, nodes)| (group.to_owned(), nodes.clone()))
             .collect()
+    }
+}
+
+/// Whether an empty result of these steps is an answer. Other steps give one for want of any.
+fn ends_with_value(steps: &[Step]) -> bool {
+    match steps.last().map(|it| &it.kind) {
+        Some(StepKind::Command(_) | StepKind::Value(_)) => true,
+        Some(StepKind::Locally(body)) => ends_with_value(body),
+        Some(StepKind::On(on)) => ends_with_value(&on.body),
+        _ => false,
     }
 }

@@ -589,12 +589,69 @@ fn a_terminal_that_is_gone_ends_the_session_in_good_order() {
 }
 
 #[test]
+fn a_value_of_an_earlier_line_is_doubted_as_in_a_runbook() {
+    let folder = TempDir::new().expect("a folder");
+    let mut terminal = start_on_local_node(folder.path());
+    let lines = [
+        r#"let cur = locally < probe "true" >"#,
+        r#"let text = """#,
+        r#"on a < for r in [x y] < if $r is not $cur < run "touch spared" > > >"#,
+        r#"on a < if "abc" matches $cur < run "touch matched" > >"#,
+        r#"!touch shell$cur"#,
+        r#"run other.runbook name=$cur"#,
+        r#"on a < if "abc" matches $text < run "touch written-$text-$text" > >"#,
+        r#"!touch 'quoted$cur'"#,
+        r#"locally < probe "echo stale" >"#,
+        r#"locally < probe "true" >"#,
+        r#"on a < run "touch last$_" >"#,
+        r#"on a < pause 1ms; run "touch paused" >"#,
+    ];
+    let other = "param name: string\non a < run \"touch passed$name\" >";
+    fs::write(folder.path().join("other.runbook"), other).expect("the folder is writable");
+    type_lines(&mut terminal, lines.into_iter().chain([":quit"]));
+    terminal.end();
+    let names = [
+        "spared",
+        "matched",
+        "shell",
+        "passed$cur",
+        "laststale",
+        "written--",
+        "quoted$cur",
+        "paused",
+    ];
+    let made = names.into_iter().filter(|it| folder.path().join(it).exists());
+    assert_eq!(Vec::from_iter(made), ["written--", "quoted$cur", "paused"]);
+}
+
+fn start_on_local_node(folder: &Path) -> Terminal {
+    let name = folder
+        .file_name()
+        .expect("it has a name")
+        .to_string_lossy()
+        .replace('.', "-");
+    let inventory = format!("name = \"prompt{name}\"\n[nodes.a]\nconnection = \"local\"\n");
+    fs::write(folder.join("cluster.toml"), inventory).expect("the folder is writable");
+    let words = ["repl", "-i", "cluster.toml", "--yes"];
+    Terminal::start((300, 200), folder, &words, &[("NO_COLOR", "1")])
+}
+
+fn type_lines<'l>(terminal: &mut Terminal, lines: impl Iterator<Item = &'l str>) {
+    let mut row = None;
+    for line in lines {
+        terminal.wait("the prompt", |terminal| {
+            let (at, before) = terminal.cursor();
+            Some(at) > row && before.trim_end().ends_with('>')
+        });
+        row = Some(terminal.cursor().0);
+        terminal.press(&format!("{line}\r"));
+    }
+}
+
+#[test]
 fn save_keeps_guards_and_downloads_inside_a_block() {
     let folder = TempDir::new().expect("a folder");
-    let inventory = "name = \"saving\"\n[nodes.a]\nconnection = \"local\"\n";
-    fs::write(folder.path().join("cluster.toml"), inventory).expect("the folder is writable");
-    let words = ["repl", "-i", "cluster.toml", "--yes"];
-    let mut terminal = Terminal::start((300, 200), folder.path(), &words, &[("NO_COLOR", "1")]);
+    let mut terminal = start_on_local_node(folder.path());
     // Each line, and whether the runbook needs it. The first text in quotes tells them apart.
     let lines = [
         (r#"on a < require (succeeds "test -n one") >"#, true),
@@ -603,21 +660,26 @@ fn save_keeps_guards_and_downloads_inside_a_block() {
         (r#"on a < probe "echo four" expect=/four/ >"#, true),
         (r#"on a < probe "echo five" output-file=five >"#, true),
         (r#"on a < fetch "cluster.toml" to "got" >"#, true),
+        (
+            r#"let unused = on any a < require (succeeds "test -n seven"); probe "id" >"#,
+            true,
+        ),
+        (
+            r#"let unused = on any a < probe "echo eight" expect=/eight/ >"#,
+            true,
+        ),
+        (r#"let other = on any a < probe "echo nine" >"#, false),
         (r#"on a < probe "echo six" >"#, false),
+        // A line without a result leaves `$_` as it was.
+        (r#"locally < probe "echo ten" >"#, false),
+        (r#"locally < note "eleven" >"#, false),
+        (
+            r#"locally < require (succeeds "test -n twelve" and ($_ | trim) is "ten") >"#,
+            false,
+        ),
     ];
-    let mut row = None;
-    for line in lines
-        .iter()
-        .map(|(it, _)| *it)
-        .chain([":save saved.runbook", ":quit"])
-    {
-        terminal.wait("the prompt", |terminal| {
-            let (at, before) = terminal.cursor();
-            Some(at) > row && before.trim_end().ends_with('>')
-        });
-        row = Some(terminal.cursor().0);
-        terminal.press(&format!("{line}\r"));
-    }
+    let typed = lines.iter().map(|(it, _)| *it);
+    type_lines(&mut terminal, typed.chain([":save saved.runbook", ":quit"]));
     assert_eq!(terminal.end().0, Some(0));
     let saved = fs::read_to_string(folder.path().join("saved.runbook")).expect("it is saved");
     for (line, is_kept) in lines {

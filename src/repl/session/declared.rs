@@ -15,13 +15,3 @@ impl Declared {
         text.split(|letter| !is_part(letter)).any(|word| word == name)
     }
 }
-
-/// Whether a text speaks of `$name`.
-pub(super) fn mentions(text: &str, name: &str) -> bool {
-    let is_part = |letter: char| letter.is_ascii_alphanumeric() || letter == '_' || letter == '-';
-    let plain = format!("${name}");
-    text.contains(&format!("${{{name}"))
-        || text
-            .match_indices(&plain)
-            .any(|(at, _)| !text[at + plain.len()..].starts_with(is_part))
-}

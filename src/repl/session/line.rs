@@ -3,8 +3,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::DoneKind;
-use super::declared::{Declared, mentions};
-use crate::check::{Module, Program, check_line};
+use super::declared::Declared;
+use crate::check::{KnownValue, Module, Program, check_next_line};
 use crate::complete::holds_secret;
 use crate::diagnostic::{Problems, SourceMap, Span, Spanned, Style, render_problem};
 use crate::inventory::Inventory;
@@ -16,7 +16,7 @@ use crate::syntax::{
     Block, CommandCall, Declaration, Expression, GuardCall, Script, SimpleWord, Statement, Test, Variable,
     VerbCall, find_all, parse_script,
 };
-use crate::value::Type;
+use crate::value::{Type, Value};
 
 /// What a line of a session is called in messages.
 const NAME: &str = "prompt";
@@ -35,6 +35,8 @@ pub struct Background {
     modules: Arc<Vec<Module>>,
     declared: Vec<Declared>,
     named: Vec<(String, Type)>,
+    /// What the checker has found out about them.
+    known: BTreeMap<String, (Value, KnownValue)>,
 }
 
 /// A line of a session, read and checked.
@@ -89,13 +91,18 @@ impl CheckedLine {
         match body.last().map(|statement| &statement.node) {
             _ if acts => DoneKind::Act,
             None => DoneKind::Declaration,
-            Some(Statement::Require { .. } | Statement::Wait { .. }) => DoneKind::Guard,
+            Some(_) if body.iter().any(matters_to_later_steps) => DoneKind::Guard,
             Some(Statement::Let { name, .. }) if name.node != SessionState::LAST => {
                 DoneKind::Name(name.node.clone())
             }
-            Some(_) if body.iter().any(matters_to_later_steps) => DoneKind::Guard,
             Some(_) => DoneKind::Look,
         }
+    }
+
+    /// Whether it reads `$_`.
+    pub(crate) fn reads_last(&self) -> bool {
+        let variables = self.program.iter().flat_map(|it| find_all::<Variable>(&it.body));
+        variables.into_iter().any(|it| it.name.node == SessionState::LAST)
     }
 
     /// The guard that it asks; none when it does anything else.
@@ -150,6 +157,7 @@ impl Background {
             modules: Arc::new(loaded.modules),
             declared: Vec::new(),
             named: Vec::new(),
+            known: BTreeMap::new(),
         }
     }
 
@@ -163,9 +171,21 @@ impl Background {
         &self.named
     }
 
-    /// Says which values have names, and of which types they are.
-    pub(super) fn name_values(&mut self, named: Vec<(String, Type)>) {
-        self.named = named;
+    /// Takes the values as they are after a line. `program` is that of a line that has ended well.
+    pub(super) fn name_values(&mut self, values: Vec<(String, Value)>, program: Option<&Program>) {
+        self.named = values
+            .iter()
+            .map(|(name, it)| (name.clone(), it.kind()))
+            .collect();
+        let values = BTreeMap::from_iter(values);
+        // A line that has failed may have replaced a value, too.
+        self.known
+            .retain(|name, (value, _)| values.get(name) == Some(value));
+        for (name, known) in program.iter().flat_map(|it| &it.named_values) {
+            if let Some(value) = values.get(name) {
+                self.known.insert(name.clone(), (value.clone(), known.clone()));
+            }
+        }
     }
 
     /// What earlier lines have declared and a text speaks of, also by way of one another.
@@ -281,7 +301,8 @@ impl Background {
             whole.push_str("\n\n");
             whole.push_str(&known.text);
         }
-        let mut main = if line.has_uses() {
+        // Only a call of `pause` loads its module.
+        let mut main = if line.has_uses() || whole.contains("pause") {
             let (implied, sources) = (&self.implied, &mut line.sources);
             *sources = SourceMap::default();
             let loaded = load_script(
@@ -335,13 +356,19 @@ impl Background {
         for at in asked.into_iter().rev() {
             line.written.insert_str(at, "require ");
         }
+        let read = find_all::<Variable>(&main.script.statements);
         let named = self
             .named
             .iter()
-            .filter(|(name, _)| mentions(&line.text, name) || line.text.trim() == name);
+            .filter(|(name, _)| read.iter().any(|it| it.name.node == *name));
         let named: Vec<(String, Type)> = named.cloned().collect();
+        let known = self
+            .known
+            .iter()
+            .map(|(name, (_, known))| (name.clone(), known.clone()));
         let is_readable = !line.problems.has_errors();
-        let program = check_line(&line.modules, &main, &named, &line.inventory, &mut line.problems);
+        let earlier = (&named[..], known.collect());
+        let program = check_next_line(&line.modules, &main, earlier, &line.inventory, &mut line.problems);
         // What is carried out is called as it was typed.
         // Advice about earlier lines was given with them.
         line.problems

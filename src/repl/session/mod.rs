@@ -207,9 +207,8 @@ impl Session {
         let io = &mut self.io;
         let ending = io.run(plan, options, &self.session_state, person, journaled, recorder);
         self.evidence = self.session_state.evidence();
-        let values = self.session_state.values().into_iter();
-        let named = values.map(|(name, value)| (name, value.kind()));
-        self.background.name_values(named.collect());
+        let program = ending.failure.is_none().then_some(&*plan.program);
+        self.background.name_values(self.session_state.values(), program);
         ending
     }
 

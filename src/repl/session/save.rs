@@ -1,12 +1,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::declared::mentions;
 use super::{Declared, Session};
 use crate::diagnostic::{Problem, Problems, Span, Style};
 use crate::driver::write_now;
 use crate::inventory::{Inventory, NodeSet};
 use crate::project::Project;
 use crate::run::SessionState;
+use crate::syntax::{Block, Statement, Variable, find_all, parse_script};
 
 /// How often a text is mended at most.
 const MOST_MENDS: usize = 1000;
@@ -36,8 +36,22 @@ impl Done {
     /// The outcome of what ended well.
     pub const WELL: &'static str = "done";
 
+    /// The outcome of a change that the cluster had already. The next run may need it.
+    pub(crate) const NOTHING_TO_DO: &'static str = "nothing to do";
+    pub(crate) const PARTLY: &'static str = "done, except for what was skipped";
+
     fn is_done(&self) -> bool {
-        self.outcome == Done::WELL
+        [Done::WELL, Done::NOTHING_TO_DO, Done::PARTLY].contains(&self.outcome.as_str())
+    }
+
+    /// Whether a saved runbook takes it for the source of a later `$_`. A block with a guard in it has a value, too.
+    pub(crate) fn may_give_last(&self) -> bool {
+        let is_block = !["require", "wait", "let "]
+            .iter()
+            .any(|it| self.written.trim().starts_with(it));
+        self.is_done()
+            && self.only_here.is_none()
+            && (self.kind == DoneKind::Look || (self.kind == DoneKind::Guard && is_block))
     }
 }
 
@@ -251,7 +265,7 @@ fn compose(title: &str, offers: &[String], parts: &[Part]) -> (String, Vec<(usiz
 
 /// The statements of a runbook: acts and guards that ended well, and the values that they use.
 fn choose_statements(done: &[Done]) -> Vec<String> {
-    let mut chosen: Vec<(String, String)> = Vec::new();
+    let mut chosen = Vec::new();
     let mut wanted: BTreeSet<String> = BTreeSet::new();
     // From the end: a value is wanted by what comes after it.
     for one in done
@@ -259,91 +273,62 @@ fn choose_statements(done: &[Done]) -> Vec<String> {
         .rev()
         .filter(|one| one.is_done() && one.only_here.is_none())
     {
-        let text = one.written.trim();
-        let (name, text) = match &one.kind {
-            DoneKind::Declaration => continue,
-            // A block with a guard in it has a value, too.
-            DoneKind::Guard
-                if !text.starts_with("require")
-                    && !text.starts_with("wait")
-                    && wanted.remove(SessionState::LAST) =>
-            {
-                let name = SessionState::LAST.to_owned();
-                (name, format!("let {} = {text}", SessionState::LAST))
+        let mut text = one.written.trim().to_owned();
+        if one.may_give_last() && wanted.contains(SessionState::LAST) {
+            text = format!("let {} = {text}", SessionState::LAST);
+        }
+        let mut is_needed = matches!(one.kind, DoneKind::Act | DoneKind::Guard);
+        let statements = parse(&text);
+        for statement in &statements {
+            if let Statement::Let { name, .. } = &statement.node {
+                is_needed |= wanted.remove(&name.node);
             }
-            DoneKind::Act | DoneKind::Guard => (String::new(), text.to_owned()),
-            DoneKind::Name(name) if wanted.remove(name) => (name.clone(), text.to_owned()),
-            DoneKind::Look if wanted.remove(SessionState::LAST) => {
-                let name = SessionState::LAST.to_owned();
-                (name, format!("let {} = {text}", SessionState::LAST))
-            }
-            DoneKind::Name(_) | DoneKind::Look => continue,
-        };
-        wanted.extend(names_in(&text));
-        chosen.push((name, text));
+        }
+        if is_needed {
+            wanted.extend(
+                find_all::<Variable>(&statements)
+                    .iter()
+                    .map(|it| it.name.node.clone()),
+            );
+            chosen.push(text);
+        }
     }
     chosen.reverse();
     rename_values(chosen)
 }
 
 /// Gives each value a name of its own: a script names nothing twice, and a session does.
-fn rename_values(chosen: Vec<(String, String)>) -> Vec<String> {
+fn rename_values(mut lines: Vec<String>) -> Vec<String> {
     let mut count: BTreeMap<String, usize> = BTreeMap::new();
     let mut now: BTreeMap<String, String> = BTreeMap::new();
-    let mut renamed = Vec::new();
-    for (name, mut text) in chosen {
-        for (old, new) in &now {
-            text = rename(&text, old, new);
-        }
-        if !name.is_empty() {
-            let number = count.entry(name.clone()).or_default();
-            *number += 1;
-            let new = match (name.as_str(), *number) {
-                (SessionState::LAST, number) => format!("result-{number}"),
-                (_, 1) => name.clone(),
-                (_, number) => format!("{name}-{number}"),
-            };
-            text = text.replacen(&format!("let {name}"), &format!("let {new}"), 1);
-            now.insert(name, new);
-        }
-        renamed.push(text);
-    }
-    renamed
-}
-
-/// Every name that a text speaks of as `$name` or `${name}`.
-fn names_in(text: &str) -> Vec<String> {
-    let is_part = |letter: char| letter.is_ascii_alphanumeric() || letter == '_' || letter == '-';
-    let after = text
-        .match_indices('$')
-        .map(|(at, _)| text[at + 1..].trim_start_matches('{'));
-    let names = after.map(|rest| rest.split(|letter| !is_part(letter)).next().unwrap_or_default());
-    names.filter(|name| !name.is_empty()).map(str::to_owned).collect()
-}
-
-fn rename(text: &str, old: &str, new: &str) -> String {
-    if old == new || !mentions(text, old) {
-        return text.to_owned();
-    }
-    let is_part = |letter: char| letter.is_ascii_alphanumeric() || letter == '_' || letter == '-';
-    let mut renamed = String::new();
-    let mut rest = text;
-    while let Some(at) = rest.find('$') {
-        let (before, after) = rest.split_at(at + 1);
-        renamed.push_str(before);
-        let bare = after.strip_prefix('{').unwrap_or(after);
-        if after.len() > bare.len() {
-            renamed.push('{');
-        }
-        rest = match bare.strip_prefix(old) {
-            Some(tail) if !tail.starts_with(is_part) => {
-                renamed.push_str(new);
-                tail
+    for text in &mut lines {
+        let mut edits: BTreeMap<Span, String> = BTreeMap::new();
+        for statement in parse(text) {
+            for Variable { name, .. } in find_all::<Variable>(&statement) {
+                edits.extend(now.get(&name.node).map(|new| (name.span, new.clone())));
             }
-            _ => bare,
-        };
+            let Statement::Let { name, .. } = statement.node else {
+                continue;
+            };
+            let number = count.entry(name.node.clone()).or_default();
+            *number += 1;
+            let new = match (name.node.as_str(), *number) {
+                (SessionState::LAST, number) => format!("result-{number}"),
+                (old, 1) => old.to_owned(),
+                (old, number) => format!("{old}-{number}"),
+            };
+            edits.insert(name.span, new.clone());
+            now.insert(name.node, new);
+        }
+        for (at, new) in edits.iter().rev() {
+            text.replace_range(at.start as usize..at.end as usize, new);
+        }
     }
-    renamed + rest
+    lines
+}
+
+fn parse(text: &str) -> Block {
+    parse_script(text, 0, &mut Problems::default()).statements
 }
 
 /// What might be made more general by hand: hosts that make up a group, and literals that stand often.
@@ -492,6 +477,39 @@ mod tests {
             "rm-cs $cs-2 \"${cs-2}\"",
         ];
         assert_eq!(choose_statements(&lines), expected);
+    }
+
+    #[test]
+    fn a_second_value_of_a_name_is_renamed_wherever_it_is_read() {
+        // A line, and what becomes of it after a second `let a`.
+        for (line, saved) in [
+            (
+                r#"run "x $a-$a $a.log ${a}b $ab""#,
+                r#"run "x $a-2-$a-2 $a-2.log ${a-2}b $ab""#,
+            ),
+            (r#"run "é \$a $a" input='$a'"#, r#"run "é \$a $a-2" input='$a'"#),
+            (
+                r#"let a = $a + 1; run "x $a""#,
+                r#"let a-3 = $a-2 + 1; run "x $a-3""#,
+            ),
+        ] {
+            let lines = [
+                done(DoneKind::Name("a".to_owned()), "let a = 1"),
+                done(DoneKind::Name("b".to_owned()), "let a = $a * 2; let b = 3"),
+                done(DoneKind::Act, line),
+            ];
+            assert_eq!(
+                choose_statements(&lines),
+                ["let a = 1", "let a-2 = $a * 2; let b = 3", saved]
+            );
+        }
+    }
+
+    #[test]
+    fn a_change_that_the_cluster_had_already_is_kept() {
+        let mut stop = done(DoneKind::Act, "on a < stop app >");
+        stop.outcome = Done::NOTHING_TO_DO.to_owned();
+        assert_eq!(choose_statements(&[stop]), ["on a < stop app >"]);
     }
 
     #[test]
