@@ -21,7 +21,7 @@ use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned, nearest};
 use crate::messages;
 use crate::syntax::CommandCall;
-use crate::syntax::{Arguments, Expression, GuardCall, KEYWORDS, Quoting, TAKE_OUT, TemplatePart, VerbCall};
+use crate::syntax::{Arguments, Expression, GuardCall, KEYWORDS, TAKE_OUT, TemplatePart, VerbCall};
 use crate::value::Type;
 
 /// What else a call may be given by name, beside its parameters.
@@ -55,22 +55,15 @@ impl Checker<'_, '_> {
             .windows(2)
             .any(|it| it[0] == "cat" && it[1].starts_with(">>"))
             || (words.contains(&"tee") && words.iter().any(|it| ["-a", "--append"].contains(it)));
+        let Some(has_lines) = judge_unended(self, &input.node) else {
+            return;
+        };
         // These programs pass a missing newline on.
         let writes = (redirects(">")
             && ["cat", "sed", "head", "tail", "tr"]
                 .iter()
                 .any(|it| words.contains(it)))
             || words.iter().any(|it| ["tee", "/dev/stdin", "dd"].contains(it));
-        if writes
-            && let Expression::Text(text) = &input.node
-            && text.quoting == Quoting::Single
-            && constant_text(&input.node).is_some_and(|it| it.ends_with("\\n"))
-        {
-            return self.warn_misleading(Misreading::LiteralNewline, input.span);
-        }
-        let Some(has_lines) = judge_unended(self, &input.node) else {
-            return;
-        };
         let counts = words.iter().any(|it| *it == "wc" || it.ends_with("sum"));
         if writes && origin(input, &self.scope) == Some(Origin::Trimmed) {
             self.warn_misleading(Misreading::TrimmedInput, input.span);

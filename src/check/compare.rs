@@ -215,6 +215,7 @@ impl Checker<'_, '_> {
         }
         if operator.node == O::Matches {
             note_pattern(self, right);
+            super::text_edges::note_pattern_edges(self, right);
         }
         let (mut one, mut two) = (one, two);
         if matches!(operator.node, O::Is | O::IsNot) {
@@ -295,7 +296,7 @@ impl Checker<'_, '_> {
                     Some(text) if is_text(one) || has_order(one) || matches!(one, Type::Node) => {
                         // Several words may be roles that are named like groups. For one, people write `is`.
                         if (*one == Type::Node
-                            || items.len() == 1
+                            || (items.len() == 1 && !matches!(item.node, Expression::Text(_)))
                             || name_of(&left.node).is_some_and(|it| names_leader(&it)))
                             && self.inventory.find(&text).is_none()
                             && self.is_set_name(&text, item.span)

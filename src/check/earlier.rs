@@ -38,7 +38,6 @@ pub(super) fn keep_values(checker: &mut Checker<'_, '_>) {
         let known = KnownValue {
             binding: Binding {
                 template: None,
-                edges: Vec::new(),
                 ..binding.clone()
             },
             origin,

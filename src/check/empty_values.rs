@@ -378,13 +378,6 @@ pub(super) fn note_pattern(checker: &mut Checker<'_, '_>, pattern: &Spanned<Expr
         return;
     };
     let binding = checker.scope.get(&variable.name.node);
-    // A name for `"^$id"` is not empty itself.
-    if let Some(template) = binding.and_then(|it| it.template.as_deref()) {
-        return note_pattern(
-            checker,
-            &Spanned::new(Expression::Text(template.clone()), pattern.span),
-        );
-    }
     if binding.is_some_and(|it| it.role.is_let()) && checker.provenance(variable) == Provenance::Measured {
         require_text(checker, variable, EmptyMeaning::MatchesEverything);
     }

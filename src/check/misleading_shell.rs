@@ -61,6 +61,11 @@ static ASSIGNMENT_IN_DOCUMENT: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
+/// `time a >file 2>&1`
+static TIMED_INTO_FILE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"(?m)(^|[;&]) *time +[^-\s][^;&|}\n]*> *[^&\s][^;&|}\n]*2>&1").expect("it is tested")
+});
+
 /// `{1..VALUE}`
 static BRACED_RANGE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\{(\p{Co}\.\.[\w\p{Co}]+|\w+\.\.\p{Co})\}").expect("it is tested"));
@@ -103,6 +108,13 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
         .chain(ASSIGNMENT_IN_DOCUMENT.captures_iter(text));
     if saved.any(|it| it[1] == it[2]) {
         return Some(Misreading::ExpandedTooEarly);
+    }
+    if TIMED_INTO_FILE
+        .find_iter(text)
+        .any(|it| !it.as_str().contains("/dev/null"))
+        && !needs_bash(text)
+    {
+        return Some(Misreading::TimedIntoFile);
     }
     if BRACED_RANGE.is_match(text) {
         return Some(Misreading::ValueInRange);

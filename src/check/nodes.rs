@@ -100,7 +100,10 @@ impl Checker<'_, '_> {
             let is_given =
                 self.place.body == Body::Script && binding.is_some_and(|it| it.role == Role::Parameter);
             if is_given || binding.is_none_or(|it| matches!(it.kind, Type::List(_))) {
-                let words = self.known_words(variable).unwrap_or_default();
+                let mut parameters = self.declared.parameters.iter().filter(|_| is_given);
+                let parameter = parameters.find(|it| it.name == variable.name.node);
+                let default = parameter.and_then(|it| self.words_of(it.default.as_ref()?));
+                let words = self.known_words(variable).or(default).unwrap_or_default();
                 is_unsorted = lists_unsorted_nodes(&words.join(","), self.inventory);
             }
             if is_given {

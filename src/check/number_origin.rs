@@ -43,6 +43,8 @@ pub(super) enum Origin {
 pub(super) enum Edge {
     Start,
     End,
+    /// Both, apart from a `^`.
+    Both,
 }
 
 /// What stands at an edge of a value, or of its items.
@@ -52,4 +54,6 @@ pub(super) enum EdgeValue {
     Measured(Variable, Span),
     /// Whatever the caller passes for the parameter that is declared here.
     Passed(Span),
+    /// A measured value that was empty on an earlier line of a session.
+    Empty,
 }

@@ -71,6 +71,22 @@ pub(crate) struct KnownValue {
     pub(super) is_table: bool,
 }
 
+impl KnownValue {
+    /// The same once its line has run, and so shows which of the values in it are empty.
+    pub(crate) fn settled(&self, is_empty: impl Fn(&str) -> bool) -> KnownValue {
+        let mut known = self.clone();
+        known
+            .binding
+            .edges
+            .retain_mut(|(_, value)| match std::mem::replace(value, EdgeValue::Empty) {
+                EdgeValue::Measured(variable, _) => is_empty(&variable.full_name()),
+                EdgeValue::Passed(_) => false,
+                EdgeValue::Empty => true,
+            });
+        known
+    }
+}
+
 pub(crate) type KnownValues = HashMap<String, KnownValue>;
 
 /// A parameter inside a value.

@@ -3,6 +3,7 @@
 
 use super::checker::Checker;
 use super::empty_values::{must_have_text, require_text};
+use super::error::misleading::Misreading;
 use super::number_origin::{Edge, EdgeValue};
 use super::program::EmptyMeaning;
 use super::scope::Role;
@@ -17,6 +18,9 @@ pub(super) fn find_edges(checker: &Checker<'_, '_>, written: &Expression) -> Vec
             .iter()
             .flat_map(|it| find_edges(checker, &it.node))
             .collect(),
+        Expression::Pipeline { source, filters } if filters.iter().all(|it| it.node.name.node == "trim") => {
+            find_edges(checker, &source.node)
+        }
         Expression::Pipeline { filters, .. } => match filters.last().map(|it| &it.node.form) {
             Some(FilterForm::Each(item)) => find_edges(checker, &item.node),
             _ => Vec::new(),
@@ -24,9 +28,14 @@ pub(super) fn find_edges(checker: &Checker<'_, '_>, written: &Expression) -> Vec
         Expression::Variable(variable) => edges_of(checker, variable),
         Expression::Text(template) => {
             let mut found = Vec::new();
+            let anchored = match &template.parts[..] {
+                [anchor, value] if matches!(&anchor.node, TemplatePart::Text(it) if it == "^") => Some(value),
+                _ => None,
+            };
             for (edge, part) in [
                 (Edge::Start, template.parts.first()),
                 (Edge::End, template.parts.last()),
+                (Edge::Both, anchored),
             ] {
                 let Some(TemplatePart::Variable(variable)) = part.map(|it| &it.node) else {
                     continue;
@@ -49,7 +58,7 @@ fn edges_of(checker: &Checker<'_, '_>, variable: &Variable) -> Vec<(Edge, EdgeVa
     match checker.scope.get(&variable.name.node) {
         Some(binding) if binding.may_be_empty || !variable.fields.is_empty() => Vec::new(),
         Some(binding) if binding.role == Role::Parameter => {
-            Vec::from([Edge::Start, Edge::End].map(|it| (it, EdgeValue::Passed(binding.span))))
+            Vec::from([Edge::Start, Edge::End, Edge::Both].map(|it| (it, EdgeValue::Passed(binding.span))))
         }
         Some(binding) => binding.edges.clone(),
         None => Vec::new(),
@@ -77,12 +86,29 @@ pub(super) fn note_command_edges(
         let ends_name = after.is_none_or(|it| it.starts_with([' ', '/', ';', '\n']));
         for (edge, value) in edges_of(checker, variable) {
             let is_decisive = match edge {
-                Edge::Start => before.is_some_and(|it| it.ends_with('*')),
-                Edge::End => after.is_some_and(|it| it.starts_with('*')) || (is_removed && ends_name),
+                Edge::Start => has_wildcard(before.and_then(|it| it.rsplit([' ', '/']).next())),
+                Edge::End => {
+                    has_wildcard(after.and_then(|it| it.split([' ', '/', '\n']).next()))
+                        || (is_removed && ends_name)
+                }
+                Edge::Both => false,
             };
             if is_decisive {
-                require_edge(checker, edge, &value);
+                require_edge(checker, edge, &value, part.span);
             }
+        }
+    }
+}
+
+fn has_wildcard(name: Option<&str>) -> bool {
+    name.is_some_and(|it| it.contains('*') && !it.contains(['\'', '"', ')']))
+}
+
+/// Notes a name for `"^$id"` that is used as a pattern.
+pub(super) fn note_pattern_edges(checker: &mut Checker<'_, '_>, pattern: &Spanned<Expression>) {
+    for (edge, value) in find_edges(checker, &pattern.node) {
+        if edge == Edge::Both && matches!(pattern.node, Expression::Variable(_)) && !checker.is_built_in {
+            require_edge(checker, edge, &value, pattern.span);
         }
     }
 }
@@ -95,13 +121,14 @@ pub(super) fn note_passed_edges(
 ) {
     for (edge, value) in find_edges(checker, &argument.node) {
         if checker.scope.flow.decisive_edges.contains(&(parameter, edge)) {
-            require_edge(checker, edge, &value);
+            require_edge(checker, edge, &value, argument.span);
         }
     }
 }
 
-fn require_edge(checker: &mut Checker<'_, '_>, edge: Edge, value: &EdgeValue) {
+fn require_edge(checker: &mut Checker<'_, '_>, edge: Edge, value: &EdgeValue, used_at: Span) {
     match value {
+        EdgeValue::Empty => checker.warn_misleading(Misreading::EmptyEdge, used_at),
         EdgeValue::Passed(parameter) => _ = checker.scope.flow.decisive_edges.insert((*parameter, edge)),
         EdgeValue::Measured(variable, declared) => {
             let binding = checker.scope.get(&variable.name.node);

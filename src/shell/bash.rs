@@ -83,10 +83,6 @@ const VARIABLES: [&str; 19] = [
 static WRITTEN_PATTERN: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"\w=['"]?[\w./-]*[*?]"#).expect("it is tested"));
 
-/// `time a >file 2>&1`
-static TIMED_INTO_FILE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^time +[^-\s].*>[^&].*2>&1").expect("it is tested"));
-
 /// `$(a; echo $?)`
 static STATUS_IN_SUBSTITUTION: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(\$\(|`)([^()`]|\([^()]*\))*[;\n][^()`|;\n]*\$\?").expect("it is tested"));
@@ -165,9 +161,6 @@ fn may_differ_in_dash(statement: &Stmt, source: &str) -> bool {
     };
     runs_computed_code(statement, source)
         || has_computed_operator
-        // dash starts the program `time`, whose report would go into the file.
-        || (matches!(statement.command, Command::Compound(CompoundCommand::Time(_)))
-            && TIMED_INTO_FILE.is_match(statement.span.slice(source)))
         // dash reads a byte at a time, and a kernel setting then gives only its first.
         || (name == "read" && source.contains("/proc/sys"))
         || words(statement).iter().any(|(_, word)| is_pattern(word))

@@ -93,10 +93,19 @@ pub(crate) fn expands_outer(text: &str, name: &str) -> bool {
     // To a shell, `$last-good` is `$last`.
     let stem = name.split('-').next().unwrap_or(name);
     let is_named = |it: &String| it == name || it.split('-').next() == Some(name);
+    let statements = all_statements(&body);
     find_outer_variables(text).iter().any(is_named)
-        && all_statements(&body)
+        && !statements.iter().any(|(it, _)| may_set_any(it, text))
+        && statements
             .iter()
             .any(|(it, _)| expanded_names(it).contains(&stem))
+}
+
+fn may_set_any(statement: &Stmt, source: &str) -> bool {
+    matches!(
+        program_name(statement, source).as_deref(),
+        Some("." | "source" | "eval")
+    )
 }
 
 /// Whether a text expands a variable that nothing sets, and that is not of the environment by its capitals.
@@ -112,7 +121,7 @@ pub(crate) fn expands_unset(text: &str) -> bool {
     let mut in_functions = Vec::new();
     for (statement, _) in &statements {
         match (&statement.command, program_name(statement, text).as_deref()) {
-            (_, Some("." | "source" | "eval")) => return false,
+            _ if may_set_any(statement, text) => return false,
             (_, Some("set")) => sets_arguments |= sets_positional(&written_arguments(statement, text)),
             (Command::Function(function), _) => in_functions.push(range(function.span)),
             _ => {}

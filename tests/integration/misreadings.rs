@@ -907,6 +907,22 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < let s = probe "true"; let p = "app$s"; run "rm -f $p.*"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let s = probe "true"; let p = "app$s" | trim; run "rm -rf d/$p"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let s = probe "true"; let p = "$s$s"; require ("abc" matches $p); run "save x" >"#,
+        None,
+    ),
+    (
+        "verb has(p: string) < require (\"abc\" matches $p) >\non a < let s = probe \"true\"; has \"^$s\"; run \"save x\" >",
+        None,
+    ),
+    (
         "verb drop(p: path) < run \"rm -rf $p\" >\non a < let s = probe \"true\"; drop \"d/app$s\"; run \"save x\" >",
         None,
     ),
@@ -956,10 +972,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     ),
     (
         r#"on a < let id = probe "true"; let p = "^a$id"; if "abc" matches $p < run "save x" > >"#,
-        Some("[x]"),
-    ),
-    (
-        r#"on a < run "time echo x > log 2>&1"; run "save \$(cat log)" >"#,
         Some("[x]"),
     ),
     (
@@ -3436,6 +3448,10 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"run "time sort a > b 2>&1""#,
+        r#"run "{ time sort a; } > b 2>&1""#,
+    ),
     (
         r#"run "cat >> hosts" input='10.0.0.1 db1\n'"#,
         r#"run "cat >> hosts" input="10.0.0.1 db1\n""#,

@@ -414,10 +414,13 @@ fn script_applies_expect_as_a_run_does() {
 }
 
 #[test]
-fn script_starts_only_what_is_stopped() {
-    let lab = Lab::new("on db serially < start app >");
-    lab.write("down-n2", "");
-    lab.expect("a", 0, "start n2\n");
+fn script_copies_without_the_declarations_that_contain_a_secret() {
+    let lab = Lab::new(
+        "verb greet(word: secret = \"hunter2\") < run \"cat\" input=$word >\non n1 < copy \"source\" to \"log\" >",
+    );
+    lab.write("source", "copied");
+    assert!(!lab.plan("a").contains("hunter2"));
+    lab.expect("a", 0, "copied");
 }
 
 #[test]

@@ -80,7 +80,6 @@ fn copies_leave_the_modes_and_links_of_a_run() {
         (r#"copy "d/conf" to "d/conf""#, &[SCRIPT, LISTING]),
         (r#"copy "src" to "d/""#, &[SCRIPT, LISTING]),
         (r#"copy "src/" to "d/have""#, &[SCRIPT]),
-        (r#"fetch "key" to "d""#, &[SCRIPT]),
     ] {
         let steps = format!("on near < {step} >");
         let wanted = outcome(RUN, &steps, "");

@@ -466,9 +466,13 @@ impl Misreading {
                 "a fact, guard or expression sends equal probes once, so this one gets the earlier answer",
                 "measure twice in a verb or an `on` block, with a `let` for each",
             ),
-            Self::LiteralNewline => (
-                "in single quotes, `\\n` is a backslash and an `n`, and the file gets those",
-                "for a newline, use double quotes; for the two characters, write `\"\\\\n\"`",
+            Self::TimedIntoFile => (
+                "the report of `time` goes into this file where `sh` is dash, but not where it is bash",
+                "to have it there, write `{ time …; } >FILE 2>&1`; otherwise write `time sh -c '… >FILE 2>&1'`",
+            ),
+            Self::EmptyEdge => (
+                "an earlier line has made this text from an empty value, so it names or matches something else",
+                "look at that value, and define the text again",
             ),
             Self::EarlierSort => (
                 "an earlier line has sorted this, and the order of texts may put `r-9` after `r-10`",

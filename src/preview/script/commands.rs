@@ -225,13 +225,14 @@ impl<'p> Writer<'p> {
         self.send(scope, &item, &helpers);
     }
 
-    /// Leaves a `copy` or `fetch` to quorate: `cat` and `tar` would treat modes, owners and links differently.
-    pub(super) fn transfer(&mut self, verb: &VerbDefinition, parts: &[Part<'p>]) {
+    /// Leaves a `copy` to quorate: `cat` and `tar` would treat modes, owners and links differently.
+    pub(super) fn copy(&mut self, verb: &VerbDefinition, parts: &[Part<'p>]) {
         let Some(Part::Body(_, scope, _)) = parts.last() else {
             return;
         };
         self.check_deadlines();
         self.ask("transfer", scope, |it| {
+            it.needs_declarations = false;
             let mut text = verb.name.clone();
             for parameter in &verb.parameters {
                 let value = it.value(&variable(&parameter.name));
@@ -289,16 +290,7 @@ impl<'p> Writer<'p> {
                 it.owe(Debt::Stopped(one.full_key(), node.to_string()), &starts);
             }
             let (item, helper) = it.with_units(command, if needs_peers { "with_peers=yes; " } else { "" });
-            // A second start of a unit does nothing, but that of a script may start a second process.
-            let is_plain = helper.is_empty() && !it.hosts.inventory.is_simulated;
-            match it.status_calls(scope, one).as_deref() {
-                Ok([status]) if is_plain && *action == ServiceAction::Start => {
-                    it.line(format!("if ! {status} >/dev/null; then"));
-                    it.nested(|it| it.send(scope, &item, helper));
-                    it.line("fi");
-                }
-                _ => it.send(scope, &item, helper),
-            }
+            it.send(scope, &item, helper);
             if *action == ServiceAction::Stop {
                 it.check_stopped(scope, one);
             } else {

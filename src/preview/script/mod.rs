@@ -139,6 +139,10 @@ impl Writer<'_> {
         self.masked(text) != text
     }
 
+    fn declares_secret(&self) -> bool {
+        self.options.declares_secret || self.options.declarations.iter().any(|it| self.has_secret(it))
+    }
+
     /// A step that only a run can fill in. The script never continues past one.
     fn gap(&mut self, why: &str) {
         self.gaps += 1;
@@ -243,7 +247,11 @@ impl Writer<'_> {
             text += &format!(
                 "limit={}\ndeclarations() {{ printf '%s\\n'{}; }}\nrun_quorate() {{ quorate run -{} \"$@\"; }}\n",
                 word(self.options.limit.map_or("", |(text, _)| text)),
-                words(&self.options.declarations),
+                words(if self.declares_secret() {
+                    &[]
+                } else {
+                    &self.options.declarations
+                }),
                 words(flags),
             );
         }

@@ -23,6 +23,8 @@ pub(super) struct Detached<'a> {
     has_secret: bool,
     definitions: Vec<String>,
     as_root: bool,
+    /// Whether the statement may name something that the runbook declares.
+    pub needs_declarations: bool,
 }
 
 /// A statement for one node, or for none.
@@ -299,6 +301,7 @@ impl Writer<'_> {
             has_secret: false,
             definitions: Vec::new(),
             as_root: scope.as_root,
+            needs_declarations: true,
         };
         let own = write(&mut detached);
         let parts = [std::mem::take(&mut detached.definitions), vec![own]].concat();
@@ -318,7 +321,7 @@ impl Writer<'_> {
         if detached.has_secret || self.has_secret(&body) {
             return Err("this check contains a secret");
         }
-        if self.options.declares_secret || self.options.declarations.iter().any(|it| self.has_secret(it)) {
+        if detached.needs_declarations && self.declares_secret() {
             return Err(
                 "the checks need the runbook's definitions, which are omitted from this script because they contain a secret",
             );

@@ -43,8 +43,10 @@ impl<'p> Writer<'p> {
             StepKind::Verb { verb, .. } if program.is_summarised(verb.span) => {
                 return self.unfilled(resolved, "this step calls the API of another system");
             }
-            StepKind::Verb { verb, .. } if program.origin(verb.span) == Origin::FILES => {
-                return self.transfer(verb, parts);
+            StepKind::Verb { verb, .. }
+                if program.origin(verb.span) == Origin::FILES && verb.name == "copy" =>
+            {
+                return self.copy(verb, parts);
             }
             StepKind::Verb { verb, .. } if verb.name.starts_with(ON_HAND_OVER) => {
                 return self.hand_over(resolved, &verb.name);

@@ -183,7 +183,8 @@ impl Background {
             .retain(|name, (value, _)| values.get(name) == Some(value));
         for (name, known) in program.iter().flat_map(|it| &it.named_values) {
             if let Some(value) = values.get(name) {
-                self.known.insert(name.clone(), (value.clone(), known.clone()));
+                let known = known.settled(|it| values.get(it) == Some(&Value::text("")));
+                self.known.insert(name.clone(), (value.clone(), known));
             }
         }
     }
@@ -554,16 +555,18 @@ fn keep_value(value: Spanned<Expression>) -> Statement {
     }
 }
 
-/// Whether a statement that changes no node can refuse, or saves a file on this machine.
+/// Whether a statement that changes no node may refuse, wait, or save a file on this machine.
 fn matters_to_later_steps(statement: &Spanned<Statement>) -> bool {
     let calls = find_all::<CommandCall>(statement);
     let mut options = calls.iter().flat_map(|it| &it.named);
     options.any(|(name, _)| ["expect", "output-file"].contains(&name.node.as_str()))
-        || find_all::<Statement>(statement).iter().any(|it| match it {
-            Statement::Verb(call) => call.name.node == "fetch",
-            other => matches!(
-                other,
-                Statement::Require { .. } | Statement::Wait { .. } | Statement::Simple(SimpleWord::Fail, _)
-            ),
+        || find_all::<Statement>(statement).iter().any(|it| {
+            matches!(
+                it,
+                Statement::Require { .. }
+                    | Statement::Wait { .. }
+                    | Statement::Verb(_)
+                    | Statement::Simple(SimpleWord::Fail, _)
+            )
         })
 }

@@ -1,7 +1,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Declared, Session};
-use crate::diagnostic::{Problem, Problems, Span, Style};
+use crate::diagnostic::{Problem, Problems, Span, Spanned, Style};
 use crate::driver::write_now;
 use crate::inventory::{Inventory, NodeSet};
 use crate::project::Project;
@@ -94,7 +94,7 @@ impl Session {
     ///
     /// Why there is no such runbook: nothing was done, or what was done cannot be one.
     pub fn save(&mut self, name: &str, done: &[Done]) -> Result<Saved, String> {
-        let done = &self.mark_changed(done);
+        let done = &mark_dependents(self.mark_changed(done));
         let mut parts: Vec<Part> = self
             .background()
             .declared()
@@ -263,6 +263,36 @@ fn compose(title: &str, offers: &[String], parts: &[Part]) -> (String, Vec<(usiz
     (text, places)
 }
 
+/// Marks the lines that read a value whose line is left out. They would get an older value of that name.
+fn mark_dependents(mut done: Vec<Done>) -> Vec<Done> {
+    let mut lost = BTreeSet::new();
+    for one in &mut done {
+        let statements = parse(&one.written);
+        let mut read = find_all::<Variable>(&statements).into_iter();
+        if let Some(variable) = read.find(|it| lost.contains(&it.name.node)) {
+            let why = format!("the line that gave `${}` is left out", variable.name.node);
+            one.only_here.get_or_insert(why);
+        }
+        // A `let` that has failed names nothing, but one before a failure does.
+        let finished = statements.len().saturating_sub(usize::from(!one.is_done()));
+        for name in defined_names(&statements[..finished]) {
+            if one.is_done() && one.only_here.is_none() {
+                lost.remove(name);
+            } else {
+                lost.insert(name.to_owned());
+            }
+        }
+    }
+    done
+}
+
+fn defined_names(statements: &[Spanned<Statement>]) -> impl Iterator<Item = &str> {
+    statements.iter().filter_map(|it| match &it.node {
+        Statement::Let { name, .. } => Some(name.node.as_str()),
+        _ => None,
+    })
+}
+
 /// The statements of a runbook: acts and guards that ended well, and the values that they use.
 fn choose_statements(done: &[Done]) -> Vec<String> {
     let mut chosen = Vec::new();
@@ -279,10 +309,8 @@ fn choose_statements(done: &[Done]) -> Vec<String> {
         }
         let mut is_needed = matches!(one.kind, DoneKind::Act | DoneKind::Guard);
         let statements = parse(&text);
-        for statement in &statements {
-            if let Statement::Let { name, .. } = &statement.node {
-                is_needed |= wanted.remove(&name.node);
-            }
+        for name in defined_names(&statements) {
+            is_needed |= wanted.remove(name);
         }
         if is_needed {
             wanted.extend(
@@ -299,7 +327,8 @@ fn choose_statements(done: &[Done]) -> Vec<String> {
 
 /// Gives each value a name of its own: a script names nothing twice, and a session does.
 fn rename_values(mut lines: Vec<String>) -> Vec<String> {
-    let mut count: BTreeMap<String, usize> = BTreeMap::new();
+    let all = Vec::from_iter(lines.iter().flat_map(|it| parse(it)));
+    let mut taken = BTreeSet::from_iter(defined_names(&all).map(str::to_owned));
     let mut now: BTreeMap<String, String> = BTreeMap::new();
     for text in &mut lines {
         let mut edits: BTreeMap<Span, String> = BTreeMap::new();
@@ -310,13 +339,15 @@ fn rename_values(mut lines: Vec<String>) -> Vec<String> {
             let Statement::Let { name, .. } = statement.node else {
                 continue;
             };
-            let number = count.entry(name.node.clone()).or_default();
-            *number += 1;
-            let new = match (name.node.as_str(), *number) {
-                (SessionState::LAST, number) => format!("result-{number}"),
-                (old, 1) => old.to_owned(),
-                (old, number) => format!("{old}-{number}"),
+            let (stem, first) = match name.node.as_str() {
+                SessionState::LAST => ("result", 1),
+                old => (old, 2),
             };
+            let mut new = name.node.clone();
+            if stem != new || now.contains_key(stem) {
+                let mut numbered = (first..).map(|number| format!("{stem}-{number}"));
+                new = numbered.find(|it| taken.insert(it.clone())).unwrap_or_default();
+            }
             edits.insert(name.span, new.clone());
             now.insert(name.node, new);
         }
@@ -502,6 +533,26 @@ mod tests {
                 choose_statements(&lines),
                 ["let a = 1", "let a-2 = $a * 2; let b = 3", saved]
             );
+        }
+    }
+
+    #[test]
+    fn a_line_never_gets_another_value_than_it_had() {
+        let name = |text| done(DoneKind::Name(String::new()), text);
+        let failed = |text| Done {
+            outcome: "refused".to_owned(),
+            ..name(text)
+        };
+        for (second, saved) in [
+            (failed("let a = 2; require (1 is 2)"), &[][..]),
+            (failed("let a = probe \"false\""), &["let a = 1", "rm $a"]),
+            (
+                name("let a-2 = 7; let a = $a + $a-2"),
+                &["let a = 1", "let a-2 = 7; let a-3 = $a + $a-2", "rm $a-3"],
+            ),
+        ] {
+            let lines = vec![name("let a = 1"), second, done(DoneKind::Act, "rm $a")];
+            assert_eq!(choose_statements(&mark_dependents(lines)), saved);
         }
     }
 
