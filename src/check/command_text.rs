@@ -397,6 +397,10 @@ impl Checker<'_, '_> {
             && !(placement.is_loop && matches!(kind, Type::List(_)));
         placement.needs_bare_line &= provenance == Provenance::Measured && is_text;
         placement.touches_value &= provenance == Provenance::Measured && is_text;
+        let is_measured_text = provenance == Provenance::Measured && *kind == Type::String;
+        placement.refuses_assignments = is_measured_text && placement.is_among_assignments;
+        placement.refuses_options = is_measured_text && placement.is_among_options;
+        placement.refuses_wildcard &= is_measured_text;
         placement.refuses_pattern = placement.names_file
             && is_text
             && self.may_name_several(variable, kind, provenance, placement.may_be_missing);

@@ -58,6 +58,7 @@ pub(super) fn check_bodies(
     for at in checker.scope.flow.written_uses() {
         if let Some(placement) = checker.learned.placements.get_mut(&at) {
             (placement.needs_text, placement.touches_value) = (false, false);
+            (placement.refuses_assignments, placement.refuses_options) = (false, false);
         }
         checker.learned.nonempty.remove(&at);
     }

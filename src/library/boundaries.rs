@@ -35,9 +35,11 @@ pub(super) fn follows_larger_unit(before: &str) -> bool {
     };
     let singular = word.strip_suffix('s').unwrap_or(word);
     ["y", "mo", "w", "d", "h", "m", "min"].iter().any(after_digits)
-        || [" minute", " hour", " day", " week", " month", " year"]
-            .iter()
-            .any(|it| singular.ends_with(it))
+        || [
+            " min", " minute", " hr", " hour", " day", " week", " month", " year",
+        ]
+        .iter()
+        .any(|it| singular.ends_with(it))
 }
 
 /// `1d 02:03` and `2h 5 min` go on after their first unit.

@@ -187,7 +187,13 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
             && is_spaced(line)
             && !line.contains(|it: char| it.is_ascii_digit());
         let is_stray = is_apart || (is_label && !has_labels) || (is_spaced(headers) && layout.is_prose(line));
+        let is_in_capitals = |text: &str| {
+            text.chars()
+                .all(|it| it.is_ascii_uppercase() || "- \t\r_".contains(it))
+        };
+        let begins_table = is_apart && is_in_capitals(line) && is_in_capitals(headers);
         if is_sentence
+            || begins_table
             || is_header
             || (rows.is_empty() && or_more.is_none() && is_title(headers, line))
             || (is_stray && cells.first().is_some_and(Value::is_unknown))

@@ -142,9 +142,12 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
             && (!placement.is_joined
                 || (before.ends_with(" ^") && rest.chars().next().is_none_or(|it| it == ' ')));
         placement.may_be_evaluated = evaluates_text;
-        placement.is_glob = globs.contains(mark);
         placement.is_pattern = before.trim_end().ends_with(" =~");
         let is_open = |opening: &str, closing: &str| before.rfind(opening) > before.rfind(closing);
+        placement.is_glob = globs.contains(mark) || (is_open("${", "}") && before.ends_with(['%', '#']));
+        placement.refuses_wildcard = placement.is_glob
+            && rest.starts_with([')', '|'])
+            && before.ends_with([' ', '\t', '\n', '|', '(']);
         placement.stands_among_operators = (is_open("${", "}") || is_open("[[ ", " ]]"))
             && placement.hazard.is_none()
             && !placement.is_pattern;
@@ -242,9 +245,11 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             placement.names_file = (placement.needs_one_line && role == WordRole::Argument)
                 || (placement.is_loop && role == WordRole::Other && placement.needs_text);
             // With an ending of its own, as in `$host.pem`, the value is a part of one name.
-            placement.may_be_missing = word.span.slice(source).ends_with(mark)
-                && program == "rm"
-                && (has_option(&arguments, 'f') || arguments.contains(&"--force"));
+            let is_forced =
+                program == "rm" && (has_option(&arguments, 'f') || arguments.contains(&"--force"));
+            let tests_file =
+                tests_operand && arguments.iter().any(|it| ["-d", "-e", "-f", "-s"].contains(it));
+            placement.may_be_missing = word.span.slice(source).ends_with(mark) && (is_forced || tests_file);
             placement.is_removed_folder = removes_folders(statement, source);
             let is_time = ["sleep", "timeout"].contains(&name.as_str())
                 && arguments

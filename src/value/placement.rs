@@ -61,7 +61,7 @@ pub(crate) struct Placement {
     pub needs_bare_line: bool,
     /// Whether it is the name of a file, and not an item of a loop.
     pub names_file: bool,
-    /// Whether `rm -f` gets that name, and says nothing if there is no such file.
+    /// Whether `rm -f` or `test` gets that name, and does not fail if there is no such file.
     pub may_be_missing: bool,
     /// Whether `rm -r` gets that name.
     pub is_removed_folder: bool,
@@ -73,6 +73,12 @@ pub(crate) struct Placement {
     pub misreads_empty: bool,
     /// Whether it is a whole argument of a program that takes `NAME=value`.
     pub is_among_assignments: bool,
+    /// Whether several assignments in one measured text would become the value of the first.
+    pub refuses_assignments: bool,
+    /// The same for several options, as in `--exclude=a --exclude=b`.
+    pub refuses_options: bool,
+    /// Whether it is all of a pattern of `case`, and a measured `*` in it was meant as a wildcard.
+    pub refuses_wildcard: bool,
     /// Whether a pattern, a leading `~/` or several names in that name were meant for the shell.
     pub refuses_pattern: bool,
     /// Whether it may come from output in which quorate has replaced a secret.
@@ -81,7 +87,7 @@ pub(crate) struct Placement {
     pub refuses_backslash: bool,
     /// Whether it follows `=~`, where quotes turn a regular expression into plain text.
     pub is_pattern: bool,
-    /// Whether it is a pattern of `case` or `[[ ]]`, where quotes turn a `*` into plain text.
+    /// Whether it is a pattern of `case`, `[[ ]]` or `${name%…}`, where quotes turn a `*` into plain text.
     pub is_glob: bool,
     /// Whether a variable of the shell gets it.
     pub is_assigned: bool,
@@ -153,6 +159,9 @@ impl Placement {
             || self.needs_bare_line
             || self.refuses_mask
             || self.refuses_pattern
+            || self.refuses_assignments
+            || self.refuses_options
+            || self.refuses_wildcard
             || self.refuses_backslash
             || self.is_unquoted
             || self.is_whole_command
@@ -174,6 +183,18 @@ impl Placement {
             needs_text: self.needs_text || (self.touches_value && touches_folder),
             ..self.clone()
         }
+    }
+
+    /// Whether a program would take further assignments or options in a text for the value of the first.
+    fn swallows_words(&self, text: &str) -> bool {
+        static ASSIGNMENTS: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r"(?s)^[A-Za-z_][A-Za-z0-9_]*=.*[ \t\n][A-Za-z_][A-Za-z0-9_]*=").expect("it is tested")
+        });
+        static OPTIONS: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r"^--?[A-Za-z][-A-Za-z0-9_.]*=[^ \t\n]*[ \t\n]+--?[A-Za-z]").expect("it is tested")
+        });
+        (self.refuses_assignments && ASSIGNMENTS.is_match(text))
+            || (self.refuses_options && OPTIONS.is_match(text))
     }
 
     /// The value as words of a command, or why it cannot stand here.
@@ -239,6 +260,12 @@ impl Placement {
         if self.refuses_pattern && items.iter().any(|it| names_several(it) || it.starts_with("~/")) {
             return Err(messages::quoted_pattern(&name));
         }
+        if self.refuses_wildcard && items.iter().any(|it| it.contains('*')) {
+            return Err(messages::quoted_wildcard(&name));
+        }
+        if items.iter().any(|it| self.swallows_words(it)) {
+            return Err(messages::swallowed_words(&name));
+        }
         if self.may_be_evaluated && items.iter().any(|it| has_active_subscript(it)) {
             return Err(messages::evaluated_value(&name));
         }
@@ -299,7 +326,9 @@ pub(crate) fn names_several(text: &str) -> bool {
     let share = |part: fn(&str) -> Option<&str>| {
         words.len() > 1 && part(words[0]).is_some() && words.iter().all(|it| part(it) == part(words[0]))
     };
+    // A blank at an end is left from a list such as `a, b`.
     PATTERN.is_match(text)
+        || text.trim_matches([' ', '\t']).len() < text.len()
         || share(|it| Some(it.split_once(['/', '.'])?.0))
         || share(|it| Some(it.rsplit_once('.')?.1))
 }

@@ -9,6 +9,13 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    (
+        "took 5 min 30s",
+        r#"$v | match "{n: duration}" | first | get n"#,
+        None,
+    ),
+    ("A  B\\n1  2\\n\\nC  D\\n3  4", "$v | columns | count", None),
+    ("A  B\\n1  2\\n\\n3  4", "$v | columns | count", Some("[2]")),
     ("Mounted on\n/", "$v | columns | get mounted", Some("[/]")),
     (
         "Used Avail Filesystem Mounted on\n95 7 map auto /mnt",
@@ -906,6 +913,54 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < let v = probe "printf 'A=1\nB=2'"; run "export $v && save \$A" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "echo A=1 B=2"; run "env $v save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "echo A=1 B=2" | split " "; run "export $v && save \$A" >"#,
+        Some("[1]"),
+    ),
+    (
+        r#"on a < let v = probe "echo A=-Db=1 -Dc=2"; run "export $v && save \"\$A\"" >"#,
+        Some("[-Db=1 -Dc=2]"),
+    ),
+    (
+        r#"on a < let v = probe "echo a=1 b=2"; run "save $v" >"#,
+        Some("[a=1 b=2]"),
+    ),
+    (
+        r#"on a < let v = probe "echo --skip=a --skip=b"; run "save $v" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "echo --skip=a --skip=b"; let one = [$v]; run "save $one" >"#,
+        Some("[--skip=a --skip=b]"),
+    ),
+    (
+        r#"on a < let v = probe "echo -rw-r--r-- 1 root"; run "save $v" >"#,
+        Some("[-rw-r--r-- 1 root]"),
+    ),
+    (
+        r#"on a < let v = probe "echo 'a*'"; run "case abc in $v) save yes ;; *) save no ;; esac" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "echo 'a*'"; run "case 'a*c' in $v*) save yes ;; *) save no ;; esac" >"#,
+        Some("[yes]"),
+    ),
+    (
+        r#"on a < let v = probe "echo '*.toml'"; if not (succeeds "test -e ./$v") < run "save none" > >"#,
+        None,
+    ),
+    (
+        r#"on a < for p in (probe "echo a.log, b.log" | split ",") < run "rm -f $p" >; run "save x" >"#,
+        None,
+    ),
     (
         r#"on a < let s = probe "true"; let p = "app$s"; run "rm -f $p.*"; run "save x" >"#,
         None,
@@ -4175,6 +4230,10 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        "param end: string = \".*\"\non a < run \"f=a.b && echo \\${f%%$end}\" >",
+        "param end: string = \".b\"\non a < run \"f=a.b && echo \\${f%%$end}\" >",
+    ),
     (
         "param order: node... = [b a]\non $order < run \"true\" >",
         "param order: node... = [a b]\non $order < run \"true\" >",

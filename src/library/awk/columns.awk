@@ -57,6 +57,8 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
         # The same for "Cluster members" above a header in capitals.
         if (!row_count(table) && or_more(table) == "" && headers ~ /^[A-Z][a-z]*( [a-z]+)+[ \t\r]*$/ && lines[at] ~ /^[-A-Z \t\r_]+$/) is_sentence = 1
         if (!row_count(table) && or_more(table) == "" && headers ~ / [.][.][.][ \t\r]*$/) is_sentence = 1
+        # The header of a second table.
+        if (is_apart && (lines[at] headers) ~ /^[-A-Z \t\r_]+$/) is_sentence = 1
         # A footer or a message must not count as a row.
         if (is_sentence || (row ~ /^[?]/ && (is_apart || (is_label && !has_labels) || is_prose(lines[at], headers, width)))) {
             table = table_or_more(table, "?" @perhaps_footer(show_line(trim(lines[at]))))

@@ -33,6 +33,7 @@ function word_list(v,    tag, count, at, words) {
 #   r  grep searches for it         m  it may have a mask           q  the whole command is in quotes
 #   f  it is the list of a loop     w  it follows a wrapper         u  sudo hands it to a shell
 #   c  its line goes on             k  echo reads its backslash     x  it gets no quotes
+#   v  it is one assignment         z  it is one option             h  it is a pattern of case
 function placed_words(v, name, rules, place, help, special,    list, count, at, text, word, words) {
     v = known_words(v, name)
     if (failed(v)) return v
@@ -55,6 +56,9 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
         if (index(rules, "k") && text ~ /\\[abcefnrtv0-7\\]/) return "!f" @echoed_backslash(name)
         if (index(rules, "u") && text ~ /\n|[$][-A-Za-z0-9_$]/) return "!f" @through_login_shell(name)
         if (index(rules, "p") && (names_several(text) || text ~ /^~\//)) return "!f" @quoted_pattern(name)
+        if (index(rules, "h") && index(text, "*")) return "!f" @quoted_wildcard(name)
+        if (index(rules, "v") && text ~ /^[A-Za-z_][A-Za-z0-9_]*=.*[ \t\n][A-Za-z_][A-Za-z0-9_]*=/) return "!f" @swallowed_words(name)
+        if (index(rules, "z") && text ~ /^--?[A-Za-z][-A-Za-z0-9_.]*=[^ \t\n]*[ \t\n]+--?[A-Za-z]/) return "!f" @swallowed_words(name)
         if (index(rules, "e") && text ~ /[A-Za-z0-9_]\[[^]]*(\$[({]|`)/) return "!f" @evaluated_value(name)
         if (index(rules, "a") && item(list, at) ~ /^i/) text = read_whole(text) ""
         word = quote(text) ""
@@ -72,7 +76,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
 
 # Whether a text is more likely a pattern or a row of names than the name of one file.
 function names_several(text,    words, count, at, starts, ends, first_start, first_end) {
-    if (text ~ /[*]|[.][?]|\[[0-9a-z]-[0-9a-z]\]|[{][^{} "]*(,|[.][.])[^{} "]*[}]/) return 1
+    if (text ~ /^[ \t]|[ \t]$|[*]|[.][?]|\[[0-9a-z]-[0-9a-z]\]|[{][^{} "]*(,|[.][.])[^{} "]*[}]/) return 1
     # Names in a row share their folder, their stem or their extension.
     count = split(text, words, " ")
     for (at = 1; at <= count; at++) {
