@@ -9,7 +9,7 @@ use super::fit::{fits, name_type, show_type};
 use super::listed_words::constant_text;
 use super::misleading_shell::has_expansion;
 use super::scope::Provenance;
-use crate::diagnostic::{Span, Spanned};
+use crate::diagnostic::{Span, Spanned, nearest};
 use crate::syntax::{Arguments, Block, Expression, On, Quoting, Statement, Template, TemplatePart};
 use crate::value::{Column, Placement, Type, Value};
 
@@ -323,6 +323,12 @@ impl Checker<'_, '_> {
                     field: field.to_owned(),
                     at: Span::new(first.span.start, second.span.start + 1 + field.len() as u32),
                 });
+            } else if kind == Some(&Type::Node)
+                && variable.fields.is_empty()
+                && first.span.end - first.span.start == name.len() as u32 + 1
+                && nearest(field, self.inventory.variable_names()).is_some()
+            {
+                self.warn_misleading(Misreading::MistypedField, first.span.join(second.span));
             }
         }
     }

@@ -914,6 +914,18 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < let v = probe "seq 2"; run "printf 'server %s;\\n' $v > conf"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "seq 2" | lines; run "printf 'server %s;\\n' $v > conf"; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let v = probe "seq 2"; run "printf 'log: %s\\n' $v > conf"; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
         r#"on a < let v = probe "printf 'A=1\nB=2'"; run "export $v && save \$A" >"#,
         None,
     ),
@@ -3503,6 +3515,7 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (r#"run "echo $node.wvae""#, r#"run "echo ${node}.wvae""#),
     (
         r#"run "time sort a > b 2>&1""#,
         r#"run "{ time sort a; } > b 2>&1""#,

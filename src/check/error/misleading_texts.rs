@@ -470,6 +470,10 @@ impl Misreading {
                 "the report of `time` goes into this file where `sh` is dash, but not where it is bash",
                 "to have it there, write `{ time …; } >FILE 2>&1`; otherwise write `time sh -c '… >FILE 2>&1'`",
             ),
+            Self::MistypedField => (
+                "this is the name of the node and some text, although it is nearly a variable of the inventory",
+                "for a variable, write `${node.NAME}`; for the text, write `${node}.TEXT`",
+            ),
             Self::EmptyEdge => (
                 "an earlier line has made this text from an empty value, so it names or matches something else",
                 "look at that value, and define the text again",
