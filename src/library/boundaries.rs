@@ -26,6 +26,14 @@ pub(super) fn is_prerelease(after: &str) -> bool {
     MARK.is_match(after)
 }
 
+/// Whether a word may be only the end of a path with a space, as `b` is in `/data/a b`. A label or a list may precede one.
+pub(super) fn ends_path(before: &str, word: &str) -> bool {
+    let line = before.rsplit('\n').next().unwrap_or_default();
+    let text = line.trim_end_matches([' ', '\t']);
+    let follows_sign = text.len() < line.len() && text.ends_with([',', ';', ':', '=']);
+    !word.starts_with(['/', '~']) && !word.starts_with("./") && !text.is_empty() && !follows_sign
+}
+
 /// systemd writes `1 day 3h ago` and `4min 12s ago`.
 pub(super) fn follows_larger_unit(before: &str) -> bool {
     let word = before.strip_suffix(' ').unwrap_or_default().trim_end_matches(',');

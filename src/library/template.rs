@@ -6,9 +6,9 @@ use std::sync::Arc;
 use regex::{Captures, Regex};
 
 use super::boundaries::{
-    ends_spaced_size, follows_dotted_word, follows_larger_unit, goes_on_after, goes_on_after_comma,
-    goes_on_before, goes_on_with_thousands, has_prefix, is_below_line, is_exponent, is_grouped,
-    is_in_thousands, is_joined, is_next_key, is_prerelease, precedes_smaller_unit,
+    ends_path, ends_spaced_size, follows_dotted_word, follows_larger_unit, goes_on_after,
+    goes_on_after_comma, goes_on_before, goes_on_with_thousands, has_prefix, is_below_line, is_exponent,
+    is_grouped, is_in_thousands, is_joined, is_next_key, is_prerelease, precedes_smaller_unit,
 };
 use super::error::{accept_none, keep_lines_first, show_line};
 use super::template_pattern::{field_pattern, foreign_pattern, push_text};
@@ -260,6 +260,7 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
             return Value::unknown(messages::ambiguous(&why));
         }
         let is_cut = is_path_cut
+            || (column.kind == Type::Path && all.start == part.start() && ends_path(before, part.as_str()))
             || has_decimal_comma
             || has_thousands
             || (index == 1 && template.has_open_start && (is_cut_before || is_denominator))

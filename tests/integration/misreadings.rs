@@ -9,6 +9,32 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    ("/data/a b 5", r#"$v | match "{p: path} {n: int}" | get p"#, None),
+    (
+        "/srv/a (1).log 5",
+        r#"$v | match "{p: path} {n: int}" | get p"#,
+        None,
+    ),
+    (
+        "/srv/a,b.log 5",
+        r#"$v | match "{p: path} {n: int}" | get p"#,
+        None,
+    ),
+    (
+        "  a.log 5\\nb.log 6",
+        r#"$v | match "{p: path} {n: int}" | get p"#,
+        Some("[a.log][b.log]"),
+    ),
+    (
+        "files: a.log 5, b.log 6",
+        r#"$v | match "{p: path} {n: int}" | get p"#,
+        Some("[a.log][b.log]"),
+    ),
+    (
+        "/dev/sda /mnt 5",
+        r#"$v | match "{p: path} {n: int}" | get p"#,
+        Some("[/mnt]"),
+    ),
     (
         "took 5 min 30s",
         r#"$v | match "{n: duration}" | first | get n"#,

@@ -101,6 +101,8 @@ function read_field_value(piece,    text, v) {
     # The space may be a part of the path.
     if (piece == piece_count && field_kind[piece] == "p" && substr(match_text, field_end[piece], 200) ~ /^[ \t\r]*[^ \t\r\n]/)
         return "?" @part_of_longer(show_line(text))
+    if (piece == 1 && field_kind[piece] == "p" && text !~ /^([~\/]|[.]\/)/ && "\n" letters_before(field_start[piece], 200) !~ /\n[ \t]*$|[,;:=][ \t]+$/)
+        return "?" @part_of_longer(show_line(text))
     if (piece == 1 && field_kind[piece] == "d" && letters_before(field_start[piece], 11) ~ /( (min|minute|hr|hour|day|week|month|year)s?|[0-9](y|mo|w|d|h|m|min)),? $/)
         return "?" @part_of_longer(show_line(text))
     if (piece == piece_count && field_kind[piece] == "d" && substr(match_text, field_end[piece], 40) " " ~ "^,? [0-9][0-9.]*( ?((hour|hr|min|minute|sec|second)s?|[hms])[^A-Za-z]" (text ~ /d$/ ? "|:[0-9])" : ")"))
