@@ -66,6 +66,12 @@ static TIMED_INTO_FILE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"(?m)(^|[;&]) *time +[^-\s][^;&|}\n]*> *[^&\s][^;&|}\n]*2>&1").expect("it is tested")
 });
 
+/// `kill -0` with two operands, `$pids` or `$(pgrep …)`
+static SEVERAL_PROCESSES: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"\bkill -0 +(\$\{?(?i:\w*pids)\b|\$\((pgrep|pidof) [^-]|\$\(pgrep -f |["$\w\p{Co}]+ +("?[$\p{Co}]|\d+( |;|$)))"#)
+        .expect("it is tested")
+});
+
 /// `{1..VALUE}`
 static BRACED_RANGE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\{(\p{Co}\.\.[\w\p{Co}]+|\w+\.\.\p{Co})\}").expect("it is tested"));
@@ -116,6 +122,9 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
     {
         return Some(Misreading::TimedIntoFile);
     }
+    if SEVERAL_PROCESSES.is_match(text) {
+        return Some(Misreading::SeveralProcesses);
+    }
     if BRACED_RANGE.is_match(text) {
         return Some(Misreading::ValueInRange);
     }
@@ -140,6 +149,9 @@ pub(super) fn misread_value(
 ) -> Option<Misreading> {
     if placement.echo == Echo::Plain && is_written && known.iter().any(|it| has_escape(it)) {
         return Some(Misreading::EchoEscape);
+    }
+    if matches!(kind, Type::List(_)) && !placement.is_loop && command.contains("kill -0 ") {
+        return Some(Misreading::SeveralProcesses);
     }
     if placement.touches_syntax {
         return Some(Misreading::TouchesSyntax);

@@ -260,8 +260,13 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
     }
     match name {
         "echo" => letters.contains(['e', 'E']) || letters.matches('n').count() > 1,
-        // dash looks up only the first name.
-        "command" if letters.contains(['v', 'V']) => operands.len() > 1,
+        // dash looks up only the first name, and takes any file with a path for a program.
+        "command" if letters.contains(['v', 'V']) => {
+            operands.len() > 1
+                || operands
+                    .iter()
+                    .any(|it| it.contains(['/', '$']) || it.contains(is_mark))
+        }
         "command" => operands
             .split_first()
             .is_some_and(|(name, rest)| *name == "echo" || is_bash_call(name, rest)),
@@ -273,10 +278,12 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
                 || first.is_some_and(|it| ["-a", "-v", "-N"].contains(it))
         }
         "read" => arguments.iter().all(|it| it.starts_with('-')),
-        // Without a terminal, dash cannot signal a job such as `%1`.
-        "kill" => arguments
-            .iter()
-            .any(|it| it.starts_with('%') || it.trim_start_matches('-').starts_with("SIG")),
+        // Without a terminal, dash cannot signal a job such as `%1`. After a signal, it takes `--` for a process.
+        "kill" => arguments.iter().any(|it| {
+            it.starts_with('%')
+                || it.trim_start_matches('-').starts_with("SIG")
+                || ["--", "-l", "-n"].contains(it)
+        }),
         // The file was written for the operator's login shell.
         "." => true,
         // In a pipe or a substitution, dash has no jobs.
@@ -284,7 +291,9 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
         // dash prints "not found" as output, and ends with 127.
         "type" => true,
         // dash counts files in blocks of 512 bytes, and has other letters for the rest.
-        "ulimit" => !letters.ends_with(['n', 's', 'v', 't', 'l']),
+        "ulimit" => {
+            !letters.ends_with(['n', 's', 'v', 't', 'l']) || letters.matches(char::is_lowercase).count() > 1
+        }
         "trap" | "eval" => arguments.iter().any(|it| {
             let code = it
                 .strip_prefix(['\'', '"'])

@@ -21,9 +21,10 @@ use super::{CommandText, UNKNOWN, is_mark};
 use crate::diagnostic::Span;
 use crate::value::{Echo, Hazard, Placement};
 
-/// A format of one line, with a word before its only value and more after it.
-static LINE_FORMAT: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r#"^['"] *\w+ [^%\\]*%s[^%\\]+\\n['"]$"#).expect("it is tested"));
+/// A format of one line with one value, unless that follows a label such as `log:`.
+static LINE_FORMAT: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"^['"]([^%\\]*%s[^%\\]+|[^%\\]*[^%\\: ] *%s)\\n['"]$"#).expect("it is tested")
+});
 
 /// What makes bash read a text as arithmetic, or as the name of a variable.
 static EVALUATION: LazyLock<Regex> = LazyLock::new(|| {
@@ -294,6 +295,7 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             // The format is meant for each line, as in `printf 'server %s;\n'`.
             placement.needs_one_line |= program == "printf"
                 && role == WordRole::Argument
+                && ((!statement.redirects.is_empty() && !source.contains(">&2")) || source.contains("tee "))
                 && arguments.first().is_some_and(|it| LINE_FORMAT.is_match(it));
             if is_echo && role == WordRole::Argument {
                 placement.echo = Echo::Plain;

@@ -940,6 +940,34 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < let v = probe "seq 2"; run "printf 'nameserver %s\\n' $v > conf"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "seq 2"; run "printf '%s:80\\n' $v > conf"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "seq 2"; run "printf 'Listen=%s\\n' $v > conf"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "seq 2"; run "printf '  - %s\\n' $v > conf"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "seq 2"; run "printf '%s\\n' $v > conf"; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < if not (succeeds "command -v ./cluster.toml") < run "save none" > >"#,
+        Some("[none]"),
+    ),
+    (
+        r#"on a < if succeeds "kill -0 -- \$\$" < run "save alive" > >"#,
+        Some("[alive]"),
+    ),
+    (
         r#"on a < let v = probe "seq 2"; run "printf 'server %s;\\n' $v > conf"; run "save x" >"#,
         None,
     ),
@@ -3541,6 +3569,11 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (r#"run "kill -0 1 2""#, r#"run "kill -0 1 2>/dev/null""#),
+    (
+        r#"let p = $v | lines; run "kill -0 $p && true""#,
+        r#"run "kill -0 $v && true""#,
+    ),
     (r#"run "echo $node.wvae""#, r#"run "echo ${node}.wvae""#),
     (
         r#"run "time sort a > b 2>&1""#,

@@ -36,6 +36,7 @@ pub(in crate::check) enum Misreading {
     EarlierSort,
     TimedIntoFile,
     EmptyEdge,
+    SeveralProcesses,
     MistypedField,
     RepeatedProbe,
     UnknownExclusion,

@@ -474,6 +474,10 @@ impl Misreading {
                 "this is the name of the node and some text, although it is nearly a variable of the inventory",
                 "for a variable, write `${node.NAME}`; for the text, write `${node}.TEXT`",
             ),
+            Self::SeveralProcesses => (
+                "with several processes, `kill -0` asks whether all run where `sh` is dash, and whether any does where it is bash",
+                "ask for one at a time, or write `ps -p 1,2` for any of them",
+            ),
             Self::EmptyEdge => (
                 "an earlier line has made this text from an empty value, so it names or matches something else",
                 "look at that value, and define the text again",
