@@ -21,7 +21,7 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
         None,
     ),
     (
-        "  a.log 5\\nb.log 6",
+        "  a.log 5\nb.log 6",
         r#"$v | match "{p: path} {n: int}" | get p"#,
         Some("[a.log][b.log]"),
     ),
@@ -40,8 +40,8 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
         r#"$v | match "{n: duration}" | first | get n"#,
         None,
     ),
-    ("A  B\\n1  2\\n\\nC  D\\n3  4", "$v | columns | count", None),
-    ("A  B\\n1  2\\n\\n3  4", "$v | columns | count", Some("[2]")),
+    ("A  B\n1  2\n\nC  D\n3  4", "$v | columns | count", None),
+    ("A  B\n1  2\n\n3  4", "$v | columns | count", Some("[2]")),
     ("Mounted on\n/", "$v | columns | get mounted", Some("[/]")),
     (
         "Used Avail Filesystem Mounted on\n95 7 map auto /mnt",
