@@ -42,9 +42,9 @@ pub(super) struct Variables {
     pub measured: Vec<Measured>,
     /// The `let`s whose commands have not begun.
     pub awaited: HashMap<StepPath, usize>,
-    /// The values that the line in hand has brought up. They must be read before it.
+    /// Values that the current command needs, and that the operator must enter first.
     pub unread: Vec<usize>,
-    /// The variables of the line in hand that a run would refuse if they were empty.
+    /// Variables in the current command that must not be empty.
     required: Vec<String>,
     /// The variables of each block; `None` for one that is known beforehand.
     bindings: HashMap<(StepPath, String), Option<usize>>,
