@@ -159,8 +159,28 @@ fn may_differ_in_dash(statement: &Stmt, source: &str) -> bool {
     let is_pattern = |word: &Word| {
         has_letter_pattern(&unquoted_text(word, source)) && !word.span.slice(source).contains("://")
     };
+    let is_unquoted = |word: &Word| {
+        let is_expansion = |it: &WordPartNode| it.span.slice(source).starts_with(['$', '`']);
+        unquoted_text(word, source).contains(['*', '[']) || word.parts.iter().any(is_expansion)
+    };
+    let arguments = written_arguments(statement, source);
+    // dash enters the first of several folders, and removes `missing/..` from a path without looking.
+    let may_enter_other_folder = name == "cd"
+        && (arguments.iter().filter(|it| !it.starts_with('-')).count() > 1
+            || arguments.iter().any(|it| it.contains("/.."))
+            || words(statement).iter().any(|(_, word)| is_unquoted(word)));
+    let joins_arguments = source.contains("IFS=")
+        && assignments(statement)
+            .iter()
+            .any(|it| it.span.slice(source).contains("$@"));
     runs_computed_code(statement, source)
         || has_computed_operator
+        || may_enter_other_folder
+        || joins_arguments
+        // dash starts again at each call of a function.
+        || name == "getopts"
+        // dash keeps a function of that name.
+        || (name == "unset" && arguments.iter().any(|it| source.contains(&format!("{it}()"))))
         // dash reads a byte at a time, and a kernel setting then gives only its first.
         || (name == "read" && source.contains("/proc/sys"))
         || words(statement).iter().any(|(_, word)| is_pattern(word))
@@ -180,9 +200,7 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
     let is_own_syntax = match &statement.command {
         Command::Simple(simple) => {
             let name = program_name(statement, source).filter(|it| it == simple.name.span.slice(source));
-            // In dash, an assignment before `eval` lasts.
-            (name.as_deref() == Some("eval") && !assignments(statement).is_empty())
-                || name.is_some_and(|name| is_bash_call(&name, &written_arguments(statement, source)))
+            name.is_some_and(|name| is_bash_call(&name, &written_arguments(statement, source)))
         }
         Command::Decl(declared) => {
             let mut options = words(statement).into_iter().map(|(_, it)| it.span.slice(source));
@@ -221,6 +239,7 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
     };
     let mut documents = here_documents(statement).flat_map(|it| &it.body.parts);
     is_own_syntax
+        || has_lasting_assignment(statement, source)
         || assignments(statement).iter().any(|it| {
             it.target.name.as_str() == "GLOBIGNORE"
                 || (it.span.slice(source).contains("[^") && !it.span.slice(source).contains("$("))
@@ -237,6 +256,18 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
             HeredocBodyPart::Parameter(parameter) => is_bash_parameter(parameter, source),
             _ => false,
         })
+}
+
+/// In dash, an assignment before one of POSIX's special built-ins outlasts that command.
+fn has_lasting_assignment(statement: &Stmt, source: &str) -> bool {
+    match &statement.command {
+        Command::Decl(declared) => !declared.assignments.is_empty(),
+        Command::Simple(simple) => {
+            let name = simple.name.span.slice(source);
+            !simple.assignments.is_empty() && [":", "eval", "set", "shift", "trap", "unset"].contains(&name)
+        }
+        _ => false,
+    }
 }
 
 fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
@@ -367,9 +398,10 @@ fn is_bash_word(word: &Word, source: &str) -> bool {
         || unquoted_text(word, source).split('/').any(|it| [".*", ".?", ".?*"].contains(&it))
 }
 
-/// To dash, `?` and `[[:upper:]]` match one byte, and so no letter beyond ASCII.
+/// To dash, `?`, `[é]` and `[[:upper:]]` match one byte, and so no letter beyond ASCII.
 fn has_letter_pattern(text: &str) -> bool {
     text.contains('?')
+        || (text.contains('[') && text.contains(|it: char| it.is_alphabetic() && !it.is_ascii()))
         || ["alpha", "alnum", "lower", "upper"]
             .iter()
             .any(|it| text.contains(&format!("[:{it}:]")))
