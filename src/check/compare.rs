@@ -190,10 +190,7 @@ impl Checker<'_, '_> {
             if let Expression::Text(template) = &right.node {
                 self.template(template);
             }
-            if one == Type::Node
-                && self.inventory.find(&text).is_none()
-                && self.is_set_name(&text, right.span)
-            {
+            if one == Type::Node && self.inventory.find(&text).is_none() && self.names_set(&text) {
                 self.warn_misleading(Misreading::GroupInList, right.span);
             }
             if has_order(&one) || matches!(operator.node, O::Is | O::IsNot) {
@@ -290,16 +287,21 @@ impl Checker<'_, '_> {
     ) {
         let words = operator.node.words();
         if let Expression::List(items) = &right.node {
+            // A word among others, or in quotes, may be a role that is named like a group.
+            let has_only_nodes = items.iter().all(|item| {
+                let names_nodes = |it: String| self.inventory.find(&it).is_some() || self.names_set(&it);
+                !matches!(item.node, Expression::Text(_))
+                    && constant_text(&item.node).is_some_and(names_nodes)
+            });
             for item in items {
                 let text = constant_text(&item.node);
                 match text {
                     Some(text) if is_text(one) || has_order(one) || matches!(one, Type::Node) => {
-                        // Several words may be roles that are named like groups. For one, people write `is`.
                         if (*one == Type::Node
-                            || (items.len() == 1 && !matches!(item.node, Expression::Text(_)))
+                            || has_only_nodes
                             || name_of(&left.node).is_some_and(|it| names_leader(&it)))
                             && self.inventory.find(&text).is_none()
-                            && self.is_set_name(&text, item.span)
+                            && self.names_set(&text)
                         {
                             self.warn_misleading(Misreading::GroupInList, item.span);
                         } else if *one != Type::Any {

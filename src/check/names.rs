@@ -31,10 +31,16 @@ impl Checker<'_, '_> {
             let fact = &declared.facts.entries[index].item;
             self.call(Definition::Fact(index), fact.span);
             self.refer(at, declared.facts.entries[index].span);
-            return true;
         }
-        let group = declared.group(&self.module, name);
-        self.inventory.group(group).is_some() || declared.module_needs(&self.module, name)
+        self.names_set(name)
+    }
+
+    /// The same for a word that is not used as that name.
+    pub(super) fn names_set(&self, name: &str) -> bool {
+        let declared = self.declared;
+        matches!(declared.facts.find(&self.module, name), Found::One(_))
+            || self.inventory.group(declared.group(&self.module, name)).is_some()
+            || declared.module_needs(&self.module, name)
     }
 
     /// What a bare name in an expression means: a column, a fact, a group, a node, a service.

@@ -24,13 +24,17 @@ pub(super) fn push_text(pattern: &mut String, text: &str) {
     }
 }
 
-/// What stands before a field's own pattern, so that a line with `+5`, `1.5s` or `3GiB` is not skipped. The last two give
-/// an unknown cell.
+/// What stands before a field's own pattern, so that a line with `+5`, `1.5s`, `2w` or `3 GiB` is not skipped. What its
+/// type cannot read gives an unknown cell.
 pub(super) fn foreign_pattern(kind: Option<&Type>) -> &'static str {
     match kind {
-        Some(Type::Int | Type::Number | Type::Percent) => r"\+?",
-        Some(Type::Duration) => r"(?:[0-9]+[dhm] ?)*[0-9]+\.[0-9]+(?:ms|[smhd])|",
-        Some(Type::Size) => r"[0-9]+(?:\.[0-9]+)?(?:kB|[KMGTP]i?|[KMGTP]iB)(?-u:\b)|",
+        Some(Type::Int | Type::Number) => r"\+?",
+        Some(Type::Percent) => r"[0-9]+(?:[.,][0-9]+)? %|\+?",
+        Some(Type::Version) => r"v[0-9]+(?:\.[0-9]+)+|",
+        Some(Type::Duration) => {
+            r"(?:[0-9]+[dhm] ?)*[0-9]+\.[0-9]+(?:ms|[smhd])|[0-9]+(?:\.[0-9]+)?(?:y|mo|w| ?(?:sec|second|min|minute|hr|hour|day|week|month|year)s?)(?: ?[0-9]+(?:mo|min|[wdhms]))*(?-u:\b)|"
+        }
+        Some(Type::Size) => r"[0-9]+(?:\.[0-9]+)?(?:kB|[KMGTP]i?|[KMGTP]iB| [kKMGTP]i?B)(?-u:\b)|",
         _ => "",
     }
 }

@@ -31,7 +31,13 @@ pub(super) static LINES: Filter = Filter {
             } else {
                 text
             };
-            Ok(Value::list(ended.lines().map(Value::text).collect()))
+            Ok(Value::list(
+                ended
+                    .trim_start_matches('\u{feff}')
+                    .lines()
+                    .map(Value::text)
+                    .collect(),
+            ))
         }
         other => refuse("lines", "text", other),
     }),

@@ -107,7 +107,8 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         });
         let before = &source[..offset];
         let is_escaped = (before.len() - before.trim_end_matches('\\').len()) % 2 == 1;
-        if is_escaped || (before.ends_with('$') && !before.ends_with("$$")) {
+        let follows_dollar = before.ends_with('$') && !before.ends_with("$$");
+        if is_escaped || follows_dollar {
             placement.hazard.get_or_insert(Hazard::NoWord);
         }
         let stem = before.trim_end_matches(|it: char| it.is_ascii_alphanumeric() || it == '_');
@@ -122,7 +123,8 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         let is_descriptor = reread.contains(&mark)
             && before.ends_with(' ')
             && source[offset + mark.len_utf8()..].starts_with('>');
-        placement.touches_syntax = is_unquotable && (placement.follows_name || is_descriptor);
+        placement.touches_syntax = (is_unquotable && (placement.follows_name || is_descriptor))
+            || (follows_dollar && !before.ends_with("\\$") && placement.hazard == Some(Hazard::NoWord));
         placement.follows_name &= !is_unquotable;
         placement.needs_text |=
             (placement.follows_name && placement.names_file) || held_in_paths.contains(&mark);
@@ -151,8 +153,8 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         let is_open = |opening: &str, closing: &str| before.rfind(opening) > before.rfind(closing);
         placement.is_glob = globs.contains(mark) || (is_open("${", "}") && before.ends_with(['%', '#']));
         placement.refuses_wildcard = placement.is_glob
-            && rest.starts_with([')', '|'])
-            && before.ends_with([' ', '\t', '\n', '|', '(']);
+            && rest.starts_with([')', '|', '}'])
+            && before.ends_with([' ', '\t', '\n', '|', '(', '%', '#']);
         placement.stands_among_operators = (is_open("${", "}") || is_open("[[ ", " ]]"))
             && placement.hazard.is_none()
             && !placement.is_pattern;

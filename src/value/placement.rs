@@ -77,7 +77,7 @@ pub(crate) struct Placement {
     pub refuses_assignments: bool,
     /// The same for several options, as in `--exclude=a --exclude=b`.
     pub refuses_options: bool,
-    /// Whether it is all of a pattern of `case`, and a measured `*` in it was meant as a wildcard.
+    /// Whether it is all of a pattern of `case` or `${name%…}`, and a measured `*` in it was meant as a wildcard.
     pub refuses_wildcard: bool,
     /// Whether a pattern, a leading `~/` or several names in that name were meant for the shell.
     pub refuses_pattern: bool,

@@ -9,6 +9,62 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    (
+        "t 1d\nt 2w",
+        r#"$v | match "t {n: duration}" | get n | max"#,
+        None,
+    ),
+    (
+        "t 1d\nt 2y30d",
+        r#"$v | match "t {n: duration}" | get n | max"#,
+        None,
+    ),
+    (
+        "t 1d\nt 3 days",
+        r#"$v | match "t {n: duration}" | get n | max"#,
+        None,
+    ),
+    (
+        "t 1d\nt 1mo",
+        r#"$v | match "t {n: duration}" | get n | max"#,
+        None,
+    ),
+    (
+        "t 1GB\nt 20 GB",
+        r#"$v | match "t {n: size}" | get n | max"#,
+        None,
+    ),
+    (
+        "t 1GB\nt 2.5 GiB",
+        r#"$v | match "t {n: size}" | get n | max"#,
+        None,
+    ),
+    (
+        "t 5%\nt 95 %",
+        r#"$v | match "t {n: percent}" | get n | max"#,
+        Some("[95 %]"),
+    ),
+    (
+        "t 1.0.0\nt v2.0.0",
+        r#"$v | match "t {n: version}" | get n | max"#,
+        None,
+    ),
+    (
+        "t 1d\nt 2 workers",
+        r#"$v | match "t {n: duration}" | get n | max"#,
+        Some("[1d]"),
+    ),
+    (
+        "t 1GB\nt 2 Blocks",
+        r#"$v | match "t {n: size}" | get n | max"#,
+        Some("[1GB]"),
+    ),
+    (
+        "t 1.0.0\nt v2",
+        r#"$v | match "t {n: version}" | get n | max"#,
+        Some("[1.0.0]"),
+    ),
+    ("﻿a\nb", "$v | lines", Some("[a][b]")),
     ("/data/a b 5", r#"$v | match "{p: path} {n: int}" | get p"#, None),
     (
         "/srv/a (1).log 5",
@@ -939,6 +995,29 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (r#"on a < run "mkdir -p d1 d2"; run "cd d* && save x" >"#, None),
+    (
+        r#"on a < run "mkdir -p p 'p q'"; run "d='p q' && cd \$d && exit 0"; run "save x" >"#,
+        None,
+    ),
+    (r#"on a < run "cd missing/.. && save x" >"#, None),
+    (
+        r#"on a < run "mkdir -p d1"; run "cd d* && cd .. && save x" >"#,
+        Some("[x]"),
+    ),
+    (r#"on a < run "X=1 export Y=2 && save \"x\$X\"" >"#, Some("[x]")),
+    (
+        r#"on a < run "IFS=, && set -- p q && x=\"\$@\" && save \"\$x\"" >"#,
+        Some("[p q]"),
+    ),
+    (
+        r#"on a < let p = probe "echo '.*'"; run "f=a.b && save \${f%%$p}" >"#,
+        None,
+    ),
+    (
+        r#"on a < let p = probe "echo .b"; run "f=a.b && save \${f%%$p}" >"#,
+        Some("[a]"),
+    ),
     (
         r#"on a < let v = probe "seq 2"; run "printf 'nameserver %s\\n' $v > conf"; run "save x" >"#,
         None,
@@ -3569,6 +3648,11 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (r#"let n = 5; run "echo \$$n""#, r#"let n = 5; run "echo \\\$$n""#),
+    (
+        r#"if $v in [web a] < run "true" >"#,
+        r#"if $v in ["web" a] < run "true" >"#,
+    ),
     (r#"run "kill -0 1 2""#, r#"run "kill -0 1 2>/dev/null""#),
     (
         r#"let p = $v | lines; run "kill -0 $p && true""#,

@@ -16,7 +16,7 @@ impl Misreading {
             ),
             Self::GroupInList => (
                 "in a list or in quotes, the name of a group is only a word, which no node equals",
-                "write `in GROUP`, or `in (GROUP + NODE)`",
+                "write `in GROUP`, or `in (GROUP + GROUP)`; to compare a text with the word, put it in quotes",
             ),
             Self::SharedProbe => (
                 "this probe is the same for every item, so it runs once and all items get its answer",
@@ -324,7 +324,7 @@ impl Misreading {
             ),
             Self::TouchesSyntax => (
                 "quotes cannot protect this value here, so it becomes a part of the variable's name or of the `>` beside it",
-                "write the shell's variable as `\\${NAME}`, and put a space before `>`",
+                "write the shell's variable as `\\${NAME}` and a plain dollar sign as `\\\\\\$`, and put a space before `>`",
             ),
             Self::NestedList => (
                 "this list is one item of the list around it, so `count`, `join`, `each` and `for` take it whole",

@@ -310,12 +310,8 @@ function match_pieces(piece, at,    kind, end, least, rest, ends, count, next_en
         return 0
     }
     if (kind == "choice") return match_choice(piece, at)
-    # A line with 1.5s or 3GiB gives an unknown cell, and is not skipped.
-    rest = takes_foreign[piece] && (kind == "d" || kind == "s") ? substr(match_text, at, 40) " " : ""
-    if (kind == "d" ? match(rest, /^([0-9]+[dhm] ?)*[0-9]+[.][0-9]+(ms|[smhd])/) : match(rest, /^[0-9]+([.][0-9]+)?(kB|[KMGTP](iB?)?)[^A-Za-z0-9_]/)) {
-        end = at + RLENGTH - (kind == "s")
-        if (found = match_pieces(piece + 1, end)) return match_ends(piece, at, end, found)
-    }
+    end = takes_foreign[piece] ? at + foreign_length(kind, substr(match_text, at, 60) " ") : at
+    if (end > at && (found = match_pieces(piece + 1, end))) return match_ends(piece, at, end, found)
     if (kind == "d") {
         count = split(duration_ends(at), ends, " ")
         for (end = 1; end <= count; end++) {
@@ -341,6 +337,16 @@ function match_pieces(piece, at,    kind, end, least, rest, ends, count, next_en
     if (kind == "r") least = at + index(rest, ":") + 1
     if (kind == "v" || kind == "f") least = at + 1
     return match_down(piece, at, least, end)
+}
+
+# How many letters of a text spell such a value in another way, as 1.5s, 2w and "3 GiB" do. Their line is not skipped.
+function foreign_length(kind, text) {
+    if (kind == "%") return match(text, /^[0-9]+([.,][0-9]+)? %/) ? RLENGTH : 0
+    if (kind == "v") return match(text, /^v[0-9]+([.][0-9]+)+/) ? RLENGTH : 0
+    if (kind == "s") return match(text, /^[0-9]+([.][0-9]+)?(kB|[KMGTP](iB?)?| [kKMGTP]i?B)[^A-Za-z0-9_]/) ? RLENGTH - 1 : 0
+    if (kind != "d") return 0
+    if (match(text, /^([0-9]+[dhm] ?)*[0-9]+[.][0-9]+(ms|[smhd])/)) return RLENGTH
+    return match(text, /^[0-9]+([.][0-9]+)?(y|mo|w| ?(sec|second|min|minute|hr|hour|day|week|month|year)s?)( ?[0-9]+(mo|min|[wdhms]))*[^A-Za-z0-9_]/) ? RLENGTH - 1 : 0
 }
 
 # Tries the ends of a piece from the last to the first; a version or a number ends with a digit.

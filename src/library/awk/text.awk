@@ -4,6 +4,7 @@ function filter_lines(value, or_none,    lines, count, at, list) {
     value = as_text(value)
     if (value !~ /^t/) return not_taken("lines", "text", value)
     list = "L"
+    while (substr(value, 2, 3) == "\357\273\277") value = "t" substr(value, 5)
     # A probe has lost its final newline, but not the carriage return before it.
     count = text_lines(substr(value, 2) (value ~ /\r$/ ? "\n" : ""), lines)
     for (at = 1; at <= count; at++) list = list_add(list, "t" lines[at])
