@@ -46,12 +46,16 @@ impl Done {
 
     /// Whether a saved runbook takes it for the source of a later `$_`. A block with a guard in it has a value, too.
     pub(crate) fn may_give_last(&self) -> bool {
-        let is_block = !["require", "wait", "let "]
-            .iter()
-            .any(|it| self.written.trim().starts_with(it));
+        let is_block = || {
+            let statements = parse(&self.written);
+            !matches!(
+                statements.first().map(|it| &it.node),
+                Some(Statement::Require { .. } | Statement::Wait { .. } | Statement::Let { .. })
+            )
+        };
         self.is_done()
             && self.only_here.is_none()
-            && (self.kind == DoneKind::Look || (self.kind == DoneKind::Guard && is_block))
+            && (self.kind == DoneKind::Look || (self.kind == DoneKind::Guard && is_block()))
     }
 }
 
