@@ -1,14 +1,18 @@
 # String helpers. Bytes of 128 and above belong to multibyte characters.
 
 # Drops the blanks around a text, also those of Unicode.
-function trim(text,    blanks) {
+function trim(text) {
     sub(/^[[:space:]]+/, "", text)
     sub(/[[:space:]]+$/, "", text)
     if (text !~ /^[\302-\343]|[\200-\257]$/) return text
-    blanks = "([[:space:]]|\302[\205\240]|\341\232\200|\342\200[\200-\212\250\251\257]|\342\201\237|\343\200\200)+"
-    sub("^" blanks, "", text)
-    sub(blanks "$", "", text)
+    sub("^" unicode_blanks(), "", text)
+    sub(unicode_blanks() "$", "", text)
     return text
+}
+
+# A pattern for a run of blanks, as a run knows them.
+function unicode_blanks() {
+    return "([[:space:]]|\302[\205\240]|\341\232\200|\342\200[\200-\212\250\251\257]|\342\201\237|\343\200\200)+"
 }
 
 # Replaces every occurrence of `old` with `new`.
@@ -36,6 +40,7 @@ function last_line(text,    lines, count) {
 
 # Splits a text at whitespace and returns the word count.
 function split_words(text, words) {
+    if (text ~ /[\302-\343]/) gsub(unicode_blanks(), " ", text)
     gsub(/[[:space:]]+/, " ", text)
     return split(text, words, " ")
 }

@@ -50,6 +50,10 @@ function doubt_bytes(text, pattern,    written, plain, differs) {
     if (written !~ /[\200-\377]/) differs = written ~ /\\[swSW]/ && is_match(text, pattern) != is_match(plain, pattern)
     else if (written ~ /\\[wW]|[(][?]i/ && text ~ /[\303-\341\343-\377]/) differs = differs || written ~ /\\W/ || !is_match(text, pattern)
     else if (!is_match(text, pattern) && written ~ /(\\S|\[\^[^]]*\]|(^|[^\\[])[.])([^*+]|$)/) differs = 1
+    # The digits of other scripts begin with these bytes.
+    plain = text
+    gsub(/\331[\240-\251]|\333[\260-\271]|\337[\200-\211]|[\340\341\352]|\357\274[\220-\231]|\360[\220\221\226\235\236]/, "0", plain)
+    if (written ~ /\\[dD]/ && is_match(text, pattern) != is_match(plain, pattern)) differs = 1
     return differs ? "?awk reads /" written "/ bytewise, and this text is not ASCII; use `quorate run`" : ""
 }
 
