@@ -1,9 +1,15 @@
 //! `echo` reads backslashes in dash, and prints them in bash.
 
+use std::sync::LazyLock;
+
+use regex::Regex;
 use shuck_ast::{Stmt, StmtSeq};
 
+use super::is_mark;
 use super::read::parse_strictly;
-use super::tree::{all_statements, assignments, program_name, runs_computed_code, written_arguments};
+use super::tree::{
+    all_statements, assignments, program_name, runs_computed_code, runs_unseen_code, written_arguments,
+};
 
 /// An `echo` that prints its words as they are, in any shell.
 pub(super) const PLAIN_ECHO: &str = "echo() ( IFS=' '; printf '%s\\n' \"$*\" ); ";
@@ -17,12 +23,26 @@ fn echoes<'t>(body: &'t StmtSeq, source: &'t str) -> impl Iterator<Item = &'t St
     statements.filter(move |it| program_name(it, source).as_deref() == Some("echo"))
 }
 
-/// Whether one `echo` is given an option or an escape, so that the author relies on the shell's own.
+/// Whether an `echo` may be given an option or an escape, so that the author relies on the shell's own.
 pub(super) fn relies_on_echo(body: &StmtSeq, source: &str) -> bool {
-    echoes(body, source).any(|it| {
-        let arguments = written_arguments(it, source);
-        arguments.first().is_some_and(|it| it.starts_with('-')) || has_escape(&arguments.concat())
-    })
+    static OPTION: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#"[ ='"]-[neE]+\b"#).expect("it is tested"));
+    let runs_other_code = |statement: &Stmt| {
+        let name = program_name(statement, source).unwrap_or_default();
+        let is_code = matches!(name.as_str(), "eval" | "trap")
+            && written_arguments(statement, source).concat().contains("echo");
+        is_code || name.starts_with(is_mark) || runs_unseen_code(statement, source)
+    };
+    let has_option = |statement: &Stmt| {
+        let arguments = written_arguments(statement, source);
+        let first = arguments
+            .first()
+            .map_or("", |it| it.trim_start_matches(['\'', '"']));
+        first.starts_with('-')
+            || (first.starts_with('$') && OPTION.is_match(source))
+            || has_escape(&arguments.concat())
+    };
+    all_statements(body).iter().any(|(it, _)| runs_other_code(it)) || echoes(body, source).any(has_option)
 }
 
 /// Whether a text has an `echo`, and none whose written escapes depend on the shell.

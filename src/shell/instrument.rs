@@ -21,7 +21,10 @@ use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::removal::removed_expansions;
 use super::status::follow_statuses;
-use super::tree::{WordRole, assignments, nested_backticks, program_name, range, substitutions, words};
+use super::tree::{
+    WordRole, all_statements, assignments, nested_backticks, program_name, range, runs_computed_code,
+    substitutions, words,
+};
 use super::{WARNING_MARK, is_mark};
 use crate::value::{CommandLine, Echo, StatusChecks, quote};
 
@@ -107,13 +110,21 @@ pub(super) fn instrument(text: &str, checks_pipes: bool, checks: StatusChecks) -
         checks,
         is_alone: body.len() == 1 && matches!(body[0].command, Command::Simple(_)),
         has_checked_pipes: checks_pipes && !statuses.pipelines.is_empty(),
+        has_unseen_functions: all_statements(&body)
+            .iter()
+            .any(|(it, _)| matches!(program_name(it, text).as_deref(), Some("." | "source" | "eval"))),
         wrappings: Vec::new(),
         hoisted: Vec::new(),
         needs_signal: false,
         tests_files: false,
     };
     if checks_pipes {
-        rewriter.wrappings = pipe_checks(text, statuses.pipelines.values(), checks)?;
+        rewriter.wrappings = pipe_checks(
+            text,
+            statuses.pipelines.values(),
+            checks,
+            rewriter.has_unseen_functions,
+        )?;
         rewriter.needs_signal = statuses.pipelines.values().any(|it| doubts_answer(it, checks));
     }
     let pipes = rewriter.wrappings.len();
@@ -143,6 +154,8 @@ struct Rewriter<'t> {
     /// Whether the text is one simple command.
     is_alone: bool,
     has_checked_pipes: bool,
+    /// Whether any name may be that of a function from a file or an `eval`.
+    has_unseen_functions: bool,
     wrappings: Vec<Wrapping>,
     hoisted: Vec<Hoisted>,
     /// Whether a check stands in a subshell, whose `exit` would not end the text.
@@ -269,8 +282,20 @@ impl Rewriter<'_> {
             ""
         };
         // `||` would turn `set -e` off for what a block, a function or a file runs.
-        let runs_more =
-            !is_simple || site.is_call || matches!(name.as_deref(), Some("." | "source" | "eval"));
+        let may_be_function = self.has_unseen_functions || runs_computed_code(statement, text);
+        let runs_more = !is_simple || site.is_call || may_be_function;
+        // `set -e` would end a subshell at a missing program, before `_q` has told the main shell.
+        let mut before = "{ ".to_owned();
+        if let Command::Simple(simple) = &statement.command
+            && is_watched
+            && may_not_run
+            && may_be_function
+            && site.in_subshell
+            && simple.assignments.is_empty()
+            && let Some(name) = name.as_ref().filter(|it| is_shown(it))
+        {
+            before += &format!("_qp=$?; command -v {name} >/dev/null || _q 127 {what}; (exit $_qp) && :; ");
+        }
         let after = match (is_watched, runs_more) {
             (false, _) => "; }".to_owned(),
             _ if is_cd => format!(" || _q 126 {what}; }}"),
@@ -281,14 +306,14 @@ impl Rewriter<'_> {
             }
             (true, false) if tests.is_empty() => format!(" || _q $? {what}{lost}; }}"),
             (true, false) => format!(" || {{ _qs=$?; {tests}_q $_qs {what}{lost}; }}; }}"),
-            (true, true) => format!("; _qs=$?; {tests}_q $_qs {what}{lost}; }}"),
+            // The failure has run an `ERR` trap once already.
+            (true, true) => format!("; _qs=$?; {tests}_q $_qs {what}{lost} && :; }}"),
         };
         self.needs_signal |= site.in_subshell;
         self.tests_files |= is_watched && !tests.is_empty();
         let wrapping = self.wrappings.len();
         self.hoisted
             .extend(hoisted.into_iter().map(|at| Hoisted { at, wrapping }));
-        let before = "{ ".to_owned();
         self.wrappings.push(Wrapping { at, before, after });
         Some(())
     }

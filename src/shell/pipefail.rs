@@ -34,10 +34,11 @@ pub(super) fn pipe_checks<'p>(
     text: &str,
     pipelines: impl Iterator<Item = &'p LossyPipeline>,
     checks: StatusChecks,
+    has_unseen_functions: bool,
 ) -> Option<Vec<Wrapping>> {
     let mut wrappings = Vec::new();
     // Setting a trap clears `$?`, which a part may read.
-    let (save, restore) = if text.contains("$?") || text.contains("${?}") {
+    let (save, restore) = if has_unseen_functions || text.contains("$?") || text.contains("${?}") {
         ("_qp=$?; ", "(exit $_qp) && :; ")
     } else {
         ("", "")

@@ -384,6 +384,12 @@ pub(super) fn runs_computed_code(statement: &Stmt, source: &str) -> bool {
     name.trim_start_matches('"').starts_with('$') && !name.contains('/')
 }
 
+/// Whether a statement runs code that the text does not show, which may define or call any function.
+pub(super) fn runs_unseen_code(statement: &Stmt, source: &str) -> bool {
+    matches!(program_name(statement, source).as_deref(), Some("." | "source"))
+        || runs_computed_code(statement, source)
+}
+
 /// The variables that a statement's own words and here-documents expand as `$name` or `${name}`.
 pub(super) fn expanded_names(statement: &Stmt) -> Vec<&str> {
     fn accessed(parameter: &ParameterExpansion) -> Option<&str> {

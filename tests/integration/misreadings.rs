@@ -9,6 +9,7 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    ("NAME N\n a 1\nb 2", "$v | columns | get name", Some("[a][b]")),
     (
         "t 1d\nt 2w",
         r#"$v | match "t {n: duration}" | get n | max"#,
@@ -995,6 +996,50 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < run "cat > lib.sh" input='ver() { echo -n 1.2; }'; let v = probe "echo app"; run ". ./lib.sh && x=\$(ver) && echo $v-\$x > o"; run "save \"\$(cat o)\"" >"#,
+        Some("[app-1.2]"),
+    ),
+    (
+        r#"on a < let v = probe "echo b"; run "{ eval 'echo -n a' && echo $v; } > o"; run "save \"\$(cat o)\"" >"#,
+        Some("[ab]"),
+    ),
+    (
+        r#"on a < let v = probe "echo b"; run "n=-n && { echo \$n a && echo $v; } > o"; run "save \"\$(cat o)\"" >"#,
+        Some("[ab]"),
+    ),
+    (
+        "verb w(c: command, v: string) < run \"{ $c && echo $v; } > o\" >\non a < w \"echo -n a\" (probe \"echo b\"); run \"save \\\"\\$(cat o)\\\"\" >",
+        Some("[ab]"),
+    ),
+    (
+        r#"on a < run "cat > lib.sh" input='set -e; deploy() { cp nofile x; save switched; echo OK; }'; run ". ./lib.sh && deploy | grep -q OK" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "cat > lib.sh" input='set -e; deploy() { cp nofile x; save switched; echo OK; }'; run "set +e\n. ./lib.sh\ndeploy\nsave end" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "cat > lib.sh" input='set -e; deploy() { cp nofile x; save switched; echo OK; }'; run "set +e\n( . ./lib.sh; deploy )\nsave end" >"#,
+        Some("[end]"),
+    ),
+    (
+        r#"on a < run "set -e\ndeploy() {\ncp nofile x\nsave switched\necho OK\n}\nf=deploy\n\$f | grep -q OK" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "set -e\ndeploy() {\ncp nofile x\nsave switched\necho OK\n}\nw() {\n\"\$@\"\n}\nw deploy | grep -q OK" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "cat > lib.sh" input='set -e; deploy() { cp nofile x; save switched; echo OK; }'; if not (succeeds ". ./lib.sh && missing-client | grep -q ERROR") < run "save x" > >"#,
+        None,
+    ),
+    (
+        r#"on a < run "cat > lib.sh" input='last() { save $?; }'; run "set +e\n. ./lib.sh\ntrap 'save trap' ERR\nls nofile\nlast | cat" >"#,
+        Some("[trap][2]"),
+    ),
     (r#"on a < run "mkdir -p d1 d2"; run "cd d* && save x" >"#, None),
     (
         r#"on a < run "mkdir -p p 'p q'"; run "d='p q' && cd \$d && exit 0"; run "save x" >"#,
@@ -3504,15 +3549,17 @@ fn script_takes_no_nul_for_a_line_end() {
 #[test]
 fn script_gives_no_other_answer_about_letters_beyond_ascii() {
     let host = Host::new("dash", Way::Script);
-    host.write("value", "müller 7");
     // The answers of Python's `re.search`; a script may also refuse those that are marked.
-    for (pattern, saved, may_refuse) in [
-        (r"[^\w ]", "[no]", true),
-        (r"^.{9,}$", "[no]", true),
-        (r"\d+ failed", "[no]", false),
-        (r"^\S+\s\d$", "[yes]", false),
-        (r"^m.*l.er", "[yes]", false),
+    for (text, pattern, saved, may_refuse) in [
+        ("müller 7", r"[^\w ]", "[no]", true),
+        ("müller 7", r"^.{9,}$", "[no]", true),
+        ("müller 7", r"\d+ failed", "[no]", false),
+        ("müller 7", r"^\S+\s\d$", "[yes]", false),
+        ("müller 7", r"^m.*l.er", "[yes]", false),
+        ("٣", r"^\d$", "[yes]", true),
+        ("３", r"^\D$", "[no]", true),
     ] {
+        host.write("value", text);
         let ran = host.run(&format!(
             r#"if (probe "cat value") matches /{pattern}/ < run "save yes" > else < run "save no" >"#
         ));
