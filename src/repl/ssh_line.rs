@@ -50,7 +50,8 @@ pub(super) fn find_differences(text: &str, inventory: &Inventory) -> Vec<Differe
         found.push(Difference::Login(format!("{}@", user.as_str())));
     }
     found.extend(find_local_part(&line[4]).map(Difference::LocalPart));
-    found.extend(find_second_quotes(&line[4]).map(Difference::Quotes));
+    let quoted = find_second_quotes(&line[4]).or_else(|| find_quoted_expansion(&line[4]));
+    found.extend(quoted.map(Difference::Quotes));
     let hosts = line.get(1).map_or("", |it| it.as_str()).split_whitespace();
     let nodes: Vec<NodeName> = hosts.filter_map(|it| inventory.find(it)).collect();
     if !nodes.is_sorted() {
@@ -66,6 +67,48 @@ fn find_second_quotes(command: &str) -> Option<String> {
     });
     let word = QUOTED.captures_iter(command).find_map(|it| it.get(1))?;
     Some(word.as_str().to_owned())
+}
+
+/// A word whose quotes keep a pattern, a `~` or a variable for the host's shell. A program that reads patterns or code of
+/// its own needs them.
+fn find_quoted_expansion(command: &str) -> Option<String> {
+    static WORD: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"(?:'[^']*'|"(?:[^"\\]|\\.)*"|\\.|[^\s'"\\])+"#).expect("it is tested")
+    });
+    static QUOTED: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"^(['"]~|\\~)|'[^']*([*?$`\[]|\{.*[,.].*\})[^']*'|"[^"]*([*?\[]|\\[$`]|\{.*[,.].*\})[^"]*"|\\[*?$]"#)
+            .expect("it is tested")
+    });
+    let words = Vec::from_iter(WORD.find_iter(command).map(|it| it.as_str()));
+    let mut reads_patterns = false;
+    for word in words
+        .iter()
+        .take_while(|it| **it != "|")
+        .filter(|_| words.len() > 1)
+    {
+        let bare = word.trim_start_matches(['\'', '"', '\\']);
+        let is_path = bare.starts_with('~') || (bare.starts_with('/') && !word.contains(char::is_whitespace));
+        if QUOTED.is_match(word)
+            && (!reads_patterns || (is_path && bare.matches('/').count() > 1 && !words.contains(&"sed")))
+        {
+            return Some((*word).to_owned());
+        }
+        reads_patterns |= [
+            "grep",
+            "awk",
+            "sed",
+            "jq",
+            "find",
+            "sh",
+            "pkill",
+            "systemctl",
+            "psql",
+            "mysql",
+        ]
+        .iter()
+        .any(|it| word.ends_with(it));
+    }
+    None
 }
 
 /// A filter after a pipe gives the same result on either machine, unless it names a file.
@@ -106,6 +149,15 @@ mod tests {
             (r"ssh w1 ls /tmp/\*.log", Some(Quotes(r"/tmp/\*.log".into()))),
             (r#"ssh w1 "grep 'a \| b' f""#, None),
             (r"ssh w1 find d -name \*.log", None),
+            ("ssh w1 rm -f '/d/*.log'", Some(Quotes("'/d/*.log'".into()))),
+            (r#"ssh w1 rm -f "*.log""#, Some(Quotes(r#""*.log""#.into()))),
+            ("ssh w1 ls '~/x'", Some(Quotes("'~/x'".into()))),
+            ("ssh w1 rm '{a,b}.log'", Some(Quotes("'{a,b}.log'".into()))),
+            (r#"ssh w1 echo "\$HOME""#, Some(Quotes(r#""\$HOME""#.into()))),
+            ("ssh w1 grep 'a.*b' '/d/*.log'", Some(Quotes("'/d/*.log'".into()))),
+            ("ssh w1 'rm -f /d/*.log'", None),
+            ("ssh w1 awk '{print $1}' f", None),
+            ("ssh w1 rm 'a b'", None),
             ("ssh app@w1 id", Some(Login("app@".into()))),
             ("ssh -l app w1 id", Some(Login("-l app".into()))),
             ("ssh -p 2222 w1 id", Some(Login("-p 2222".into()))),
