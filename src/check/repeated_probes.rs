@@ -15,7 +15,16 @@ use crate::syntax::{
 /// One evaluation sends equal probes once: in a fact, in a guard, and in an expression.
 pub(super) fn find_repeated_probes(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
     let facts = find_all::<Fact>(root).into_iter().map(|it| &it.body);
-    let bodies = facts.chain(find_all::<Guard>(root).into_iter().map(|it| &it.body));
+    let bodies = Vec::from_iter(facts.chain(find_all::<Guard>(root).into_iter().map(|it| &it.body)));
+    let mut wholes = Vec::from_iter(bodies.iter().map(|it| *it as &dyn Tree));
+    for expression in find_all::<Expression>(root) {
+        if matches!(
+            expression,
+            Expression::Group(_) | Expression::And(..) | Expression::Or(..)
+        ) {
+            wholes.push(expression);
+        }
+    }
     let mut evaluations: Vec<Vec<&Spanned<Expression>>> = Vec::new();
     for body in bodies {
         let values = body.iter().filter_map(|it| match &it.node {
@@ -57,6 +66,41 @@ pub(super) fn find_repeated_probes(root: &dyn Tree, hints: &Hints, found: &mut V
                 found.push(Misreading::RepeatedProbe.at(value.span));
             }
         }
+    }
+    for whole in wholes {
+        find_around_sleep(whole, hints, found);
+    }
+}
+
+/// Any measurement that stands both before and after a `sleep`.
+fn find_around_sleep(whole: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
+    static SLEEP: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\bsleep ").expect("it is tested"));
+    let (mut recent, mut earlier) = (Vec::new(), HashSet::new());
+    let calls = find_all::<CommandCall>(whole)
+        .into_iter()
+        .map(|it| it.command.span);
+    let others = find_all::<Spanned<Expression>>(whole).into_iter().filter(|it| {
+        matches!(
+            it.node,
+            Expression::Succeeds(_) | Expression::Name(_) | Expression::Call { .. }
+        )
+    });
+    let mut measurements = Vec::from_iter(calls.chain(others.map(|it| it.span)));
+    measurements.sort();
+    for at in measurements {
+        let Some(text) = hints.text_at(at) else { continue };
+        if SLEEP.is_match(text) {
+            earlier.extend(recent.drain(..));
+        } else if earlier.contains(text) {
+            if !found
+                .iter()
+                .any(|it| it.at.start <= at.start && at.end <= it.at.end)
+            {
+                found.push(Misreading::RepeatedProbe.at(at));
+            }
+            return;
+        }
+        recent.push(text);
     }
 }
 

@@ -11,7 +11,7 @@ use crate::diagnostic::Span;
 pub(in crate::check) struct Misleading {
     kind: Misreading,
     #[label("here")]
-    at: Span,
+    pub at: Span,
 }
 
 #[derive(Debug, Clone, Copy)]
