@@ -94,8 +94,9 @@ pub(crate) fn needs_bash(text: &str) -> bool {
 
 /// With `is_whole`, it is enough that dash might give another result. Code inside `eval` or `trap` needs bash's syntax.
 fn needs_bash_for(text: &str, is_whole: bool) -> bool {
-    // Only the parser knows whether a `.*` is in quotes.
-    if let Some(words) = plain_words(text).filter(|_| !text.contains(".*") && !text.contains(['?', '['])) {
+    // Only the parser knows whether a `.*` is in quotes, and which word of a test is its operator.
+    let is_simple = !text.contains(".*") && !text.contains(['?', '[']) && !text.starts_with("test ");
+    if let Some(words) = plain_words(text).filter(|_| is_simple) {
         return is_bash_call(&words[0], &Vec::from_iter(words[1..].iter().map(String::as_str)));
     }
     let first_line = text.lines().next().unwrap_or_default();
@@ -152,10 +153,13 @@ pub(crate) fn may_evaluate_braces(text: &str) -> bool {
 /// Whether a statement is valid in dash, but has another result there for some data.
 fn may_differ_in_dash(statement: &Stmt, source: &str) -> bool {
     let name = program_name(statement, source).unwrap_or_default();
-    let has_computed_operator = matches!(
-        written_arguments(statement, source)[..],
-        [left, operator, _, "]"] if !left.starts_with(['-', '!']) && operator.starts_with('$')
-    );
+    // A script has a mark where a run has the value.
+    let is_computed = |word: &str| word.starts_with('$') || word.starts_with(is_mark);
+    let has_computed_operator = ["[", "test"].contains(&name.as_str())
+        && matches!(
+            written_arguments(statement, source)[..],
+            [left, operator, _, "]"] | [left, operator, _] if !left.starts_with(['-', '!']) && is_computed(operator)
+        );
     let is_pattern = |word: &Word| {
         has_letter_pattern(&unquoted_text(word, source)) && !word.span.slice(source).contains("://")
     };
@@ -224,7 +228,8 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
             case.cases.iter().any(|it| it.terminator != CaseTerminator::Break)
                 || patterns.any(|it| {
                     it.span.slice(source).contains("[^")
-                        || (source.contains("[^") && it.span.slice(source).starts_with('$'))
+                        || ((source.contains("[^") || source.contains(is_mark))
+                            && it.span.slice(source).starts_with('$'))
                 })
         }
         Command::Compound(compound) => matches!(
@@ -339,6 +344,7 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
             let format = words.next().unwrap_or(&"");
             let is_computed = !format.starts_with('\'') && format.replace("$(", "").contains('$');
             is_computed
+                || format.starts_with(is_mark)
                 || !is_portable_format(format)
                 || (format.contains("%b") && !words.all(|it| is_written(it) && is_portable_format(it)))
         }

@@ -94,7 +94,12 @@ pub(crate) fn has_doubtful_echo(text: &str) -> bool {
     };
     let is_doubtful = |word: &&str| {
         let is_substituted = word.contains("$(") || word.contains('`');
-        !is_substituted && (word.contains(['\'', '"']) || word.contains("\\\\")) && has_escape(word)
+        // The shell has read the escapes of `$'…'` before `echo` gets them.
+        let is_read = word.starts_with("$'") && word.matches('\'').count() == 2 && !word.contains("\\\\");
+        !is_substituted
+            && !is_read
+            && (word.contains(['\'', '"']) || word.contains("\\\\"))
+            && has_escape(word)
     };
     let mut undecided = Vec::from_iter(echoes(&body, text).map(|it| written_arguments(it, text)));
     let statements = all_statements(&body);
