@@ -9,6 +9,59 @@ pub(super) fn is_joined(mut outwards: impl Iterator<Item = char>) -> bool {
     matches!(outwards.next(), Some('-' | '_')) && outwards.next().is_some_and(|it| it.is_ascii_alphanumeric())
 }
 
+/// Whether the text before a template's first field goes on to the left: `unhealthy`, `max_lag`, the `0%` of `100%`, the
+/// `/var` of `/mnt/var`.
+pub(super) fn begins_inside_word(before: &str, head: &str) -> bool {
+    let is_joined = is_joined(before.chars().rev());
+    if head.starts_with(|it: char| it.is_ascii_alphabetic()) {
+        return is_joined || before.ends_with(|it: char| it.is_ascii_alphabetic());
+    }
+    if head.starts_with(|it: char| it.is_ascii_digit()) {
+        return is_joined || goes_on_before(before);
+    }
+    let line = &before.as_bytes()[before.len().saturating_sub(200)..];
+    let word = line.rsplit(|it| b" \t\n".contains(it)).next().unwrap_or_default();
+    head.starts_with('/')
+        && head[1..].starts_with(|it: char| it.is_ascii_alphabetic())
+        && word.starts_with(b"/")
+        && word.last().is_some_and(u8::is_ascii_alphanumeric)
+}
+
+/// The same after its last field. Letters that touch the field are its unit. After a number, a single word may be a unit in
+/// short, as in `5 sec`, and any word may have a plural.
+pub(super) fn ends_inside_word(tail: &str, after: &str, follows_text: bool) -> bool {
+    /// The end of a template, and what would carry it on.
+    static CONTINUATIONS: LazyLock<[[Regex; 2]; 6]> = LazyLock::new(|| {
+        [
+            // node1 and node11, sda and sda1
+            [r"([^A-Za-z][A-Za-z]+|[0-9])$", r"^[0-9]"],
+            // 0 and 0.75
+            [r"[0-9]$", r"^([A-Za-z]|[.][0-9])"],
+            // 0 and 0:45, but not a field of `a:0:1`
+            [r"[ \t=][0-9]+$", r"^[,:][0-9]"],
+            // db and db-2, but not 5.14.0 and its build
+            [r"([^A-Za-z][A-Za-z]+|[^.0-9][0-9]+)$", r"^[-_][A-Za-z0-9]"],
+            // /var and /var/log
+            [r"[ \t]/[^ \t]*[A-Za-z0-9]$", r"^/[A-Za-z0-9]"],
+            // `on web` and `on webcache`
+            [r"[A-Za-z0-9].*[ \t=:][A-Za-z]+$", r"^([^es]|e[^s]|e?s[A-Za-z])"],
+        ]
+        .map(|pair| pair.map(|it| Regex::new(it).expect("it is tested")))
+    });
+    if !tail.ends_with(|it: char| it.is_ascii_alphanumeric()) {
+        return false;
+    }
+    let [others @ .., [phrase, beyond_plural]] = &*CONTINUATIONS;
+    let stem = tail.trim_end_matches(|it: char| it.is_ascii_alphabetic());
+    if stem.len() < tail.len() && after.starts_with(|it: char| it.is_ascii_alphabetic()) {
+        return (follows_text && stem.ends_with([' ', '\t', '=', ':']))
+            || (phrase.is_match(tail) && beyond_plural.is_match(after));
+    }
+    others
+        .iter()
+        .any(|[end, more]| end.is_match(tail) && more.is_match(after))
+}
+
 /// awk writes `3.5e+09`.
 pub(super) fn is_exponent(before: &str) -> bool {
     let mantissa = before

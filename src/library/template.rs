@@ -6,9 +6,10 @@ use std::sync::Arc;
 use regex::{Captures, Regex};
 
 use super::boundaries::{
-    ends_path, ends_spaced_size, follows_dotted_word, follows_larger_unit, goes_on_after,
-    goes_on_after_comma, goes_on_before, goes_on_with_thousands, has_prefix, is_below_line, is_exponent,
-    is_grouped, is_in_thousands, is_joined, is_next_key, is_prerelease, precedes_smaller_unit,
+    begins_inside_word, ends_inside_word, ends_path, ends_spaced_size, follows_dotted_word,
+    follows_larger_unit, goes_on_after, goes_on_after_comma, goes_on_before, goes_on_with_thousands,
+    has_prefix, is_below_line, is_exponent, is_grouped, is_in_thousands, is_joined, is_next_key,
+    is_prerelease, precedes_smaller_unit,
 };
 use super::error::{accept_none, keep_lines_first, show_line};
 use super::template_pattern::{field_pattern, foreign_pattern, push_text};
@@ -198,13 +199,13 @@ fn unknown_row(template: &Template, why: String) -> Row {
 
 fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
     let last = template.columns.len();
-    let in_word = found
-        .get(0)
-        .filter(|all| is_in_word(template, found, &text[..all.start()], &text[all.end()..]));
+    if is_in_word(template, found, text) {
+        return unknown_row(
+            template,
+            messages::inside_word(&show_line(found.get_match().as_str())),
+        );
+    }
     let cells = template.columns.iter().zip(1..).map(|(column, index)| {
-        if let Some(all) = in_word {
-            return Value::unknown(messages::part_of_longer(&show_line(all.as_str())));
-        }
         let Some(part) = found.get(index) else {
             return Value::unknown(format!("there is no `{}` in the match", column.name));
         };
@@ -285,23 +286,15 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
     }
 }
 
-/// Whether the first or last word of a template is only a part of a longer one: `healthy` of `unhealthy`, `lag` of
-/// `max_lag`, `up` of `upgrading`. After a number, the word may be a unit in short, as in `5 sec`.
-fn is_in_word(template: &Template, found: &Captures<'_>, before: &str, after: &str) -> bool {
-    let is_letter = |it: char| it.is_ascii_alphabetic();
-    let (Some(all), Some(first), Some(last)) =
-        (found.get(0), found.get(1), found.get(template.columns.len()))
-    else {
+/// Whether the text at either end of a template is only a part of a longer word or number.
+fn is_in_word(template: &Template, found: &Captures<'_>, text: &str) -> bool {
+    let (Some(first), Some(last)) = (found.get(1), found.get(template.columns.len())) else {
         return false;
     };
-    let (head, tail) = (
-        &all.as_str()[..first.start() - all.start()],
-        &all.as_str()[last.end() - all.start()..],
-    );
+    let all = found.get_match();
     let follows_text = template.columns.last().is_some_and(|it| it.kind == Type::String);
-    let ends_with_word = tail.ends_with(is_letter) && tail.trim_end_matches(is_letter).ends_with([' ', '\t']);
-    (head.starts_with(is_letter) && (before.ends_with(is_letter) || is_joined(before.chars().rev())))
-        || (follows_text && ends_with_word && after.starts_with(is_letter))
+    begins_inside_word(&text[..all.start()], &text[all.start()..first.start()])
+        || ends_inside_word(&text[last.end()..all.end()], &text[all.end()..], follows_text)
 }
 
 /// A part of a written template.

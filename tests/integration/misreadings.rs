@@ -9,6 +9,63 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    (
+        "a on node1\nb on node11",
+        r#"$v | match "{s} on node1" | get s"#,
+        None,
+    ),
+    (
+        "a on node1\nb on node11",
+        r#"$v | match "{s} on node1" | known | get s"#,
+        Some("[a]"),
+    ),
+    ("a rc=127", r#"$v | match "{s} rc=1" | get s"#, None),
+    ("a sda1", r#"$v | match "{s} sda" | get s"#, None),
+    ("a 10.0.0.11", r#"$v | match "{s} 10.0.0.1" | get s"#, None),
+    ("a lag 0.75", r#"$v | match "{s} lag 0" | get s"#, None),
+    ("a lag 0:45", r#"$v | match "{s} lag 0" | get s"#, None),
+    ("a on db-2", r#"$v | match "{s} on db" | get s"#, None),
+    ("a on n1_old", r#"$v | match "{s} on n1" | get s"#, None),
+    ("a state=upgrading", r#"$v | match "{s} state=up" | get s"#, None),
+    ("5 on webcache", r#"$v | match "{s: int} on web" | get s"#, None),
+    ("5% /var/log", r#"$v | match "{s: percent} /var" | get s"#, None),
+    (
+        "100% loss, time 5ms",
+        r#"$v | match "0% loss, time {s}" | get s"#,
+        None,
+    ),
+    (
+        "20.0% loss, time 5ms",
+        r#"$v | match "0% loss, time {s}" | get s"#,
+        None,
+    ),
+    ("/mnt/var 5", r#"$v | match "/var {s}" | get s"#, None),
+    (
+        "3, 0% loss, time 5ms",
+        r#"$v | match "0% loss, time {s}" | get s"#,
+        Some("[5ms]"),
+    ),
+    (
+        "a 10.0.0.1:80",
+        r#"$v | match "{s} 10.0.0.1" | get s"#,
+        Some("[a]"),
+    ),
+    ("a 5.14.0-427", r#"$v | match "{s} 5.14.0" | get s"#, Some("[a]")),
+    ("root:x:0:0", r#"$v | match "{s}:x:0" | get s"#, Some("[root]")),
+    ("3d4h", r#"$v | match "{s: int}d" | get s"#, Some("[3]")),
+    (
+        "3 healthy nodes",
+        r#"$v | match "{s: int} healthy node" | get s"#,
+        Some("[3]"),
+    ),
+    ("5 seconds", r#"$v | match "{s: int} sec" | get s"#, Some("[5]")),
+    ("5MB/s rx", r#"$v | match "/s {s}" | get s"#, Some("[rx]")),
+    ("a on node1.", r#"$v | match "{s} on node1" | get s"#, Some("[a]")),
+    (
+        "a on node1.example.com",
+        r#"$v | match "{s} on node1" | get s"#,
+        Some("[a]"),
+    ),
     ("NAME N\n a 1\nb 2", "$v | columns | get name", Some("[a][b]")),
     (
         "t 1d\nt 2w",
@@ -996,6 +1053,18 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < let f = probe "printf %s '\\x41'"; run "printf $f > o"; run "save \$(cat o)" >"#,
+        Some("[A]"),
+    ),
+    (
+        r#"on a < let o = probe "echo x-nt" | split "x" | last; if (succeeds "test . $o nofile") < run "save y" > >"#,
+        Some("[y]"),
+    ),
+    (
+        r#"on a < let p = probe "echo '[^a]'"; run "p=$p && case b in \$p) save y ;; esac" >"#,
+        Some("[y]"),
+    ),
     (
         r#"on a < run "cat > lib.sh" input='ver() { echo -n 1.2; }'; let v = probe "echo app"; run ". ./lib.sh && x=\$(ver) && echo $v-\$x > o"; run "save \"\$(cat o)\"" >"#,
         Some("[app-1.2]"),
@@ -3695,6 +3764,14 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"show (on a < let x = probe "date"; probe "sleep 1"; let y = probe "date"; $x is $y >)"#,
+        r#"let x = probe "date"; probe "sleep 1"; let y = probe "date"; show ($x is $y)"#,
+    ),
+    (
+        r#"require ((succeeds "test -e f") and (succeeds "sleep 1") and (succeeds "test -e f"))"#,
+        r#"require ((succeeds "test -e f") and (succeeds "sleep 1") and (succeeds "test -e g"))"#,
+    ),
     (r#"let n = 5; run "echo \$$n""#, r#"let n = 5; run "echo \\\$$n""#),
     (
         r#"if $v in [web a] < run "true" >"#,
@@ -4433,6 +4510,10 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        "fact n: int < probe \"date +%s\" >\nguard still < let x = n; check (succeeds \"sleep 1\"); check n is $x >\non a < require still >",
+        "fact n: int < probe \"date +%s\" >\nguard still < check (succeeds \"sleep 1\"); check n is 5 >\non a < require still >",
+    ),
     (
         "param end: string = \".*\"\non a < run \"f=a.b && echo \\${f%%$end}\" >",
         "param end: string = \".b\"\non a < run \"f=a.b && echo \\${f%%$end}\" >",

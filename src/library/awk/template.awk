@@ -32,13 +32,31 @@ function rows_of_matches(text, begins_with_key,    at, end, rows, other_rows, ro
     return has_whole_key ? other_rows : rows
 }
 
-# Unknown if the template's first or last word is only a part of a longer one, as `healthy` is of `unhealthy`.
-function in_word(at, end,    last, is_part) {
+# Unknown if the text at either end of the template is only a part of a longer word or number.
+function in_word(at, end,    first, last) {
+    for (first = 1; !(first in field_name); first++);
     for (last = piece_count; !(last in field_name); last--);
-    is_part = piece_kind[1] == "=" && piece_text[1] ~ /^[A-Za-z]/ && letters_before(at, 2) ~ /([A-Za-z]|[A-Za-z0-9][-_])$/
-    if (field_kind[last] == "t" && substr(match_text, field_end[last], end - field_end[last]) ~ /[ \t][A-Za-z]+$/)
-        is_part = is_part || substr(match_text, end, 1) ~ /[A-Za-z]/
-    return is_part ? "?" @part_of_longer(show_line(substr(match_text, at, end - at))) : ""
+    if (!begins_inside_word(at, substr(match_text, at, field_start[first] - at)) && !ends_inside_word(substr(match_text, field_end[last], end - field_end[last]), substr(match_text, end, 4), field_kind[last] == "t"))
+        return ""
+    return "?" @inside_word(show_line(substr(match_text, at, end - at)))
+}
+
+# Whether the text before the first field goes on to the left: unhealthy, max_lag, the 0% of 100%, the /var of /mnt/var.
+function begins_inside_word(at, head) {
+    if (head ~ /^[A-Za-z]/) return letters_before(at, 2) ~ /([A-Za-z]|[A-Za-z0-9][-_])$/
+    if (head ~ /^[0-9]/) return letters_before(at, 2) ~ /[A-Za-z0-9][-_]$/ || goes_on_before(at)
+    return head ~ /^\/[A-Za-z]/ && " " letters_before(at, 200) ~ /[ \t\n]\/[^ \t\n]*[A-Za-z0-9]$/
+}
+
+# The same after the last field. After a number, a single word may be a unit in short, and any word may have a plural.
+function ends_inside_word(tail, after, follows_text) {
+    if (tail ~ /[A-Za-z]$/ && after ~ /^[A-Za-z]/)
+        return (follows_text && tail ~ /[ \t=:][A-Za-z]+$/) || (tail ~ /[A-Za-z0-9].*[ \t=:][A-Za-z]+$/ && after ~ /^([^es]|e[^s]|e?s[A-Za-z])/)
+    if (tail ~ /([^A-Za-z][A-Za-z]+|[0-9])$/ && after ~ /^[0-9]/) return 1
+    if (tail ~ /[0-9]$/ && after ~ /^([A-Za-z]|[.][0-9])/) return 1
+    if (tail ~ /[ \t=][0-9]+$/ && after ~ /^[,:][0-9]/) return 1
+    if (tail ~ /([^A-Za-z][A-Za-z]+|[^.0-9][0-9]+)$/ && after ~ /^[-_][A-Za-z0-9]/) return 1
+    return tail ~ /[ \t]\/[^ \t]*[A-Za-z0-9]$/ && after ~ /^\/[A-Za-z0-9]/
 }
 
 # At most so many letters before a position.
