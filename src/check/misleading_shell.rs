@@ -17,6 +17,10 @@ static PROCESS_SEARCH: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
+/// A value among the processes of `kill -0`.
+static TESTED_PROCESSES: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"kill -0 [^;&|\n]*\p{Co}").expect("it is tested"));
+
 /// A comparison with `true` or `false`, and a variable for another program.
 static WANTS_TRUE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"= *['"]?(true|false)\b|\b[A-Z][A-Z_]+=\p{Co}|\bcase \p{Co} in\s+(true|false)\)"#)
@@ -150,7 +154,7 @@ pub(super) fn misread_value(
     if placement.echo == Echo::Plain && is_written && known.iter().any(|it| has_escape(it)) {
         return Some(Misreading::EchoEscape);
     }
-    if matches!(kind, Type::List(_)) && !placement.is_loop && command.contains("kill -0 ") {
+    if matches!(kind, Type::List(_)) && !placement.is_loop && TESTED_PROCESSES.is_match(command) {
         return Some(Misreading::SeveralProcesses);
     }
     if placement.touches_syntax {

@@ -74,7 +74,7 @@ pub(super) fn find_repeated_probes(root: &dyn Tree, hints: &Hints, found: &mut V
 
 /// Any measurement that stands both before and after a `sleep`.
 fn find_around_sleep(whole: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
-    static SLEEP: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\bsleep ").expect("it is tested"));
+    static SLEEP: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\bsleep [0-9.$]").expect("it is tested"));
     let (mut recent, mut earlier) = (Vec::new(), HashSet::new());
     let calls = find_all::<CommandCall>(whole)
         .into_iter()

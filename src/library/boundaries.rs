@@ -23,20 +23,21 @@ pub(super) fn begins_inside_word(before: &str, head: &str) -> bool {
     let word = line.rsplit(|it| b" \t\n".contains(it)).next().unwrap_or_default();
     head.starts_with('/')
         && head[1..].starts_with(|it: char| it.is_ascii_alphabetic())
+        && head.contains([' ', '\t'])
         && word.starts_with(b"/")
         && word.last().is_some_and(u8::is_ascii_alphanumeric)
 }
 
 /// The same after its last field. Letters that touch the field are its unit. After a number, a single word may be a unit in
-/// short, as in `5 sec`, and any word may have a plural.
+/// short, as in `5 sec`, and any word may have an ending such as `s`.
 pub(super) fn ends_inside_word(tail: &str, after: &str, follows_text: bool) -> bool {
     /// The end of a template, and what would carry it on.
     static CONTINUATIONS: LazyLock<[[Regex; 2]; 6]> = LazyLock::new(|| {
         [
-            // node1 and node11, sda and sda1
-            [r"([^A-Za-z][A-Za-z]+|[0-9])$", r"^[0-9]"],
-            // 0 and 0.75
-            [r"[0-9]$", r"^([A-Za-z]|[.][0-9])"],
+            // node1 and node11
+            [r"[0-9]$", r"^[A-Za-z0-9]"],
+            // 0 and 0.75, but not the start of a version or an address
+            [r"(^|[^.0-9])[0-9]+$", r"^[.][0-9]"],
             // 0 and 0:45, but not a field of `a:0:1`
             [r"[ \t=][0-9]+$", r"^[,:][0-9]"],
             // db and db-2, but not 5.14.0 and its build
@@ -44,7 +45,10 @@ pub(super) fn ends_inside_word(tail: &str, after: &str, follows_text: bool) -> b
             // /var and /var/log
             [r"[ \t]/[^ \t]*[A-Za-z0-9]$", r"^/[A-Za-z0-9]"],
             // `on web` and `on webcache`
-            [r"[A-Za-z0-9].*[ \t=:][A-Za-z]+$", r"^([^es]|e[^s]|e?s[A-Za-z])"],
+            [
+                r"[A-Za-z0-9].*[ \t=:][A-Za-z]+$",
+                r"^([^eds]|e[^ds]|e?[ds][A-Za-z])",
+            ],
         ]
         .map(|pair| pair.map(|it| Regex::new(it).expect("it is tested")))
     });
@@ -60,6 +64,12 @@ pub(super) fn ends_inside_word(tail: &str, after: &str, follows_text: bool) -> b
     others
         .iter()
         .any(|[end, more]| end.is_match(tail) && more.is_match(after))
+}
+
+/// Whether a template ends with a word that has a number in the text. `eth` is meant for `eth0`, but `sda` not for `sda1`.
+pub(super) fn is_numbered(tail: &str, after: &str) -> bool {
+    let stem = tail.trim_end_matches(|it: char| it.is_ascii_alphabetic());
+    !stem.is_empty() && stem.len() < tail.len() && after.starts_with(|it: char| it.is_ascii_digit())
 }
 
 /// awk writes `3.5e+09`.
@@ -84,7 +94,17 @@ pub(super) fn ends_path(before: &str, word: &str) -> bool {
     let line = before.rsplit('\n').next().unwrap_or_default();
     let text = line.trim_end_matches([' ', '\t']);
     let follows_sign = text.len() < line.len() && text.ends_with([',', ';', ':', '=']);
-    !word.starts_with(['/', '~']) && !word.starts_with("./") && !text.is_empty() && !follows_sign
+    // A size, a time or a level such as INFO is a column of its own.
+    let previous = text.rsplit(' ').next().unwrap_or_default();
+    let follows_column = line.ends_with('\t')
+        || (line.ends_with(' ')
+            && !line.contains('/')
+            && !previous.contains(|it: char| it.is_ascii_lowercase()));
+    !follows_column
+        && !word.starts_with(['/', '~'])
+        && !word.starts_with("./")
+        && !text.is_empty()
+        && !follows_sign
 }
 
 /// systemd writes `1 day 3h ago` and `4min 12s ago`.

@@ -8,7 +8,7 @@ use regex::{Captures, Regex};
 use super::boundaries::{
     begins_inside_word, ends_inside_word, ends_path, ends_spaced_size, follows_dotted_word,
     follows_larger_unit, goes_on_after, goes_on_after_comma, goes_on_before, goes_on_with_thousands,
-    has_prefix, is_below_line, is_exponent, is_grouped, is_in_thousands, is_joined, is_next_key,
+    has_prefix, is_below_line, is_exponent, is_grouped, is_in_thousands, is_joined, is_next_key, is_numbered,
     is_prerelease, precedes_smaller_unit,
 };
 use super::error::{accept_none, keep_lines_first, show_line};
@@ -156,20 +156,30 @@ fn find_matches(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
     })))
 }
 
-/// One row for each match. Where the text has both `port=` and `jmx.port=`, the second may be another key.
+/// One row for each match. Where the text has both `port=` and `jmx.port=`, or both `sda` and `sda1`, the second may be
+/// something else.
 fn search(template: &Template, regex: &Regex, written: &str, text: &str) -> Vec<Row> {
     let key = written.split('{').next().unwrap_or_default();
     let begins_with_key =
         key.starts_with(|it: char| it.is_ascii_alphabetic()) && key.trim_end().ends_with(['=', ':']);
-    let (mut rows, mut dotted, mut has_whole_key) = (Vec::new(), Vec::new(), false);
+    let tail = written.rsplit('}').next().unwrap_or_default();
+    let (mut rows, mut dotted, mut numbered, mut has_whole_key) = (Vec::new(), Vec::new(), Vec::new(), false);
     for found in regex.captures_iter(text) {
         let all = found.get_match();
         let before = &text[..all.start()];
         if begins_with_key && follows_dotted_word(before) {
             dotted.push((rows.len(), all.as_str()));
         }
+        if is_numbered(tail, &text[all.end()..]) {
+            numbered.push((rows.len(), all.as_str()));
+        }
         has_whole_key |= before.is_empty() || before.ends_with([' ', '\t', '\n']);
         rows.push(read_match(template, &found, text));
+    }
+    if numbered.len() < rows.len() {
+        for (index, matched) in numbered {
+            rows[index] = unknown_row(template, messages::inside_word(&show_line(matched)));
+        }
     }
     if has_whole_key {
         for (index, matched) in dotted {
@@ -369,8 +379,9 @@ fn compile_template(written: &str) -> Result<Template, String> {
                 let follows_words = parts[..index]
                     .iter()
                     .any(|it| matches!(it, Part::Field(it) if it.kind == Some(Type::String)));
-                let foreign = if index > 0 && !follows_words {
-                    foreign_pattern(field.kind.as_ref())
+                // Without any text, a template would find such a word in every sentence.
+                let foreign = if parts.len() > 1 && !follows_words {
+                    foreign_pattern(field.kind.as_ref(), index == 0)
                 } else {
                     ""
                 };

@@ -26,8 +26,11 @@ pub(super) fn push_text(pattern: &mut String, text: &str) {
 
 /// What stands before a field's own pattern, so that a line with `+5`, `1.5s`, `2w` or `3 GiB` is not skipped. What its
 /// type cannot read gives an unknown cell.
-pub(super) fn foreign_pattern(kind: Option<&Type>) -> &'static str {
+pub(super) fn foreign_pattern(kind: Option<&Type>, is_first: bool) -> &'static str {
     match kind {
+        // The search itself passes over a sign or a `v`.
+        Some(Type::Int | Type::Number | Type::Version) if is_first => "",
+        Some(Type::Percent) if is_first => r"[0-9]+(?:[.,][0-9]+)? %|",
         Some(Type::Int | Type::Number) => r"\+?",
         Some(Type::Percent) => r"[0-9]+(?:[.,][0-9]+)? %|\+?",
         Some(Type::Version) => r"v[0-9]+(?:\.[0-9]+)+|",

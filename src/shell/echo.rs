@@ -123,10 +123,14 @@ pub(crate) fn has_doubtful_echo(text: &str) -> bool {
             && has_escape(&code)
     });
     let escapes = assigned_escapes(&body, text);
+    let passes_escape = statements.iter().any(|(it, _)| {
+        let is_function = |name: String| !name.is_empty() && text.contains(&format!("{name}()"));
+        program_name(it, text).is_some_and(is_function) && written_arguments(it, text).iter().any(is_doubtful)
+    });
     has_own_escape
         || evaluates_escape
         || (has_wrapper && escapes.iter().any(|it| it.contains("echo ")))
-        || (!undecided.is_empty() && !escapes.is_empty() && prints_expansion(&body, text))
+        || (!undecided.is_empty() && (passes_escape || !escapes.is_empty()) && prints_expansion(&body, text))
 }
 
 /// The escapes of XSI's `echo`, and dash's own.

@@ -5,16 +5,18 @@
 
 use std::borrow::Cow;
 use std::cmp::Reverse;
+use std::collections::HashMap;
 use std::ops::Range;
 
-use shuck_ast::{Command, CompoundCommand, Stmt};
+use shuck_ast::{Command, Stmt};
 
+use super::arithmetic::arithmetic_checks;
 use super::bash::{errexit_option, in_bash, needs_bash};
 use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
 use super::fate::{Fate, LossKind, Site};
 use super::outcome::{
-    compares_numbers, is_bash_test, looks_for_program, may_fail, may_fail_in_pipe, numeric_operands,
-    opened_file, tells_trouble_from_no,
+    compares_numbers, is_bash_test, looks_for_program, may_fail, may_fail_in_pipe, opened_file,
+    tells_trouble_from_no,
 };
 use super::pipefail::{Wrapping, doubts_answer, is_one_command, pipe_checks};
 use super::plain::plain_words;
@@ -22,8 +24,8 @@ use super::read::parse_strictly;
 use super::removal::removed_expansions;
 use super::status::follow_statuses;
 use super::tree::{
-    WordRole, all_statements, assignments, nested_backticks, program_name, range, runs_computed_code,
-    substitutions, words,
+    WordRole, all_statements, assignments, here_documents, nested_backticks, program_name, range,
+    runs_computed_code, substitutions, words,
 };
 use super::{WARNING_MARK, is_mark};
 use crate::value::{CommandLine, Echo, StatusChecks, quote};
@@ -36,6 +38,13 @@ struct Hoisted {
     at: Range<usize>,
     /// The wrapping of its statement.
     wrapping: usize,
+}
+
+/// A statement that is written twice: once for a function, and once for a program.
+struct PossibleCall {
+    name: String,
+    /// What follows a function.
+    after: String,
 }
 
 /// The text with its checks. `text` is the command itself, or what sudoers have made of it.
@@ -115,6 +124,7 @@ pub(super) fn instrument(text: &str, checks_pipes: bool, checks: StatusChecks) -
             .any(|(it, _)| matches!(program_name(it, text).as_deref(), Some("." | "source" | "eval"))),
         wrappings: Vec::new(),
         hoisted: Vec::new(),
+        calls: HashMap::new(),
         needs_signal: false,
         tests_files: false,
     };
@@ -158,6 +168,8 @@ struct Rewriter<'t> {
     has_unseen_functions: bool,
     wrappings: Vec<Wrapping>,
     hoisted: Vec<Hoisted>,
+    /// By their wrappings.
+    calls: HashMap<usize, PossibleCall>,
     /// Whether a check stands in a subshell, whose `exit` would not end the text.
     needs_signal: bool,
     tests_files: bool,
@@ -179,6 +191,9 @@ impl Rewriter<'_> {
             prelude += "trap 'exit ${_qe:-127}' USR2; ";
             signal = "_qe=$1; kill -s USR2 $$; ";
         }
+        if !self.calls.is_empty() {
+            prelude += "_qu() { _qp=$?; declare -F -- \"${1-}\" >/dev/null 2>&1; }; _qk() { return $_qp; }; ";
+        }
         if self.tests_files {
             prelude += "_qo() { [ $_qs = 0 ] || { [ -$1 \"$_qf\" ] && [ ! -d \"$_qf\" ]; } || _qs=126; }; ";
         }
@@ -195,10 +210,10 @@ impl Rewriter<'_> {
         let (statement, text) = (site.statement, self.text);
         if is_bash_test(statement) && statement.redirects.is_empty() {
             if !matches!(site.fate, Fate::Handled | Fate::Ignored) {
-                self.check_arithmetic(
-                    statement,
-                    site.fate == Fate::Final && self.checks == StatusChecks::Question,
-                );
+                let is_answer = site.fate == Fate::Final && self.checks == StatusChecks::Question;
+                let checks = arithmetic_checks(statement, text, is_answer);
+                self.needs_signal |= !checks.is_empty();
+                self.wrappings.extend(checks);
             }
             return Some(());
         }
@@ -282,21 +297,11 @@ impl Rewriter<'_> {
             ""
         };
         // `||` would turn `set -e` off for what a block, a function or a file runs.
-        let may_be_function = self.has_unseen_functions || runs_computed_code(statement, text);
-        let runs_more = !is_simple || site.is_call || may_be_function;
-        // `set -e` would end a subshell at a missing program, before `_q` has told the main shell.
-        let mut before = "{ ".to_owned();
-        if let Command::Simple(simple) = &statement.command
-            && is_watched
-            && may_not_run
-            && may_be_function
-            && site.in_subshell
-            && simple.assignments.is_empty()
-            && let Some(name) = name.as_ref().filter(|it| is_shown(it))
-        {
-            before += &format!("_qp=$?; command -v {name} >/dev/null || _q 127 {what}; (exit $_qp) && :; ");
-        }
-        let after = match (is_watched, runs_more) {
+        let runs_more =
+            !is_simple || site.is_call || matches!(name.as_deref(), Some("." | "source" | "eval"));
+        // The failure has run an `ERR` trap once already.
+        let after_call = format!("; _qs=$?; {tests}_q $_qs {what}{lost} && :; }}");
+        let mut after = match (is_watched, runs_more && !statement.negated) {
             (false, _) => "; }".to_owned(),
             _ if is_cd => format!(" || _q 126 {what}; }}"),
             _ if compares_numbers(statement, text)
@@ -306,16 +311,51 @@ impl Rewriter<'_> {
             }
             (true, false) if tests.is_empty() => format!(" || _q $? {what}{lost}; }}"),
             (true, false) => format!(" || {{ _qs=$?; {tests}_q $_qs {what}{lost}; }}; }}"),
-            // The failure has run an `ERR` trap once already.
-            (true, true) => format!("; _qs=$?; {tests}_q $_qs {what}{lost} && :; }}"),
+            (true, true) => after_call.clone(),
         };
+        // In `! { a; }`, bash runs an `ERR` trap for `a`.
+        if statement.negated && text.contains("ERR") {
+            after.insert_str(after.len() - "; }".len(), " && :");
+        }
         self.needs_signal |= site.in_subshell;
         self.tests_files |= is_watched && !tests.is_empty();
         let wrapping = self.wrappings.len();
         self.hoisted
             .extend(hoisted.into_iter().map(|at| Hoisted { at, wrapping }));
+        let before = "{ ".to_owned();
         self.wrappings.push(Wrapping { at, before, after });
+        if is_watched
+            && !runs_more
+            && !is_cd
+            && !statement.negated
+            && let Some(name) = self.possible_function(statement)
+        {
+            self.calls.insert(
+                wrapping,
+                PossibleCall {
+                    name,
+                    after: after_call,
+                },
+            );
+        }
         Some(())
+    }
+
+    /// The first word of a statement, if only the host can tell whether it names a function.
+    fn possible_function(&self, statement: &Stmt) -> Option<String> {
+        let Command::Simple(simple) = &statement.command else {
+            return None;
+        };
+        let name = simple.name.span.slice(self.text);
+        let may_be_function = self.has_unseen_functions || runs_computed_code(statement, self.text);
+        // The question must run nothing and change nothing that the statement reads, and a document cannot stand twice.
+        let is_repeatable = !name.contains(['(', '`', '/'])
+            && !name.contains(is_mark)
+            && !["<<", "PIPESTATUS", "$_"]
+                .iter()
+                .any(|it| statement.span.slice(self.text).contains(it))
+            && here_documents(statement).next().is_none();
+        (may_be_function && is_repeatable && !name.is_empty()).then(|| name.to_owned())
     }
 
     /// `rm -r old/$name` would remove all of `old` if the variable were empty.
@@ -341,71 +381,6 @@ impl Rewriter<'_> {
             before: format!("{{ {}", String::from_iter(tests)),
             after: "; }".to_owned(),
         });
-    }
-
-    /// bash answers no if it cannot read a number such as `95.5`. So a subshell tries to read it first.
-    /// Scripts rely on an empty text being 0, so that is refused only where it would be the answer to a guard.
-    fn check_arithmetic(&mut self, statement: &Stmt, is_answer: bool) {
-        let text = self.text;
-        let mut wrappings = Vec::new();
-        match &statement.command {
-            Command::Compound(CompoundCommand::Conditional(test)) => {
-                let operands = numeric_operands(&test.expression, text).into_iter();
-                let is_surely_whole = |it: &str| {
-                    ["$?", "$#", "${#", "$(("]
-                        .iter()
-                        .any(|start| it.trim_start_matches('"').starts_with(start))
-                };
-                let may_be_text = |at: &Range<usize>| {
-                    text.get(at.clone())
-                        .is_some_and(|it| it.contains(['$', '`']) && !is_surely_whole(it))
-                };
-                for at in operands.filter(may_be_text) {
-                    let written = text[at.clone()].trim_matches('"');
-                    let name = written
-                        .strip_prefix('$')
-                        .unwrap_or_default()
-                        .trim_matches(['{', '}']);
-                    // A counter that is not set yet is meant as 0.
-                    let value = if is_variable_name(name) {
-                        format!("${{{name}-0}}")
-                    } else {
-                        "$_qv".to_owned()
-                    };
-                    wrappings.push(Wrapping {
-                        at,
-                        before: "\"$(_qv=".to_owned(),
-                        after: format!(
-                            " || :; ((_qv, 1)) && {} || _q 126 '[[ without a number'; printf %s \"$_qv\")\"",
-                            test_number(&value, is_answer && !written.contains(":-"))
-                        ),
-                    });
-                }
-            }
-            Command::Compound(CompoundCommand::Arithmetic(sum)) => {
-                let written = sum.span.slice(text).trim_end();
-                // A substitution would run twice.
-                if let Some(open) = written.strip_suffix("))").filter(|it| it.starts_with("(("))
-                    && !["$(", "`", "$?"].iter().any(|it| open.contains(it))
-                {
-                    let start = sum.span.start.offset();
-                    let names = open.split(|it: char| !it.is_ascii_alphanumeric() && it != '_');
-                    let compares = open.contains(['<', '>']) && !open.contains(['{', '[', '#']);
-                    let tests = names.filter(|it| compares && is_variable_name(it));
-                    let tests = String::from_iter(
-                        tests.map(|it| format!("{} && ", test_number(&format!("${{{it}-0}}"), is_answer))),
-                    );
-                    wrappings.push(Wrapping {
-                        at: start..start + written.len(),
-                        before: format!("{{ {tests}( {open}, 1)) ) || _q 126 '(( without a number'; "),
-                        after: "; }".to_owned(),
-                    });
-                }
-            }
-            _ => {}
-        }
-        self.needs_signal |= !wrappings.is_empty();
-        self.wrappings.extend(wrappings);
     }
 
     /// The substitutions of a simple command that may fail, if running them first changes nothing.
@@ -464,6 +439,7 @@ impl Rewriter<'_> {
         gaps.sort_by_key(|(_, it)| it.at.start);
         let mut gaps = gaps.into_iter().peekable();
         let (mut rendered, mut from) = (String::new(), stretch.start);
+        let mut starts = HashMap::new();
         let own_edges = edges.iter().filter(|it| {
             let at = &self.wrappings[it.wrapping].at;
             is_inside(at) && (own.is_none() || *at != stretch)
@@ -484,7 +460,16 @@ impl Rewriter<'_> {
             let Some(edge) = edge else { break };
             let wrapping = &self.wrappings[edge.wrapping];
             if !edge.opens {
-                rendered += &wrapping.after;
+                let start = starts.remove(&edge.wrapping);
+                if let (Some(call), Some(start)) = (self.calls.get(&edge.wrapping), start) {
+                    let statement = format!("{{ _qk && :; {}", rendered.split_off(start));
+                    rendered += &format!(
+                        "if _qu {}; then {statement}{}; else {statement}{}; fi; }}",
+                        call.name, call.after, wrapping.after
+                    );
+                } else {
+                    rendered += &wrapping.after;
+                }
                 continue;
             }
             rendered += &wrapping.before;
@@ -497,24 +482,10 @@ impl Rewriter<'_> {
                 let substitution = self.render(edges, hoisted.at.clone(), Some(number));
                 rendered += &format!("_q{number}={substitution} || _q $? 'a substitution' || :; ");
             }
+            starts.insert(edge.wrapping, rendered.len());
         }
         rendered
     }
-}
-
-/// Shell code that says no to a word such as `null`, which bash would read as 0.
-fn test_number(value: &str, needs_text: bool) -> String {
-    let empty = if needs_text {
-        String::new()
-    } else {
-        format!("-z {value} || ")
-    };
-    format!("[[ {empty}{value} == [0-9]* || {value} == *[!A-Za-z0-9_]* || -v {value} ]]")
-}
-
-fn is_variable_name(text: &str) -> bool {
-    text.starts_with(|it: char| it.is_ascii_alphabetic() || it == '_')
-        && text.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
 }
 
 /// Where a statement stands, with its redirections and without a `!`.

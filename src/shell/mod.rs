@@ -5,6 +5,7 @@
 //! system do; a system's own client is described in its module.
 
 mod acting;
+mod arithmetic;
 mod background;
 mod bash;
 mod behind;

@@ -60,6 +60,13 @@ pub(super) fn pipe_checks<'p>(
         let (statuses, output) = spare_descriptors(text)?;
         let parts = find_parts(text, pipeline)?;
         let count = parts.len();
+        // bash would run an `ERR` trap for the last subshell, and for the pipeline even if a `!` stands before the braces.
+        let is_negated = text[..parts[0].start].trim_end().ends_with('!');
+        let (open, close) = match (has_error_trap, is_negated) {
+            (false, _) => ("", ""),
+            (true, false) => ("{ ", "; }"),
+            (true, true) => ("{ ", "; } && :"),
+        };
         for (number, at) in (1..).zip(parts) {
             // Under busybox, a trap comes too late for any redirection but that of `exec`.
             let opening = match number {
@@ -83,9 +90,9 @@ pub(super) fn pipe_checks<'p>(
             if number == count {
                 let [note_answer, doubt, stop] = doubt_of_answer(pipeline, checks, count);
                 after += &format!(
-                    ">&{output} ) | ( n=0 f=0 l={count}; while IFS=' ' read -r i s; do {note_answer}n=$((n+1)); \
+                    ">&{output} ) | {open}( n=0 f=0 l={count}; while IFS=' ' read -r i s; do {note_answer}n=$((n+1)); \
                      [ $s = 0 ] || [ $s = {PIPE_CLOSED} -a $i != {count} ] || [ $i -gt $l ] || l=$i f=$s; done; \
-                     [ $n = {count} ] || f=1; {doubt}exit $f ); {stop}{report}}} {output}>&1 "
+                     [ $n = {count} ] || f=1; {doubt}exit $f ){close}; {stop}{report}}} {output}>&1 "
                 );
             }
             wrappings.push(Wrapping { at, before, after });

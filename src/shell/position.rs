@@ -21,10 +21,14 @@ use super::{CommandText, UNKNOWN, is_mark};
 use crate::diagnostic::Span;
 use crate::value::{Echo, Hazard, Placement};
 
-/// A format of one line with one value, unless that follows a label such as `log:`.
+/// A line of a configuration with one bare value, unless that follows a label such as `log:`.
 static LINE_FORMAT: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"^['"]([^%\\]*%s[^%\\]+|[^%\\]*[^%\\: ] *%s)\\n['"]$"#).expect("it is tested")
+    Regex::new(r#"^['"]([-\w =:./]*%s[-\w =:./;,]+|[-\w =:./]*[-\w=./] *%s)\\n['"]$"#).expect("it is tested")
 });
+
+/// Standard output on its way into a file.
+static SAVED_OUTPUT: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"[^2>]>>? *([^&>/ ]|/([^d]|d[^e]|de[^v]))|\btee ").expect("it is tested"));
 
 /// What makes bash read a text as arithmetic, or as the name of a variable.
 static EVALUATION: LazyLock<Regex> = LazyLock::new(|| {
@@ -297,7 +301,11 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             // The format is meant for each line, as in `printf 'server %s;\n'`.
             placement.needs_one_line |= program == "printf"
                 && role == WordRole::Argument
-                && ((!statement.redirects.is_empty() && !source.contains(">&2")) || source.contains("tee "))
+                && !statement
+                    .redirects
+                    .iter()
+                    .any(|it| it.span.slice(source).ends_with(">&2"))
+                && SAVED_OUTPUT.is_match(source)
                 && arguments.first().is_some_and(|it| LINE_FORMAT.is_match(it));
             if is_echo && role == WordRole::Argument {
                 placement.echo = Echo::Plain;

@@ -10,6 +10,52 @@ use crate::support::program;
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
     (
+        "/opt/app/releases/42",
+        r#"$v | match "/releases/{s: int}" | get s"#,
+        Some("[42]"),
+    ),
+    (
+        "via g dev ens192",
+        r#"$v | match "via {s} dev ens" | get s"#,
+        Some("[g]"),
+    ),
+    ("a 10.0.0.1", r#"$v | match "{s} 10.0.0" | get s"#, Some("[a]")),
+    (
+        "3 can be upgraded",
+        r#"$v | match "{s: int} can be upgrade" | get s"#,
+        Some("[3]"),
+    ),
+    (
+        "12K\tlogs/app done",
+        r#"$v | match "{s: path} done" | get s"#,
+        Some("[logs/app]"),
+    ),
+    (
+        "lrwx root 12:00 current -> r1",
+        r#"$v | match "{s: path} -> {t}" | get s"#,
+        Some("[current]"),
+    ),
+    (
+        "50GB free\n2 GB free",
+        r#"$v | match "{s: size} free" | get s | min"#,
+        None,
+    ),
+    (
+        "1d ago\n2w ago",
+        r#"$v | match "{s: duration} ago" | get s | max"#,
+        None,
+    ),
+    (
+        "5% used\n95 % used",
+        r#"$v | match "{s: percent} used" | get s | max"#,
+        Some("[95 %]"),
+    ),
+    (
+        "+5% used",
+        r#"$v | match "{s: percent} used" | get s"#,
+        Some("[5%]"),
+    ),
+    (
         "a on node1\nb on node11",
         r#"$v | match "{s} on node1" | get s"#,
         None,
@@ -20,7 +66,7 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
         Some("[a]"),
     ),
     ("a rc=127", r#"$v | match "{s} rc=1" | get s"#, None),
-    ("a sda1", r#"$v | match "{s} sda" | get s"#, None),
+    ("b sda\na sda1", r#"$v | match "{s} sda" | get s"#, None),
     ("a 10.0.0.11", r#"$v | match "{s} 10.0.0.1" | get s"#, None),
     ("a lag 0.75", r#"$v | match "{s} lag 0" | get s"#, None),
     ("a lag 0:45", r#"$v | match "{s} lag 0" | get s"#, None),
@@ -1053,6 +1099,46 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < run "set +e\ntrap 'save trap' ERR\n! ls nofile | cat\nsave end" >"#,
+        Some("[end]"),
+    ),
+    (
+        r#"on a < run "set +e\ntrap 'save trap' ERR\n! grep -q x cluster.toml/x 2>/dev/null\nsave end" >"#,
+        Some("[end]"),
+    ),
+    (
+        r#"on a < run "set +e\ntrap 'save trap' ERR\nls nofile | cat\nsave end" >"#,
+        Some("[trap][end]"),
+    ),
+    (
+        r#"on a < run "set +e\nf() { return 3; }\ntrap 'save trap' ERR\n! f >out\nsave end" >"#,
+        Some("[end]"),
+    ),
+    (
+        r#"on a < run "cat > lib.sh" input='CTL=./nonexistent'; require (not (succeeds "set -e; . ./lib.sh; grep -q up < missing")); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "cat > lib.sh" input='CTL=./nonexistent'; run "set -e\n. ./lib.sh\nfor f in \$(\$CTL list); do save \$f; done\nsave end" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "cat > lib.sh" input='CTL=./nonexistent'; run "set -e\n. ./lib.sh\nfor f in \$(LC_ALL=C missing-client); do save \$f; done\nsave end" >"#,
+        None,
+    ),
+    (
+        r#"on a < let v = probe "seq 2"; run "printf '{\"data\": %s}\\n' $v > conf"; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let v = probe "seq 2"; run "printf 'server %s;\\n' $v 2>/dev/null"; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let v = probe "seq 2"; run "printf 'server %s;\\n' $v | sort > conf"; run "save x" >"#,
+        None,
+    ),
     (
         r#"on a < let f = probe "printf %s '\\x41'"; run "printf $f > o"; run "save \$(cat o)" >"#,
         Some("[A]"),
@@ -3764,6 +3850,10 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"run "log() { echo \"\$1\"; } && log 'a\\nb'""#,
+        r#"run "log() { echo -e \"\$1\"; } && log 'a\\nb'""#,
+    ),
     (
         r#"show (on a < let x = probe "date"; probe "sleep 1"; let y = probe "date"; $x is $y >)"#,
         r#"let x = probe "date"; probe "sleep 1"; let y = probe "date"; show ($x is $y)"#,

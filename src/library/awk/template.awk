@@ -10,26 +10,29 @@ function filter_match(value, template, strict, or_none,    why, table) {
     why = read_template(argument_text(template))
     if (why != "") return "!f`match` " why
     if (strict !~ /^([bt](yes|no))?$/) return "!f`match` " @strict_is_yes_or_no()
-    table = table_under(template_header) (strict ~ /yes/ ? rows_of_lines(substr(value, 2)) : rows_of_matches(substr(value, 2), argument_text(template) ~ /^[A-Za-z][^{]*[=:][ \t]*([{]|$)/))
+    table = table_under(template_header) (strict ~ /yes/ ? rows_of_lines(substr(value, 2)) : rows_of_matches(substr(value, 2), argument_text(template)))
     if (row_count(table)) return table
     why = nothing_found("match", @nothing_like(show_line(argument_text(template))), substr(value, 2), or_none)
     return why == "" ? table : why
 }
 
-# One row for each match, wherever it begins. Where the text has both "port=" and "jmx.port=", the second may be another key.
-function rows_of_matches(text, begins_with_key,    at, end, rows, other_rows, row, has_whole_key) {
+# One row for each match, wherever it begins. Where the text has both "port=" and "jmx.port=", or both sda and sda1, the
+# second may be something else.
+function rows_of_matches(text, written,    at, end, count, found, dotted, numbered, numbers, has_whole_key, rows) {
     match_text = text
     for (at = 1; (at = next_start(at)) > 0; at = end > at ? end : at + 1) {
         end = match_pieces(1, at)
         if (!end) continue
-        row = matched_row(in_word(at, end))
-        rows = rows "\036" row
-        if (!begins_with_key) continue
+        found[++count] = matched_row(in_word(at, end))
+        if (written ~ /[^A-Za-z}][A-Za-z]+$/ && substr(match_text, end, 1) ~ /[0-9]/ && ++numbers)
+            numbered[count] = matched_row("?" @inside_word(show_line(substr(match_text, at, end - at))))
+        if (written !~ /^[A-Za-z][^{]*[=:][ \t]*([{]|$)/) continue
         if (letters_before(at, 1) ~ /^[ \t\n]?$/) has_whole_key = 1
-        if (letters_before(at, 2) ~ /[A-Za-z0-9][.]$/) row = matched_row(as_ambiguous(@end_of_key(show_line(substr(match_text, at, end - at)))))
-        other_rows = other_rows "\036" row
+        if (letters_before(at, 2) ~ /[A-Za-z0-9][.]$/) dotted[count] = matched_row(as_ambiguous(@end_of_key(show_line(substr(match_text, at, end - at)))))
     }
-    return has_whole_key ? other_rows : rows
+    for (at = 1; at <= count; at++)
+        rows = rows "\036" (has_whole_key && at in dotted ? dotted[at] : numbers < count && at in numbered ? numbered[at] : found[at])
+    return rows
 }
 
 # Unknown if the text at either end of the template is only a part of a longer word or number.
@@ -45,15 +48,15 @@ function in_word(at, end,    first, last) {
 function begins_inside_word(at, head) {
     if (head ~ /^[A-Za-z]/) return letters_before(at, 2) ~ /([A-Za-z]|[A-Za-z0-9][-_])$/
     if (head ~ /^[0-9]/) return letters_before(at, 2) ~ /[A-Za-z0-9][-_]$/ || goes_on_before(at)
-    return head ~ /^\/[A-Za-z]/ && " " letters_before(at, 200) ~ /[ \t\n]\/[^ \t\n]*[A-Za-z0-9]$/
+    return head ~ /^\/[A-Za-z].*[ \t]/ && " " letters_before(at, 200) ~ /[ \t\n]\/[^ \t\n]*[A-Za-z0-9]$/
 }
 
-# The same after the last field. After a number, a single word may be a unit in short, and any word may have a plural.
+# The same after the last field. After a number, a single word may be a unit in short, and any word may have an ending.
 function ends_inside_word(tail, after, follows_text) {
     if (tail ~ /[A-Za-z]$/ && after ~ /^[A-Za-z]/)
-        return (follows_text && tail ~ /[ \t=:][A-Za-z]+$/) || (tail ~ /[A-Za-z0-9].*[ \t=:][A-Za-z]+$/ && after ~ /^([^es]|e[^s]|e?s[A-Za-z])/)
-    if (tail ~ /([^A-Za-z][A-Za-z]+|[0-9])$/ && after ~ /^[0-9]/) return 1
-    if (tail ~ /[0-9]$/ && after ~ /^([A-Za-z]|[.][0-9])/) return 1
+        return (follows_text && tail ~ /[ \t=:][A-Za-z]+$/) || (tail ~ /[A-Za-z0-9].*[ \t=:][A-Za-z]+$/ && after ~ /^([^eds]|e[^ds]|e?[ds][A-Za-z])/)
+    if (tail ~ /[0-9]$/ && after ~ /^[A-Za-z0-9]/) return 1
+    if (" " tail ~ /[^.0-9][0-9]+$/ && after ~ /^[.][0-9]/) return 1
     if (tail ~ /[ \t=][0-9]+$/ && after ~ /^[,:][0-9]/) return 1
     if (tail ~ /([^A-Za-z][A-Za-z]+|[^.0-9][0-9]+)$/ && after ~ /^[-_][A-Za-z0-9]/) return 1
     return tail ~ /[ \t]\/[^ \t]*[A-Za-z0-9]$/ && after ~ /^\/[A-Za-z0-9]/
@@ -119,7 +122,7 @@ function read_field_value(piece,    text, v) {
     # The space may be a part of the path.
     if (piece == piece_count && field_kind[piece] == "p" && substr(match_text, field_end[piece], 200) ~ /^[ \t\r]*[^ \t\r\n]/)
         return "?" @part_of_longer(show_line(text))
-    if (piece == 1 && field_kind[piece] == "p" && text !~ /^([~\/]|[.]\/)/ && "\n" letters_before(field_start[piece], 200) !~ /\n[ \t]*$|[,;:=][ \t]+$/)
+    if (piece == 1 && field_kind[piece] == "p" && text !~ /^([~\/]|[.]\/)/ && "\n" letters_before(field_start[piece], 200) !~ /\n[ \t]*$|[,;:=][ \t]+$|\t$|\n([^\/\n]* )?[^ \/\na-z]+ +$/)
         return "?" @part_of_longer(show_line(text))
     if (piece == 1 && field_kind[piece] == "d" && letters_before(field_start[piece], 11) ~ /( (min|minute|hr|hour|day|week|month|year)s?|[0-9](y|mo|w|d|h|m|min)),? $/)
         return "?" @part_of_longer(show_line(text))
@@ -222,7 +225,7 @@ function odd_fields(    piece, count, known, follows_words) {
     template_header = ""
     for (piece = 1; piece <= piece_count; piece++) {
         # After a field of several words, a word such as +5 may be a part of that field.
-        takes_foreign[piece] = piece > 1 && !follows_words
+        takes_foreign[piece] = piece_count > 1 && !follows_words && (piece > 1 || piece_kind[piece] != "v")
         if (piece_kind[piece] == "text") follows_words = 1
         if (!(piece in field_name)) continue
         if (field_name[piece] in known) return @repeated_field(field_name[piece])
@@ -339,7 +342,7 @@ function match_pieces(piece, at,    kind, end, least, rest, ends, count, next_en
         return 0
     }
     rest = substr(match_text, at, run_end(at, "[-+0-9.,:%eEKMGTPB]") - at)
-    if (takes_foreign[piece] && index("if%", kind)) sub(/^[+]/, "-", rest)
+    if (takes_foreign[piece] && piece > 1 && index("if%", kind)) sub(/^[+]/, "-", rest)
     if (kind == "s") found = match(rest, /^[0-9]+(\.[0-9]+)?[KMGTP]?B/)
     else if (kind == "%") found = match(rest, /^-?[0-9]+(\.[0-9]+)?%/)
     else if (kind == "i" && piece < piece_count && !(piece_kind[piece + 1] == "=" && piece_text[piece + 1] ~ /^[.,]/))
