@@ -111,6 +111,13 @@ pub(super) fn report_idle_undos(root: &dyn Tree, findings: &mut Findings) {
         {
             return walk_undos(&verb.body, None, findings);
         }
+        let last = verb
+            .body
+            .last()
+            .filter(|it| matches!(it.node, Statement::Finally(_)));
+        if let Some(last) = last {
+            findings.push_overridable(Misreading::FinallyEndsVerb.at(last.span));
+        }
         let more = "; if it is for the steps after the call, begin the verb with `undo with caller`";
         return walk_undos(&verb.body, Some(more), findings);
     }

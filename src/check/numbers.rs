@@ -100,10 +100,45 @@ pub(super) fn remember_fact(name: &str, value: &Spanned<Expression>, scope: &mut
 /// Lets a `row` pass on a quotient. The latest row with a column of that name counts.
 pub(super) fn remember_column(name: &str, cell: &Spanned<Expression>, scope: &mut Scope) {
     if origin(cell, scope) == Some(Origin::Quotient) {
-        scope.quotient_columns.insert(name.to_owned());
+        scope.quotient_columns.insert(name.to_owned(), may_be_share(cell));
     } else {
         scope.quotient_columns.remove(name);
     }
+}
+
+/// `a / b`, but neither `a * 100 / b` nor `a / 1024`.
+fn may_be_share(quotient: &Spanned<Expression>) -> bool {
+    let Expression::Arithmetic { left, right, .. } = &ungrouped(quotient).node else {
+        return true;
+    };
+    let is_scaled = matches!(
+        &ungrouped(left).node,
+        Expression::Arithmetic { operator, .. } if operator.node == ArithmeticOperator::Multiply
+    );
+    !is_scaled && right.node.plain_literal().is_none()
+}
+
+/// Finds a ranking by a share that is rounded to 0. `filters` end with the one that may rank.
+pub(super) fn warn_of_ranking(filters: &[Spanned<FilterCall>], scope: &Scope) -> Option<ValueFinding> {
+    let (last, earlier) = filters.split_last()?;
+    let columns = match (&last.node.form, earlier.last().map(|it| &it.node)) {
+        (FilterForm::SortBy(keys), _) => Vec::from_iter(keys.iter().map(|(it, _)| it.node.clone())),
+        (
+            _,
+            Some(FilterCall {
+                name,
+                form: FilterForm::Plain(arguments),
+                ..
+            }),
+        ) if name.node == "get" && ["max", "min", "sort"].contains(&last.node.name.node.as_str()) => {
+            Vec::from_iter(constant_text(&arguments.positional.first()?.node))
+        }
+        _ => return None,
+    };
+    let is_share = columns
+        .iter()
+        .any(|it| scope.quotient_columns.get(it) == Some(&true));
+    is_share.then_some(ValueFinding::WholeQuotient { at: last.span })
 }
 
 /// Whether a command prints the names of files with spaces between them.
@@ -190,12 +225,12 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
         } if scope.amount_facts.contains(name) => {
             return Some(Origin::ComputedUnit);
         }
-        Expression::Name(name) if scope.quotient_columns.contains(name) => return Some(Origin::Quotient),
+        Expression::Name(name) if scope.quotient_columns.contains_key(name) => return Some(Origin::Quotient),
         Expression::Variable(variable)
             if variable
                 .fields
                 .last()
-                .is_some_and(|it| scope.quotient_columns.contains(&it.node)) =>
+                .is_some_and(|it| scope.quotient_columns.contains_key(&it.node)) =>
         {
             return Some(Origin::Quotient);
         }

@@ -6,7 +6,7 @@ use super::hints::READ_NUMBER;
 use super::listed_words::constant_text;
 use super::misleading_filters::{find_cut_version, report_filters};
 use super::number_origin::Origin;
-use super::numbers::{find_order, may_bring_order, origin};
+use super::numbers::{find_order, may_bring_order, origin, warn_of_ranking};
 use super::scope::Provenance;
 use crate::diagnostic::Spanned;
 use crate::library::{FilterArguments, ParameterKind, filter_names, find_filter};
@@ -24,6 +24,8 @@ impl Checker<'_, '_> {
             if has_lists && follows_get && filter.node.name.node == "count" {
                 self.warn_misleading(Misreading::CountOfLists, filter.span);
             }
+            self.findings
+                .push_value(warn_of_ranking(&filters[..=index], &self.scope));
             kind = self.filter(kind, filter);
         }
         kind

@@ -141,8 +141,8 @@ pub(super) struct Scope {
     loops: usize,
     /// What is known of numbers beyond their types, by the place of an operator or of a name.
     pub(super) origins: HashMap<Span, Origin>,
-    /// The columns of a `row` that hold a division without its remainder.
-    pub(super) quotient_columns: HashSet<String>,
+    /// The columns of a `row` that hold a division without its remainder, and whether it may be a share below 1.
+    pub(super) quotient_columns: HashMap<String, bool>,
     /// The facts whose value is a size or duration with a unit of quorate's choice.
     pub(super) amount_facts: HashSet<String>,
     /// The lists that the runbook has counted, and so may know to be empty.

@@ -174,7 +174,7 @@ impl Definitions<'_> {
     }
 }
 
-/// The template of a `match` without `strict=`, if it has a field that a word such as `N/A` does not fit.
+/// The template of a `match` without `strict=`, if a line may not fit it. A lone word fits any line.
 fn lenient_template(call: &FilterCall) -> Option<Span> {
     let FilterForm::Plain(arguments) = &call.form else {
         return None;
@@ -184,9 +184,12 @@ fn lenient_template(call: &FilterCall) -> Option<Span> {
     }
     let template = arguments.positional.first()?;
     let text = constant_text(&template.node)?;
-    let fields = text.split('{').filter_map(|it| it.split_once('}'));
-    let mut kinds = fields.filter_map(|(field, _)| field.split_once(':'));
-    kinds
-        .any(|(_, kind)| !["string", "path", "service"].contains(&kind.trim()))
-        .then_some(template.span)
+    let field = text.strip_prefix('{').and_then(|it| it.strip_suffix('}'));
+    let is_lone_word = field.is_some_and(|it| {
+        !it.contains('}')
+            && it
+                .split_once(':')
+                .is_none_or(|(_, kind)| ["string", "path", "service"].contains(&kind.trim()))
+    });
+    (!is_lone_word).then_some(template.span)
 }

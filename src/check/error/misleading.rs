@@ -95,6 +95,7 @@ pub(in crate::check) enum Misreading {
     PatternInList,
     UnawaitedOutput,
     UndoEndsWithTurn,
+    FinallyEndsVerb,
     ExpandedTooEarly,
     TrimmedColumns,
     BareClass,

@@ -322,6 +322,10 @@ impl Misreading {
                 "the undos of this verb are discarded at the end of each turn, so no later failure runs them",
                 "write an `undo` above the loop; if they are only for the verb's own steps, remove `undo with caller`",
             ),
+            Self::FinallyEndsVerb => (
+                "this `finally` runs at once, and not if a step above it fails",
+                "move it above the steps that it cleans up after; if those follow the call, begin the verb with `undo with caller`",
+            ),
             Self::TouchesSyntax => (
                 "quotes cannot protect this value here, so it becomes a part of the variable's name or of the `>` beside it",
                 "write the shell's variable as `\\${NAME}` and a plain dollar sign as `\\\\\\$`, and put a space before `>`",
