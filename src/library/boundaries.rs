@@ -185,9 +185,14 @@ pub(super) fn ends_spaced_size(before: &str, number: &str, after: &str) -> bool 
     number.len() == 3 && unit.is_match(after) && groups.is_match(before)
 }
 
-/// Whether a comma joins more to a word, as in `n1,n2` and `slave,s_down`. In `up,since=5`, it begins the next key.
-pub(super) fn goes_on_after_comma(word: &str, after: &str) -> bool {
-    let Some(rest) = after.strip_prefix(',') else {
+/// Whether a comma, a semicolon or a bracket joins more to a word, as in `n1,n2`, `slave,s_down` and `data(old)`. In
+/// `up,since=5`, it begins the next key, and in `0(root)` a remark on a number.
+pub(super) fn goes_on_after_sign(word: &str, after: &str) -> bool {
+    if let Some(rest) = after.strip_prefix('(') {
+        return rest.starts_with(|it: char| it.is_ascii_alphanumeric())
+            && !word.starts_with(|it: char| it.is_ascii_digit());
+    }
+    let Some(rest) = after.strip_prefix([',', ';']) else {
         return false;
     };
     let next = rest
@@ -202,6 +207,23 @@ pub(super) fn goes_on_after_comma(word: &str, after: &str) -> bool {
     next.starts_with(|it: char| it.is_ascii_alphabetic())
         && !next.contains(['=', ':'])
         && !["ro", "rw"].contains(&word)
+}
+
+/// The same before a word, as in `s_down,slave` and `report(1).pdf`.
+pub(super) fn goes_on_before_sign(before: &str, word: &str) -> bool {
+    static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
+        [
+            r"(^|[ \t\n,;])[A-Za-z/][^ \t\n,;()=:]*[,;]$",
+            r"[A-Za-z0-9]\([^ \t\n()]*\)$",
+        ]
+        .map(|it| Regex::new(it).expect("it is tested"))
+    });
+    if !before.ends_with([',', ';', ')']) {
+        return false;
+    }
+    let [item, brackets] = &*PATTERNS;
+    let near = &before[before.floor_char_boundary(before.len().saturating_sub(200))..];
+    brackets.is_match(near) || (item.is_match(near) && word.starts_with(|it: char| it.is_ascii_alphabetic()))
 }
 
 /// Whether a key is the end of a dotted one, as `port` is of `jmx.port`.

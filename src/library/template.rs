@@ -7,9 +7,9 @@ use regex::{Captures, Regex};
 
 use super::boundaries::{
     begins_inside_word, ends_inside_word, ends_path, ends_spaced_size, follows_dotted_word,
-    follows_larger_unit, goes_on_after, goes_on_after_comma, goes_on_before, goes_on_with_thousands,
-    has_prefix, is_below_line, is_exponent, is_grouped, is_in_thousands, is_joined, is_next_key, is_numbered,
-    is_prerelease, precedes_smaller_unit,
+    follows_larger_unit, goes_on_after, goes_on_after_sign, goes_on_before, goes_on_before_sign,
+    goes_on_with_thousands, has_prefix, is_below_line, is_exponent, is_grouped, is_in_thousands, is_joined,
+    is_next_key, is_numbered, is_prerelease, precedes_smaller_unit,
 };
 use super::error::{accept_none, keep_lines_first, show_line};
 use super::template_pattern::{field_pattern, foreign_pattern, push_text};
@@ -260,13 +260,15 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
                 .unwrap_or_default()
                 .trim_matches([' ', '\t', '\r'])
                 .is_empty();
-        // A template without text before its word finds the next item by itself.
-        if column.kind == Type::String
-            && all.end == part.end()
+        // A template without text beside its word finds the next item by itself.
+        let is_first_item = all.end == part.end()
             && all.start < part.start()
-            && !before.ends_with(',')
-            && goes_on_after_comma(part.as_str(), after)
-        {
+            && !before.ends_with([',', ';'])
+            && goes_on_after_sign(part.as_str(), after);
+        let is_last_item = all.start == part.start()
+            && template.has_word_after_start
+            && goes_on_before_sign(before, part.as_str());
+        if column.kind == Type::String && (is_first_item || is_last_item) {
             let why = messages::first_of_list(&show_line(part.as_str()));
             return Value::unknown(messages::ambiguous(&why));
         }

@@ -54,7 +54,7 @@ messages! {
     next_key(name) = "`{name}` has no value on its line, and the next line begins with another key; read such lines with `pairs \":\"`";
     inside_word(text) = "`{text}` matches only part of a longer word; `| known` skips such lines, and a field for the rest of the word accepts them";
     part_of_longer(text) = "`{text}` matches only part of a longer word";
-    first_of_list(text) = "a comma joins more to `{text}`; for all of it, give the field the type `string`, go on to the text that follows it, and add `strict=yes`";
+    first_of_list(text) = "a comma, a semicolon or a bracket joins more to `{text}`; for all of it, give the field the type `string`, go on to the text that follows it, and add `strict=yes`";
     end_of_key(text) = "`{text}` ends a longer key, and the text also has this key by itself; choose the lines first, with `| lines | where it matches /^…/`";
     unexpected_line(line) = "the line `{line}` does not have the expected form";
     strict_is_yes_or_no() = "takes strict=yes or strict=no";

@@ -321,7 +321,7 @@ pub(crate) fn names_several(text: &str) -> bool {
     static PATTERN: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r#"\*|\.\?|\[[0-9a-z]-[0-9a-z]\]|\{[^{} "]*(,|\.\.)[^{} "]*\}"#).expect("it is tested")
     });
-    // Names in a row share their folder, their stem or their extension.
+    // Names in a row share their folder, their stem, their extension, or what precedes their numbers.
     let words = Vec::from_iter(text.split([' ', '\t']).filter(|it| !it.is_empty()));
     let share = |part: fn(&str) -> Option<&str>| {
         words.len() > 1 && part(words[0]).is_some() && words.iter().all(|it| part(it) == part(words[0]))
@@ -331,6 +331,7 @@ pub(crate) fn names_several(text: &str) -> bool {
         || text.trim_matches([' ', '\t']).len() < text.len()
         || share(|it| Some(it.split_once(['/', '.'])?.0))
         || share(|it| Some(it.rsplit_once('.')?.1))
+        || share(|it| Some(&it[..it.find(|it: char| it.is_ascii_digit())?]))
 }
 
 /// A command with an `x` for each part in quotes.

@@ -9,6 +9,28 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    ("300 u/data(old)", r#"$v | match "{n: int} {s}" | get s"#, None),
+    ("state=up(degraded)", r#"$v | match "state={s}" | get s"#, None),
+    ("password=ab;cd", r#"$v | match "password={s}" | get s"#, None),
+    (
+        "s_down,slave connected",
+        r#"$v | match "{s} connected" | get s"#,
+        None,
+    ),
+    ("report(1).pdf 100", r#"$v | match "{s} {n: int}" | get s"#, None),
+    ("uid=0(root)", r#"$v | match "uid={s}" | get s"#, Some("[0]")),
+    ("a=x;b=y", r#"$v | match "a={s}" | get s"#, Some("[x]")),
+    (
+        "rw,relatime,size=5",
+        r#"$v | match "{s}={n: int}" | get s"#,
+        Some("[size]"),
+    ),
+    ("a 5,b 7", r#"$v | match "{s} 7" | get s"#, Some("[b]")),
+    (
+        "state up (since 5)",
+        r#"$v | match "state {s}" | get s"#,
+        Some("[up]"),
+    ),
     (
         "/opt/app/releases/42",
         r#"$v | match "/releases/{s: int}" | get s"#,
@@ -1099,6 +1121,18 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < let old = probe "echo r-1 r-2"; run "rm -rf $old"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let old = probe "echo 20240101 20240102"; run "rm -f $old"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let old = probe "echo Report 2"; run "rm -f $old"; run "save x" >"#,
+        Some("[x]"),
+    ),
     (
         r#"on a < run "set +e\ntrap 'save trap' ERR\n! ls nofile | cat\nsave end" >"#,
         Some("[end]"),
@@ -3807,6 +3841,23 @@ fn rounded_quotient_is_reported_through_each() {
 }
 
 #[test]
+fn rounded_share_is_reported_where_it_ranks() {
+    let host = Host::new("dash", Way::Run);
+    for (quotient, is_reported) in [("u / t", true), ("u * 100 / t", false), ("u / 1024", false)] {
+        for ranking in ["sort by r down | first", "get r | max"] {
+            let findings = host.findings_of_whole(&format!(
+                r#"show ("9 10" | match "{{u: int}} {{t: int}}" | each (row r=({quotient})) | {ranking})"#
+            ));
+            assert_eq!(
+                findings == ["whole_quotient"],
+                is_reported,
+                "{quotient} | {ranking}: {findings:?}"
+            );
+        }
+    }
+}
+
+#[test]
 fn verb_that_ends_with_an_unused_condition_is_reported() {
     let host = Host::new("dash", Way::Run);
     let findings = |call: &str| host.findings_of_whole(&format!("verb well < succeeds \"true\" >\n{call}"));
@@ -3850,6 +3901,10 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"require (all of ($v | match "{name} {state}") have state is "up")"#,
+        r#"require (all of ($v | match "{name} {state}" strict=yes) have state is "up")"#,
+    ),
     (
         r#"run "log() { echo \"\$1\"; } && log 'a\\nb'""#,
         r#"run "log() { echo -e \"\$1\"; } && log 'a\\nb'""#,
@@ -4600,6 +4655,10 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        "verb lock < run \"touch l\"; finally < run \"rm l\" > >\non a < lock; run \"true\" >",
+        "verb lock < undo with caller; run \"touch l\"; finally < run \"rm l\" > >\non a < lock; run \"true\" >",
+    ),
     (
         "fact n: int < probe \"date +%s\" >\nguard still < let x = n; check (succeeds \"sleep 1\"); check n is $x >\non a < require still >",
         "fact n: int < probe \"date +%s\" >\nguard still < check (succeeds \"sleep 1\"); check n is 5 >\non a < require still >",

@@ -113,8 +113,10 @@ function read_field_value(piece,    text, v) {
     # So may that in "used 1,234," be a part of the number. Only `{n: int},` alone reads a list.
     if (piece > 1 && piece == piece_count - 1 && piece_text[piece_count] == "," && index("ifds%rv", field_kind[piece]) && length(text) <= 3 && substr(match_text, field_end[piece], 5) " " ~ /^,[0-9][0-9][0-9][^0-9]/)
         return "?" @part_of_longer(show_line(text))
-    # A template without text before its word finds the next item by itself.
-    if (piece > 1 && piece == piece_count && field_kind[piece] == "t" && letters_before(field_start[piece], 1) != "," && goes_on_after_comma(text, field_end[piece]))
+    # A template without text beside its word finds the next item by itself.
+    if (piece > 1 && piece == piece_count && field_kind[piece] == "t" && letters_before(field_start[piece], 1) !~ /[,;]/ && goes_on_after_sign(text, field_end[piece]))
+        return as_ambiguous(@first_of_list(show_line(text)))
+    if (piece == 1 && piece_count > 1 && piece_kind[2] == "blanks" && field_kind[piece] == "t" && goes_on_before_sign(letters_before(field_start[piece], 200), text))
         return as_ambiguous(@first_of_list(show_line(text)))
     # A run ends a word at any of Unicode's spaces.
     if (piece_kind[piece] == "word" && text ~ /\302[\205\240]|\342\200[\200-\212\250\251\257]|\342\201\237|\343\200\200/)
@@ -147,9 +149,15 @@ function unless_in_thousands(piece, v,    text, before, after, whole) {
     return whole ~ /^[,'_.]*[1-9][0-9]?[0-9]?([,'_][0-9][0-9][0-9])+([.][0-9]+)?[,'_.]*$/ ? as_ambiguous(@part_of_longer(show_line(text))) : v
 }
 
-# Whether a comma joins more to a word, as in n1,n2 and slave,s_down. A mount's later options do not change ro or rw.
-function goes_on_after_comma(word, at,    next_word) {
-    if (substr(match_text, at, 1) != ",") return 0
+# Whether a sign joins more before a word, as in s_down,slave and report(1).pdf.
+function goes_on_before_sign(before, word) {
+    return before ~ /[A-Za-z0-9][(][^ \t\n()]*[)]$/ || (" " before ~ /[ \t\n,;][A-Za-z\/][^ \t\n,;()=:]*[,;]$/ && word ~ /^[A-Za-z]/)
+}
+
+# The same after a word, as in n1,n2, slave,s_down and data(old). A mount's later options do not change ro or rw.
+function goes_on_after_sign(word, at,    next_word) {
+    if (substr(match_text, at, 1) == "(") return substr(match_text, at + 1, 1) ~ /[A-Za-z0-9]/ && word !~ /^[0-9]/
+    if (substr(match_text, at, 1) !~ /[,;]/) return 0
     next_word = substr(match_text, at + 1, run_end(at + 1, "[^[:space:],;()]") - at - 1)
     if (next_word ~ /^[A-Za-z][^=:]*$/ && word !~ /^r[ow]$/) return 1
     gsub(/[0-9]/, "", word)

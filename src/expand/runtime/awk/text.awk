@@ -75,9 +75,9 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
 }
 
 # Whether a text is more likely a pattern or a row of names than the name of one file.
-function names_several(text,    words, count, at, starts, ends, first_start, first_end) {
+function names_several(text,    words, count, at, starts, ends, stems, first_start, first_end, first_stem) {
     if (text ~ /^[ \t]|[ \t]$|[*]|[.][?]|\[[0-9a-z]-[0-9a-z]\]|[{][^{} "]*(,|[.][.])[^{} "]*[}]/) return 1
-    # Names in a row share their folder, their stem or their extension.
+    # Names in a row share their folder, their stem, their extension, or what precedes their numbers.
     count = split(text, words, " ")
     for (at = 1; at <= count; at++) {
         if (match(words[at], /[.\/]/)) {
@@ -88,8 +88,12 @@ function names_several(text,    words, count, at, starts, ends, first_start, fir
             if (at == 1) first_end = "t" substr(words[at], RSTART)
             ends += first_end == "t" substr(words[at], RSTART)
         }
+        if (match(words[at], /[0-9]/)) {
+            if (at == 1) first_stem = "t" substr(words[at], 1, RSTART - 1)
+            stems += first_stem == "t" substr(words[at], 1, RSTART - 1)
+        }
     }
-    return count > 1 && (starts == count || ends == count)
+    return count > 1 && (starts == count || ends == count || stems == count)
 }
 
 # Whether a command, as it is written, has several statements.
