@@ -334,8 +334,27 @@ fn find_in_waits(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
 }
 
 fn find_in_calls(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
+    let is_quoted = |it: &&str| it.starts_with('"');
+    // A named text or an argument may become an input, too.
+    let named = find_all::<Statement>(root).into_iter().flat_map(|it| match it {
+        Statement::Let { value, .. } => vec![value.span],
+        Statement::Verb(call) => {
+            let named = call.arguments.named.iter().map(|(_, it)| it);
+            call.arguments
+                .positional
+                .iter()
+                .chain(named)
+                .map(|it| it.span)
+                .collect()
+        }
+        _ => Vec::new(),
+    });
+    for at in named {
+        if hints.text_at(at).filter(is_quoted).is_some_and(loses_nesting) {
+            found.push(Misreading::LostIndentation.at(at));
+        }
+    }
     for call in find_all::<CommandCall>(root) {
-        let is_quoted = |it: &&str| it.starts_with('"');
         let command = hints.text_at(call.command.span).filter(is_quoted);
         if command.is_some_and(|it| GLUED_LINE.is_match(it)) {
             found.push(Misreading::GluedLine.at(call.command.span));

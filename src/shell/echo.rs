@@ -50,11 +50,12 @@ pub(super) fn has_sure_echo(body: &StmtSeq, source: &str) -> bool {
     echoes(body, source).next().is_some() && !has_doubtful_echo(source)
 }
 
-/// Whether an `echo` prints a variable or a substitution.
+/// Whether an `echo` prints a variable, a substitution or the names of files.
 fn prints_expansion(body: &StmtSeq, source: &str) -> bool {
     let is_expansion = |word: &&str| {
         let is_number = |it: &str| it.starts_with(['?', '$', '#', '!']) || it.starts_with("((");
-        word.contains('`') || !word.split('$').skip(1).all(is_number)
+        let is_pattern = word.contains('*') && !word.contains(['\'', '"']);
+        is_pattern || word.contains('`') || !word.split('$').skip(1).all(is_number)
     };
     let is_code = |word: &&str| word.contains("echo ") && is_expansion(word);
     let mut traps = all_statements(body)
@@ -78,7 +79,7 @@ fn assigned_escapes<'s>(body: &StmtSeq, source: &'s str) -> Vec<&'s str> {
 
 /// Whether `echo` prints an expansion whose backslashes can only be data.
 pub(super) fn echoes_data(text: &str) -> bool {
-    if !text.contains("echo") || !text.contains(['$', '`']) {
+    if !text.contains("echo") || !text.contains(['$', '`', '*']) {
         return false;
     }
     parse_strictly(text).is_ok_and(|body| prints_expansion(&body, text)) && !has_doubtful_echo(text)
