@@ -8,6 +8,7 @@ use super::error::misleading::Misreading;
 use super::error::probes::ProbeWarning;
 use super::error::{CheckError, CommandError, EffectError};
 use super::given::{begins_with_home, lists_unsorted_nodes};
+use super::misleading_shell::SHELL_PATTERN;
 use super::misleading_shell::misread_command;
 use super::program::{ParameterDefinition, Program};
 use super::several_words::misread_words;
@@ -116,7 +117,10 @@ impl Program {
             });
         }
         if let Some((_, at)) = self.file_parameters.iter().find(|(name, _)| name == parameter)
-            && value.flat_texts().iter().any(|it| names_several(it))
+            && value
+                .flat_texts()
+                .iter()
+                .any(|it| names_several(it) || SHELL_PATTERN.is_match(it))
         {
             problems.push(Misreading::QuotedWildcard.at(*at));
         } else {
@@ -153,7 +157,7 @@ impl Program {
             patterns.push("'' | \\~");
         }
         if self.file_parameters.iter().any(|(name, _)| name == parameter) {
-            patterns.push(r"*\** | *\{*,*\}* | *\{*..*\}* | /*\ /* | *.[a-z]*\ *.[a-z]*");
+            patterns.push(r"*[*?]* | *\[[0-9A-Za-z]*\]* | *\{*,*\}* | *\{*..*\}* | /*\ /* | *.[a-z]*\ *.[a-z]* | *[0-9]\ *[0-9]");
         }
         // A sample stands for each kind of text.
         for (sample, pattern) in [

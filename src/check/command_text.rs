@@ -378,7 +378,8 @@ impl Checker<'_, '_> {
                 at,
             });
         }
-        self.note_given(variable, at, placement.needs_text, placement.names_file);
+        let expects_pattern = placement.names_file || placement.is_glob;
+        self.note_given(variable, at, placement.needs_text, expects_pattern);
         // A rule that no value of the type can break would only lengthen an expanded script.
         let is_text = matches!(item, Type::String | Type::Path | Type::Any);
         placement.hazard.take_if(|it| {

@@ -42,7 +42,7 @@ static IGNORED_INTERPRETER: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^\s*#![^\n]*sh +-[a-z]").expect("it is tested"));
 
 /// `*`, `?`, `[12]` or `{a,b}`
-static SHELL_PATTERN: LazyLock<Regex> =
+pub(super) static SHELL_PATTERN: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"[*?]|\[[\w-]+\]|\{\w*,[\w,]*\}").expect("it is tested"));
 
 /// `for x in VALUE; do`

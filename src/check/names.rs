@@ -401,7 +401,13 @@ impl Checker<'_, '_> {
     }
 
     /// Notes a place where a given value may be wrong: by a leading `~/`, by being empty, or by a `*`.
-    pub(super) fn note_given(&mut self, variable: &Variable, at: Span, needs_text: bool, names_file: bool) {
+    pub(super) fn note_given(
+        &mut self,
+        variable: &Variable,
+        at: Span,
+        needs_text: bool,
+        expects_pattern: bool,
+    ) {
         for given in parts_given_to(variable, &self.scope) {
             if given.is_first {
                 let needs_text = needs_text && given.is_whole && !given.may_be_empty;
@@ -409,7 +415,7 @@ impl Checker<'_, '_> {
                     .path_parameters
                     .push((given.name.clone(), at, needs_text));
             }
-            if !names_file {
+            if !expects_pattern {
                 continue;
             }
             if self.lists_pattern_by_default(&given.name) {

@@ -84,7 +84,7 @@ messages! {
     evaluated_value(name) = "`${name}` has a substitution in brackets, which bash would run if this command took the value for a number or a name; pass it as `input=`";
     lost_bytes(text) = "`{text}` is not UTF-8, so the two texts may differ in the bytes that were replaced; compare them with `cmp` or by a checksum";
     quoted_pattern(name) = "`${name}` looks like a pattern, a `~`, several names or a name with a stray blank, but the command would get it as one plain name; write a pattern in the command itself, make a list with `| split \" \"`, or use `| trim`";
-    quoted_wildcard(name) = "`${name}` has a `*`, which is no wildcard in a value; write the pattern in the command, or compare with `matches` or `is`";
+    quoted_wildcard(name) = "`${name}` has a `*` or `[ ]`, which is no wildcard in a value; write the pattern in the command, or compare with `matches` or `is`";
     swallowed_words(name) = "`${name}` has several assignments or options, and the first would take the rest for its value; make a list with `| lines` or `| split \" \"`, or for one word, write `let one = [${name}]`";
     echoed_backslash(name) = "`${name}` has a backslash, which `echo` may read as an escape; print it with `printf`";
     ended_line(name) = "`${name}` has a stray line end, which the command would get as a part of the word; remove it with `| trim`";

@@ -157,7 +157,7 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         let is_open = |opening: &str, closing: &str| before.rfind(opening) > before.rfind(closing);
         placement.is_glob = globs.contains(mark) || (is_open("${", "}") && before.ends_with(['%', '#']));
         placement.refuses_wildcard = placement.is_glob
-            && rest.starts_with([')', '|', '}'])
+            && (rest.starts_with([')', '|', '}']) || (rest.starts_with(' ') && before.ends_with("= ")))
             && before.ends_with([' ', '\t', '\n', '|', '(', '%', '#']);
         placement.stands_among_operators = (is_open("${", "}") || is_open("[[ ", " ]]"))
             && placement.hazard.is_none()

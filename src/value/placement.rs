@@ -77,7 +77,7 @@ pub(crate) struct Placement {
     pub refuses_assignments: bool,
     /// The same for several options, as in `--exclude=a --exclude=b`.
     pub refuses_options: bool,
-    /// Whether it is all of a pattern of `case` or `${name%…}`, and a measured `*` in it was meant as a wildcard.
+    /// Whether it is all of a pattern of `case`, `[[ ]]` or `${name%…}`, and a measured wildcard in it was meant as one.
     pub refuses_wildcard: bool,
     /// Whether a pattern, a leading `~/` or several names in that name were meant for the shell.
     pub refuses_pattern: bool,
@@ -260,7 +260,7 @@ impl Placement {
         if self.refuses_pattern && items.iter().any(|it| names_several(it) || it.starts_with("~/")) {
             return Err(messages::quoted_pattern(&name));
         }
-        if self.refuses_wildcard && items.iter().any(|it| it.contains('*')) {
+        if self.refuses_wildcard && items.iter().any(|it| has_wildcard(it)) {
             return Err(messages::quoted_wildcard(&name));
         }
         if items.iter().any(|it| self.swallows_words(it)) {
@@ -332,6 +332,13 @@ pub(crate) fn names_several(text: &str) -> bool {
         || share(|it| Some(it.split_once(['/', '.'])?.0))
         || share(|it| Some(it.rsplit_once('.')?.1))
         || share(|it| Some(&it[..it.find(|it: char| it.is_ascii_digit())?]))
+}
+
+/// Whether a single word has a `*` or a class such as `[12]`. Several words, as in a crontab, are more likely plain text.
+fn has_wildcard(text: &str) -> bool {
+    static WILDCARD: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"\*|\[[-0-9a-z][-0-9a-z]+\]").expect("it is tested"));
+    WILDCARD.is_match(text) && !text.contains([' ', '\t', '\n'])
 }
 
 /// A command with an `x` for each part in quotes.

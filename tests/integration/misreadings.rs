@@ -1122,6 +1122,22 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < let p = probe "echo 'a*'"; run "[[ ab == $p ]] || save no" >"#,
+        None,
+    ),
+    (
+        r#"on a < let p = probe "echo 'a[12]'"; run "case a1 in $p) ;; *) save no ;; esac" >"#,
+        None,
+    ),
+    (
+        r#"on a < let p = probe "echo '0 * * * * x'"; run "[[ y == $p ]] || save no" >"#,
+        Some("[no]"),
+    ),
+    (
+        r#"on a < run "touch 'n\\tb.z'"; run "echo *.z > o"; run "save \"\$(cat o)\"" >"#,
+        Some("[n\\tb.z]"),
+    ),
+    (
         r#"on a < let old = probe "echo r-1 r-2"; run "rm -rf $old"; run "save x" >"#,
         None,
     ),
@@ -3008,9 +3024,28 @@ fn given_path_that_would_mean_other_files_draws_a_warning() {
             ("d=*.log", true),
             ("d={a,b}", true),
             ("d=a.log b.log", true),
+            ("d=a.log.?", true),
+            ("d=a.log.[1-3]", true),
+            ("d=a[12]", true),
+            ("d=r-1 r-2", true),
             ("d=old logs", false),
         ],
     );
+}
+
+#[test]
+fn given_pattern_is_not_plain_text_in_silence() {
+    for step in [
+        r#"run "case a in $p) : ;; esac""#,
+        r#"run "[[ a == $p ]] || true""#,
+        r#"run "f=a && echo \${f%%$p}""#,
+    ] {
+        assert_warns_of_given(
+            &[Way::Run, Way::Script],
+            ("param p: string = \"x\"", step),
+            &[("p=a", false), ("p=a*", true), ("p=a?", true), ("p=a[12]", true)],
+        );
+    }
 }
 
 #[test]
@@ -3901,6 +3936,10 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        "let c = \"server:\n    port: 80\"\nnote $c",
+        "let c = \"\n  server:\n    port: 80\"\nnote $c",
+    ),
     (
         r#"require (all of ($v | match "{name} {state}") have state is "up")"#,
         r#"require (all of ($v | match "{name} {state}" strict=yes) have state is "up")"#,
