@@ -157,7 +157,7 @@ impl Program {
             patterns.push("'' | \\~");
         }
         if self.file_parameters.iter().any(|(name, _)| name == parameter) {
-            patterns.push(r"*[*?]* | *\[[0-9A-Za-z]*\]* | *\{*,*\}* | *\{*..*\}* | /*\ /* | *.[a-z]*\ *.[a-z]* | *[0-9]\ *[0-9]");
+            patterns.push(r"*[*?]* | *\[[0-9A-Za-z]*\]* | *\{*,*\}* | *\{*..*\}* | /*\ /* | *.[a-z]*\ *.[a-z]* | [a-z]*[0-9]\ [a-z]*[0-9]");
         }
         // A sample stands for each kind of text.
         for (sample, pattern) in [

@@ -186,10 +186,12 @@ pub(super) fn ends_spaced_size(before: &str, number: &str, after: &str) -> bool 
 }
 
 /// Whether a comma, a semicolon or a bracket joins more to a word, as in `n1,n2`, `slave,s_down` and `data(old)`. In
-/// `up,since=5`, it begins the next key, and in `0(root)` a remark on a number.
+/// `up,since=5`, it begins the next key, and in `0(root)` or `root(uid=0)` a remark.
 pub(super) fn goes_on_after_sign(word: &str, after: &str) -> bool {
     if let Some(rest) = after.strip_prefix('(') {
-        return rest.starts_with(|it: char| it.is_ascii_alphanumeric())
+        let beyond = rest.trim_start_matches(|it: char| it.is_ascii_alphanumeric() || it == '-' || it == '_');
+        return beyond.len() < rest.len()
+            && beyond.starts_with(')')
             && !word.starts_with(|it: char| it.is_ascii_digit());
     }
     let Some(rest) = after.strip_prefix([',', ';']) else {

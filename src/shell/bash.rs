@@ -136,7 +136,11 @@ pub(crate) fn errexit_option(text: &str) -> &'static str {
     let has_pipefail = statements
         .iter()
         .any(|(it, _)| written_arguments(it, text).contains(&"pipefail"));
-    if has_pipefail || !sets_errexit(&body, text) {
+    // A file may set it, too.
+    let reads_file = statements
+        .iter()
+        .any(|(it, _)| program_name(it, text).as_deref() == Some("."));
+    if has_pipefail || !(reads_file || sets_errexit(&body, text)) {
         return "";
     }
     "shopt -s inherit_errexit 2>/dev/null; "

@@ -7,7 +7,9 @@ use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::ops::Range;
+use std::sync::LazyLock;
 
+use regex::Regex;
 use shuck_ast::{Command, Stmt};
 
 use super::arithmetic::arithmetic_checks;
@@ -25,13 +27,16 @@ use super::removal::removed_expansions;
 use super::status::follow_statuses;
 use super::tree::{
     WordRole, all_statements, assignments, here_documents, nested_backticks, program_name, range,
-    runs_computed_code, substitutions, words,
+    substitutions, words,
 };
 use super::{WARNING_MARK, is_mark};
 use crate::value::{CommandLine, Echo, StatusChecks, quote};
 
 /// With the quotes for ssh and sudo, a longer text might pass Linux's limit where the command alone does not.
 const LONGEST_CHECKED: usize = 48 << 10;
+
+/// In a longer text, statements that are written twice might pass that limit.
+const MOST_REPEATED_LINES: usize = 100;
 
 /// A substitution that runs before its statement, so that the statement does not run without its output.
 struct Hoisted {
@@ -192,7 +197,8 @@ impl Rewriter<'_> {
             signal = "_qe=$1; kill -s USR2 $$; ";
         }
         if !self.calls.is_empty() {
-            prelude += "_qu() { _qp=$?; declare -F -- \"${1-}\" >/dev/null 2>&1; }; _qk() { return $_qp; }; ";
+            prelude += "_qu() { _qp=$?; if [ $# = 0 ]; then :; elif [ -n \"${BASH-}\" ]; then declare -F -- \"$1\"; \
+                else [ \"$(command -v -- \"$1\")\" = \"$1\" ]; fi >/dev/null 2>&1; }; _qk() { return $_qp; }; ";
         }
         if self.tests_files {
             prelude += "_qo() { [ $_qs = 0 ] || { [ -$1 \"$_qf\" ] && [ ! -d \"$_qf\" ]; } || _qs=126; }; ";
@@ -297,8 +303,12 @@ impl Rewriter<'_> {
             ""
         };
         // `||` would turn `set -e` off for what a block, a function or a file runs.
-        let runs_more =
-            !is_simple || site.is_call || matches!(name.as_deref(), Some("." | "source" | "eval"));
+        let is_call = !is_simple || site.is_call || matches!(name.as_deref(), Some("." | "source" | "eval"));
+        let is_doubtful = !is_call && !is_cd && !statement.negated && self.may_call_function(statement);
+        let repeated = self
+            .repeatable_name(statement)
+            .filter(|_| is_watched && is_doubtful);
+        let runs_more = is_call || (is_doubtful && repeated.is_none());
         // The failure has run an `ERR` trap once already.
         let after_call = format!("; _qs=$?; {tests}_q $_qs {what}{lost} && :; }}");
         let mut after = match (is_watched, runs_more && !statement.negated) {
@@ -324,12 +334,7 @@ impl Rewriter<'_> {
             .extend(hoisted.into_iter().map(|at| Hoisted { at, wrapping }));
         let before = "{ ".to_owned();
         self.wrappings.push(Wrapping { at, before, after });
-        if is_watched
-            && !runs_more
-            && !is_cd
-            && !statement.negated
-            && let Some(name) = self.possible_function(statement)
-        {
+        if let Some(name) = repeated {
             self.calls.insert(
                 wrapping,
                 PossibleCall {
@@ -341,21 +346,38 @@ impl Rewriter<'_> {
         Some(())
     }
 
-    /// The first word of a statement, if only the host can tell whether it names a function.
-    fn possible_function(&self, statement: &Stmt) -> Option<String> {
+    /// Whether only the host can tell if a statement calls a function.
+    fn may_call_function(&self, statement: &Stmt) -> bool {
+        let Command::Simple(simple) = &statement.command else {
+            return false;
+        };
+        let name = simple.name.span.slice(self.text);
+        let is_path = name.rsplit(['}', ')']).next().is_some_and(|it| it.contains('/'));
+        let is_computed = name.trim_start_matches('"').starts_with('$');
+        !name.is_empty() && !is_path && (self.has_unseen_functions || is_computed)
+    }
+
+    /// The first words of a statement that can be written twice, after a question about those words.
+    fn repeatable_name(&self, statement: &Stmt) -> Option<String> {
+        static HARMLESS_WORD: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r#"^([-A-Za-z0-9_.\[]+|"?\$([@*]|\w+|\{\w+(\[@\])?\})"?)$"#).expect("it is tested")
+        });
         let Command::Simple(simple) = &statement.command else {
             return None;
         };
-        let name = simple.name.span.slice(self.text);
-        let may_be_function = self.has_unseen_functions || runs_computed_code(statement, self.text);
-        // The question must run nothing and change nothing that the statement reads, and a document cannot stand twice.
-        let is_repeatable = !name.contains(['(', '`', '/'])
-            && !name.contains(is_mark)
-            && !["<<", "PIPESTATUS", "$_"]
-                .iter()
-                .any(|it| statement.span.slice(self.text).contains(it))
-            && here_documents(statement).next().is_none();
-        (may_be_function && is_repeatable && !name.is_empty()).then(|| name.to_owned())
+        let written = statement.span.slice(self.text).trim_end();
+        // The question would change what such a statement reads, and its copy would shift `$LINENO`.
+        if ["PIPESTATUS", "$_", "\n"].iter().any(|it| written.contains(it))
+            || here_documents(statement).next().is_some()
+            || self.text.lines().nth(MOST_REPEATED_LINES).is_some()
+        {
+            return None;
+        }
+        // The first word may expand to nothing, as `$SUDO` does.
+        let first = std::iter::once(&simple.name).chain(simple.args.first());
+        let first = first.map(|it| it.span.slice(self.text));
+        let names = Vec::from_iter(first.take_while(|it| HARMLESS_WORD.is_match(it)));
+        (!names.is_empty()).then(|| names.join(" "))
     }
 
     /// `rm -r old/$name` would remove all of `old` if the variable were empty.

@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use regex::Regex;
-use shuck_ast::{Command, CompoundCommand, PatternPart, Stmt, Word, WordPart, WordPartNode};
+use shuck_ast::{BinaryOp, Command, CompoundCommand, PatternPart, Stmt, Word, WordPart, WordPartNode};
 
 use super::behind::{WrappedCommand, behind, logs_in, passes_through_sudo_shell};
 use super::echo::{has_sure_echo, relies_on_echo};
-use super::outcome::{numeric_operands, wrapped_program};
+use super::outcome::{numeric_operands, opened_file, wrapped_program};
 use super::read::{parse_strictly, read_command};
 use super::removal::{find_removed_values, removes_folders};
 use super::text::derived_mark;
 use super::tree::{
     WordRole, all_statements, arithmetic_text, assignments, children, has_option, here_documents, patterns,
-    program_name, words, written_arguments,
+    program_name, range, words, written_arguments,
 };
 use super::variables::{find_held_in_paths, find_passed_on};
 use super::{CommandText, UNKNOWN, is_mark};
@@ -25,10 +25,6 @@ use crate::value::{Echo, Hazard, Placement};
 static LINE_FORMAT: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"^['"]([-\w =:./]*%s[-\w =:./;,]+|[-\w =:./]*[-\w=./] *%s)\\n['"]$"#).expect("it is tested")
 });
-
-/// Standard output on its way into a file.
-static SAVED_OUTPUT: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"[^2>]>>? *([^&>/ ]|/([^d]|d[^e]|de[^v]))|\btee ").expect("it is tested"));
 
 /// What makes bash read a text as arithmetic, or as the name of a variable.
 static EVALUATION: LazyLock<Regex> = LazyLock::new(|| {
@@ -301,12 +297,8 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             // The format is meant for each line, as in `printf 'server %s;\n'`.
             placement.needs_one_line |= program == "printf"
                 && role == WordRole::Argument
-                && !statement
-                    .redirects
-                    .iter()
-                    .any(|it| it.span.slice(source).ends_with(">&2"))
-                && SAVED_OUTPUT.is_match(source)
-                && arguments.first().is_some_and(|it| LINE_FORMAT.is_match(it));
+                && arguments.first().is_some_and(|it| LINE_FORMAT.is_match(it))
+                && is_saved(statement, source);
             if is_echo && role == WordRole::Argument {
                 placement.echo = Echo::Plain;
             }
@@ -356,6 +348,38 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
         );
     }
     found
+}
+
+/// Whether the output of a statement goes into a file, also from the end of a pipe or a block around it.
+fn is_saved(statement: &Stmt, source: &str) -> bool {
+    let Ok(body) = parse_strictly(source) else {
+        return false;
+    };
+    let writes = |writer: &Stmt| {
+        let mut outputs = writer
+            .redirects
+            .iter()
+            .filter(|it| it.fd.is_none_or(|fd| fd == 1));
+        wrapped_program(writer, source).as_deref() == Some("tee")
+            || outputs.any(|it| {
+                opened_file(it, source).is_some_and(|(_, writes)| writes)
+                    || it.span.slice(source).contains("/dev/shm/")
+            })
+    };
+    let start = statement.span.start.offset();
+    let is_shown = statement
+        .redirects
+        .iter()
+        .any(|it| it.span.slice(source).ends_with(">&2"));
+    let mut around = all_statements(&body)
+        .into_iter()
+        .map(|(it, _)| it)
+        .filter(|it| range(it.span).contains(&start));
+    !is_shown
+        && around.any(|it| match &it.command {
+            Command::Binary(binary) if binary.op == BinaryOp::Pipe => writes(it) || writes(&binary.right),
+            _ => writes(it),
+        })
 }
 
 /// Whether a program works on another file, or on all files or lines, if this value is empty.
@@ -502,7 +526,7 @@ fn spell(parts: &[WordPartNode], source: &str, is_quoted: bool, letters: &mut Ve
             other => {
                 letters.push((UNKNOWN, is_quoted));
                 // `${name:-VALUE}` is a word too, unless something in it quotes or nests.
-                let written = source.get(super::tree::range(part.span)).unwrap_or_default();
+                let written = source.get(range(part.span)).unwrap_or_default();
                 let is_parameter = matches!(
                     other,
                     WordPart::Parameter(_) | WordPart::ParameterExpansion { .. }

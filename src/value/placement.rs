@@ -331,13 +331,19 @@ pub(crate) fn names_several(text: &str) -> bool {
         || text.trim_matches([' ', '\t']).len() < text.len()
         || share(|it| Some(it.split_once(['/', '.'])?.0))
         || share(|it| Some(it.rsplit_once('.')?.1))
-        || share(|it| Some(&it[..it.find(|it: char| it.is_ascii_digit())?]))
+        || share(numbered_stem)
 }
 
-/// Whether a single word has a `*` or a class such as `[12]`. Several words, as in a crontab, are more likely plain text.
+/// What precedes the number in a name. A date or a time has no such stem.
+fn numbered_stem(name: &str) -> Option<&str> {
+    let stem = &name[..name.find(|it: char| it.is_ascii_digit())?];
+    (!stem.is_empty() || name.bytes().all(|it| it.is_ascii_digit())).then_some(stem)
+}
+
+/// Whether a single word has a `*` or a class, as in `n[12]`. Several words, as in a crontab, are more likely plain text.
 fn has_wildcard(text: &str) -> bool {
     static WILDCARD: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"\*|\[[-0-9a-z][-0-9a-z]+\]").expect("it is tested"));
+        LazyLock::new(|| Regex::new(r"\*|.\[[-0-9a-z][-0-9a-z]+\]").expect("it is tested"));
     WILDCARD.is_match(text) && !text.contains([' ', '\t', '\n'])
 }
 

@@ -9,6 +9,16 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    (
+        "for user root(uid=0)",
+        r#"$v | match "for user {s}" | get s"#,
+        Some("[root]"),
+    ),
+    (
+        "PING db1(10.0.0.1) 56",
+        r#"$v | match "PING {s}" | get s"#,
+        Some("[db1]"),
+    ),
     ("300 u/data(old)", r#"$v | match "{n: int} {s}" | get s"#, None),
     ("state=up(degraded)", r#"$v | match "state={s}" | get s"#, None),
     ("password=ab;cd", r#"$v | match "password={s}" | get s"#, None),
@@ -1121,6 +1131,58 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < run "cat > lib.sh" input='set -e; deploy() { false; save on; }'; run "set +e\n. ./lib.sh\ndeploy <<X\na\nX\nsave end" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "cat > lib.sh" input='set -e; deploy() { false; save on; }'; run "set +e\n. ./lib.sh\ndeploy <<< yes\nsave end" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "cat > lib.sh" input='set -e; deploy() { false; save on; }'; run "set +e\n. ./lib.sh\nDRY=\n\$DRY deploy\nsave end" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "cat > lib.sh" input='set -e; deploy() { false; save on; }'; run "set +e\n. ./lib.sh\nf=a/deploy\n\${f##*/} x\nsave end" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "cat > lib.sh" input='set -e; deploy() { false; save on; }'; run "set +e\n. ./lib.sh\ndeploy \"\$_dir\"\nsave end" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "cat > lib.sh" input='set -e; deploy() { false; save on; }'; run "set +e\n. ./lib.sh\nx=\$(deploy)\nsave end" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "cat > lib.sh" input='set -e; deploy() { false; save on; }'; let v = probe "echo deploy"; run "set +e\n. ./lib.sh\n$v\nsave end" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "set +e\neval 'set -e; f() { false; save on; }'\nf\nsave end" >"#,
+        None,
+    ),
+    (
+        r#"on a < let d = probe "echo 2024-05-01 12:00:00"; run "rm -f $d"; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let p = probe "echo '[main]'"; run "case '[main]' in $p) save y ;; esac" >"#,
+        Some("[y]"),
+    ),
+    (
+        r#"on a < let v = probe "seq 2"; run "echo '==> report' && printf 'Found %s\\n' $v"; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let v = probe "seq 2"; run "ls >files && printf 'Found %s\\n' $v | awk 'NR > 1'"; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let v = probe "seq 2"; run "{ printf 'server %s;\\n' $v; } > conf"; run "save x" >"#,
+        None,
+    ),
     (
         r#"on a < let p = probe "echo 'a*'"; run "[[ ab == $p ]] || save no" >"#,
         None,

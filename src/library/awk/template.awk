@@ -156,7 +156,7 @@ function goes_on_before_sign(before, word) {
 
 # The same after a word, as in n1,n2, slave,s_down and data(old). A mount's later options do not change ro or rw.
 function goes_on_after_sign(word, at,    next_word) {
-    if (substr(match_text, at, 1) == "(") return substr(match_text, at + 1, 1) ~ /[A-Za-z0-9]/ && word !~ /^[0-9]/
+    if (substr(match_text, at, 1) == "(") return substr(match_text, at + 1, 200) ~ /^[-_A-Za-z0-9]+[)]/ && word !~ /^[0-9]/
     if (substr(match_text, at, 1) !~ /[,;]/) return 0
     next_word = substr(match_text, at + 1, run_end(at + 1, "[^[:space:],;()]") - at - 1)
     if (next_word ~ /^[A-Za-z][^=:]*$/ && word !~ /^r[ow]$/) return 1

@@ -56,7 +56,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
         if (index(rules, "k") && text ~ /\\[abcefnrtv0-7\\]/) return "!f" @echoed_backslash(name)
         if (index(rules, "u") && text ~ /\n|[$][-A-Za-z0-9_$]/) return "!f" @through_login_shell(name)
         if (index(rules, "p") && (names_several(text) || text ~ /^~\//)) return "!f" @quoted_pattern(name)
-        if (index(rules, "h") && text ~ /[*]|\[[-0-9a-z][-0-9a-z]+\]/ && text !~ /[ \t\n]/) return "!f" @quoted_wildcard(name)
+        if (index(rules, "h") && text ~ /[*]|.\[[-0-9a-z][-0-9a-z]+\]/ && text !~ /[ \t\n]/) return "!f" @quoted_wildcard(name)
         if (index(rules, "v") && text ~ /^[A-Za-z_][A-Za-z0-9_]*=.*[ \t\n][A-Za-z_][A-Za-z0-9_]*=/) return "!f" @swallowed_words(name)
         if (index(rules, "z") && text ~ /^--?[A-Za-z][-A-Za-z0-9_.]*=[^ \t\n]*[ \t\n]+--?[A-Za-z]/) return "!f" @swallowed_words(name)
         if (index(rules, "e") && text ~ /[A-Za-z0-9_]\[[^]]*(\$[({]|`)/) return "!f" @evaluated_value(name)
@@ -88,7 +88,7 @@ function names_several(text,    words, count, at, starts, ends, stems, first_sta
             if (at == 1) first_end = "t" substr(words[at], RSTART)
             ends += first_end == "t" substr(words[at], RSTART)
         }
-        if (match(words[at], /[0-9]/)) {
+        if (words[at] ~ /^([^0-9]|[0-9]+$)/ && match(words[at], /[0-9]/)) {
             if (at == 1) first_stem = "t" substr(words[at], 1, RSTART - 1)
             stems += first_stem == "t" substr(words[at], 1, RSTART - 1)
         }
