@@ -105,6 +105,12 @@ impl ShellLine {
                 r#"^(?:for (\w+) in ([^;]+); *do +)?ssh(?: +-[Fpilo] *(?:'[^']*'|\S+))* +(?:\S+@)?("?\$\w+"?|[^-\s]\S*) +(.+?)(; *done)?$"#,
             )
         });
+        // Several statements in quotes, all of whose output goes on to a pipe or a file.
+        static QUOTED_STATEMENTS: LazyLock<Regex> = LazyLock::new(|| {
+            pattern(
+                r#"^(?:'([^']*(?:;|&&|\|\|)[^']*)'|"([^"\\]*(?:;|&&|\|\|)[^"\\]*)")( *(?:2>\S+ *)?(?:\|[^|]|>))"#,
+            )
+        });
         // The operator's shell removes these quotes, so that the host's shell reads the word.
         static FOR_REMOTE_SHELL: LazyLock<Regex> = LazyLock::new(|| pattern(r" '(&&|\$[A-Z_]+)'"));
         let text = text.trim();
@@ -145,6 +151,9 @@ impl ShellLine {
             }
             ("ssh", Some([quoted])) => quoted.clone(),
             ("ssh", _) if command.is_empty() => return None,
+            ("ssh", _) if QUOTED_STATEMENTS.is_match(command) => {
+                QUOTED_STATEMENTS.replace(command, "(${1}${2})${3}").into_owned()
+            }
             // The local shell removes these quotes, as in `ssh db1 'test -e f' || echo missing`.
             ("ssh", _) if command.starts_with('\'') => command.replacen('\'', "", 2),
             ("ssh", _) => FOR_REMOTE_SHELL.replace_all(command, " $1").into_owned(),
@@ -284,6 +293,22 @@ fn pattern(text: &str) -> Regex {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn pipe_after_ssh_gets_the_output_of_every_statement() {
+        let nodes = "name = \"c\"\nnodes.w1 = {}\n";
+        let inventory = crate::inventory::read_inventory("cluster.toml", nodes).expect("it is an inventory");
+        for line in [
+            "ssh w1 'echo a; echo b' | wc -l",
+            "ssh w1 \"echo a && echo b\" | wc -l",
+            "ssh w1 'seq 2 || true' 2>&1 | wc -l",
+            "ssh w1 'seq 2' | wc -l",
+        ] {
+            let command = ShellLine::read(line, &inventory).expect(line).command;
+            let ran = std::process::Command::new("sh").args(["-c", &command]).output();
+            assert_eq!(ran.expect("sh runs").stdout, b"2\n", "{command}");
+        }
+    }
 
     #[test]
     fn cd_with_a_dash_returns_to_the_previous_folder() {
