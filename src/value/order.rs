@@ -357,6 +357,7 @@ fn is_surely_before(one: &str, two: &str) -> bool {
     let zone = |text| zone.captures(text).map(|it| it[1].to_owned());
     match (digits(one), digits(two)) {
         _ if one == two => true,
+        _ if differs_in_prefix(one, two) => false,
         _ if unit(one) != unit(two) || unordered.is_match(one) || unordered.is_match(two) => false,
         // The number in `app-1.tgz` ends before that in `app-10.tgz`.
         (0, 1..) if same > 0 && one.as_bytes()[same - 1].is_ascii_digit() => true,
@@ -365,6 +366,16 @@ fn is_surely_before(one: &str, two: &str) -> bool {
         _ if zones_may_decide(one, two) => false,
         _ if may_end_with_year(one, two, same) || size_at(one) != size_at(two) => false,
         (first, second) => first <= second && !local_date.is_match(one) && zone(one) == zone(two),
+    }
+}
+
+/// Whether two amounts have one unit at different scales, as `900 Mbit/s` and `1.2 Gbit/s` do.
+fn differs_in_prefix(one: &str, two: &str) -> bool {
+    static AMOUNT: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"^[0-9.,]+ ?([kKMGTP]?)([A-Za-z][A-Za-z/]*)$").expect("it is tested"));
+    match (AMOUNT.captures(one), AMOUNT.captures(two)) {
+        (Some(one), Some(two)) => one[1] != two[1] && one[2] == two[2],
+        _ => false,
     }
 }
 

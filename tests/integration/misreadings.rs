@@ -9,6 +9,11 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    ("900 Mbits/sec\n1.2 Gbits/sec", "$v | lines | max", None),
+    ("940Mbps\n100Gbps", "$v | lines | max", None),
+    ("400 Kbit/s\n100 Mbit/s", "$v | lines | min", None),
+    ("800 MHz\n3 GHz", "$v | lines | sort | last", None),
+    ("1 apples\n2 pears", "$v | lines | max", Some("[2 pears]")),
     (
         "for user root(uid=0)",
         r#"$v | match "for user {s}" | get s"#,
