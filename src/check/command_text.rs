@@ -366,13 +366,9 @@ impl Checker<'_, '_> {
                 at,
             });
         }
-        let known = self.known_words(variable).filter(|_| *kind != Type::Command);
         let is_path = placement.needs_text || placement.names_file;
-        if known.is_some_and(|it| {
-            it.iter()
-                .any(|word| begins_with_home(word) || (is_path && word == "~"))
-        }) && placement.hazard.is_none()
-        {
+        let is_home = |word: &String| begins_with_home(word) || (is_path && word == "~");
+        if *kind != Type::Command && placement.hazard.is_none() && texts.iter().any(is_home) {
             self.findings.push_overridable(ShellWarning::LiteralTilde {
                 name: name.clone(),
                 at,

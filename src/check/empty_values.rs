@@ -392,3 +392,13 @@ pub(super) fn has_empty_text(checker: &Checker<'_, '_>, written: &Expression) ->
         _ => false,
     }
 }
+
+/// What a variable of the inventory is on the nodes where it is not empty.
+pub(super) fn node_texts(checker: &Checker<'_, '_>, written: &Expression) -> Vec<String> {
+    let Expression::Variable(variable) = written else {
+        return Vec::new();
+    };
+    let mut texts = checker.texts_of(variable);
+    texts.retain(|it| !it.is_empty());
+    texts
+}

@@ -2,7 +2,7 @@ use std::sync::Arc;
 
 use super::checker::{Body, Checker, Definition, RowNames};
 use super::collect::Found;
-use super::empty_values::{has_empty_text, innermost_loop, require_text};
+use super::empty_values::{has_empty_text, innermost_loop, node_texts, require_text};
 use super::error::misleading::Misreading;
 use super::error::{CommandError, NameError};
 use super::given::{given_parts, parts_given_to};
@@ -333,9 +333,10 @@ impl Checker<'_, '_> {
             _ => None,
         };
         let edges = super::text_edges::find_edges(self, &written.node);
+        let node_texts = node_texts(self, &written.node);
         self.bind_words(name, kind, role, words);
         if let Some(binding) = self.scope.newest() {
-            binding.is_listed = is_listed;
+            (binding.is_listed, binding.node_texts) = (is_listed, node_texts);
             (binding.template, binding.edges) = (template, edges);
             (binding.has_empty_text, binding.turn) = (has_empty_text, turn);
             (binding.provenance, binding.given, binding.has_escape) = (provenance, given, has_escape);
@@ -549,11 +550,10 @@ impl Checker<'_, '_> {
             return words.to_vec();
         }
         let binding = self.scope.get(&variable.name.node);
-        Vec::from_iter(
-            binding
-                .is_some_and(|it| it.has_empty_text && !is_tested)
-                .then(String::new),
-        )
+        let mut texts = binding.map(|it| it.node_texts.clone()).unwrap_or_default();
+        let is_empty = binding.is_some_and(|it| it.has_empty_text && !is_tested);
+        texts.extend(is_empty.then(String::new));
+        texts
     }
 
     /// A word of the command that is the name of a loop's variable, which the command uses nowhere.

@@ -27,6 +27,8 @@ pub(super) struct Binding {
     pub(super) has_escape: bool,
     /// Whether it is, or lists, an inventory variable that is empty on some node.
     pub(super) has_empty_text: bool,
+    /// The other texts that it has on the nodes, if it is such a variable.
+    pub(super) node_texts: Vec<String>,
     /// Whether the author expects it to be empty at times: that is its default, or the runbook tests for it.
     pub(super) may_be_empty: bool,
     /// Where the innermost loop is written whose item has gone into it.
@@ -54,6 +56,7 @@ impl Binding {
             given: Vec::new(),
             has_escape: false,
             has_empty_text: false,
+            node_texts: Vec::new(),
             may_be_empty: false,
             turn: None,
             is_listed: false,

@@ -16,7 +16,7 @@ impl Conversation {
         };
         if let Some(named) = line.destination.as_ref().filter(|_| line.command.is_empty()) {
             say!("shell commands now run on {}", named.nodes);
-            self.destination = Some(named.clone());
+            self.destination = self.destination_of(&line);
             return true;
         }
         let is_cd = line.is_cd() && line.is_look(self.session.inventory());

@@ -3116,6 +3116,23 @@ fn given_pattern_is_not_plain_text_in_silence() {
 }
 
 #[test]
+fn node_variable_that_needs_a_shell_draws_a_warning() {
+    for (text, is_reported) in [("~/old", true), ("*.log", true), ("old", false)] {
+        let host = Host::new("dash", Way::Run);
+        let inventory = fs::read_to_string(host.file("cluster.toml")).expect("the host has one");
+        let node = format!("nodes.z = {{ connection = \"local\", old = \"{text}\" }}");
+        host.write("cluster.toml", &format!("{inventory}\n{node}\n"));
+        for block in [
+            r#"run "rm -f ${node.old}""#,
+            r#"let p = $node.old; run "rm -f $p""#,
+        ] {
+            let findings = host.findings_of_whole(&format!("on z < {block} >"));
+            assert_eq!(!findings.is_empty(), is_reported, "{text}: {block}: {findings:?}");
+        }
+    }
+}
+
+#[test]
 fn inventory_variable_answers_as_its_literal() {
     for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
         let inventory = fs::read_to_string(host.file("cluster.toml")).expect("the host has one");
