@@ -266,6 +266,21 @@ pub(super) fn note_inner_values(checker: &mut Checker<'_, '_>, command: &Templat
             }
         }
     }
+    let is_known_empty = |variable: &Variable| checker.texts_of(variable).iter().any(String::is_empty);
+    let removes = whole
+        .text()
+        .split_whitespace()
+        .any(|it| it == "rm" || it == "-delete");
+    if removes && inner_values.iter().any(|(_, it)| is_known_empty(it)) {
+        let placements = BTreeMap::from_iter(place_values(&whole));
+        let widens = |at: &Span| placements.get(at).is_some_and(|it| it.needs_text);
+        if let Some((at, _)) = inner_values
+            .iter()
+            .find(|(at, it)| is_known_empty(it) && widens(at))
+        {
+            checker.warn_misleading(Misreading::EmptyInRemoval, *at);
+        }
+    }
     inner_values.retain(|(_, variable)| must_have_text(checker, variable));
     if inner_values.is_empty() {
         return;

@@ -1319,7 +1319,7 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     ),
     (r#"on a < run "cd missing/.. && save x" >"#, None),
     (
-        r#"on a < run "mkdir -p d1"; run "cd d* && cd .. && save x" >"#,
+        r#"on a < run "mkdir -p only1"; run "cd only* && cd .. && save x" >"#,
         Some("[x]"),
     ),
     (r#"on a < run "X=1 export Y=2 && save \"x\$X\"" >"#, Some("[x]")),
@@ -3102,13 +3102,14 @@ fn given_path_that_would_mean_other_files_draws_a_warning() {
 
 #[test]
 fn given_pattern_is_not_plain_text_in_silence() {
-    for step in [
-        r#"run "case a in $p) : ;; esac""#,
-        r#"run "[[ a == $p ]] || true""#,
-        r#"run "f=a && echo \${f%%$p}""#,
+    // A script prints what it sends, and the text for bash has the word "warning" in it.
+    for (step, ways) in [
+        (r#"run "case a in $p) : ;; esac""#, &[Way::Run, Way::Script][..]),
+        (r#"run "f=a && echo \${f%%$p}""#, &[Way::Run, Way::Script]),
+        (r#"run "[[ a == $p ]] || true""#, &[Way::Run]),
     ] {
         assert_warns_of_given(
-            &[Way::Run, Way::Script],
+            ways,
             ("param p: string = \"x\"", step),
             &[("p=a", false), ("p=a*", true), ("p=a?", true), ("p=a[12]", true)],
         );
@@ -3129,6 +3130,17 @@ fn node_variable_that_needs_a_shell_draws_a_warning() {
             let findings = host.findings_of_whole(&format!("on z < {block} >"));
             assert_eq!(!findings.is_empty(), is_reported, "{text}: {block}: {findings:?}");
         }
+    }
+}
+
+#[test]
+fn empty_default_is_followed_through_a_text_to_a_removal() {
+    let host = Host::new("dash", Way::Run);
+    for (default, is_reported) in [("", true), ("old", false)] {
+        let findings = host.findings_of_whole(&format!(
+            "param sub: string = \"{default}\"\non a < let dir = \"data/$sub\"; run \"rm -rf $dir\" >"
+        ));
+        assert_eq!(!findings.is_empty(), is_reported, "{findings:?}");
     }
 }
 
