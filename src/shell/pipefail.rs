@@ -64,8 +64,8 @@ pub(super) fn pipe_checks<'p>(
         let is_negated = text[..parts[0].start].trim_end().ends_with('!');
         let (open, close) = match (has_error_trap, is_negated) {
             (false, _) => ("", ""),
-            (true, false) => ("{ ", "; }"),
-            (true, true) => ("{ ", "; } && :"),
+            (true, false) => ("{ ", " && :; }"),
+            (true, true) => ("{ ", " && :; } && :"),
         };
         for (number, at) in (1..).zip(parts) {
             // Under busybox, a trap comes too late for any redirection but that of `exec`.
