@@ -107,6 +107,9 @@ fn needs_bash_for(text: &str, is_whole: bool) -> bool {
         return false;
     };
     let statements = all_statements(&body);
+    if let Some(name) = statements.iter().find_map(|(it, _)| assigned_identity(it, text)) {
+        return needs_bash_for(&text.replace(name, "OWN"), is_whole);
+    }
     if statements.iter().any(|(it, _)| is_bash_statement(it, text)) {
         return true;
     }
@@ -117,33 +120,48 @@ fn needs_bash_for(text: &str, is_whole: bool) -> bool {
     is_whole && may_differ && !has_doubtful_echo(text) && !may_evaluate_braces(text)
 }
 
+/// A variable that bash does not let a command set. A text that sets it was written for another shell.
+fn assigned_identity(statement: &Stmt, source: &str) -> Option<&'static str> {
+    ["EUID", "GROUPS", "UID"].into_iter().find(|name| {
+        let mut assigned = assignments(statement).into_iter();
+        assigned
+            .any(|it| it.target.name.as_str() == *name && it.span.slice(source).matches(name).count() == 1)
+    })
+}
+
 fn sets_errexit(body: &StmtSeq, source: &str) -> bool {
     all_statements(body).iter().any(|(it, _)| {
         program_name(it, source).as_deref() == Some("set") && has_option(&written_arguments(it, source), 'e')
     })
 }
 
-/// What bash must run first, so that `set -e` reaches into `$( )` as it does in `sh`. A text that names bash or sets
-/// `pipefail` was written without that.
-pub(crate) fn errexit_option(text: &str) -> &'static str {
-    if text.starts_with("#!") || !(text.contains("$(") || text.contains('`')) {
-        return "";
-    }
-    let Ok(body) = parse_strictly(text) else {
-        return "";
+/// What bash must run first, so that aliases work and `set -e` reaches into `$( )`, as in `sh`. A text that names bash
+/// was written without either, and one that sets `pipefail` without the second.
+pub(crate) fn options_of_sh(text: &str) -> String {
+    let mut options = String::new();
+    let (Ok(body), false) = (parse_strictly(text), text.starts_with("#!")) else {
+        return options;
     };
     let statements = all_statements(&body);
+    let runs = |name: &str| {
+        let mut programs = statements.iter().filter_map(|(it, _)| program_name(it, text));
+        programs.any(|it| it == name)
+    };
+    // A file may have either.
+    let reads_file = runs(".");
+    if reads_file || runs("alias") {
+        options += "shopt -s expand_aliases 2>/dev/null; ";
+    }
     let has_pipefail = statements
         .iter()
         .any(|(it, _)| written_arguments(it, text).contains(&"pipefail"));
-    // A file may set it, too.
-    let reads_file = statements
-        .iter()
-        .any(|(it, _)| program_name(it, text).as_deref() == Some("."));
-    if has_pipefail || !(reads_file || sets_errexit(&body, text)) {
-        return "";
+    if (text.contains("$(") || text.contains('`'))
+        && !has_pipefail
+        && (reads_file || sets_errexit(&body, text))
+    {
+        options += "shopt -s inherit_errexit 2>/dev/null; ";
     }
-    "shopt -s inherit_errexit 2>/dev/null; "
+    options
 }
 
 /// Whether an `eval` may get braces in quotes, which only bash would expand.

@@ -13,7 +13,7 @@ use regex::Regex;
 use shuck_ast::{Command, Stmt};
 
 use super::arithmetic::arithmetic_checks;
-use super::bash::{errexit_option, in_bash, needs_bash};
+use super::bash::{in_bash, needs_bash, options_of_sh};
 use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
 use super::fate::{Fate, LossKind, Site};
 use super::outcome::{
@@ -80,7 +80,7 @@ fn with_checks<'t>(command: &CommandLine, text: &'t str) -> Cow<'t, str> {
 /// A finished text, in bash if the command needs that.
 pub(crate) fn in_its_shell(command: &CommandLine, text: String) -> String {
     if runs_in_bash(command) {
-        in_bash(&format!("{}{text}", errexit_option(command.as_str())))
+        in_bash(&format!("{}{text}", options_of_sh(command.as_str())))
     } else {
         text
     }
@@ -96,7 +96,7 @@ pub(crate) fn as_typed(command: &CommandLine) -> String {
     if !runs_in_bash(command) {
         return text.to_owned();
     }
-    format!("bash -c {}", quote(&format!("{}{text}", errexit_option(text))))
+    format!("bash -c {}", quote(&format!("{}{text}", options_of_sh(text))))
 }
 
 /// All that `sh` gets for a command. A title stays in the first line.
