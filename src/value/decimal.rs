@@ -93,9 +93,15 @@ impl Decimal {
     }
 
     pub fn checked_div(&self, other: &Decimal) -> Option<Decimal> {
-        let scale = self.scale() + QUOTIENT_DIGITS;
-        let (one, two) = (self.units(scale + other.scale())?, other.units(other.scale())?);
-        Some(Decimal::new(one.checked_div(two)?, scale))
+        let (mut scale, divisor) = (self.scale(), other.units(other.scale())?);
+        loop {
+            scale += QUOTIENT_DIGITS;
+            let units = self.units(scale + other.scale())?.checked_div(divisor)?;
+            // Three errors in a billion requests are more than none.
+            if units != 0 || self.is_zero() {
+                return Some(Decimal::new(units, scale));
+            }
+        }
     }
 }
 

@@ -72,8 +72,11 @@ function percent_value(number) {
 function reckon_decimal(one, sign, two,    scale, units) {
     if (one == "" || two == "") return ">"
     if (sign == "/") {
-        scale = decimal_scale(one) + 6
-        units = long_division(decimal_units(one, scale + decimal_scale(two)), decimal_units(two, decimal_scale(two)))
+        scale = decimal_scale(one)
+        do {
+            scale += 6
+            units = long_division(decimal_units(one, scale + decimal_scale(two)), decimal_units(two, decimal_scale(two)))
+        } while (units !~ /[1-9>]/ && one ~ /[1-9]/)
     } else if (sign == "*") {
         scale = decimal_scale(one) + decimal_scale(two)
         units = reckon_whole(decimal_units(one, decimal_scale(one)), sign, decimal_units(two, decimal_scale(two)))
