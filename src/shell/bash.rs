@@ -254,6 +254,11 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
                             && it.span.slice(source).starts_with('$'))
                 })
         }
+        // The program `time` knows nothing of the shell's own commands, and would start a program of that name.
+        Command::Compound(CompoundCommand::Time(time)) => time
+            .command
+            .as_deref()
+            .is_some_and(|it| needs_its_shell(it, source)),
         Command::Compound(compound) => matches!(
             compound,
             CompoundCommand::Conditional(_)
@@ -283,6 +288,22 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
             HeredocBodyPart::Parameter(parameter) => is_bash_parameter(parameter, source),
             _ => false,
         })
+}
+
+/// Whether a statement begins with anything but the name of a program: a block, an assignment, `cd` or a function.
+fn needs_its_shell(statement: &Stmt, source: &str) -> bool {
+    match &statement.command {
+        Command::Binary(binary) => needs_its_shell(&binary.left, source),
+        Command::Simple(simple) => {
+            let name = simple.name.span.slice(source);
+            !simple.assignments.is_empty()
+                || [":", "cd", "command", "eval", "read", "wait"].contains(&name)
+                || ["()", " ()"]
+                    .iter()
+                    .any(|it| source.contains(&format!("{name}{it}")))
+        }
+        _ => true,
+    }
 }
 
 /// In dash, an assignment before one of POSIX's special built-ins outlasts that command.

@@ -20,7 +20,7 @@ use super::outcome::{
     compares_numbers, is_bash_test, looks_for_program, may_fail, may_fail_in_pipe, opened_file,
     tells_trouble_from_no,
 };
-use super::pipefail::{Wrapping, doubts_answer, is_one_command, pipe_checks};
+use super::pipefail::{Wrapping, doubts_answer, is_one_command, pipe_checks, reads_last_argument};
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::removal::removed_expansions;
@@ -310,7 +310,10 @@ impl Rewriter<'_> {
             .filter(|_| is_watched && is_doubtful);
         let runs_more = is_call || (is_doubtful && repeated.is_none());
         // The failure has run an `ERR` trap once already.
-        let after_call = format!("; _qs=$?; {tests}_q $_qs {what}{lost} && :; }}");
+        let after_call = match reads_last_argument(text) {
+            true => format!("; _qs=$? _qy=${{_-}}; {tests}_q $_qs {what}{lost} && : \"$_qy\"; }}"),
+            false => format!("; _qs=$?; {tests}_q $_qs {what}{lost} && :; }}"),
+        };
         let mut after = match (is_watched, runs_more && !statement.negated) {
             (false, _) => "; }".to_owned(),
             _ if is_cd => format!(" || _q 126 {what}; }}"),
@@ -391,7 +394,7 @@ impl Rewriter<'_> {
         };
         let tests = expansions
             .iter()
-            .map(|it| format!("[ -n \"{it}\" ] || _q 126 'rm -r with an empty name'; "));
+            .map(|it| format!("case \"{it}\" in '') _q 126 'rm -r with an empty name' ;; esac; "));
         self.needs_signal |= site.in_subshell;
         self.wrappings.push(Wrapping {
             // A `time` belongs to the command.
@@ -418,6 +421,7 @@ impl Rewriter<'_> {
             || !is_command
             || assignments(statement).len() > 1
             || statement.span.slice(self.text).contains("$?")
+            || reads_last_argument(statement.span.slice(self.text))
         {
             return Vec::new();
         }

@@ -29,6 +29,14 @@ pub(crate) fn has_lossy_pipe(text: &str) -> bool {
         && parse_strictly(text).is_ok_and(|body| !follow_statuses(&body, text).pipelines.is_empty())
 }
 
+/// Whether a text may read bash's `$_`, which every command of a check would change.
+pub(super) fn reads_last_argument(text: &str) -> bool {
+    let is_whole = |rest: &str| !rest.starts_with(|it: char| it.is_ascii_alphanumeric() || it == '_');
+    ["$_", "${_"]
+        .iter()
+        .any(|sign| text.split(sign).skip(1).any(is_whole))
+}
+
 /// What to put around each part. `None` if a pipeline cannot be checked, such as one with bash's `|&`.
 pub(super) fn pipe_checks<'p>(
     text: &str,
@@ -37,8 +45,13 @@ pub(super) fn pipe_checks<'p>(
     has_unseen_functions: bool,
 ) -> Option<Vec<Wrapping>> {
     let mut wrappings = Vec::new();
-    // Setting a trap clears `$?`, which a part may read.
-    let (save, restore) = if has_unseen_functions || text.contains("$?") || text.contains("${?}") {
+    // Setting a trap changes `$?` and `$_`, which a part may read.
+    let (save, restore) = if reads_last_argument(text) {
+        (
+            "_qp=$? _qy=${_-}; : \"$_qy\"; ",
+            ": \"$_qy\"; (exit $_qp) && : \"$_qy\"; ",
+        )
+    } else if has_unseen_functions || text.contains("$?") || text.contains("${?}") {
         ("_qp=$?; ", "(exit $_qp) && :; ")
     } else {
         ("", "")
@@ -89,10 +102,12 @@ pub(super) fn pipe_checks<'p>(
             let mut after = format!(" ) {statuses}>&- {output}>&-; exit ) ");
             if number == count {
                 let [note_answer, doubt, stop] = doubt_of_answer(pipeline, checks, count);
+                // The command may have made any name of its own read-only. With `TMOUT`, bash's `read` times out.
                 after += &format!(
-                    ">&{output} ) | {open}( n=0 f=0 l={count}; while IFS=' ' read -r i s; do {note_answer}n=$((n+1)); \
-                     [ $s = 0 ] || [ $s = {PIPE_CLOSED} -a $i != {count} ] || [ $i -gt $l ] || l=$i f=$s; done; \
-                     [ $n = {count} ] || f=1; {doubt}exit $f ){close}; {stop}{report}}} {output}>&1 "
+                    ">&{output} ) | {open}( _qn=0 _qx=0 _ql={count}; while IFS=' ' read -r _qj _qv || [ $? -gt 128 ]; do \
+                     [ -n \"$_qv\" ] || continue; {note_answer}_qn=$((_qn+1)); \
+                     [ $_qv = 0 ] || [ $_qv = {PIPE_CLOSED} -a $_qj != {count} ] || [ $_qj -gt $_ql ] || _ql=$_qj _qx=$_qv; done; \
+                     [ $_qn = {count} ] || _qx=126; {doubt}exit $_qx ){close}; {stop}{report}}} {output}>&1 "
                 );
             }
             wrappings.push(Wrapping { at, before, after });
@@ -117,15 +132,15 @@ fn doubt_of_answer(pipeline: &LossyPipeline, checks: StatusChecks, count: usize)
         return Default::default();
     }
     let (note_input, lacks_input) = if pipeline.needs_input {
-        ("[ $i != 0 ] || { _qi=1; continue; }; ", " -o -z \"${_qi-}\"")
+        ("[ $_qj != 0 ] || { _qi=1; continue; }; ", " -o -z \"${_qi-}\"")
     } else {
         ("", "")
     };
     [
-        format!("{note_input}[ $i != {count} ] || _qa=$s; "),
+        format!("{note_input}[ $_qj != {count} ] || _qa=$_qv; "),
         format!(
-            "[ $f = 0 -o \"${{_qa-}}\" != 0{lacks_input} ] || {{ echo \"part $l of a pipe ended with $f, although its last part said yes; \
-             if that part may fail, write {{ PART || true; }}\" >&2; kill -s USR2 $$; f=127; }}; "
+            "[ $_qx = 0 -o \"${{_qa-}}\" != 0{lacks_input} ] || {{ echo \"part $_ql of a pipe ended with $_qx, although its last part said yes; \
+             if that part may fail, write {{ PART || true; }}\" >&2; kill -s USR2 $$; _qx=127; }}; "
         ),
         "_qs=$?; [ $_qs != 127 ] || exit 127; (exit $_qs); ".to_owned(),
     ]
