@@ -404,17 +404,6 @@ fn is_amount(value: &Value) -> bool {
     )
 }
 
-/// The text that a loop spares, or unknown if the item is only one of its lines.
-pub(super) fn unless_among_lines(spared: Value, item: &Value) -> Value {
-    let (Value::Text(text), item) = (&spared, item.to_string()) else {
-        return spared;
-    };
-    if !item.is_empty() && text.contains('\n') && text.split('\n').any(|it| it == item) {
-        return Value::unknown(messages::spared_lines(&show_line(&item)));
-    }
-    spared
-}
-
 /// Whether a text may name a host outside the inventory. An address may be another one of a node inside it.
 fn may_be_host(text: &str) -> bool {
     let is_nobody =

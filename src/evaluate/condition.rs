@@ -1,8 +1,8 @@
 use std::sync::Arc;
 
-use super::compare::unless_among_lines;
 use super::describe::{describe, describe_compared, describe_demand, describe_quantifier};
 use super::sieve::Sieve;
+use super::spared::unless_nearly_spared;
 use super::{Ask, Context, EvaluateError, Frame, Polarity, Reply, Stop};
 use crate::diagnostic::Spanned;
 use crate::guard::Verdict;
@@ -55,9 +55,9 @@ impl Context<'_> {
                     }
                 }
                 if self.program.exceptions.contains(&right.span) {
-                    two = unless_among_lines(two, &one);
+                    two = unless_nearly_spared(two, &one);
                 } else if self.program.exceptions.contains(&left.span) {
-                    one = unless_among_lines(one, &two);
+                    one = unless_nearly_spared(one, &two);
                 }
                 self.compare_at(&one, operator.node, &two, polarity, written.span)
             }

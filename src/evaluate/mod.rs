@@ -21,6 +21,7 @@ mod pipeline;
 mod polarity;
 mod probe;
 mod sieve;
+mod spared;
 mod text;
 mod text_index;
 

@@ -50,6 +50,7 @@ messages! {
     spared_lines(item) = "`{item}` is one of several lines of the text beside it; to spare each of them, write `not in ($name | lines)`";
     nearly_written(text) = "the text has `{text}` as one of several lines, or in another case or colour; say what counts, as in `matches /(?im)^…$/`";
     same_node(text, node) = "`{text}` is another name of the node {node}; write the node without quotes, or compare with a group";
+    spared_path(item, spared) = "`{item}` and `{spared}` may be the same file; measure both in one form, as with `basename` or `realpath`";
     differs_in_slash(path) = "the two paths differ only in a `/` after `{path}`; give both without it";
     foreign_truth(text) = "`{text}` may mean the same as `yes` or `no`; compare it with a text, as in `is \"{text}\"`";
     spelled_truth(one, two) = "`{one}` and `{two}` are different texts, but the same truth; compare with `yes` or `no`, without quotes";

@@ -83,9 +83,9 @@ impl Expander<'_> {
                     }
                 }
                 if self.plan.program.exceptions.contains(&right.span) {
-                    two = format!("unless_among_lines({two}, {one})");
+                    two = format!("unless_nearly_spared({two}, {one})");
                 } else if self.plan.program.exceptions.contains(&left.span) {
-                    one = format!("unless_among_lines({one}, {two})");
+                    one = format!("unless_nearly_spared({one}, {two})");
                 }
                 Ok(lazily(function, &name, &one, &two))
             }

@@ -98,12 +98,33 @@ function unless_nearly(v, written,    text, lines, count, at, place, word) {
     return v
 }
 
-# The text that a loop spares, or unknown if the item is only one of its lines.
-function unless_among_lines(spared, v,    line) {
-    if (spared !~ /^t/ || !index(spared, "\n") || failed(v) || is_unknown(v)) return spared
-    line = show(v)
-    if (line == "" || index(line, "\n") || !index("\n" substr(spared, 2) "\n", "\n" line "\n")) return spared
-    return "?" @spared_lines(show_line(line))
+# What a loop spares, or unknown if the item is only a line of it, or the same file in another spelling.
+function unless_nearly_spared(spared, v,    name, list, count, at, found) {
+    if (spared !~ /^[tpSL]/ || failed(v) || is_unknown(v)) return spared
+    name = show(v)
+    if (spared ~ /^t/ && name != "" && index(spared, "\n") && !index(name, "\n") && index("\n" substr(spared, 2) "\n", "\n" name "\n")) return "?" @spared_lines(show_line(name))
+    list = spared ~ /^L/ ? spared : list_add("L", spared)
+    count = item_count(list)
+    if (count > 100) return spared
+    for (at = count; at; at--) {
+        v = item(list, at)
+        if (!is_unknown(v) && !compare_texts(show(v), name)) return spared
+        if (v ~ /^[tpS]/ && may_be_same_file(substr(v, 2), name)) found = v
+    }
+    return found == "" ? spared : "?" @spared_path(show_line(name), show_line(substr(found, 2)))
+}
+
+# The branch old/main is not main.
+function may_be_same_file(spared, name) {
+    spared = without_last_slashes(spared)
+    name = without_last_slashes(name)
+    if (spared == "" || name == "") return 0
+    return ends_with_name("/" spared, name) || (name ~ /^[.\/]/ && ends_with_name(name, spared))
+}
+
+# Whether a path ends with a slash and these names.
+function ends_with_name(path, names) {
+    return length(path) > length(names) && !compare_texts(substr(path, length(path) - length(names)), "/" names)
 }
 
 # Whether a value is a number, with or without a unit, or yes or no.
