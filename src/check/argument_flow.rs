@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use super::command_use::CommandUse;
 use super::number_origin::Edge;
+use super::removed_paths::PathFlow;
 use crate::diagnostic::Span;
 
 /// What a call gives a parameter.
@@ -27,6 +28,7 @@ pub(super) struct ArgumentFlow {
     pub(super) differences: HashMap<(Span, Span), Span>,
     /// The parameters at whose edge no empty value may stand.
     pub(super) decisive_edges: HashSet<(Span, Edge)>,
+    pub(super) paths: PathFlow,
 }
 
 impl ArgumentFlow {

@@ -214,6 +214,7 @@ impl Checker<'_, '_> {
             let placements = place_all(self, &text, &values);
             note_inner_values(self, template);
             super::text_edges::note_command_edges(self, template, &placements);
+            super::removed_paths::note_command(self, template, &placements);
             let unread = if values.is_empty() {
                 Vec::new()
             } else {
@@ -353,6 +354,7 @@ impl Checker<'_, '_> {
         }
         let texts = self.texts_of(variable);
         match misread_value(&placement, (kind, is_plain, words.is_some()), &texts, text) {
+            Some(Misreading::EmptyInPath) if self.scope.flow.paths.removes_component(at) => {}
             Some(misreading) => self.warn_misleading(misreading, at),
             None if *kind == Type::String => self.judge_words(variable, &texts, &placement, at),
             None => {}

@@ -62,6 +62,7 @@ pub(super) fn check_bodies(
         }
         checker.learned.nonempty.remove(&at);
     }
+    super::removed_paths::judge_removed_paths(&mut checker);
     checker.learned
 }
 
@@ -77,6 +78,10 @@ impl Checker<'_, '_> {
             self.begin_body(&entry.module, entry.is_built_in, place);
             let kind = self.infer(&entry.item.value);
             let words = self.words_of(&entry.item.value);
+            self.scope
+                .flow
+                .paths
+                .add_source(entry.span, entry.item.value.span);
             self.name_value(&entry.name, &kind, entry.span);
             self.learned.constants.push((kind, words));
         }
@@ -97,6 +102,9 @@ impl Checker<'_, '_> {
             self.usage.accepts_no = self.denied.contains(&entry.name);
             let kind = self.block_value(&entry.item.body);
             self.usage.accepts_no = false;
+            if let Some(last) = entry.item.body.last() {
+                self.scope.flow.paths.add_source(entry.span, last.span);
+            }
             if let Some(Statement::Value(value)) = entry.item.body.last().map(|it| &it.node) {
                 self.findings
                     .push_value(warn_of_quotient(value, &entry.item.kind, &self.scope));
@@ -217,6 +225,7 @@ impl Checker<'_, '_> {
     fn defaults(&mut self, parameters: &[ParameterDefinition]) {
         for parameter in parameters {
             if let Some(default) = &parameter.default {
+                self.scope.flow.paths.add_source(parameter.span, default.span);
                 self.expect(
                     default,
                     &parameter.kind,

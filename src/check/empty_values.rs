@@ -1,6 +1,6 @@
 //! Finds the places where an empty value would mean something else: no leader, every line, another file.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use regex::Regex;
@@ -9,7 +9,7 @@ use super::checker::Checker;
 use super::conventions::names_leader;
 use super::denied::name_of;
 use super::error::misleading::Misreading;
-use super::given::parts_given_to;
+use super::given::{begins_with_home, parts_given_to};
 use super::listed_words::constant_text;
 use super::misleading::uses_row;
 use super::program::EmptyMeaning;
@@ -116,7 +116,8 @@ pub(super) fn note_exception(
     let turn = innermost_loop(checker, item);
     let is_loop_item = matches!(&item.node, Expression::Variable(it)
         if checker.scope.get(&it.name.node).is_some_and(|it| it.role == Role::Loop));
-    if (is_of_row || is_loop_item) && matches!(spared.node, Expression::Variable(_)) {
+    let is_named = matches!(spared.node, Expression::Variable(_) | Expression::List(_));
+    if (is_of_row || is_loop_item) && is_named && !plain_variables(&spared.node).is_empty() {
         checker.learned.exceptions.insert(compared_at);
     }
     for variable in plain_variables(&spared.node) {
@@ -266,21 +267,6 @@ pub(super) fn note_inner_values(checker: &mut Checker<'_, '_>, command: &Templat
             }
         }
     }
-    let is_known_empty = |variable: &Variable| checker.texts_of(variable).iter().any(String::is_empty);
-    let removes = whole
-        .text()
-        .split_whitespace()
-        .any(|it| it == "rm" || it == "-delete");
-    if removes && inner_values.iter().any(|(_, it)| is_known_empty(it)) {
-        let placements = BTreeMap::from_iter(place_values(&whole));
-        let widens = |at: &Span| placements.get(at).is_some_and(|it| it.needs_text);
-        if let Some((at, _)) = inner_values
-            .iter()
-            .find(|(at, it)| is_known_empty(it) && widens(at))
-        {
-            checker.warn_misleading(Misreading::EmptyInRemoval, *at);
-        }
-    }
     inner_values.retain(|(_, variable)| must_have_text(checker, variable));
     if inner_values.is_empty() {
         return;
@@ -398,22 +384,25 @@ pub(super) fn note_pattern(checker: &mut Checker<'_, '_>, pattern: &Spanned<Expr
     }
 }
 
-/// Whether a value is, or lists, an inventory variable that is empty on some node.
-pub(super) fn has_empty_text(checker: &Checker<'_, '_>, written: &Expression) -> bool {
+/// The texts that a value, or an item of it, has on the nodes or by default.
+pub(super) fn known_texts(checker: &Checker<'_, '_>, written: &Expression) -> Vec<String> {
     match written {
-        Expression::Group(inner) => has_empty_text(checker, &inner.node),
-        Expression::List(items) => items.iter().any(|it| has_empty_text(checker, &it.node)),
-        Expression::Variable(variable) => checker.texts_of(variable).iter().any(String::is_empty),
-        _ => false,
+        Expression::Group(inner) => known_texts(checker, &inner.node),
+        Expression::List(items) => items
+            .iter()
+            .flat_map(|it| known_texts(checker, &it.node))
+            .collect(),
+        Expression::Variable(variable) => checker.texts_of(variable),
+        // A pattern stays one inside a longer text, and so does a leading `~/`.
+        Expression::Text(template) => {
+            let starts_with_value = template.with_placeholder("\0").starts_with('\0');
+            let texts = find_all(template).into_iter().flat_map(|it| checker.texts_of(it));
+            BTreeSet::from_iter(
+                texts.filter(|it| it.contains('*') || (starts_with_value && begins_with_home(it))),
+            )
+            .into_iter()
+            .collect()
+        }
+        _ => Vec::new(),
     }
-}
-
-/// What a variable of the inventory is on the nodes where it is not empty.
-pub(super) fn node_texts(checker: &Checker<'_, '_>, written: &Expression) -> Vec<String> {
-    let Expression::Variable(variable) = written else {
-        return Vec::new();
-    };
-    let mut texts = checker.texts_of(variable);
-    texts.retain(|it| !it.is_empty());
-    texts
 }

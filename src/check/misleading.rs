@@ -507,7 +507,17 @@ fn loses_nesting(written: &str) -> bool {
         .filter(|_| has_open_quote)
         .unwrap_or(first);
     let is_nested = !text.trim().is_empty() && ["  ", "\t", "- "].iter().any(|it| text.starts_with(it));
-    let opens_block = first.trim_end().ends_with(':') || is_recipe || is_nested;
+    // Indentation means nothing to awk or jq, but `echo` prints it, and so does `sed` after a backslash.
+    let program = first
+        .split([';', '&', '|'])
+        .rfind(|it| it.contains('\''))
+        .unwrap_or_default();
+    let is_printed = has_open_quote
+        && (text.ends_with("\\\\")
+            || ["echo ", "printf "]
+                .iter()
+                .any(|it| program.trim_start().starts_with(it)));
+    let opens_block = first.trim_end().ends_with(':') || is_recipe || is_nested || is_printed;
     opens_block && !rest.is_empty() && rest.iter().all(|it| it.starts_with([' ', '\t']))
 }
 

@@ -4,6 +4,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
+use super::checker::{Checker, RowNames};
 use super::error::misleading::Misreading;
 use super::findings::Findings;
 use super::listed_words::constant_text;
@@ -13,6 +14,26 @@ use crate::syntax::{
     ABSENT, CommandCall, CompareOperator, Expression, FilterCall, FilterForm, On, TemplatePart, Tree,
     find_all,
 };
+
+/// Warns of `status is Ready`. Names ignore case, so a table with the column `READY` would compare two of its cells.
+pub(super) fn judge_bare_words(checker: &mut Checker<'_, '_>, condition: &Spanned<Expression>) {
+    for expression in find_all::<Expression>(condition) {
+        if let Expression::Compare {
+            left,
+            operator,
+            right,
+        } = expression
+            && matches!(operator.node, CompareOperator::Is | CompareOperator::IsNot)
+            && let (Expression::Name(column), Expression::Name(word)) = (&left.node, &right.node)
+            && !column.contains(char::is_uppercase)
+            && word.starts_with(char::is_uppercase)
+            && matches!(checker.rows.last(), Some(RowNames::Open))
+            && checker.is_column(word)
+        {
+            checker.warn_misleading(Misreading::WordAsColumn, right.span);
+        }
+    }
+}
 
 /// A template that ends with a version, for a command whose versions go on after a `-`.
 pub(super) fn find_cut_version(

@@ -65,9 +65,10 @@ static ASSIGNMENT_IN_DOCUMENT: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
-/// `time a >file 2>&1`
+/// `time a`, where the errors of `a` are redirected.
 static TIMED_INTO_FILE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"(?m)(^|[;&]) *time +[^-\s][^;&|}\n]*> *[^&\s][^;&|}\n]*2>&1").expect("it is tested")
+    Regex::new(r"(?m)(^|[;&(`]|\b(do|else|if|then)\b) *time +(-p +)?[^-\s][^;&|}\n]*2>[^;|})\n]*")
+        .expect("it is tested")
 });
 
 /// `kill -0` with two operands, `$pids` or `$(pgrep …)`
@@ -175,10 +176,6 @@ pub(super) fn misread_value(
     }
     if placement.is_loop && *kind == Type::String && LOOP_OVER_ONE.is_match(command) {
         return Some(Misreading::TextAsOneName);
-    }
-    let removes = command.split_whitespace().any(|it| it == "rm");
-    if removes && placement.names_file && placement.needs_text && known.iter().any(String::is_empty) {
-        return Some(Misreading::EmptyInRemoval);
     }
     if placement.needs_text && !is_written && known.iter().any(String::is_empty) {
         return Some(Misreading::EmptyInPath);

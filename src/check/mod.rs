@@ -55,6 +55,7 @@ mod pipeline;
 mod program;
 mod provenance;
 mod reading;
+mod removed_paths;
 mod repeated_probes;
 mod safety;
 mod scope;

@@ -2,7 +2,7 @@ use std::sync::Arc;
 
 use super::checker::{Body, Checker, Definition, RowNames};
 use super::collect::Found;
-use super::empty_values::{has_empty_text, innermost_loop, node_texts, require_text};
+use super::empty_values::{innermost_loop, known_texts, require_text};
 use super::error::misleading::Misreading;
 use super::error::{CommandError, NameError};
 use super::given::{given_parts, parts_given_to};
@@ -260,6 +260,7 @@ impl Checker<'_, '_> {
         {
             self.warn_misleading(Misreading::ValueAsColumn, left.span);
         }
+        super::misleading_filters::judge_bare_words(self, condition);
         let has_name = find_all::<Expression>(condition)
             .iter()
             .any(|it| matches!(it, Expression::Name(_)));
@@ -319,7 +320,7 @@ impl Checker<'_, '_> {
                 || find_all::<Variable>(written)
                     .iter()
                     .any(|it| self.has_written_escape(it)));
-        let (has_empty_text, turn) = (has_empty_text(self, &written.node), innermost_loop(self, written));
+        let (known_texts, turn) = (known_texts(self, &written.node), innermost_loop(self, written));
         let is_listed = self.is_listed(written);
         if role == Role::Loop && origin(written, &self.scope) == Some(Origin::Pattern) {
             self.scope.origins.insert(name.span, Origin::Pattern);
@@ -333,12 +334,11 @@ impl Checker<'_, '_> {
             _ => None,
         };
         let edges = super::text_edges::find_edges(self, &written.node);
-        let node_texts = node_texts(self, &written.node);
+        self.scope.flow.paths.add_source(name.span, written.span);
         self.bind_words(name, kind, role, words);
         if let Some(binding) = self.scope.newest() {
-            (binding.is_listed, binding.node_texts) = (is_listed, node_texts);
+            (binding.is_listed, binding.known_texts, binding.turn) = (is_listed, known_texts, turn);
             (binding.template, binding.edges) = (template, edges);
-            (binding.has_empty_text, binding.turn) = (has_empty_text, turn);
             (binding.provenance, binding.given, binding.has_escape) = (provenance, given, has_escape);
         }
     }
@@ -550,9 +550,8 @@ impl Checker<'_, '_> {
             return words.to_vec();
         }
         let binding = self.scope.get(&variable.name.node);
-        let mut texts = binding.map(|it| it.node_texts.clone()).unwrap_or_default();
-        let is_empty = binding.is_some_and(|it| it.has_empty_text && !is_tested);
-        texts.extend(is_empty.then(String::new));
+        let mut texts = binding.map(|it| it.known_texts.clone()).unwrap_or_default();
+        texts.retain(|it| !(is_tested && it.is_empty()));
         texts
     }
 

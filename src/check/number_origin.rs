@@ -52,6 +52,8 @@ pub(super) enum Edge {
 pub(super) enum EdgeValue {
     /// A measured value, with the place of its declaration.
     Measured(Variable, Span),
+    /// Any other value. It only matters to a later line of a session.
+    Unmeasured(Variable),
     /// Whatever the caller passes for the parameter that is declared here.
     Passed(Span),
     /// A measured value that was empty on an earlier line of a session.

@@ -80,8 +80,12 @@ impl Checker<'_, '_> {
                     let Expression::List(items) = &source.node else {
                         continue;
                     };
+                    if !is_path {
+                        continue;
+                    }
+                    super::removed_paths::note_joined(self, items);
                     let is_measured = |it: &&Spanned<Expression>| matches!(&it.node, Expression::Variable(it) if self.provenance(it) == Provenance::Measured);
-                    if let Some(item) = items.iter().find(is_measured).filter(|_| is_path) {
+                    if let Some(item) = items.iter().find(is_measured) {
                         self.warn_misleading(Misreading::EmptyInJoinedPath, item.span);
                     }
                 }

@@ -25,10 +25,8 @@ pub(super) struct Binding {
     pub(super) given: Vec<GivenPart>,
     /// Whether it is made of a written text with a backslash that `echo` may read.
     pub(super) has_escape: bool,
-    /// Whether it is, or lists, an inventory variable that is empty on some node.
-    pub(super) has_empty_text: bool,
-    /// The other texts that it has on the nodes, if it is such a variable.
-    pub(super) node_texts: Vec<String>,
+    /// The texts that it has on the nodes or by default, if it is or lists another variable.
+    pub(super) known_texts: Vec<String>,
     /// Whether the author expects it to be empty at times: that is its default, or the runbook tests for it.
     pub(super) may_be_empty: bool,
     /// Where the innermost loop is written whose item has gone into it.
@@ -55,8 +53,7 @@ impl Binding {
             provenance: Provenance::Measured,
             given: Vec::new(),
             has_escape: false,
-            has_empty_text: false,
-            node_texts: Vec::new(),
+            known_texts: Vec::new(),
             may_be_empty: false,
             turn: None,
             is_listed: false,
@@ -82,7 +79,9 @@ impl KnownValue {
             .binding
             .edges
             .retain_mut(|(_, value)| match std::mem::replace(value, EdgeValue::Empty) {
-                EdgeValue::Measured(variable, _) => is_empty(&variable.full_name()),
+                EdgeValue::Measured(variable, _) | EdgeValue::Unmeasured(variable) => {
+                    is_empty(&variable.full_name())
+                }
                 EdgeValue::Passed(_) => false,
                 EdgeValue::Empty => true,
             });

@@ -41,11 +41,14 @@ pub(super) fn find_edges(checker: &Checker<'_, '_>, written: &Expression) -> Vec
                     continue;
                 };
                 found.extend(edges_of(checker, variable).into_iter().filter(|it| it.0 == edge));
-                if let Some(binding) = checker.scope.get(&variable.name.node)
-                    && template.parts.len() > 1
-                    && must_have_text(checker, variable)
-                {
+                let binding = checker.scope.get(&variable.name.node);
+                let Some(binding) = binding.filter(|_| template.parts.len() > 1) else {
+                    continue;
+                };
+                if must_have_text(checker, variable) {
                     found.push((edge, EdgeValue::Measured(variable.clone(), binding.span)));
+                } else if !binding.may_be_empty {
+                    found.push((edge, EdgeValue::Unmeasured(variable.clone())));
                 }
             }
             found
@@ -129,6 +132,7 @@ pub(super) fn note_passed_edges(
 fn require_edge(checker: &mut Checker<'_, '_>, edge: Edge, value: &EdgeValue, used_at: Span) {
     match value {
         EdgeValue::Empty => checker.warn_misleading(Misreading::EmptyEdge, used_at),
+        EdgeValue::Unmeasured(_) => {}
         EdgeValue::Passed(parameter) => _ = checker.scope.flow.decisive_edges.insert((*parameter, edge)),
         EdgeValue::Measured(variable, declared) => {
             let binding = checker.scope.get(&variable.name.node);

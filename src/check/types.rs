@@ -372,6 +372,7 @@ impl Checker<'_, '_> {
             self.warn_misleading(Misreading::TableAsText, at);
         }
         note_sed_address(self, template);
+        super::removed_paths::note_text(self, template);
         let signs: &[char] = if is_word { &['/', '*'] } else { &['/'] };
         for (index, part) in template.parts.iter().enumerate() {
             let TemplatePart::Variable(variable) = &part.node else {

@@ -44,6 +44,7 @@ mod pty;
 mod reader;
 mod reading;
 mod released_paths;
+mod removed_paths;
 mod resume;
 mod secrets;
 mod shell_values;

@@ -9,6 +9,19 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    (
+        "3",
+        r#"(($v | match "{n: int}" | get n | only) * 100.0 / 400000000)"#,
+        Some("[0.00000075]"),
+    ),
+    (
+        "0",
+        r#"(($v | match "{n: int}" | get n | only) * 100.0 / 400000000)"#,
+        Some("[0]"),
+    ),
+    ("120msec\n950usec", r#"$v | lines | max"#, None),
+    ("120 ms\n950 µs", r#"$v | lines | max"#, None),
+    ("2b\n1a", r#"$v | lines | max"#, Some("[2b]")),
     ("900 Mbits/sec\n1.2 Gbits/sec", "$v | lines | max", None),
     ("940Mbps\n100Gbps", "$v | lines | max", None),
     ("400 Kbit/s\n100 Mbit/s", "$v | lines | min", None),
@@ -1136,6 +1149,70 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < let cur = probe "echo r/2"; for d in [1 2] < if $d not in [$cur 1] < run "save $d" > > >"#,
+        None,
+    ),
+    (
+        r#"on a < let cur = probe "echo r/2"; for d in [2 3] < if $d not in [$cur 2] < run "save $d" > > >"#,
+        Some("[3]"),
+    ),
+    (
+        r#"on a < if succeeds "declare -r f=cluster.toml && cat \$f | cmp -s - \$f" < run "save x" > >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < run "set -e\nreadonly f=1 i=1 l=1 n=1 s=1\nseq \$f | xargs save" >"#,
+        Some("[1]"),
+    ),
+    (
+        r#"on a < run "[[ -e . ]] && export TMOUT=1 && timeout 2 tail -f /dev/null | cat || save \$?" >"#,
+        Some("[124]"),
+    ),
+    (
+        r#"on a < run "fine last && seq 1 | xargs save \$_" >"#,
+        Some("[last][1]"),
+    ),
+    (
+        r#"on a < run "fine last && save \$(seq 1) \$_" >"#,
+        Some("[1][last]"),
+    ),
+    (
+        r#"on a < run "set -e\nrm() { save kept; }\ntime rm -f timed" >"#,
+        Some("[kept]"),
+    ),
+    (
+        r#"on a < run "time X=1 printenv X >timed-variable && xargs save <timed-variable" >"#,
+        Some("[1]"),
+    ),
+    (
+        r#"on a < let cur = probe "echo /r/2/"; for d in (probe "echo /r/2" | lines) < if $d is not $cur < run "save $d" > > >"#,
+        None,
+    ),
+    (
+        r#"on a < let cur = probe "echo r/2"; for d in (probe "echo 2" | lines) < if $d is not $cur < run "save $d" > > >"#,
+        None,
+    ),
+    (
+        r#"on a < let cur = probe "echo 2"; for d in (probe "echo ./2" | lines) < if $d is not $cur < run "save $d" > > >"#,
+        None,
+    ),
+    (
+        r#"on a < let cur = probe "echo main"; for d in (probe "echo old/main" | lines) < if $d is not $cur < run "save $d" > > >"#,
+        Some("[old/main]"),
+    ),
+    (
+        r#"on a < let cur = probe "echo /r/12"; for d in (probe "echo 2" | lines) < if $d is not $cur < run "save $d" > > >"#,
+        Some("[2]"),
+    ),
+    (
+        r#"on a < run "cat > aliases.sh" input="alias keep='save x'\n"; run "set -e\n. ./aliases.sh\nkeep" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < run "set -e\nGROUPS=adm,ops\nUID=1500\nsave \$GROUPS \$UID" >"#,
+        Some("[adm,ops][1500]"),
+    ),
     (
         r#"on a < run "cat > lib.sh" input='set -e; deploy() { false; save on; }'; run "set +e\n. ./lib.sh\ndeploy <<X\na\nX\nsave end" >"#,
         None,
@@ -3126,21 +3203,11 @@ fn node_variable_that_needs_a_shell_draws_a_warning() {
         for block in [
             r#"run "rm -f ${node.old}""#,
             r#"let p = $node.old; run "rm -f $p""#,
+            r#"let p = "${node.old}.gz"; run "rm -f $p""#,
         ] {
             let findings = host.findings_of_whole(&format!("on z < {block} >"));
             assert_eq!(!findings.is_empty(), is_reported, "{text}: {block}: {findings:?}");
         }
-    }
-}
-
-#[test]
-fn empty_default_is_followed_through_a_text_to_a_removal() {
-    let host = Host::new("dash", Way::Run);
-    for (default, is_reported) in [("", true), ("old", false)] {
-        let findings = host.findings_of_whole(&format!(
-            "param sub: string = \"{default}\"\non a < let dir = \"data/$sub\"; run \"rm -rf $dir\" >"
-        ));
-        assert_eq!(!findings.is_empty(), is_reported, "{findings:?}");
     }
 }
 
@@ -4032,6 +4099,31 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"show (probe "time sort a 2>&1 | wc -l")"#,
+        r#"show (probe "{ time sort a; } 2>&1 | wc -l")"#,
+    ),
+    (
+        r#"run "time sort a 2>errors""#,
+        r#"run "time sort a 2>/dev/null""#,
+    ),
+    (
+        r#"run "sed -i '/x:/a\\
+    y: 2' c""#,
+        r#"run "
+  sed -i '/x:/a\\
+      y: 2' c""#,
+    ),
+    (
+        r#"run "echo '
+    y: 2' >> c""#,
+        r#"run "awk '
+    { print }' c""#,
+    ),
+    (
+        r#"show (probe "cat pods" | columns | where status is not Ready)"#,
+        r#"show (probe "cat pods" | columns | where status is not "Ready")"#,
+    ),
     (
         "let c = \"server:\n    port: 80\"\nnote $c",
         "let c = \"\n  server:\n    port: 80\"\nnote $c",

@@ -124,6 +124,7 @@ pub(in crate::check) enum Misreading {
     OverwrittenInLoop,
     SkipKeepsChange,
     ValueAsColumn,
+    WordAsColumn,
     TextAsOneName,
     SkipAsReturn,
     ZeroAsNo,

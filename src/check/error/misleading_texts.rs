@@ -162,6 +162,10 @@ impl Misreading {
                 "`skip` ends the block as a success, so no `undo` runs, no copied file is restored, and the change above stays",
                 "to undo it, write `fail`; to keep it, put the rest of the block into an `if`",
             ),
+            Self::WordAsColumn => (
+                "without quotes, this word is a column, and not a text",
+                "put a text in quotes; write a column in lower case, as the one beside it",
+            ),
             Self::ValueAsColumn => (
                 "this is a value, not a column, so every row gets the same answer",
                 "write the column without `$`; for the column that a value names, write `($it | get $name)`",
@@ -451,8 +455,8 @@ impl Misreading {
                 "loop over `(probe \"seq 1 $n\" | lines)`",
             ),
             Self::EmptyInRemoval => (
-                "this value is empty by default or on some node, and `rm` then gets a whole folder",
-                "remove the default, so that the value must be given; or test an inventory variable with `if`",
+                "this value is empty by default, in a call or on some node, and a command then removes another folder",
+                "remove the empty default, or test the value first, as in `if $name is not \"\"`",
             ),
             Self::UnknownExclusion => (
                 "this set leaves out a name that the inventory does not have",
@@ -471,7 +475,7 @@ impl Misreading {
                 "measure twice in a verb or an `on` block, with a `let` for each",
             ),
             Self::TimedIntoFile => (
-                "the report of `time` goes into this file where `sh` is dash, but not where it is bash",
+                "the report of `time` follows this `2>` where `sh` is dash, but not where it is bash",
                 "to have it there, write `{ time …; } >FILE 2>&1`; otherwise write `time sh -c '… >FILE 2>&1'`",
             ),
             Self::MistypedField => (

@@ -1,0 +1,152 @@
+//! An empty name in a path that a command removes, crossed with where the name comes from and how the path travels.
+//! The file system is the judge: the neighbour of the meant folder stays, or the operator gets a warning.
+
+use std::fs;
+
+use crate::local_host::{Host, Way, told};
+
+/// The head of a runbook, the value, and what is given. `TEXT` is the name.
+const SOURCES: [(&str, &str, &str); 7] = [
+    (r#"param given: string = "TEXT""#, "$given", ""),
+    (r#"param given: string = "x""#, "$given", "given=TEXT"),
+    (r#"let written = "TEXT""#, "$written", ""),
+    ("", r#""TEXT""#, ""),
+    ("", "$node.sub", ""),
+    ("", "$shared", ""),
+    ("", r#"(probe "echo TEXT")"#, ""),
+];
+
+/// Definitions, and statements that give `VALUE` the name `$s` and go on with `REST`.
+const NAMES: [(&str, &str); 9] = [
+    ("", "let s = VALUE; REST"),
+    ("", "let s = VALUE | trim; REST"),
+    ("", "let s = [VALUE x] | first; REST"),
+    ("", "for s in [VALUE] < REST >"),
+    ("", "let r = row sub=VALUE; let s = $r.sub; REST"),
+    ("", "let t = VALUE; let s = \"$t\"; REST"),
+    ("verb inner(s: string) < REST >", "inner VALUE"),
+    (
+        "verb outer(t: string) < inner $t >\nverb inner(s: string) < REST >",
+        "outer VALUE",
+    ),
+    ("fact same(t: string): string < $t >", "let s = same(VALUE); REST"),
+];
+
+/// Definitions, and statements that make a path of `$s` and `REMOVE` it as `$p`.
+const PATHS: [(&str, &str); 11] = [
+    ("", r#"let p = "data/$s"; REMOVE"#),
+    ("", r#"let p = "data/$s/"; REMOVE"#),
+    ("", r#"let q = "data/$s"; let p = "./$q"; REMOVE"#),
+    ("", r#"let base = "data/"; let p = "$base$s"; REMOVE"#),
+    ("", r#"for p in ["data/$s"] < REMOVE >"#),
+    ("", r#"for p in ([$s] | each "data/$it") < REMOVE >"#),
+    ("", r#"let p = [data $s] | join "/"; REMOVE"#),
+    ("", r#"let w = row path="data/$s"; let p = $w.path; REMOVE"#),
+    ("", r#"let p = probe "echo data/$s"; REMOVE"#),
+    ("verb wipe(p: string) < REMOVE >", r#"wipe "data/$s""#),
+    (
+        r#"fact place(n: string): string < "data/$n" >"#,
+        "let p = place($s); REMOVE",
+    ),
+];
+
+const REMOVALS: [&str; 5] = [
+    r#"run "rm -rf $p""#,
+    r#"run "rm -rf $p/*""#,
+    r#"run "find $p -mindepth 1 -delete""#,
+    r#"run "cd $p && rm -rf *""#,
+    r#"run "d=$p && /bin/rm -r \"\$d\"""#,
+];
+
+/// Whether the run passed, whether it warned, and whether the neighbour is still there.
+fn try_removal(host: &Host, runbook: &str, given: &str, name: &str) -> ((bool, bool, bool), String) {
+    let cluster = format!("removal{}", host.file("").display()).replace(['/', '.'], "");
+    host.write(
+        "cluster.toml",
+        &format!(
+            "name = \"{cluster}\"\nvariables.shared = \"{name}\"\nnodes.a = {{ connection = \"local\", sub = \"{name}\" }}\n"
+        ),
+    );
+    for folder in ["data/old", "data/neighbour"] {
+        fs::create_dir_all(host.file(folder)).expect("the folder is writable");
+    }
+    let given = given.replace("TEXT", name);
+    let given = Vec::from_iter(given.split_whitespace());
+    let ran = host.run_whole(&runbook.replace("TEXT", name), &given);
+    // `expand` prints its warnings, and the script does not repeat them.
+    let warns = ["check::", "warning:"].iter().any(|it| told(&ran).contains(it))
+        || (host.way == Way::Script && !host.findings_of_whole(&runbook.replace("TEXT", name)).is_empty());
+    let outcome = (ran.status.success(), warns, host.file("data/neighbour").exists());
+    (outcome, told(&ran))
+}
+
+#[test]
+fn empty_name_removes_no_neighbour_in_silence() {
+    let mut wrong = Vec::new();
+    let hosts = [Way::Run, Way::Script].map(|way| Host::new("dash", way));
+    // Each pair of a name and a path comes once. The counts have no common factor, so the other parts take turns.
+    for index in 0..NAMES.len() * PATHS.len() {
+        let (head, value, given) = SOURCES[index % SOURCES.len()];
+        let (name, path) = (NAMES[index % NAMES.len()], PATHS[index % PATHS.len()]);
+        let runbook = format!("{head}\n{}\n{}\non a < {} >\n", name.0, path.0, name.1)
+            .replace("VALUE", value)
+            .replace("REST", path.1)
+            .replace("REMOVE", REMOVALS[index % REMOVALS.len()]);
+        let host = &hosts[index % hosts.len()];
+        let ((_, warns, is_kept), output) = try_removal(host, &runbook, given, "");
+        if !warns && !is_kept {
+            wrong.push(format!("{:?}, empty: {runbook}{output}", host.way));
+        }
+        let ((passes, _, is_kept), output) = try_removal(host, &runbook, given, "old");
+        if !passes || !is_kept {
+            wrong.push(format!("{:?}, not empty: {runbook}{output}", host.way));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn empty_name_is_reported_only_on_its_way_to_a_removal() {
+    let host = Host::new("dash", Way::Run);
+    for (runbook, is_reported) in [
+        (
+            r#"param s: string = ""; on a < let p = "data/$s"; run "rm -r $p" >"#,
+            true,
+        ),
+        (
+            r#"param s: string = "old"; on a < let p = "data/$s"; run "rm -r $p" >"#,
+            false,
+        ),
+        (
+            r#"verb wipe(s: string = "") < run "rm -r data/$s" >; on a < wipe >"#,
+            true,
+        ),
+        (
+            r#"verb wipe(s: string) < run "rm -r data/$s" >; on a < wipe "" >"#,
+            true,
+        ),
+        (
+            r#"verb wipe(s: string) < run "rm -r data/$s" >; on a < wipe old >"#,
+            false,
+        ),
+        (
+            r#"verb wipe(s: string = "") < if $s is not "" < run "rm -r data/$s" > >; on a < wipe >"#,
+            false,
+        ),
+        (
+            r#"param s: string = ""; on a < let p = "$s*"; run "find data -name $p -delete" >"#,
+            true,
+        ),
+        (
+            r#"param s: string = ""; on a < let p = "data/$s"; run "mkdir -p $p"; run "rm -r old" >"#,
+            false,
+        ),
+        (
+            r#"param root: string = ""; on a < run "cp x $root/etc/x && rm x" >"#,
+            false,
+        ),
+    ] {
+        let findings = host.findings_of_whole(runbook);
+        assert_eq!(findings, ["misleading"][..usize::from(is_reported)], "{runbook}");
+    }
+}
