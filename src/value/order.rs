@@ -357,7 +357,7 @@ fn is_surely_before(one: &str, two: &str) -> bool {
     let zone = |text| zone.captures(text).map(|it| it[1].to_owned());
     match (digits(one), digits(two)) {
         _ if one == two => true,
-        _ if differs_in_unit(one, two) => false,
+        _ if differs_in_prefix(one, two) => false,
         _ if unit(one) != unit(two) || unordered.is_match(one) || unordered.is_match(two) => false,
         // The number in `app-1.tgz` ends before that in `app-10.tgz`.
         (0, 1..) if same > 0 && one.as_bytes()[same - 1].is_ascii_digit() => true,
@@ -369,12 +369,13 @@ fn is_surely_before(one: &str, two: &str) -> bool {
     }
 }
 
-/// Whether two amounts have different units, as `900 Mbit/s` and `1.2 Gbit/s` do. The racks `1a` and `2b` have none.
-fn differs_in_unit(one: &str, two: &str) -> bool {
-    static AMOUNT: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"^[0-9.,]+ ?((µ|[A-Za-z])[A-Za-z/]*)$").expect("it is tested"));
+/// Whether two amounts have one unit at different scales, as `900 Mbit/s` and `1.2 Gbit/s`, or `120msec` and `950usec`.
+fn differs_in_prefix(one: &str, two: &str) -> bool {
+    static AMOUNT: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"^[0-9.,]+ ?([kKMGTPmunµ]?)([A-Za-z][A-Za-z/]*)$").expect("it is tested")
+    });
     match (AMOUNT.captures(one), AMOUNT.captures(two)) {
-        (Some(one), Some(two)) => one[1] != two[1] && one[1].len() + two[1].len() > 2,
+        (Some(one), Some(two)) => one[1] != two[1] && one[2] == two[2],
         _ => false,
     }
 }

@@ -161,7 +161,7 @@ function leading_unit(text) {
 # Whether the letters of two texts, which are in their order, say the same as any number or date in them.
 function is_surely_before(one, two,    at, first, second) {
     if (!compare_texts(one, two)) return 1
-    if (leading_unit(one) != leading_unit(two) || differs_in_unit(one, two)) return 0
+    if (leading_unit(one) != leading_unit(two) || differs_in_prefix(one, two)) return 0
     if (("\n" one "\n" two) ~ /\n *-[0-9]|:[0-9][0-9] ?[AaPp][Mm]/) return 0
     for (at = 1; !compare_texts(substr(one, at, 1), substr(two, at, 1)); at++);
     first = match(substr(one, at), /^[0-9]+/) ? RLENGTH : 0
@@ -175,11 +175,15 @@ function is_surely_before(one, two,    at, first, second) {
     return first <= second && !compare_texts(zone_of(one), zone_of(two))
 }
 
-# Whether two amounts have different units, as "900 Mbit/s" and "1.2 Gbit/s" do. The racks "1a" and "2b" have none.
-function differs_in_unit(one, two,    form) {
-    form = "^(\302\265|[A-Za-z])[A-Za-z/]*$"
-    if (!sub(/^[0-9.,]+ ?/, "", one) || !sub(/^[0-9.,]+ ?/, "", two)) return 0
-    return one ~ form && two ~ form && (one "") != (two "") && length(one two) > 2
+# Whether two amounts have one unit at different scales, as "900 Mbit/s" and "1.2 Gbit/s" do.
+function differs_in_prefix(one, two) {
+    if (!sub(/^[0-9.,]+ ?/, "", one) || !sub(/^[0-9.,]+ ?/, "", two) || (one "") == (two "")) return 0
+    sub(/^\302\265/, "u", one)
+    sub(/^\302\265/, "u", two)
+    if (one !~ /^[A-Za-z][A-Za-z\/]*$/) return 0
+    if (one ~ /^[kKMGTPmun][A-Za-z]/) one = substr(one, 2)
+    if (two ~ /^[kKMGTPmun][A-Za-z]/) two = substr(two, 2)
+    return (one "") == (two "")
 }
 
 # Whether two times of about the same day have different zones, such as CEST and UTC.
