@@ -3,8 +3,10 @@
 use std::collections::{HashMap, HashSet};
 
 use super::command_use::CommandUse;
+use super::input::ProgramFlow;
 use super::number_origin::Edge;
 use super::removed_paths::PathFlow;
+use super::value_flow::ValueSources;
 use crate::diagnostic::Span;
 
 /// What a call gives a parameter.
@@ -28,7 +30,9 @@ pub(super) struct ArgumentFlow {
     pub(super) differences: HashMap<(Span, Span), Span>,
     /// The parameters at whose edge no empty value may stand.
     pub(super) decisive_edges: HashSet<(Span, Edge)>,
+    pub(super) sources: ValueSources,
     pub(super) paths: PathFlow,
+    pub(super) programs: ProgramFlow,
 }
 
 impl ArgumentFlow {

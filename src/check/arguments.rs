@@ -33,6 +33,7 @@ impl Checker<'_, '_> {
         let Some((_, input)) = call.named.iter().find(|(name, _)| name.node == "input") else {
             return;
         };
+        super::removed_paths::note_input(self, call, input.span);
         self.refuse_rows(&input.node);
         self.refuse_masks(input);
         if let Some(at) = find_table(&input.node, &self.scope) {
@@ -168,6 +169,7 @@ impl Checker<'_, '_> {
             }
         }
         note_passed_exceptions(self, &passed);
+        super::removed_paths::note_passed_removal(self, &passed);
         if let Some(extra) = words.next() {
             self.infer(extra);
             let names: Vec<&str> = parameters.iter().map(|it| it.name.as_str()).collect();
@@ -319,6 +321,7 @@ impl Checker<'_, '_> {
             None => Argument::Other,
         };
         self.scope.flow.arguments.push((parameter.span, argument));
+        self.scope.flow.sources.add(parameter.span, value.span);
         let usage = self.scope.origins.get(&parameter.span).copied();
         if usage == Some(Origin::SentAmount) && origin(value, &self.scope) == Some(Origin::ComputedUnit) {
             self.warn_misleading(Misreading::ComputedUnit, value.span);

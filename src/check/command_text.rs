@@ -9,7 +9,7 @@ use super::error::CommandError;
 use super::error::lost::{ShellWarning, Usage};
 use super::error::misleading::Misreading;
 use super::fit::name_type;
-use super::given::begins_with_home;
+use super::given::{begins_with_home, parts_given_to};
 use super::input::{judge_input_values, judge_program};
 use super::listed_words::constant_text;
 use super::misleading_shell::{misread_command, misread_value};
@@ -51,6 +51,7 @@ impl Checker<'_, '_> {
         let outer = std::mem::replace(&mut self.usage, usage);
         self.command_value(&call.command, purpose);
         self.usage = outer;
+        self.scope.flow.programs.commands.push(call.command.span);
         judge_program(self, call);
         self.judge_input(call);
         if purpose == Purpose::Act {
@@ -96,6 +97,12 @@ impl Checker<'_, '_> {
             .text_at(call.command.span)
             .is_some_and(|it| it.contains("xargs"));
         for (name, value) in &mut named {
+            if let ("input", Expression::Group(inner)) = (name.node.as_str(), &value.node)
+                && let Expression::Text(template) = &inner.node
+                && template.parts.len() > 1
+            {
+                judge_input_values(self, template, splits_input);
+            }
             if let ("input", Expression::Text(template)) = (name.node.as_str(), &mut value.node) {
                 judge_input_values(self, template, splits_input);
                 template.parts.retain(|part| !self.takes_secret(&part.node));
@@ -353,8 +360,12 @@ impl Checker<'_, '_> {
             self.warn_misleading(Misreading::ReachesSecondShell, at);
         }
         let texts = self.texts_of(variable);
+        let is_optional = parts_given_to(variable, &self.scope)
+            .iter()
+            .any(|it| it.may_be_empty);
         match misread_value(&placement, (kind, is_plain, words.is_some()), &texts, text) {
-            Some(Misreading::EmptyInPath) if self.scope.flow.paths.removes_component(at) => {}
+            // An empty default is meant, and a removal has its own warning.
+            Some(Misreading::EmptyInPath) if is_optional || self.scope.flow.paths.removes_component(at) => {}
             Some(misreading) => self.warn_misleading(misreading, at),
             None if *kind == Type::String => self.judge_words(variable, &texts, &placement, at),
             None => {}

@@ -63,6 +63,7 @@ pub(super) fn check_bodies(
         checker.learned.nonempty.remove(&at);
     }
     super::removed_paths::judge_removed_paths(&mut checker);
+    super::input::judge_named_programs(&mut checker);
     checker.learned
 }
 
@@ -78,10 +79,7 @@ impl Checker<'_, '_> {
             self.begin_body(&entry.module, entry.is_built_in, place);
             let kind = self.infer(&entry.item.value);
             let words = self.words_of(&entry.item.value);
-            self.scope
-                .flow
-                .paths
-                .add_source(entry.span, entry.item.value.span);
+            self.scope.flow.sources.add(entry.span, entry.item.value.span);
             self.name_value(&entry.name, &kind, entry.span);
             self.learned.constants.push((kind, words));
         }
@@ -103,7 +101,7 @@ impl Checker<'_, '_> {
             let kind = self.block_value(&entry.item.body);
             self.usage.accepts_no = false;
             if let Some(last) = entry.item.body.last() {
-                self.scope.flow.paths.add_source(entry.span, last.span);
+                self.scope.flow.sources.add(entry.span, last.span);
             }
             if let Some(Statement::Value(value)) = entry.item.body.last().map(|it| &it.node) {
                 self.findings
@@ -225,7 +223,7 @@ impl Checker<'_, '_> {
     fn defaults(&mut self, parameters: &[ParameterDefinition]) {
         for parameter in parameters {
             if let Some(default) = &parameter.default {
-                self.scope.flow.paths.add_source(parameter.span, default.span);
+                self.scope.flow.sources.add(parameter.span, default.span);
                 self.expect(
                     default,
                     &parameter.kind,

@@ -116,9 +116,13 @@ pub(super) fn note_exception(
     let turn = innermost_loop(checker, item);
     let is_loop_item = matches!(&item.node, Expression::Variable(it)
         if checker.scope.get(&it.name.node).is_some_and(|it| it.role == Role::Loop));
-    let is_named = matches!(spared.node, Expression::Variable(_) | Expression::List(_));
-    if (is_of_row || is_loop_item) && is_named && !plain_variables(&spared.node).is_empty() {
+    if (is_of_row || is_loop_item) && matches!(spared.node, Expression::Variable(_)) {
         checker.learned.exceptions.insert(compared_at);
+    }
+    if is_of_row {
+        checker.scope.flow.paths.add_spared(spared.span, compared_at);
+    } else if let Some(turn) = turn.filter(|it| Some(*it) > innermost_loop(checker, spared)) {
+        checker.scope.flow.paths.add_spared(turn, compared_at);
     }
     for variable in plain_variables(&spared.node) {
         let Some(value) = checker.scope.get(&variable.name.node) else {
@@ -393,6 +397,14 @@ pub(super) fn known_texts(checker: &Checker<'_, '_>, written: &Expression) -> Ve
             .flat_map(|it| known_texts(checker, &it.node))
             .collect(),
         Expression::Variable(variable) => checker.texts_of(variable),
+        Expression::Pipeline { source, filters } if filters.iter().all(|it| it.node.name.node == "trim") => {
+            let texts = known_texts(checker, &source.node);
+            texts.iter().map(|it| it.trim().to_owned()).collect()
+        }
+        Expression::Text(template) if template.parts.len() == 1 => {
+            let texts = find_all(template).into_iter().flat_map(|it| checker.texts_of(it));
+            texts.collect()
+        }
         // A pattern stays one inside a longer text, and so does a leading `~/`.
         Expression::Text(template) => {
             let starts_with_value = template.with_placeholder("\0").starts_with('\0');

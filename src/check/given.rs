@@ -15,6 +15,7 @@ pub(super) fn given_parts(written: &Expression, scope: &Scope) -> Vec<GivenPart>
             return cells
                 .iter()
                 .flat_map(|(_, it)| given_parts(&it.node, scope))
+                .map(|it| GivenPart { is_cell: true, ..it })
                 .collect();
         }
         Expression::Pipeline { source, filters } if filters.iter().all(|it| it.node.name.node == "trim") => {
@@ -51,6 +52,7 @@ pub(super) fn parts_given_to(variable: &Variable, scope: &Scope) -> Vec<GivenPar
         may_be_empty: binding.default.as_deref() == Some(""),
         is_first: true,
         is_whole: true,
+        is_cell: false,
     }]
 }
 

@@ -11,6 +11,7 @@ use super::findings::Findings;
 use super::hints::Hints;
 use super::listed_words::constant_text;
 use super::misleading_order::{collect_own, find_in_blocks};
+use super::output_files::fixed_ending;
 use super::repeated_probes::find_repeated_probes;
 use super::scope::Scope;
 use super::skipped_lines::find_skipped_lines;
@@ -136,7 +137,9 @@ pub(super) fn report_on(on: &On, set: Option<&NodeSet>, inventory: &Inventory, f
                 findings.push_overridable(Misreading::SkipInAny.at(statement.span));
             }
             Statement::Command(call) if !on.any && set.is_some_and(|it| it.len() > 1) => {
-                if let Some(file) = option(call, "output-file").filter(|it| is_one_file(&it.node)) {
+                let varying = ["node", on.each.as_ref().map_or("node", |it| &it.node)];
+                let is_shared = |it: &&Spanned<Expression>| fixed_ending(it, &on.body, &varying).is_some();
+                if let Some(file) = option(call, "output-file").filter(is_shared) {
                     findings.push_overridable(Misreading::SharedOutputFile.at(file.span));
                 }
             }
@@ -204,12 +207,22 @@ pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut F
     find_in_waits(root, hints, &mut found);
     find_in_blocks(root, &mut found);
     find_in_calls(root, hints, &mut found);
-    find_in_facts(root, &mut found);
+    find_in_facts(root, hints, &mut found);
     find_repeated_probes(root, hints, &mut found);
     find_skipped_lines(root, &mut found);
     for warning in found {
         findings.push_overridable(warning);
     }
+}
+
+/// Finds an `on any` whose value is a question about one host.
+fn find_first_answer(on: &On, hints: &Hints) -> Option<Misleading> {
+    let Statement::Value(value) = &on.body.last()?.node else {
+        return None;
+    };
+    let is_question = on.any && matches!(value.node, Expression::Succeeds(_));
+    (is_question && ABOUT_HOST.is_match(hints.text_at(value.span)?))
+        .then(|| Misreading::FirstAnswer.at(value.span))
 }
 
 fn find_in_expressions(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
@@ -219,14 +232,8 @@ fn find_in_expressions(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleadin
             Expression::Locally(body) => body.last(),
             _ => None,
         };
-        if let (Expression::On(on), Some(Statement::Value(value))) = (&written.node, last.map(|it| &it.node))
-            && on.any
-            && matches!(value.node, Expression::Succeeds(_))
-            && hints
-                .text_at(value.span)
-                .is_some_and(|it| ABOUT_HOST.is_match(it))
-        {
-            found.push(Misreading::FirstAnswer.at(value.span));
+        if let Expression::On(on) = &written.node {
+            found.extend(find_first_answer(on, hints));
         }
         if let Some(last) = last.filter(|it| has_no_value(&it.node)) {
             found.push(Misreading::ValueOfLastStep.at(last.span));
@@ -278,7 +285,9 @@ fn find_in_expressions(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleadin
         }
     }
     for statement in find_all::<Statement>(root) {
-        if let Statement::For { body, .. } = statement {
+        if let Statement::For { name, body, .. } = statement {
+            let has_nodes = !find_all::<On>(body).is_empty();
+            let varying = [name.node.as_str(), if has_nodes { "node" } else { &name.node }];
             let files = find_all::<CommandCall>(body)
                 .into_iter()
                 .filter_map(|it| option(it, "output-file"));
@@ -287,9 +296,7 @@ fn find_in_expressions(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleadin
             let is_named_once = |file: &str| {
                 texts.iter().filter(|it| matches!(it, TemplatePart::Text(text) if text.split([' ', '<']).any(|it| it.trim_start_matches("./") == file))).count() <= 1
             };
-            let shared = files.filter(|it| {
-                is_one_file(&it.node) && constant_text(&it.node).is_some_and(|it| is_named_once(&it))
-            });
+            let shared = files.filter(|it| fixed_ending(it, body, &varying).is_some_and(is_named_once));
             found.extend(shared.map(|it| Misreading::OverwrittenInLoop.at(it.span)));
         }
     }
@@ -415,8 +422,11 @@ fn find_in_calls(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
     }
 }
 
-fn find_in_facts(root: &dyn Tree, found: &mut Vec<Misleading>) {
+fn find_in_facts(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
     for fact in find_all::<Fact>(root) {
+        if let Some(Statement::On(on)) = fact.body.last().map(|it| &it.node) {
+            found.extend(find_first_answer(on, hints));
+        }
         let gives_value = |it: &Spanned<Statement>| {
             matches!(
                 it.node,
@@ -459,11 +469,6 @@ static GLUED_LINE: LazyLock<Regex> =
 fn option<'c>(call: &'c CommandCall, name: &str) -> Option<&'c Spanned<Expression>> {
     let (_, value) = call.named.iter().find(|(known, _)| known.node == name)?;
     Some(value)
-}
-
-/// Whether a name has no value in it, and is no folder.
-fn is_one_file(name: &Expression) -> bool {
-    constant_text(name).is_some_and(|it| !it.ends_with('/'))
 }
 
 fn has_no_value(statement: &Statement) -> bool {

@@ -7,7 +7,7 @@ use regex::Regex;
 use super::error::misleading::Misreading;
 use crate::shell::{
     CommandText, expands_unset, has_doubtful_echo, has_escape, has_open_document, has_unawaited_output,
-    may_evaluate_braces, needs_bash,
+    may_evaluate_braces, needs_bash, redirects_timed_errors,
 };
 use crate::value::{Echo, Placement, Type, names_several};
 
@@ -65,12 +65,6 @@ static ASSIGNMENT_IN_DOCUMENT: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
-/// `time a`, where the errors of `a` are redirected.
-static TIMED_INTO_FILE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"(?m)(^|[;&(`]|\b(do|else|if|then)\b) *time +(-p +)?[^-\s][^;&|}\n]*2>[^;|})\n]*")
-        .expect("it is tested")
-});
-
 /// `kill -0` with two operands, `$pids` or `$(pgrep …)`
 static SEVERAL_PROCESSES: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"\bkill -0 +(\$\{?(?i:\w*pids)\b|\$\((pgrep|pidof) [^-]|\$\(pgrep -f |["$\w\p{Co}]+ +("?[$\p{Co}]|\d+( |;|$)))"#)
@@ -120,11 +114,7 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
     if saved.any(|it| it[1] == it[2]) {
         return Some(Misreading::ExpandedTooEarly);
     }
-    if TIMED_INTO_FILE
-        .find_iter(text)
-        .any(|it| !it.as_str().contains("/dev/null"))
-        && !needs_bash(text)
-    {
+    if redirects_timed_errors(text) && !needs_bash(text) {
         return Some(Misreading::TimedIntoFile);
     }
     if SEVERAL_PROCESSES.is_match(text) {

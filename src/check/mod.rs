@@ -48,6 +48,7 @@ mod number_origin;
 mod numbers;
 mod observed;
 mod origin;
+mod output_files;
 mod passed_command;
 mod pasted_escapes;
 mod pattern;
@@ -69,6 +70,7 @@ mod symbol_table;
 mod text_edges;
 mod types;
 mod uses;
+mod value_flow;
 mod value_source;
 mod verdicts;
 mod visibility;
@@ -342,6 +344,7 @@ fn make_program(
         doubts_rows: learned.doubts_rows,
         refusals: learned.refusals,
         exceptions: learned.exceptions,
+        spared_files: learned.spared_files,
         nonempty: learned.nonempty,
         file_parameters: learned.file_parameters,
         typed_variables: learned.typed_variables,

@@ -334,7 +334,7 @@ impl Checker<'_, '_> {
             _ => None,
         };
         let edges = super::text_edges::find_edges(self, &written.node);
-        self.scope.flow.paths.add_source(name.span, written.span);
+        self.scope.flow.sources.add(name.span, written.span);
         self.bind_words(name, kind, role, words);
         if let Some(binding) = self.scope.newest() {
             (binding.is_listed, binding.known_texts, binding.turn) = (is_listed, known_texts, turn);

@@ -77,13 +77,13 @@ impl Checker<'_, '_> {
                         .positional
                         .iter()
                         .any(|it| constant_text(&it.node).as_deref() == Some("/"));
-                    let Expression::List(items) = &source.node else {
-                        continue;
-                    };
                     if !is_path {
                         continue;
                     }
-                    super::removed_paths::note_joined(self, items);
+                    super::removed_paths::note_joined(self, source);
+                    let Expression::List(items) = &source.node else {
+                        continue;
+                    };
                     let is_measured = |it: &&Spanned<Expression>| matches!(&it.node, Expression::Variable(it) if self.provenance(it) == Provenance::Measured);
                     if let Some(item) = items.iter().find(is_measured) {
                         self.warn_misleading(Misreading::EmptyInJoinedPath, item.span);

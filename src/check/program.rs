@@ -81,6 +81,8 @@ pub struct Program {
     pub(crate) refusals: BTreeSet<Span>,
     /// The operands that name the one item which a loop spares.
     pub(crate) exceptions: BTreeSet<Span>,
+    /// The same, also for several items, in a loop that removes the others.
+    pub(crate) spared_files: BTreeSet<Span>,
     /// The measured texts that are unknown if they are empty.
     pub(crate) nonempty: BTreeMap<Span, (EmptyMeaning, String)>,
     /// Where a parameter names a file for `rm` and its like.

@@ -1,63 +1,100 @@
-//! Finds the values that make a command remove another folder if they are empty.
+//! Follows the paths that commands remove back to where they are written, through names, filters, rows and calls.
 //!
-//! A measured one stops the run beside any `/`. Any other may be empty on purpose, so it counts only if its path can
-//! reach a removal. The search follows names and not types, so no filter, row or call hides the way.
+//! A measured value stops the run if it is empty beside any `/`. Other values may be empty on purpose, so they count only
+//! in such a path. The search also shows which loops go through files.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::sync::LazyLock;
+
+use regex::Regex;
 
 use super::checker::Checker;
-use super::empty_values::require_text;
+use super::empty_values::{known_texts, require_text};
 use super::error::misleading::Misreading;
+use super::given::parts_given_to;
 use super::listed_words::constant_text;
 use super::program::EmptyMeaning;
 use super::scope::{Provenance, Role};
+use super::value_flow::{inside, references};
 use crate::diagnostic::{Span, Spanned};
-use crate::syntax::{Expression, Template, TemplatePart, Variable};
+use crate::syntax::{CommandCall, Expression, Template, TemplatePart, Variable};
 use crate::value::{Placement, Type};
 
-/// Names are identified by the span of their declaration.
+static REMOVAL: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"(^|[\s|(`'"\\]|bin/)(rm|mv)\s|\s-delete\b|\s--delete"#).expect("it is tested")
+});
+
+/// The start of a statement that may decide what a later one removes.
+static PREPARATION: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"^[\s({]*((do|then|else)\s+)?(\w+=|(cd|export|for|local|pushd|set)\s)").expect("it is tested")
+});
+
 #[derive(Debug, Default)]
 pub(super) struct PathFlow {
-    /// Where the value of a name is written: after its `=`, in the body of a fact, or at each call.
-    sources: HashMap<Span, Vec<Span>>,
-    /// The values in commands that remove something.
-    removed: Vec<Span>,
+    /// The values that are removed, by the names that a test has shown not to be empty there.
+    removed: BTreeMap<Vec<String>, BTreeSet<Span>>,
     components: BTreeMap<Span, PathComponent>,
     /// The parameters that get a text which is known to be empty.
     emptied: HashSet<Span>,
+    /// For each loop or `where`, the operands with which it compares its item in order to spare one.
+    spared: BTreeMap<Span, Vec<Span>>,
 }
 
-/// A value that is a name in a path.
-#[derive(Debug)]
+/// A value in a path.
+#[derive(Debug, Default)]
 struct PathComponent {
+    /// Its own name, and those of the parameters that it is.
+    names: Vec<String>,
     /// The value, if it is an item of a list and not a part of a text.
     item: Option<Variable>,
     /// Its declaration, if it is a parameter of a verb, guard or fact.
     parameter: Option<Span>,
+    /// The parameters of the runbook that it may be.
+    given: Vec<String>,
     is_known_empty: bool,
-    /// Whether only the run can tell that it is empty.
+    /// Whether only the run can tell that it is empty, and the path then names the folder above.
     needs_test: bool,
 }
 
+/// How much of a path a value is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Extent {
+    /// As in `$root/etc`, where it is often empty on purpose.
+    Root,
+    WholeName,
+    PartOfName,
+}
+
 impl PathFlow {
-    pub(super) fn add_source(&mut self, declared: Span, written: Span) {
-        self.sources.entry(declared).or_default().push(written);
+    /// `place` is the declaration of a loop's variable, or lies in the condition of a `where`.
+    pub(super) fn add_spared(&mut self, place: Span, operand: Span) {
+        self.spared.entry(place).or_default().push(operand);
     }
 
-    /// Whether a value is both a name in a path and a part of a command that removes something.
+    /// Whether a value stands in a path that its own command removes.
     pub(super) fn removes_component(&self, at: Span) -> bool {
-        self.components.contains_key(&at) && self.removed.contains(&at)
+        self.components.contains_key(&at) && self.removed.values().any(|it| it.contains(&at))
     }
 }
 
 pub(super) fn note_argument(checker: &mut Checker<'_, '_>, argument: &Spanned<Expression>, parameter: Span) {
-    let is_empty = match &argument.node {
-        Expression::Variable(variable) => is_known_empty(checker, variable),
-        other => constant_text(other).is_some_and(|it| it.is_empty()),
-    };
-    let paths = &mut checker.scope.flow.paths;
-    paths.add_source(parameter, argument.span);
-    paths.emptied.extend(is_empty.then_some(parameter));
+    let is_empty = has_empty_text(checker, &argument.node);
+    checker
+        .scope
+        .flow
+        .paths
+        .emptied
+        .extend(is_empty.then_some(parameter));
+}
+
+/// A call that passes `rm` as one argument may remove the others.
+pub(super) fn note_passed_removal(checker: &mut Checker<'_, '_>, arguments: &[(Span, &Spanned<Expression>)]) {
+    let mut texts = arguments.iter().filter_map(|(_, it)| constant_text(&it.node));
+    if texts.any(|it| REMOVAL.is_match(&format!("{it} "))) {
+        arguments
+            .iter()
+            .for_each(|(_, it)| note_removed(checker, it.span));
+    }
 }
 
 pub(super) fn note_command(
@@ -65,51 +102,110 @@ pub(super) fn note_command(
     command: &Template,
     placements: &[(Span, Placement)],
 ) {
-    let text = command.with_placeholder("x");
-    let mut words = text.split(|it: char| it.is_whitespace() || ";&|(`'\"".contains(it));
-    let removes =
-        words.any(|it| it == "rm" || it.ends_with("bin/rm") || it == "-delete" || it.starts_with("--delete"));
+    let (text, offsets) = with_programs(checker, command);
+    let removes = REMOVAL.is_match(&text);
+    // A pipe stays together, because `xargs rm` removes what the parts before it print.
+    let text = text.replace("&&", "\n\n").replace("||", "\n\n");
     for (index, part) in command.parts.iter().enumerate() {
         let (TemplatePart::Variable(variable), Some((_, placement))) =
             (&part.node, placements.iter().find(|(at, _)| *at == part.span))
         else {
             continue;
         };
-        checker
-            .scope
-            .flow
-            .paths
-            .removed
-            .extend(removes.then_some(part.span));
-        let (follows_folder, is_root) = place_of(checker, command, index);
-        if (placement.needs_text || follows_folder) && (!is_root || (removes && placement.names_file)) {
-            note_component(checker, variable, part.span, is_root);
+        let start = text[..offsets[index]].rfind([';', '\n']).map_or(0, |it| it + 1);
+        let statement = text[start..].split([';', '\n']).next().unwrap_or_default();
+        let is_removed = removes && (REMOVAL.is_match(statement) || PREPARATION.is_match(statement));
+        // `mv` takes away all but its last operand.
+        let is_target = statement.split_whitespace().any(|it| it == "mv")
+            && !statement[offsets[index] - start..].trim_end().contains(' ');
+        let is_removed = is_removed && !is_target;
+        if is_removed {
+            note_removed(checker, part.span);
         }
+        let is_component = match extent_of(checker, command, index) {
+            Extent::WholeName => placement.needs_text || placement.is_joined,
+            Extent::Root => is_removed && placement.needs_text,
+            // A verb may well take an optional prefix.
+            Extent::PartOfName => {
+                is_removed && placement.needs_text && checker.provenance(variable) != Provenance::Measured
+            }
+        };
+        if is_component {
+            note_component(checker, variable, part.span, extent_of(checker, command, index));
+        }
+    }
+}
+
+/// Notes the `input=` of a command such as `xargs rm`.
+pub(super) fn note_input(checker: &mut Checker<'_, '_>, call: &CommandCall, input: Span) {
+    if let Expression::Text(command) = &call.command.node
+        && REMOVAL.is_match(&with_programs(checker, command).0)
+    {
+        note_removed(checker, input);
     }
 }
 
 pub(super) fn note_text(checker: &mut Checker<'_, '_>, text: &Template) {
-    for (index, part) in text.parts.iter().enumerate() {
+    for (index, part) in text.parts.iter().enumerate().filter(|_| text.parts.len() > 1) {
         let TemplatePart::Variable(variable) = &part.node else {
             continue;
         };
-        let (follows_folder, is_root) = place_of(checker, text, index);
-        if follows_folder || text_at(text, index + 1).starts_with(['/', '*']) {
-            note_component(checker, variable, part.span, is_root);
+        let extent = extent_of(checker, text, index);
+        let ends_name = index + 1 == text.parts.len() || text_at(text, index + 1).starts_with(['/', '*']);
+        if extent != Extent::PartOfName || ends_name {
+            note_component(checker, variable, part.span, extent);
         }
     }
 }
 
-/// The same for the items of `[…] | join "/"`.
-pub(super) fn note_joined(checker: &mut Checker<'_, '_>, items: &[Spanned<Expression>]) {
-    for (index, item) in items.iter().enumerate() {
+/// The same for the list of `| join "/"`.
+pub(super) fn note_joined(checker: &mut Checker<'_, '_>, list: &Spanned<Expression>) {
+    if known_texts(checker, &list.node).iter().any(String::is_empty) {
+        let component = PathComponent {
+            is_known_empty: true,
+            ..PathComponent::default()
+        };
+        checker.scope.flow.paths.components.insert(list.span, component);
+        return;
+    }
+    let Expression::List(items) = &list.node else {
+        return;
+    };
+    for item in items.iter().skip(1) {
         if let Expression::Variable(variable) = &item.node {
-            note_component(checker, variable, item.span, index == 0);
+            note_component(checker, variable, item.span, Extent::WholeName);
             if let Some(component) = checker.scope.flow.paths.components.get_mut(&item.span) {
                 component.item = Some(variable.clone());
             }
         }
     }
+}
+
+fn note_removed(checker: &mut Checker<'_, '_>, at: Span) {
+    let tested = checker.scope.filled.clone();
+    checker
+        .scope
+        .flow
+        .paths
+        .removed
+        .entry(tested)
+        .or_default()
+        .insert(at);
+}
+
+/// The text of a command, in which a value that may be `rm` stands as that, and where each part begins.
+fn with_programs(checker: &Checker<'_, '_>, command: &Template) -> (String, Vec<usize>) {
+    let (mut text, mut offsets) = (String::new(), Vec::new());
+    let removes = |program: &String| REMOVAL.is_match(&format!("{program} "));
+    for part in &command.parts {
+        offsets.push(text.len());
+        text += match &part.node {
+            TemplatePart::Text(written) => written,
+            TemplatePart::Variable(variable) if checker.texts_of(variable).iter().any(removes) => "rm",
+            TemplatePart::Variable(_) => "x",
+        };
+    }
+    (text + " ", offsets)
 }
 
 fn text_at(template: &Template, index: usize) -> &str {
@@ -119,79 +215,104 @@ fn text_at(template: &Template, index: usize) -> &str {
     }
 }
 
-/// Whether a value follows a `/`, and whether it is a root as in `$root/etc`, which is often empty on purpose.
-fn place_of(checker: &Checker<'_, '_>, template: &Template, index: usize) -> (bool, bool) {
-    let follows_folder = match index.checked_sub(1).map(|it| &template.parts[it].node) {
-        Some(TemplatePart::Text(text)) => text.ends_with('/'),
-        Some(TemplatePart::Variable(other)) => checker.texts_of(other).iter().any(|it| it.ends_with('/')),
-        None => false,
+fn extent_of(checker: &Checker<'_, '_>, template: &Template, index: usize) -> Extent {
+    let (follows_folder, begins_word) = match index.checked_sub(1).map(|it| &template.parts[it].node) {
+        Some(TemplatePart::Text(text)) => (text.ends_with('/'), text.ends_with([' ', '\t', '\n', '='])),
+        Some(TemplatePart::Variable(other)) => {
+            (checker.texts_of(other).iter().any(|it| it.ends_with('/')), false)
+        }
+        None => (false, true),
     };
-    let Some(rest) = text_at(template, index + 1).strip_prefix('/') else {
-        return (follows_folder, false);
+    let after = text_at(template, index + 1);
+    let begins_name = |rest: &str, next: usize| match rest.chars().next() {
+        Some(letter) => !letter.is_whitespace() && !"/*;&|)".contains(letter),
+        None => next < template.parts.len(),
     };
-    let has_name = match rest.chars().next() {
-        Some(letter) => !letter.is_whitespace() && !"*;&|".contains(letter),
-        None => index + 2 < template.parts.len(),
-    };
-    (follows_folder, has_name && !follows_folder)
+    let is_root = after
+        .strip_prefix('/')
+        .is_some_and(|it| begins_name(it, index + 2));
+    if begins_word && is_root {
+        return Extent::Root;
+    }
+    let has_folder = follows_folder || (begins_word && after.starts_with(['/', '*']));
+    if has_folder && !begins_name(after, index + 1) {
+        return Extent::WholeName;
+    }
+    Extent::PartOfName
 }
 
-fn is_known_empty(checker: &Checker<'_, '_>, variable: &Variable) -> bool {
-    !checker.scope.filled.contains(&variable.full_name())
-        && checker.texts_of(variable).iter().any(String::is_empty)
+fn has_empty_text(checker: &Checker<'_, '_>, written: &Expression) -> bool {
+    let is_tested =
+        matches!(written, Expression::Variable(it) if checker.scope.filled.contains(&it.full_name()));
+    let mut texts = known_texts(checker, written)
+        .into_iter()
+        .chain(constant_text(written));
+    !is_tested && texts.any(|it| it.is_empty())
 }
 
-fn note_component(checker: &mut Checker<'_, '_>, variable: &Variable, at: Span, is_root: bool) {
-    if checker.scope.filled.contains(&variable.full_name()) {
+fn note_component(checker: &mut Checker<'_, '_>, variable: &Variable, at: Span, extent: Extent) {
+    let name = variable.full_name();
+    if checker.scope.filled.contains(&name) {
         return;
     }
     let is_measured = checker.provenance(variable) == Provenance::Measured;
     let binding = checker.scope.get(&variable.name.node);
-    let parameter = binding.filter(|it| it.role == Role::Parameter && is_measured);
-    // A runbook's own parameter draws a warning when it is given.
+    let parameter =
+        binding.filter(|it| it.role == Role::Parameter && is_measured && extent != Extent::PartOfName);
     let is_derived = binding.is_some_and(|it| it.role != Role::Parameter && !is_measured)
         && checker.known_words(variable).is_none();
     let may_be_text = binding.is_some_and(|it| {
         !it.may_be_empty && matches!(it.kind, Type::String | Type::Path | Type::Any | Type::Row(_))
     });
+    let mut given = parts_given_to(variable, &checker.scope);
+    given.retain(|it| it.is_whole && !it.is_cell);
+    // A parameter draws a warning when it is given.
+    let is_derived = is_derived && given.is_empty();
     let component = PathComponent {
+        names: given.iter().map(|it| it.name.clone()).chain([name]).collect(),
         item: None,
         parameter: parameter.map(|it| it.span),
-        is_known_empty: is_known_empty(checker, variable)
+        given: given
+            .into_iter()
+            .filter(|it| !it.may_be_empty)
+            .map(|it| it.name)
+            .collect(),
+        is_known_empty: checker.texts_of(variable).iter().any(String::is_empty)
             || parameter.is_some_and(|it| it.default.as_deref() == Some("")),
-        needs_test: (is_derived || parameter.is_some()) && may_be_text && !is_root,
+        needs_test: (is_derived || parameter.is_some()) && may_be_text && extent == Extent::WholeName,
     };
     checker.scope.flow.paths.components.insert(at, component);
 }
 
-/// Warns of each name in a removed path that is known to be empty, and has the run test those that only it knows.
+/// Warns of each value in a removed path that is known to be empty, and has the run test those that only it knows.
 pub(super) fn judge_removed_paths(checker: &mut Checker<'_, '_>) {
-    let mut paths = std::mem::take(&mut checker.scope.flow.paths);
+    let paths = std::mem::take(&mut checker.scope.flow.paths);
     if paths.removed.is_empty() {
         return;
     }
-    let references = checker.learned.seen.references.iter();
-    let mut references = BTreeMap::from_iter(references.map(|it| (it.at, it.declared)));
+    let references = references(checker);
     let mut found = BTreeMap::new();
-    while let Some(written) = paths.removed.pop() {
-        let inside = Span::new(written.start, written.start)..Span::new(written.end, written.end);
-        found.extend(paths.components.extract_if(inside.clone(), |_, _| true));
-        for (_, declared) in references.extract_if(inside, |_, _| true) {
-            paths
-                .removed
-                .extend(paths.sources.remove(&declared).unwrap_or_default());
+    for (tested, removed) in &paths.removed {
+        let removed = removed.iter().copied().collect();
+        for written in checker.scope.flow.sources.behind(removed, &references) {
+            let components = paths.components.range(inside(written));
+            found.extend(components.filter(|(_, it)| !it.names.iter().any(|it| tested.contains(it))));
+            let spared = paths.spared.range(inside(written)).flat_map(|(_, it)| it);
+            checker.learned.spared_files.extend(spared);
         }
     }
-    for (at, component) in found {
+    for (&at, component) in found {
+        let given = component.given.iter().map(|name| (name.clone(), at, true));
+        checker.learned.path_parameters.extend(given);
         if component.is_known_empty || component.parameter.is_some_and(|it| paths.emptied.contains(&it)) {
             checker
                 .findings
                 .push_overridable(Misreading::EmptyInRemoval.at(at));
             continue;
         }
-        match component.item {
+        match &component.item {
             _ if !component.needs_test => {}
-            Some(item) => require_text(checker, &item, EmptyMeaning::WidensText),
+            Some(item) => require_text(checker, item, EmptyMeaning::WidensText),
             None => checker.learned.placements.entry(at).or_default().needs_text = true,
         }
     }

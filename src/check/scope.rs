@@ -98,6 +98,8 @@ pub(super) struct GivenPart {
     pub(super) may_be_empty: bool,
     pub(super) is_first: bool,
     pub(super) is_whole: bool,
+    /// Whether it came through a row, whose other cells the value may be instead.
+    pub(super) is_cell: bool,
 }
 
 /// Where a value comes from. The author has seen what is written, and nobody has seen what is measured.

@@ -150,7 +150,7 @@ impl Definitions<'_> {
                             return Some((Misreading::SkippedPairs, filter.span));
                         }
                         "match" | "pairs" => return None,
-                        "columns" if filter.node.or_none && is_counted && !is_narrowed => {
+                        "columns" | "csv" if filter.node.or_none && is_counted && !is_narrowed => {
                             return Some((Misreading::LoneHeader, filter.span));
                         }
                         "where" => {
@@ -165,12 +165,27 @@ impl Definitions<'_> {
                         _ => {}
                     }
                 }
+                if is_counted
+                    && !is_narrowed
+                    && let Some(at) = self.find_optional_table(source, names)
+                {
+                    return Some((Misreading::LoneHeader, at));
+                }
                 let found = self.find_template(source, needs_all, names);
                 // A `where` picks the keys that matter.
                 found.filter(|(kind, _)| !(is_narrowed && matches!(kind, Misreading::SkippedPairs)))
             }
             _ => self.find_template(self.behind(value, names)?, needs_all, names),
         }
+    }
+
+    /// The `columns or none` or `csv or none` that a name stands for.
+    fn find_optional_table(&self, value: &Spanned<Expression>, names: &Cell<usize>) -> Option<Span> {
+        let Expression::Pipeline { source, filters } = &value.node else {
+            return self.find_optional_table(self.behind(value, names)?, names);
+        };
+        let last = filters.last().filter(|_| constant_text(&source.node).is_none())?;
+        (last.node.or_none && ["columns", "csv"].contains(&last.node.name.node.as_str())).then_some(last.span)
     }
 }
 

@@ -40,7 +40,9 @@ pub(super) fn find_edges(checker: &Checker<'_, '_>, written: &Expression) -> Vec
                 let Some(TemplatePart::Variable(variable)) = part.map(|it| &it.node) else {
                     continue;
                 };
-                found.extend(edges_of(checker, variable).into_iter().filter(|it| it.0 == edge));
+                let is_kept =
+                    |it: &(Edge, EdgeValue)| it.0 == edge && !matches!(it.1, EdgeValue::Unmeasured(_));
+                found.extend(edges_of(checker, variable).into_iter().filter(is_kept));
                 let binding = checker.scope.get(&variable.name.node);
                 let Some(binding) = binding.filter(|_| template.parts.len() > 1) else {
                     continue;

@@ -2,7 +2,7 @@ use std::sync::Arc;
 
 use super::describe::{describe, describe_compared, describe_demand, describe_quantifier};
 use super::sieve::Sieve;
-use super::spared::unless_nearly_spared;
+use super::spared::{unless_among_lines, unless_same_file};
 use super::{Ask, Context, EvaluateError, Frame, Polarity, Reply, Stop};
 use crate::diagnostic::Spanned;
 use crate::guard::Verdict;
@@ -55,9 +55,14 @@ impl Context<'_> {
                     }
                 }
                 if self.program.exceptions.contains(&right.span) {
-                    two = unless_nearly_spared(two, &one);
+                    two = unless_among_lines(two, &one);
                 } else if self.program.exceptions.contains(&left.span) {
-                    one = unless_nearly_spared(one, &two);
+                    one = unless_among_lines(one, &two);
+                }
+                if self.program.spared_files.contains(&right.span) {
+                    two = unless_same_file(two, &one);
+                } else if self.program.spared_files.contains(&left.span) {
+                    one = unless_same_file(one, &two);
                 }
                 self.compare_at(&one, operator.node, &two, polarity, written.span)
             }

@@ -172,6 +172,29 @@ pub(crate) fn may_evaluate_braces(text: &str) -> bool {
     text.contains("eval ") && COMPUTED.is_match(text) && BRACES.is_match(text)
 }
 
+/// Whether a command after `time` redirects its errors. dash starts the program `time`, whose report then follows them.
+pub(crate) fn redirects_timed_errors(text: &str) -> bool {
+    let (true, Ok(body)) = (text.contains("time"), parse_strictly(text)) else {
+        return false;
+    };
+    all_statements(&body).into_iter().any(|(statement, _)| {
+        let Command::Compound(CompoundCommand::Time(time)) = &statement.command else {
+            return false;
+        };
+        let Some(mut timed) = time.command.as_deref() else {
+            return false;
+        };
+        while let Command::Binary(binary) = &timed.command {
+            timed = &binary.left;
+        }
+        let redirects = || statement.redirects.iter().chain(&timed.redirects);
+        // Only the program takes options.
+        redirects().any(|it| it.fd == Some(2))
+            && !redirects().any(|it| it.span.slice(text).contains("/dev/null"))
+            && !timed.span.slice(text).starts_with('-')
+    })
+}
+
 /// Whether a statement is valid in dash, but has another result there for some data.
 fn may_differ_in_dash(statement: &Stmt, source: &str) -> bool {
     let name = program_name(statement, source).unwrap_or_default();

@@ -41,7 +41,7 @@ mod variables;
 
 pub(crate) use acting::{find_change, find_unseen_statements, operands};
 pub(crate) use background::has_unawaited_output;
-pub(crate) use bash::{BASH_TEXT, may_evaluate_braces, needs_bash};
+pub(crate) use bash::{BASH_TEXT, may_evaluate_braces, needs_bash, redirects_timed_errors};
 pub(crate) use behind::{SSH_VALUED, WrappedCommand, behind, own_name};
 pub(crate) use clients::{ClientRule, names_client};
 pub(crate) use disruption::{Disruption, Opacity, find_disruptions, installs, opacity, upgrades};

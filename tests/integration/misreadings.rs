@@ -10,6 +10,11 @@ use crate::support::program;
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
     (
+        "20240101full\n20240102incr",
+        r#"$v | lines | max"#,
+        Some("[20240102incr]"),
+    ),
+    (
         "3",
         r#"(($v | match "{n: int}" | get n | only) * 100.0 / 400000000)"#,
         Some("[0.00000075]"),
@@ -1150,14 +1155,6 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
-        r#"on a < let cur = probe "echo r/2"; for d in [1 2] < if $d not in [$cur 1] < run "save $d" > > >"#,
-        None,
-    ),
-    (
-        r#"on a < let cur = probe "echo r/2"; for d in [2 3] < if $d not in [$cur 2] < run "save $d" > > >"#,
-        Some("[3]"),
-    ),
-    (
         r#"on a < if succeeds "declare -r f=cluster.toml && cat \$f | cmp -s - \$f" < run "save x" > >"#,
         Some("[x]"),
     ),
@@ -1184,26 +1181,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
         r#"on a < run "time X=1 printenv X >timed-variable && xargs save <timed-variable" >"#,
         Some("[1]"),
-    ),
-    (
-        r#"on a < let cur = probe "echo /r/2/"; for d in (probe "echo /r/2" | lines) < if $d is not $cur < run "save $d" > > >"#,
-        None,
-    ),
-    (
-        r#"on a < let cur = probe "echo r/2"; for d in (probe "echo 2" | lines) < if $d is not $cur < run "save $d" > > >"#,
-        None,
-    ),
-    (
-        r#"on a < let cur = probe "echo 2"; for d in (probe "echo ./2" | lines) < if $d is not $cur < run "save $d" > > >"#,
-        None,
-    ),
-    (
-        r#"on a < let cur = probe "echo main"; for d in (probe "echo old/main" | lines) < if $d is not $cur < run "save $d" > > >"#,
-        Some("[old/main]"),
-    ),
-    (
-        r#"on a < let cur = probe "echo /r/12"; for d in (probe "echo 2" | lines) < if $d is not $cur < run "save $d" > > >"#,
-        Some("[2]"),
     ),
     (
         r#"on a < run "cat > aliases.sh" input="alias keep='save x'\n"; run "set -e\n. ./aliases.sh\nkeep" >"#,
@@ -4100,6 +4077,22 @@ fn each_host_gets_its_own_local_probe() {
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
     (
+        r#"let all = $v | columns or none; require (($all | count) is 0)"#,
+        r#"let all = $v | columns or none; show ($all | count)"#,
+    ),
+    (
+        r#"require (($v | csv or none | count) is 0)"#,
+        r#"require (($v | csv | count) is 1)"#,
+    ),
+    (
+        r#"for d in [x y] < run "dump $d" output-file="${node}.sql" >"#,
+        r#"for d in [x y] < run "dump $d" output-file="${node}-${d}.sql" >"#,
+    ),
+    (
+        r#"run "time -p sort a 2>>errors""#,
+        r#"run "( time sort a ) 2>errors""#,
+    ),
+    (
         r#"show (probe "time sort a 2>&1 | wc -l")"#,
         r#"show (probe "{ time sort a; } 2>&1 | wc -l")"#,
     ),
@@ -4883,6 +4876,14 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"param dir: path = "d"; on web < run "dump" output-file="$dir/all.sql" >"#,
+        r#"param dir: path = "d"; on web < let id = probe "id -u"; run "dump" output-file="$dir/${id}.sql" >"#,
+    ),
+    (
+        r#"fact busy: bool < on any web < succeeds "test -e lock" > >; require (not busy)"#,
+        r#"fact busy: bool < succeeds "test -e lock" >; on web < require (not busy) >"#,
+    ),
+    (
         "verb lock < run \"touch l\"; finally < run \"rm l\" > >\non a < lock; run \"true\" >",
         "verb lock < undo with caller; run \"touch l\"; finally < run \"rm l\" > >\non a < lock; run \"true\" >",
     ),
@@ -5274,4 +5275,39 @@ fn script_warns_of_a_command_that_it_cannot_check() {
         let found = (ran.status.code(), !ran.stderr.is_empty());
         assert_eq!(found, (Some(0), warns), "{runbook}: {}", told(&ran));
     }
+}
+
+#[test]
+fn program_for_a_shell_is_judged_wherever_it_is_written() {
+    let host = Host::new("dash", Way::Run);
+    let ways = [
+        "on a < let v = probe \"id\"; show $v; run SHELL input=TEXT >",
+        "on a < let v = probe \"id\"; show $v; run SHELL input=(TEXT) >",
+        "on a < let v = probe \"id\"; show $v; let s = TEXT; run SHELL input=$s >",
+        "on a < let v = probe \"id\"; show $v; for s in [TEXT] < run SHELL input=$s > >",
+        "verb send(s: string) < run SHELL input=$s >; on a < let v = probe \"id\"; show $v; send TEXT >",
+    ];
+    let shells = [
+        "sh",
+        "bash -s",
+        "bash /dev/stdin",
+        "tee log | sh",
+        "cat >job && sh job",
+    ];
+    for (way, shell) in ways.iter().flat_map(|way| shells.map(|shell| (way, shell))) {
+        for (text, code) in [
+            (r#""touch $v\n""#, Some("unquotable_value")),
+            (r#""cd old\ntouch x\n""#, Some("lost_status")),
+            (r#""set -e\ncd old\ntouch x\n""#, None),
+        ] {
+            let runbook = way
+                .replace("SHELL", &format!("\"{shell}\""))
+                .replace("TEXT", text);
+            let mut found = host.findings_of_whole(&runbook);
+            found.retain(|it| ["unquotable_value", "lost_status"].contains(&it.as_str()));
+            assert_eq!(found, code.as_slice(), "{runbook}");
+        }
+    }
+    let read = r#"on a < let v = probe "id"; let f = "d/$v"; let s = probe "cat $f"; run "sh" input=$s >"#;
+    assert_eq!(host.findings_of_whole(read), [""; 0]);
 }

@@ -2,6 +2,7 @@
 //! The file system is the judge: the neighbour of the meant folder stays, or the operator gets a warning.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt;
 
 use crate::local_host::{Host, Way, told};
 
@@ -109,6 +110,40 @@ fn empty_name_removes_no_neighbour_in_silence() {
 fn empty_name_is_reported_only_on_its_way_to_a_removal() {
     let host = Host::new("dash", Way::Run);
     for (runbook, is_reported) in [
+        (r#"param s: string = ""; on a < run "mv data/$s trash" >"#, true),
+        (r#"param s: string = ""; on a < run "mv new data/$s" >"#, false),
+        (
+            r#"param s: string = ""; verb apply(c: command, p: string) < run "$c $p" >; on a < apply "rm -r" "data/$s" >"#,
+            true,
+        ),
+        (
+            r#"param s: string = ""; on a < let p = "data/old$s"; run "rm -r $p" >"#,
+            true,
+        ),
+        (
+            r#"param s: string = ""; on a < let p = "data/$s"; let c = "rm"; run "$c -r $p" >"#,
+            true,
+        ),
+        (
+            r#"param s: string = ""; on a < let p = "data/$s"; run "xargs rm -r" input=$p >"#,
+            true,
+        ),
+        (
+            r#"param s: string = ""; on a < let l = [data $s]; let p = $l | join "/"; run "rm -r $p" >"#,
+            true,
+        ),
+        (
+            r#"param s: string = ""; on a < let p = "data/$s"; if $s is not "" < run "rm -r $p" > >"#,
+            false,
+        ),
+        (
+            r#"param s: string = ""; on a < let t = $s | trim; run "mkdir -p data/$t && rm -f lock" >"#,
+            false,
+        ),
+        (
+            r#"verb clear(prefix: string = "") < run "rm -f data/${prefix}f" >; on a < clear >"#,
+            false,
+        ),
         (
             r#"param s: string = ""; on a < let p = "data/$s"; run "rm -r $p" >"#,
             true,
@@ -148,5 +183,48 @@ fn empty_name_is_reported_only_on_its_way_to_a_removal() {
     ] {
         let findings = host.findings_of_whole(runbook);
         assert_eq!(findings, ["misleading"][..usize::from(is_reported)], "{runbook}");
+    }
+}
+
+#[test]
+fn empty_cell_passes_where_it_widens_no_removal() {
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        for command in ["save data/${r.sub} && rm -f lock", "rm -f app${r.sub}.pid"] {
+            let ran = host.run(&format!("for r in [(row sub=\"\")] < run \"{command}\" >"));
+            assert!(ran.status.success(), "{:?} {command}: {}", host.way, told(&ran));
+        }
+    }
+}
+
+#[test]
+fn spared_file_stays_in_every_spelling() {
+    const SPELLINGS: [&str; 6] = ["2", "r/2", "r/2/", "./r/2", "../r/2", "/srv/r/2"];
+    const LOOPS: [&str; 5] = [
+        "for d in $all < if $d is not $kept < BODY > >",
+        "for d in $all < if $d is $kept < note \"kept\" > else < BODY > >",
+        "for d in $all < if $d not in [$kept x] < BODY > >",
+        "for d in $all < if ($kept | trim) is not \"$d\" < BODY > >",
+        "for d in ($all | where it is not $kept) < BODY >",
+    ];
+    let hosts = [Way::Run, Way::Script].map(|way| Host::new("dash", way));
+    let pairs = SPELLINGS
+        .iter()
+        .flat_map(|it| SPELLINGS.map(|other| (*it, other)));
+    for (index, (item, kept)) in pairs.enumerate() {
+        let host = &hosts[index % hosts.len()];
+        fs::create_dir_all(host.file("sbin")).expect("the folder is writable");
+        host.write("sbin/rm", "#!/bin/sh\nsave \"$@\"\n");
+        fs::set_permissions(host.file("sbin/rm"), fs::Permissions::from_mode(0o755)).expect("it is ours");
+        let block = format!(
+            "let kept = probe \"echo {kept}\"\nlet all = probe \"echo r/12 && echo {item}\" | lines\n{}",
+            LOOPS[index % LOOPS.len()]
+        );
+        let ran = host.run(&block.replace("BODY", r#"run "sbin/rm $d""#));
+        let removed = host.take("saved").unwrap_or_default();
+        assert!(!removed.contains(&format!("[{item}]")), "{:?} {block}", host.way);
+        assert_eq!(ran.status.success(), item == kept, "{block}: {}", told(&ran));
+        // Images and branches have slashes, too.
+        let ran = host.run(&block.replace("BODY", r#"run "fine $d""#));
+        assert!(ran.status.success(), "{block}: {}", told(&ran));
     }
 }

@@ -83,9 +83,14 @@ impl Expander<'_> {
                     }
                 }
                 if self.plan.program.exceptions.contains(&right.span) {
-                    two = format!("unless_nearly_spared({two}, {one})");
+                    two = format!("unless_among_lines({two}, {one})");
                 } else if self.plan.program.exceptions.contains(&left.span) {
-                    one = format!("unless_nearly_spared({one}, {two})");
+                    one = format!("unless_among_lines({one}, {two})");
+                }
+                if self.plan.program.spared_files.contains(&right.span) {
+                    two = format!("unless_same_file({two}, {one})");
+                } else if self.plan.program.spared_files.contains(&left.span) {
+                    one = format!("unless_same_file({one}, {two})");
                 }
                 Ok(lazily(function, &name, &one, &two))
             }

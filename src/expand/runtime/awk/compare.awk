@@ -98,28 +98,37 @@ function unless_nearly(v, written,    text, lines, count, at, place, word) {
     return v
 }
 
-# What a loop spares, or unknown if the item is only a line of it, or the same file in another spelling.
-function unless_nearly_spared(spared, v,    name, list, count, at, found) {
-    if (spared !~ /^[tpSL]/ || failed(v) || is_unknown(v)) return spared
-    name = show(v)
-    if (spared ~ /^t/ && name != "" && index(spared, "\n") && !index(name, "\n") && index("\n" substr(spared, 2) "\n", "\n" name "\n")) return "?" @spared_lines(show_line(name))
-    list = spared ~ /^L/ ? spared : list_add("L", spared)
-    count = item_count(list)
-    if (count > 100) return spared
-    for (at = count; at; at--) {
-        v = item(list, at)
-        if (!is_unknown(v) && !compare_texts(show(v), name)) return spared
-        if (v ~ /^[tpS]/ && may_be_same_file(substr(v, 2), name)) found = v
-    }
-    return found == "" ? spared : "?" @spared_path(show_line(name), show_line(substr(found, 2)))
+# The text that a loop spares, or unknown if the item is only one of its lines.
+function unless_among_lines(spared, v,    line) {
+    if (spared !~ /^t/ || !index(spared, "\n") || failed(v) || is_unknown(v)) return spared
+    line = show(v)
+    if (line == "" || index(line, "\n") || !index("\n" substr(spared, 2) "\n", "\n" line "\n")) return spared
+    return "?" @spared_lines(show_line(line))
 }
 
-# The branch old/main is not main.
-function may_be_same_file(spared, name) {
-    spared = without_last_slashes(spared)
+# The files that a loop spares, or unknown if the item may be one of them in another spelling.
+function unless_same_file(spared, v,    found) {
+    if (spared !~ /^[tpSL]/ || failed(v) || is_unknown(v) || unsure(spared) != "") return spared
+    if (spared ~ /^L/ && item_count(spared) > 100) return spared
+    found = find_same_file(spared, show(v))
+    return found ~ /^t/ ? "?" @spared_path(show_line(show(v)), show_line(substr(found, 2))) : spared
+}
+
+# "=" if a value is or lists this name, the text of its first other spelling, or nothing.
+function find_same_file(v, name,    at, one, found) {
+    if (v ~ /^L/) {
+        for (at = 1; at <= item_count(v); at++) {
+            one = find_same_file(item(v, at), name)
+            if (one == "=" || found == "") found = one
+        }
+        return found
+    }
+    if (!compare_texts(show(v), name)) return "="
+    one = without_last_slashes(show(v))
     name = without_last_slashes(name)
-    if (spared == "" || name == "") return 0
-    return ends_with_name("/" spared, name) || (name ~ /^[.\/]/ && ends_with_name(name, spared))
+    sub(/^(\.\.?\/)+/, "", one)
+    sub(/^(\.\.?\/)+/, "", name)
+    return one != "" && name != "" && (ends_with_name("/" one, name) || ends_with_name("/" name, one)) ? "t" show(v) : ""
 }
 
 # Whether a path ends with a slash and these names.
