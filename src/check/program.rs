@@ -201,6 +201,11 @@ impl EmptyMeaning {
 }
 
 impl Program {
+    /// Whether an operand names what a loop spares.
+    pub(crate) fn spares(&self, operand: Span) -> bool {
+        self.exceptions.contains(&operand) || self.spared_files.contains(&operand)
+    }
+
     /// Whether a value from JSON stands where a list would lose its brackets.
     pub(crate) fn takes_no_list(&self, template: &Template, variable: &Variable, at: Span) -> bool {
         let may_be_array = self.placements.get(&at).is_some_and(|it| it.may_be_array);
