@@ -108,7 +108,9 @@ fn needs_bash_for(text: &str, is_whole: bool) -> bool {
     };
     let statements = all_statements(&body);
     if let Some(name) = statements.iter().find_map(|(it, _)| assigned_identity(it, text)) {
-        return needs_bash_for(&text.replace(name, "OWN"), is_whole);
+        let variable = Regex::new(&format!(r"\b{name}\b")).expect("a name is a regular expression");
+        let renamed = variable.replace_all(text, "OWN");
+        return renamed != text && needs_bash_for(&renamed, is_whole);
     }
     if statements.iter().any(|(it, _)| is_bash_statement(it, text)) {
         return true;

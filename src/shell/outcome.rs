@@ -337,11 +337,21 @@ pub(super) fn part_may_fail(part: &Stmt, source: &str) -> bool {
     let inner = children(part);
     may_fail_in_pipe(part, source)
         || ends_badly(part, source)
+        || may_misprint(part, source)
         || (inner.is_empty() && REQUIRED.is_match(part.span.slice(source)))
         || match &part.command {
             Command::Binary(binary) => part_may_fail(&binary.right, source),
             _ => inner.iter().any(|it| part_may_fail(it, source)),
         }
+}
+
+/// Whether a `printf` may refuse its format as an option, or a text as a number.
+fn may_misprint(statement: &Stmt, source: &str) -> bool {
+    static FALLIBLE: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#"^['"]-|%[-+ #0-9.]*[defgioux]"#).expect("it is tested"));
+    let arguments = written_arguments(statement, source);
+    program_name(statement, source).as_deref() == Some("printf")
+        && arguments.first().is_some_and(|it| FALLIBLE.is_match(it))
 }
 
 /// Whether a part before the last one may fail for a reason of its own. A plain filter only passes its input on.

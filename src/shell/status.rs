@@ -409,7 +409,11 @@ impl<'t> Scan<'t> {
         let sees_parts = self.options.pipefail || (is_handled && self.source.contains("PIPESTATUS"));
         // The subshells of a check have no jobs.
         let lists_jobs = program_name(parts[0], self.source).as_deref() == Some("jobs");
-        let may_check = !around.is_quoted && !self.has_plain_pipes && !lists_jobs;
+        // `$!` would be the check, and no longer the last program of the pipe.
+        let needs_its_id = matches!(statement.terminator, Some(StmtTerminator::Background(_)))
+            && self.source.contains("$!")
+            && !self.source.contains("wait");
+        let may_check = !around.is_quoted && !self.has_plain_pipes && !lists_jobs && !needs_its_id;
         let is_checked = parts.windows(2).any(hides) && may_check && !sees_parts;
         for (index, part) in parts.iter().enumerate() {
             let fate = match parts.get(index + 1) {
