@@ -326,7 +326,8 @@ impl Checker<'_, '_> {
             } else if kind == Some(&Type::Node)
                 && variable.fields.is_empty()
                 && first.span.end - first.span.start == name.len() as u32 + 1
-                && nearest(field, self.inventory.variable_names()).is_some()
+                && (["address", "name"].contains(&field)
+                    || nearest(field, self.inventory.variable_names()).is_some())
             {
                 self.warn_misleading(Misreading::MistypedField, first.span.join(second.span));
             }

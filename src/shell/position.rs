@@ -308,6 +308,15 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
                 && (arguments.last() == Some(&mark.to_string().as_str())
                     // The option would take the next one for its value.
                     || arguments.windows(3).any(|it| it[0].starts_with('-') && it[1].chars().eq([mark]) && it[2].starts_with('-')));
+            // Without its target, `mv` takes the last of several sources for it. An option takes the next word.
+            let sources = arguments[..place.unwrap_or(0)]
+                .iter()
+                .filter(|it| !it.starts_with('-'));
+            placement.may_widen |= ["cp", "mv"].contains(&program.as_str())
+                && place.is_some_and(|at| at + 1 == arguments.len())
+                && (sources.clone().count() > 1 || sources.clone().any(|it| it.contains('*')));
+            placement.may_widen |= previous.is_some_and(|it| ["--exclude", "--include"].contains(it))
+                || (previous == Some(&"-t") && ["cp", "mv"].contains(&program.as_str()));
             if program == "find" {
                 placement.may_widen =
                     !placement.needs_item && starts.contains(mark) && starts.chars().all(is_mark);

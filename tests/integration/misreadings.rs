@@ -1154,6 +1154,15 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (r#"on a < run "printf '---\\n' | tee document && save x" >"#, None),
+    (
+        r#"on a < run "printf '%d\\n' 12.5G | tee number && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "set -e\nrm -f own-id\nmkfifo own-id\nseq 1 | sh -c 'echo \$\$ >own-id' &\nid=\$(cat own-id)\n[ \$id = \$! ] && save x" >"#,
+        Some("[x]"),
+    ),
     (
         r#"on a < if succeeds "declare -r f=cluster.toml && cat \$f | cmp -s - \$f" < run "save x" > >"#,
         Some("[x]"),
@@ -4076,6 +4085,15 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"let l = $v | lines; run "mv logs/*.log $l""#,
+        r#"let l = $v | lines; run "mv $l logs""#,
+    ),
+    (
+        r#"let l = $v | lines; run "tar -cf b.tar --exclude $l logs""#,
+        r#"let l = $v | lines; if ($l | count) is 1 < run "tar -cf b.tar --exclude $l logs" >"#,
+    ),
+    (r#"run "echo $node.address""#, r#"run "echo ${node.name}""#),
     (
         r#"let all = $v | columns or none; require (($all | count) is 0)"#,
         r#"let all = $v | columns or none; show ($all | count)"#,
