@@ -3,10 +3,8 @@
 use std::collections::{HashMap, HashSet};
 
 use super::command_use::CommandUse;
-use super::input::ProgramFlow;
 use super::number_origin::Edge;
-use super::removed_paths::PathFlow;
-use super::value_flow::ValueSources;
+use super::value_flow::{PathFlow, ProgramFlow, ValueSources};
 use crate::diagnostic::Span;
 
 /// What a call gives a parameter.

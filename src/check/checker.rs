@@ -562,6 +562,12 @@ impl Checker<'_, '_> {
         }
     }
 
+    /// Each use of a name, with its declaration.
+    pub(super) fn references(&self) -> BTreeMap<Span, Span> {
+        let references = self.learned.seen.references.iter();
+        references.map(|it| (it.at, it.declared)).collect()
+    }
+
     /// Remembers a call; what it needs is looked at when all bodies are known.
     pub(super) fn call(&mut self, to: Definition, at: Span) {
         self.learned.used.insert(to);

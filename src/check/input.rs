@@ -1,7 +1,5 @@
 //! Judges the `input=` of a command.
 
-use std::collections::BTreeMap;
-
 use super::checker::Checker;
 use super::command_findings::lost_in_second_shell;
 use super::command_use::CommandUse;
@@ -12,7 +10,7 @@ use super::number_origin::Origin;
 use super::passed_command::judge_use;
 use super::program::EmptyMeaning;
 use super::scope::Provenance;
-use super::value_flow::{inside, references};
+use super::value_flow::inside;
 use crate::diagnostic::Span;
 use crate::shell::{CommandText, LossKind, reads_program};
 use crate::syntax::{CommandCall, Expression, Template, TemplatePart, Variable};
@@ -215,16 +213,6 @@ fn find_unquoted(checker: &Checker<'_, '_>, variable: &Variable, at: Span) -> Op
     })
 }
 
-/// What it takes to judge a program that is written elsewhere than in its `input=`.
-#[derive(Debug, Default)]
-pub(super) struct ProgramFlow {
-    inputs: Vec<Span>,
-    /// Each text, with the warning for its first value that a shell would split.
-    texts: BTreeMap<Span, (Template, Option<ShellWarning>)>,
-    /// What a command prints is not made of the values in it.
-    pub(super) commands: Vec<Span>,
-}
-
 pub(super) fn note_text(checker: &mut Checker<'_, '_>, text: &Template) {
     let (Some(first), Some(last), false) = (text.parts.first(), text.parts.last(), checker.is_built_in)
     else {
@@ -246,7 +234,7 @@ pub(super) fn judge_named_programs(checker: &mut Checker<'_, '_>) {
     if programs.inputs.is_empty() {
         return;
     }
-    let mut references = references(checker);
+    let mut references = checker.references();
     for command in programs.commands {
         references.extract_if(inside(command), |_, _| true).for_each(drop);
         programs

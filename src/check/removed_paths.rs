@@ -3,7 +3,7 @@
 //! A measured value stops the run if it is empty beside any `/`. Other values may be empty on purpose, so they count only
 //! in such a path. The search also shows which loops go through files.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use regex::Regex;
@@ -15,7 +15,7 @@ use super::given::parts_given_to;
 use super::listed_words::constant_text;
 use super::program::EmptyMeaning;
 use super::scope::{Provenance, Role};
-use super::value_flow::{inside, references};
+use super::value_flow::{PathComponent, inside};
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{CommandCall, Expression, Template, TemplatePart, Variable};
 use crate::value::{Placement, Type};
@@ -29,33 +29,6 @@ static PREPARATION: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"^[\s({]*((do|then|else)\s+)?(\w+=|(cd|export|for|local|pushd|set)\s)").expect("it is tested")
 });
 
-#[derive(Debug, Default)]
-pub(super) struct PathFlow {
-    /// The values that are removed, by the names that a test has shown not to be empty there.
-    removed: BTreeMap<Vec<String>, BTreeSet<Span>>,
-    components: BTreeMap<Span, PathComponent>,
-    /// The parameters that get a text which is known to be empty.
-    emptied: HashSet<Span>,
-    /// For each loop or `where`, the operands with which it compares its item in order to spare one.
-    spared: BTreeMap<Span, Vec<Span>>,
-}
-
-/// A value in a path.
-#[derive(Debug, Default)]
-struct PathComponent {
-    /// Its own name, and those of the parameters that it is.
-    names: Vec<String>,
-    /// The value, if it is an item of a list and not a part of a text.
-    item: Option<Variable>,
-    /// Its declaration, if it is a parameter of a verb, guard or fact.
-    parameter: Option<Span>,
-    /// The parameters of the runbook that it may be.
-    given: Vec<String>,
-    is_known_empty: bool,
-    /// Whether only the run can tell that it is empty, and the path then names the folder above.
-    needs_test: bool,
-}
-
 /// How much of a path a value is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Extent {
@@ -63,18 +36,6 @@ enum Extent {
     Root,
     WholeName,
     PartOfName,
-}
-
-impl PathFlow {
-    /// `place` is the declaration of a loop's variable, or lies in the condition of a `where`.
-    pub(super) fn add_spared(&mut self, place: Span, operand: Span) {
-        self.spared.entry(place).or_default().push(operand);
-    }
-
-    /// Whether a value stands in a path that its own command removes.
-    pub(super) fn removes_component(&self, at: Span) -> bool {
-        self.components.contains_key(&at) && self.removed.values().any(|it| it.contains(&at))
-    }
 }
 
 pub(super) fn note_argument(checker: &mut Checker<'_, '_>, argument: &Spanned<Expression>, parameter: Span) {
@@ -290,7 +251,7 @@ pub(super) fn judge_removed_paths(checker: &mut Checker<'_, '_>) {
     if paths.removed.is_empty() {
         return;
     }
-    let references = references(checker);
+    let references = checker.references();
     let mut found = BTreeMap::new();
     for (tested, removed) in &paths.removed {
         let removed = removed.iter().copied().collect();
