@@ -364,9 +364,19 @@ fn is_surely_before(one: &str, two: &str) -> bool {
         (0, _) | (_, 0) if month.is_match(one) && month.is_match(two) => false,
         (0, _) | (_, 0) => name.is_match(one) && name.is_match(two),
         _ if zones_may_decide(one, two) => false,
+        // ZooKeeper's `snapshot.1a00` is newer than `snapshot.9ff`.
+        _ if hex_digits(&two[same..]).is_some_and(|it| hex_digits(&one[same..]) > Some(it)) => false,
         _ if may_end_with_year(one, two, same) || size_at(one) != size_at(two) => false,
         (first, second) => first <= second && !local_date.is_match(one) && zone(one) == zone(two),
     }
+}
+
+/// The length of the word with which a text begins, if that may be a hexadecimal number.
+fn hex_digits(text: &str) -> Option<usize> {
+    let word = text.split(|it: char| !it.is_ascii_alphanumeric()).next()?;
+    word.bytes()
+        .all(|it| it.is_ascii_hexdigit())
+        .then_some(word.len())
 }
 
 /// Whether two amounts have one unit at different scales, as `900 Mbit/s` and `1.2 Gbit/s`, or `120msec` and `950usec`.
