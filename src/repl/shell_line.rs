@@ -8,7 +8,7 @@ use regex::Regex;
 use super::session::{Background, is_unfinished};
 use crate::complete::Vocabulary;
 use crate::inventory::{Inventory, NodeSet};
-use crate::shell::{is_complete, is_known_program, only_looks};
+use crate::shell::{comes_apart, is_complete, is_known_program, is_pipe, only_looks};
 
 /// Where commands go that name no nodes.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -181,7 +181,12 @@ impl ShellLine {
 
     /// Whether it is one `cd` and nothing else.
     pub fn is_cd(&self) -> bool {
-        split_word(&self.command).0 == "cd" && !self.command.contains([';', '&', '|', '#', '\n'])
+        let command = &self.command;
+        split_word(command).0 == "cd"
+            && !command.contains(['#', '\n'])
+            && !command.ends_with([';', '&'])
+            && !comes_apart(command, false)
+            && !is_pipe(command)
     }
 
     /// Whether it begins as only a command of a shell does.

@@ -7,6 +7,8 @@ use super::speech::{say, write_out};
 use super::ssh_line::find_differences;
 use super::suggest::{suggest_for_service, suggest_statement};
 use crate::report::neutralise_text;
+use crate::run::SessionState;
+use crate::value::{Value, quote};
 
 impl Conversation {
     /// Answers `on NODES` and `cd FOLDER`, which say where later commands go; whether the text is one of them.
@@ -23,25 +25,45 @@ impl Conversation {
         if !is_cd || self.session.background().accepts(text) {
             return false;
         }
-        let Some(there) = self.destination_of(&line).map(|here| here.after(&line.command)) else {
+        let Some(here) = self.destination_of(&line) else {
             return false;
         };
+        let mut there = here.after(&line.command);
         let count = self.done.len();
         self.statement(&there.probe("pwd"));
-        if self
-            .done
-            .get(count)
-            .is_some_and(|done| done.outcome == Done::WELL)
-        {
-            self.destination = Some(there);
+        if self.done.get(count).is_none_or(|done| done.outcome != Done::WELL) {
+            return true;
         }
+        // `cd $(ls -t | head -1)` would lead elsewhere once there is a newer folder.
+        if line.command.contains("$(") || line.command.contains(['`', '*', '?']) {
+            match self.shared_output() {
+                Some(folder) => there = here.after(&format!("cd {}", quote(&folder))),
+                None => say!(
+                    "warning: the folder differs between the nodes, so each later line repeats this `cd`"
+                ),
+            }
+        }
+        self.destination = Some(there);
         true
+    }
+
+    /// What the last command has printed, if that is the same on all of its nodes.
+    fn shared_output(&self) -> Option<String> {
+        let Value::Table(table) = self.session.session_state().value(SessionState::LAST)? else {
+            return None;
+        };
+        let mut outputs = table.rows.iter().filter_map(|row| row.cells.last());
+        let first = outputs.next()?;
+        outputs.all(|it| it == first).then(|| first.to_string())
     }
 
     /// Warns where a line would mean something else in the operator's shell, before it is run or offered.
     pub fn warn_of_differences(&self, text: &str) {
         for difference in find_differences(text, self.session.inventory()) {
             say!("warning: {}", neutralise_text(&difference.describe()));
+        }
+        if text.trim_start().starts_with("cd ") {
+            say!("note: each line has a new shell; only a `cd` that stands alone holds for later lines");
         }
         if text
             .split([';', '&', '|', '\n'])

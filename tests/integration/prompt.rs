@@ -691,3 +691,38 @@ fn save_keeps_guards_and_downloads_inside_a_block() {
         );
     }
 }
+
+#[test]
+fn cd_stays_in_the_folder_that_it_has_found() {
+    let folder = TempDir::new().expect("a folder");
+    let root = folder.path().display();
+    fs::create_dir_all(folder.path().join("r/1/first")).expect("the folder is writable");
+    let mut terminal = start_on_local_node(folder.path());
+    let lines = [
+        &format!("cd $(ls -d {root}/r/* | tail -n 1)"),
+        &format!(r#"on a < run "mkdir -p {root}/r/2/second" >"#),
+        "ls",
+        "let seen = $_ | get value | only",
+        &format!(r#"on a < run "touch {root}/$seen" >"#),
+        ":quit",
+    ];
+    type_lines(&mut terminal, lines.into_iter());
+    terminal.end();
+    assert!(folder.path().join("first").exists());
+}
+
+#[test]
+fn script_of_an_earlier_line_is_judged_as_in_a_runbook() {
+    let folder = TempDir::new().expect("a folder");
+    let mut terminal = start_on_local_node(folder.path());
+    let lines = [
+        r#"let name = locally < probe "echo x" >"#,
+        r#"let script = "touch $name\n""#,
+        r#"let copy = $script"#,
+        r#"on a < run "sh" input=$copy >"#,
+        ":quit",
+    ];
+    type_lines(&mut terminal, lines.into_iter());
+    let (_, screen) = terminal.end();
+    assert!(screen.contains("check::unquotable_value"), "{screen}");
+}
