@@ -43,6 +43,9 @@ impl Checker<'_, '_> {
             return;
         };
         let command = self.shell_text(command);
+        if crate::shell::reads_input_in_background(command.text()) {
+            self.warn_misleading(Misreading::InputInBackground, input.span);
+        }
         let words = Vec::from_iter(command.text().split_whitespace());
         let redirects = |sign: &str| {
             let mut pairs = words.iter().zip(words.iter().skip(1).chain([&""]));

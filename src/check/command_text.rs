@@ -10,7 +10,8 @@ use super::error::lost::{ShellWarning, Usage};
 use super::error::misleading::Misreading;
 use super::fit::name_type;
 use super::given::{begins_with_home, parts_given_to};
-use super::input::{judge_input_values, judge_program};
+use super::input::judge_input_values;
+use super::input_programs::judge_program;
 use super::listed_words::constant_text;
 use super::misleading_shell::{misread_command, misread_value};
 use super::passed_command::place_all;
@@ -51,7 +52,6 @@ impl Checker<'_, '_> {
         let outer = std::mem::replace(&mut self.usage, usage);
         self.command_value(&call.command, purpose);
         self.usage = outer;
-        self.scope.flow.programs.commands.push(call.command.span);
         judge_program(self, call);
         self.judge_input(call);
         if purpose == Purpose::Act {

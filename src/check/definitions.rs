@@ -63,7 +63,7 @@ pub(super) fn check_bodies(
         checker.learned.nonempty.remove(&at);
     }
     super::removed_paths::judge_removed_paths(&mut checker);
-    super::input::judge_named_programs(&mut checker);
+    super::input_programs::judge_named_programs(&mut checker);
     checker.learned
 }
 

@@ -1,12 +1,16 @@
 //! Passes on what is known of a value from one line of a session to the next, as between the lines of a runbook.
 
 use super::checker::Checker;
+use super::input_programs::references_outside_commands;
 use super::number_origin::Origin;
 use super::scope::{Binding, KnownValue, Role};
 use crate::diagnostic::Span;
 
 /// Stands for a `sort` on an earlier line, whose order no run has doubted.
 pub(super) const EARLIER_SORT: Span = Span { start: 0, end: 0 };
+
+/// Most texts that are kept for one name. Their number could double with each line.
+const MOST_TEXTS: usize = 100;
 
 /// Adds what earlier lines have found out to the names that they have left.
 pub(super) fn recall_values(checker: &mut Checker<'_, '_>) {
@@ -24,13 +28,17 @@ pub(super) fn recall_values(checker: &mut Checker<'_, '_>) {
         };
         scope.origins.extend(known.origin.map(|it| (span, it)));
         scope.read_tables.extend(known.is_table.then_some(span));
+        scope.flow.programs.earlier.insert(span, known.texts.clone());
     }
 }
 
 /// Keeps the values that this line has named for the later ones.
 pub(super) fn keep_values(checker: &mut Checker<'_, '_>) {
+    let references = references_outside_commands(checker);
     let scope = &checker.scope;
+    let (sources, programs) = (&scope.flow.sources, &scope.flow.programs);
     for binding in scope.iter().filter(|it| it.role == Role::Value) {
+        let texts = programs.texts_behind(sources.of(binding.span), sources, &references);
         let origin = match scope.origins.get(&binding.span) {
             Some(Origin::Ordered(_)) => Some(Origin::Ordered(EARLIER_SORT)),
             other => other.copied(),
@@ -41,6 +49,7 @@ pub(super) fn keep_values(checker: &mut Checker<'_, '_>) {
                 ..binding.clone()
             },
             origin,
+            texts: texts.into_iter().take(MOST_TEXTS).map(|(_, it)| it).collect(),
             is_table: scope.read_tables.contains(&binding.span),
         };
         checker.learned.named_values.insert(binding.name.clone(), known);

@@ -11,7 +11,7 @@ use super::findings::Findings;
 use super::hints::Hints;
 use super::listed_words::constant_text;
 use super::misleading_order::{collect_own, find_in_blocks};
-use super::output_files::fixed_ending;
+use super::output_files::{find_overwritten_in_loops, fixed_ending};
 use super::repeated_probes::find_repeated_probes;
 use super::scope::Scope;
 use super::skipped_lines::find_skipped_lines;
@@ -284,22 +284,8 @@ fn find_in_expressions(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleadin
             report_patterns(&list.node, &['[']);
         }
     }
-    for statement in find_all::<Statement>(root) {
-        if let Statement::For { name, body, .. } = statement {
-            let has_nodes = !find_all::<On>(body).is_empty();
-            let varying = [name.node.as_str(), if has_nodes { "node" } else { &name.node }];
-            let files = find_all::<CommandCall>(body)
-                .into_iter()
-                .filter_map(|it| option(it, "output-file"));
-            let texts = find_all::<TemplatePart>(body);
-            // A later step of the same turn may read it.
-            let is_named_once = |file: &str| {
-                texts.iter().filter(|it| matches!(it, TemplatePart::Text(text) if text.split([' ', '<']).any(|it| it.trim_start_matches("./") == file))).count() <= 1
-            };
-            let shared = files.filter(|it| fixed_ending(it, body, &varying).is_some_and(is_named_once));
-            found.extend(shared.map(|it| Misreading::OverwrittenInLoop.at(it.span)));
-        }
-    }
+    let overwritten = find_overwritten_in_loops(root).into_iter();
+    found.extend(overwritten.map(|it| Misreading::OverwrittenInLoop.at(it)));
     for on in find_inline::<On>(root) {
         let is_paced = |it: &&Spanned<Mode>| !on.any && it.node != Mode::InParallel;
         found.extend(

@@ -21,6 +21,7 @@ mod impact;
 mod impact_rules;
 mod implied;
 mod input;
+mod input_programs;
 mod inventory_types;
 mod late_findings;
 pub(crate) use impact::{Effect, Impact};

@@ -6,8 +6,10 @@ use super::error::{NameError, NodeError, TypeError};
 use super::fit::{fits, name_type};
 use super::given::lists_unsorted_nodes;
 use super::misleading::{report_on, uses_row};
+use super::misleading_order::collect_own;
 use super::number_origin::Origin;
 use super::numbers::origin;
+use super::output_files::calls_saving_verb;
 use super::scope::Role;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeSet};
@@ -81,6 +83,23 @@ impl Checker<'_, '_> {
             return;
         }
         report_on(on, set, self.inventory, self.findings);
+        let verbs = &self.declared.verbs;
+        let find_verb = |name: &str| {
+            let Found::One(index) = verbs.find(&self.module, name) else {
+                return None;
+            };
+            let verb = &verbs.entries[index].item;
+            let parameters = verb.parameters.iter().map(|it| it.name.as_str());
+            Some((&verb.body, parameters.collect()))
+        };
+        let mut own = Vec::new();
+        collect_own(&on.body, &mut own);
+        if !on.any
+            && set.is_some_and(|it| it.len() > 1)
+            && let Some(call) = own.iter().find(|it| calls_saving_verb(&it.node, &find_verb))
+        {
+            self.warn_misleading(Misreading::SharedOutputFile, call.span);
+        }
         let origin = match &on.nodes.node {
             NodeExpression::Expression(written) => origin(written, &self.scope),
             NodeExpression::Value(variable) => {

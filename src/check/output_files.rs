@@ -1,7 +1,84 @@
 //! Finds an `output-file=` that every node, or every turn of a loop, would overwrite.
 
-use crate::diagnostic::Spanned;
-use crate::syntax::{Block, Expression, On, Statement, TemplatePart, Variable, find_all};
+use std::collections::BTreeSet;
+
+use crate::diagnostic::{Span, Spanned};
+use crate::syntax::{
+    Block, CommandCall, Expression, On, Statement, TemplatePart, Tree, Variable, Verb, find_all,
+};
+
+/// Most calls that are followed from one verb into the next.
+const DEEPEST_CALL: usize = 3;
+
+/// The body of a verb, and the names of its parameters.
+pub(super) type VerbBody<'v> = (&'v Block, Vec<&'v str>);
+
+/// Whether a statement calls a verb that overwrites one `output-file=`, whatever its node and arguments.
+pub(super) fn calls_saving_verb<'v>(
+    statement: &Statement,
+    find_verb: &dyn Fn(&str) -> Option<VerbBody<'v>>,
+) -> bool {
+    let called = |statement: &Statement| match statement {
+        Statement::Verb(call) => Some(call.name.node.clone()),
+        _ => None,
+    };
+    let mut names = BTreeSet::from_iter(called(statement));
+    for _ in 0..DEEPEST_CALL {
+        for (body, mut varying) in std::mem::take(&mut names).iter().filter_map(|it| find_verb(it)) {
+            varying.push("node");
+            if !find_overwritten(body, &varying).is_empty() {
+                return true;
+            }
+            names.extend(find_all::<Statement>(body).into_iter().filter_map(called));
+        }
+    }
+    false
+}
+
+/// The files that each turn of a loop overwrites, and the calls that do so.
+pub(super) fn find_overwritten_in_loops(root: &dyn Tree) -> Vec<Span> {
+    let verbs = find_all::<Verb>(root);
+    let find_verb = |name: &str| {
+        let verb = verbs.iter().find(|it| it.name.node == name)?;
+        let parameters = verb.parameters.iter().map(|it| it.name.node.as_str());
+        Some((&verb.body, parameters.collect()))
+    };
+    let mut found = Vec::new();
+    for statement in find_all::<Statement>(root) {
+        let Statement::For { name, body, .. } = statement else {
+            continue;
+        };
+        let has_nodes = !find_all::<On>(body).is_empty();
+        let varying = [name.node.as_str(), if has_nodes { "node" } else { &name.node }];
+        found.extend(find_overwritten(body, &varying));
+        // A later step of the turn may read the file.
+        let last = body.last().filter(|it| calls_saving_verb(&it.node, &find_verb));
+        found.extend(last.map(|it| it.span));
+    }
+    found
+}
+
+/// The files that `body` overwrites each time it runs, unless a later step of the same turn may read them.
+fn find_overwritten(body: &Block, varying: &[&str]) -> Vec<Span> {
+    let texts = find_all::<TemplatePart>(body);
+    let is_named_once = |file: &str| {
+        let names_file = |text: &str| {
+            text.split([' ', '<'])
+                .any(|it| it.trim_start_matches("./") == file)
+        };
+        let places = texts
+            .iter()
+            .filter(|it| matches!(it, TemplatePart::Text(text) if names_file(text)));
+        places.count() <= 1
+    };
+    let mut found = Vec::new();
+    for (name, file) in find_all::<CommandCall>(body).into_iter().flat_map(|it| &it.named) {
+        if name.node == "output-file" && fixed_ending(file, body, varying).is_some_and(is_named_once) {
+            found.push(file.span);
+        }
+    }
+    found
+}
 
 /// The end of a file's name, if the name is the same each time that `body` runs. `varying` are the names that differ.
 pub(super) fn fixed_ending<'n>(

@@ -3,6 +3,7 @@ use std::sync::Arc;
 
 use super::argument_flow::ArgumentFlow;
 use super::number_origin::{Edge, EdgeValue, Origin};
+use super::value_flow::ProgramText;
 use crate::diagnostic::Span;
 use crate::syntax::{Expression, Template, TemplatePart, Variable};
 use crate::value::Type;
@@ -69,6 +70,7 @@ pub(crate) struct KnownValue {
     pub(super) binding: Binding,
     pub(super) origin: Option<Origin>,
     pub(super) is_table: bool,
+    pub(super) texts: Vec<ProgramText>,
 }
 
 impl KnownValue {

@@ -336,7 +336,7 @@ impl Checker<'_, '_> {
 
     /// Looks at the values in a text.
     pub(super) fn template(&mut self, template: &Template) {
-        super::input::note_text(self, template);
+        super::input_programs::note_text(self, template);
         self.find_fields(template);
         for part in &template.parts {
             let TemplatePart::Variable(variable) = &part.node else {

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::ops::Range;
 
-use super::error::lost::ShellWarning;
 use crate::diagnostic::Span;
-use crate::syntax::{Template, Variable};
+use crate::shell::CommandText;
+use crate::syntax::Variable;
 
 /// For each declaration, where its value is written: after its `=`, in the body of a fact, or at each call.
 #[derive(Debug, Default)]
@@ -16,6 +16,10 @@ impl ValueSources {
         self.0.entry(declared).or_default().push(written);
     }
 
+    pub(super) fn of(&self, declared: Span) -> &[Span] {
+        self.0.get(&declared).map_or(&[], Vec::as_slice)
+    }
+
     /// The given places, and the declarations and values behind the names in them.
     pub(super) fn behind(&self, mut pending: Vec<Span>, references: &BTreeMap<Span, Span>) -> Vec<Span> {
         let (mut found, mut seen) = (Vec::new(), HashSet::new());
@@ -24,7 +28,7 @@ impl ValueSources {
             for (_, declared) in references.range(inside(written)) {
                 if seen.insert(*declared) {
                     pending.push(*declared);
-                    pending.extend(self.0.get(declared).into_iter().flatten());
+                    pending.extend(self.of(*declared));
                 }
             }
         }
@@ -72,14 +76,60 @@ impl PathFlow {
     }
 }
 
-/// What it takes to judge a program that is written elsewhere than in its `input=`.
+/// What it takes to judge a program that is written elsewhere than in the `input=` of its shell.
 #[derive(Debug, Default)]
 pub(super) struct ProgramFlow {
     pub(super) inputs: Vec<Span>,
-    /// Each text, with the warning for its first value that a shell would split.
-    pub(super) texts: BTreeMap<Span, (Template, Option<ShellWarning>)>,
-    /// What a command prints is not made of the values in it.
+    /// The inputs and values that go into files, each with its file.
+    pub(super) saved_inputs: Vec<(String, Span)>,
+    pub(super) saved_values: Vec<(String, (String, Span))>,
+    /// The files that commands run as scripts.
+    pub(super) run_files: Vec<String>,
+    pub(super) texts: BTreeMap<Span, ProgramText>,
+    /// The texts behind the names from earlier lines of a session, by their declarations.
+    pub(super) earlier: HashMap<Span, Vec<ProgramText>>,
     pub(super) commands: Vec<Span>,
+}
+
+/// A text as a shell would read it.
+#[derive(Debug, Clone)]
+pub(super) struct ProgramText {
+    pub(super) text: CommandText,
+    /// The values that the shell might split, each with its name.
+    pub(super) unquoted: Vec<(String, Span)>,
+}
+
+impl ProgramFlow {
+    /// The texts that go into what is written at these places, each with where it is written.
+    pub(super) fn texts_behind(
+        &self,
+        places: &[Span],
+        sources: &ValueSources,
+        references: &BTreeMap<Span, Span>,
+    ) -> Vec<(Span, ProgramText)> {
+        let (mut own, mut earlier) = (BTreeMap::new(), Vec::new());
+        for written in sources.behind(places.to_vec(), references) {
+            own.extend(
+                self.texts
+                    .range(inside(written))
+                    .map(|(at, it)| (*at, it.clone())),
+            );
+            for text in self.earlier.get(&written).into_iter().flatten() {
+                // The places of an earlier line mean nothing in this one.
+                earlier.push((places[0], text.moved_to(places[0])));
+            }
+        }
+        own.into_iter().chain(earlier).collect()
+    }
+}
+
+impl ProgramText {
+    fn moved_to(&self, at: Span) -> ProgramText {
+        ProgramText {
+            text: self.text.moved_to(at),
+            unquoted: self.unquoted.iter().map(|(name, _)| (name.clone(), at)).collect(),
+        }
+    }
 }
 
 /// The spans that begin inside this one.

@@ -17,7 +17,7 @@ use super::bash::{in_bash, needs_bash, options_of_sh};
 use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
 use super::fate::{Fate, LossKind, Site};
 use super::outcome::{
-    compares_numbers, is_bash_test, looks_for_program, may_fail, may_fail_in_pipe, opened_file,
+    compares_numbers, is_bash_test, looks_for_program, may_fail, may_fail_in_pipe, may_misprint, opened_file,
     tells_trouble_from_no,
 };
 use super::pipefail::{Wrapping, doubts_answer, is_one_command, pipe_checks, reads_last_argument};
@@ -249,6 +249,7 @@ impl Rewriter<'_> {
         let may_not_run = match is_simple && !site.is_call && name.as_deref() != Some("") {
             true => {
                 (may_fail_in_pipe(statement, text)
+                    || may_misprint(statement, text)
                     || name.as_deref() == Some("sleep") && may_fail(statement, text))
                     && !looks_for_program(statement, text)
             }
@@ -296,8 +297,9 @@ impl Rewriter<'_> {
             tests += &format!("_qf={file}; _qo {}; ", if *writes { 'w' } else { 'r' });
         }
         let is_lost = matches!(site.fate, Fate::Lost(kind, _) if kind < LossKind::Grep);
-        let lost = if is_lost && !site.is_captured && !site.is_call && is_simple && may_fail(statement, text)
-        {
+        // `check` trusts `seq` and its like, but they too refuse a bad value.
+        let can_fail = may_not_run || may_fail(statement, text);
+        let lost = if is_lost && !site.is_captured && !site.is_call && is_simple && can_fail {
             " lost"
         } else {
             ""

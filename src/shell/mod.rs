@@ -22,6 +22,7 @@ mod letters;
 pub(crate) mod literal;
 mod looking;
 mod losses;
+mod options;
 mod outcome;
 mod pipefail;
 mod plain;
@@ -30,6 +31,7 @@ mod power;
 mod programs;
 mod read;
 mod removal;
+mod scripts;
 mod services;
 mod status;
 mod surroundings;
@@ -40,7 +42,7 @@ mod tree;
 mod variables;
 
 pub(crate) use acting::{find_change, find_unseen_statements, operands};
-pub(crate) use background::has_unawaited_output;
+pub(crate) use background::{has_unawaited_output, reads_input_in_background};
 pub(crate) use bash::{BASH_TEXT, may_evaluate_braces, needs_bash, redirects_timed_errors};
 pub(crate) use behind::{SSH_VALUED, WrappedCommand, behind, own_name};
 pub(crate) use clients::{ClientRule, names_client};
@@ -61,10 +63,12 @@ pub use power::find_power_command;
 pub(crate) use power::{is_elsewhere, reboots_now, takes_down};
 pub(crate) use programs::{ProgramCall, find_program_calls};
 pub(crate) use read::read_command;
+pub(crate) use scripts::{find_script_files, is_script};
 pub(crate) use services::{killed, managed};
 pub(crate) use text::{CommandText, NODE, UNKNOWN, is_mark};
 pub(crate) use variables::{expands_outer, expands_unset, find_outer_variables, find_unread_variables};
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -135,6 +139,8 @@ pub(crate) struct Reading {
     pub(crate) reread_values: Vec<char>,
     /// The marks of values that are the whole program of a second shell.
     pub(crate) whole_programs: Vec<char>,
+    /// The files into which the text writes values, each with what it writes.
+    files: BTreeMap<String, String>,
     /// Why no shell can read it, and where.
     pub(crate) unreadable: Option<(String, usize)>,
 }

@@ -346,7 +346,7 @@ pub(super) fn part_may_fail(part: &Stmt, source: &str) -> bool {
 }
 
 /// Whether a `printf` may refuse its format as an option, or a text as a number.
-fn may_misprint(statement: &Stmt, source: &str) -> bool {
+pub(super) fn may_misprint(statement: &Stmt, source: &str) -> bool {
     static FALLIBLE: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r#"^['"]-|%[-+ #0-9.]*[defgioux]"#).expect("it is tested"));
     let arguments = written_arguments(statement, source);
@@ -374,27 +374,6 @@ pub(super) fn ends_badly(statement: &Stmt, source: &str) -> bool {
         _ => None,
     };
     code.is_some_and(|code| !matches!(code.span.slice(source), "0" | "$?" | "\"$?\""))
-}
-
-/// Whether a `set` turns this option on or off.
-pub(super) fn set_option(statement: &Stmt, source: &str, option: &str) -> Option<bool> {
-    if program_name(statement, source)? != "set" {
-        return None;
-    }
-    let (mut sign, mut found) = (None, None);
-    for word in written_arguments(statement, source) {
-        if word == "--" {
-            break;
-        }
-        let is_group = word.starts_with(['-', '+']);
-        if is_group {
-            sign = Some(word.starts_with('-'));
-        }
-        if word == option || (is_group && option == "errexit" && word.contains('e')) {
-            found = sign;
-        }
-    }
-    found
 }
 
 /// The file that a redirection opens, as it is written, and whether it is written to. A device does not count: bash

@@ -10,23 +10,17 @@ use shuck_ast::{
 };
 
 use super::fate::{Fate, LossKind, LossyPipeline, Site, Statuses};
+use super::options::Options;
 use super::outcome::{
     counts, ends_badly, find_unfollowed, is_bash_test, is_grep, is_test, judges_json, may_fail,
     may_fail_early, may_fail_in_pipe, may_find_nothing, only_answers, part_may_fail, reads_status,
-    runs_for_each_file, set_option, waits_for_several,
+    runs_for_each_file, waits_for_several,
 };
 use super::surroundings::Surroundings;
 use super::tree::{
-    WordRole, all_statements, children, flatten, has_option, is_block, is_pipe, program_name, substitutions,
-    written_arguments,
+    WordRole, all_statements, children, expanded_names, flatten, has_option, is_block, is_pipe, program_name,
+    substitutions, written_arguments,
 };
-
-#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
-struct Options {
-    /// `set -e` or `set +e`.
-    errexit: Option<bool>,
-    pipefail: bool,
-}
 
 /// Prose that could pass for a block or an open quote. Up to 0.4 it hid a `;` from `check`, and such a text still runs.
 static MISLEADING_PROSE: LazyLock<Regex> = LazyLock::new(|| {
@@ -236,11 +230,7 @@ impl<'t> Scan<'t> {
             return;
         }
         match &statement.command {
-            Command::Simple(_) => {
-                self.options.errexit = set_option(statement, self.source, "errexit").or(self.options.errexit);
-                self.options.pipefail =
-                    set_option(statement, self.source, "pipefail").unwrap_or(self.options.pipefail);
-            }
+            Command::Simple(_) => self.options.follow(statement, self.source),
             Command::Binary(binary) if is_pipe(binary.op) => {
                 self.pipeline(statement, statement.span.start.offset(), around);
             }
@@ -402,7 +392,9 @@ impl<'t> Scan<'t> {
             // `|| exit 1` would make a failure of the SIGPIPE that `head` causes.
             let is_head = program_name(pair[1], self.source).as_deref() == Some("head");
             let may_fail = if is_head { may_fail_in_pipe } else { part_may_fail };
-            may_fail(pair[0], self.source) && (around.is_substituted || !is_grep(pair[1], self.source))
+            let may_be_unset = self.options.nounset && !expanded_names(pair[0]).is_empty();
+            (may_fail(pair[0], self.source) || may_be_unset)
+                && (around.is_substituted || !is_grep(pair[1], self.source))
         };
         // bash itself passes on the status of each part.
         let is_handled = matches!(around.fate, Fate::Handled | Fate::Ignored);
@@ -410,11 +402,16 @@ impl<'t> Scan<'t> {
         // The subshells of a check have no jobs.
         let lists_jobs = program_name(parts[0], self.source).as_deref() == Some("jobs");
         // `$!` would be the check, and no longer the last program of the pipe.
-        let needs_its_id = matches!(statement.terminator, Some(StmtTerminator::Background(_)))
-            && self.source.contains("$!")
-            && !self.source.contains("wait");
-        let may_check = !around.is_quoted && !self.has_plain_pipes && !lists_jobs && !needs_its_id;
-        let is_checked = parts.windows(2).any(hides) && may_check && !sees_parts;
+        let is_job = matches!(statement.terminator, Some(StmtTerminator::Background(_)));
+        let is_awaited = self.source.contains("wait");
+        let needs_its_id =
+            is_job && self.source.contains("$!") && (!is_awaited || self.source.contains("kill"));
+        let may_check = !around.is_quoted && !self.has_plain_pipes && !lists_jobs;
+        let needs_check = parts.windows(2).any(hides) && may_check && !sees_parts;
+        if needs_check && needs_its_id && is_awaited && self.options.errexit != Some(false) {
+            self.found.losses.entry(LossKind::Pipe).or_insert(signs[0]);
+        }
+        let is_checked = needs_check && !needs_its_id;
         for (index, part) in parts.iter().enumerate() {
             let fate = match parts.get(index + 1) {
                 Some(next) if !is_checked && !sees_parts => self.before(next, signs[index], around),

@@ -92,6 +92,13 @@ impl CommandText {
         }
     }
 
+    /// The same text, as if all of it were written at one place.
+    pub(crate) fn moved_to(&self, at: Span) -> CommandText {
+        let mut moved = self.clone();
+        moved.pieces.iter_mut().for_each(|piece| piece.at = at);
+        moved
+    }
+
     /// What the value behind a mark may be.
     pub(super) fn value(&self, mark: char) -> Option<&[String]> {
         let index = u32::from(mark).checked_sub(FIRST_MARK)?;

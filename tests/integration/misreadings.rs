@@ -9,6 +9,13 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    ("0x9000000ff\n0x1a00000001", r#"$v | lines | max"#, None),
+    ("snapshot.9ff\nsnapshot.1a00", r#"$v | lines | sort | last"#, None),
+    (
+        "snapshot.2a00\nsnapshot.1a00",
+        r#"$v | lines | max"#,
+        Some("[snapshot.2a00]"),
+    ),
     (
         "20240101full\n20240102incr",
         r#"$v | lines | max"#,
@@ -1154,6 +1161,22 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < run "set -u; echo \$NEVER_SET | tee unset-file"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let keep = probe "true"; run "mkdir -p kept/1 && for d in kept/*; do test \"\$d\" = $keep || rm -r \$d || exit 1; done"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let keep = probe "true"; run "mkdir -p kept2/1 && for d in kept2/*; do if [[ $keep != \"\${d##*/}\" ]]; then rm -r \$d || exit 1; fi; done"; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let keep = probe "echo kept3/1"; run "mkdir -p kept3/1 kept3/2 && for d in kept3/*; do test \"\$d\" = $keep || rm -r \$d || exit 1; done && save kept3/*" >"#,
+        Some("[kept3/1]"),
+    ),
     (r#"on a < run "printf '---\\n' | tee document && save x" >"#, None),
     (
         r#"on a < run "printf '%d\\n' 12.5G | tee number && save x" >"#,
@@ -4086,6 +4109,10 @@ fn each_host_gets_its_own_local_probe() {
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
     (
+        r#"run "set -e; sort | gzip > sorted.gz & wait \$!" input="b\n""#,
+        r#"run "set -e; exec 3<&0; sort <&3 > sorted & wait \$!" input="b\n""#,
+    ),
+    (
         r#"let l = $v | lines; run "mv logs/*.log $l""#,
         r#"let l = $v | lines; run "mv $l logs""#,
     ),
@@ -4894,6 +4921,14 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"verb dump < run "dump" output-file="all.sql" >; on web < dump >"#,
+        r#"verb dump < run "dump" output-file="${node}.sql" >; on web < dump >"#,
+    ),
+    (
+        r#"verb one(db: string) < run "dump $db" output-file="all.sql" >; verb dump(db: string) < one $db >; on a < for db in [x y] < dump $db > >"#,
+        r#"verb one(db: string) < run "dump $db" output-file="${db}.sql" >; verb dump(db: string) < one $db >; on a < for db in [x y] < dump $db > >"#,
+    ),
+    (
         r#"param dir: path = "d"; on web < run "dump" output-file="$dir/all.sql" >"#,
         r#"param dir: path = "d"; on web < let id = probe "id -u"; run "dump" output-file="$dir/${id}.sql" >"#,
     ),
@@ -5328,4 +5363,50 @@ fn program_for_a_shell_is_judged_wherever_it_is_written() {
     }
     let read = r#"on a < let v = probe "id"; let f = "d/$v"; let s = probe "cat $f"; run "sh" input=$s >"#;
     assert_eq!(host.findings_of_whole(read), [""; 0]);
+}
+
+#[test]
+fn value_in_a_script_that_another_step_runs_draws_a_warning() {
+    let host = Host::new("dash", Way::Run);
+    let writers = [
+        (r#"run "echo touch $v >FILE""#, true),
+        (r#"run "printf 'touch %s\\n' $v | sudo tee FILE""#, true),
+        (r#"run "cat >FILE" input="touch $v\n""#, true),
+        (r#"let s = "touch $v\n"; run "sudo tee FILE" input=$s"#, true),
+        (r#"run "install -m 755 /dev/stdin FILE" input="touch $v\n""#, true),
+        (r#"run "cat >FILE" input="touch \"$v\"\n""#, false),
+        (r#"run "printf 'touch %q\\n' $v >FILE""#, false),
+        (r#"run "echo $v >FILE""#, false),
+    ];
+    let uses = [
+        ("job", "sh job", true),
+        ("bin/job", "cd bin && ./job", true),
+        ("env", ". ./env && save", true),
+        ("job.sh", "save", true),
+        ("/etc/cron.d/job", "save", true),
+        ("job", "cat job", false),
+        ("job", "sh other job", false),
+    ];
+    for (writer, is_bare) in writers {
+        for (file, command, is_script) in uses {
+            let writer = writer.replace("FILE", file);
+            let runbook = format!("on a < let v = probe \"id\"; {writer} >; on a < run \"{command}\" >");
+            let warns = host
+                .findings_of_whole(&runbook)
+                .contains(&"unquotable_value".to_owned());
+            assert_eq!(warns, is_bare && is_script, "{runbook}");
+        }
+    }
+}
+
+#[test]
+fn pipe_in_the_background_is_checked_or_reported() {
+    let host = Host::new("dash", Way::Run);
+    for (rest, expected) in [
+        (r"wait \$!", &[][..]),
+        (r"p=\$!; trap 'kill \$p' INT; wait \$p", &["lost_status"]),
+    ] {
+        let runbook = format!("on a < run \"set -e; fine | cat >out & {rest}\" >");
+        assert_eq!(host.findings_of_whole(&runbook), expected, "{runbook}");
+    }
 }

@@ -430,6 +430,10 @@ impl Misreading {
                 "`output-file=` takes the output away, so this sees none of it",
                 "measure the output with `let`, and save it in a step of its own",
             ),
+            Self::InputInBackground => (
+                "`sh` gives a background job no input",
+                "remove the `&`, or write `exec 3<&0; JOB <&3 &`",
+            ),
             Self::TwoInputs => (
                 "a command has one standard input, and `input-file=` takes it",
                 "remove one of the two",

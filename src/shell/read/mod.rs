@@ -3,7 +3,7 @@ mod printed;
 mod word;
 
 use std::borrow::Cow;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -15,6 +15,7 @@ use shuck_ast::{
 use shuck_parser::parser::{ParseResult, Parser};
 
 use self::flow::{follow_values, learn_derived, note_values, note_written_files};
+pub(super) use self::printed::script_file;
 use self::printed::{fill_in, has_value, incoming_values, placeholder, printed, runs_output};
 use super::behind::{WrappedCommand, behind, logs_in, own_name};
 use super::letters::LookAlike;
@@ -41,7 +42,7 @@ pub(crate) fn read_command(text: &CommandText) -> Reading {
     let mut reader = Reader {
         values: text,
         names: HashMap::new(),
-        files: HashMap::new(),
+        files: BTreeMap::new(),
         folder: None,
         commands: Vec::new(),
         look_alikes: Vec::new(),
@@ -83,6 +84,7 @@ pub(crate) fn read_command(text: &CommandText) -> Reading {
         inner_texts: reader.inner_texts,
         reread_values: reader.reread_values,
         whole_programs: reader.whole_programs,
+        files: reader.files,
         unreadable: None,
     }
 }
@@ -125,7 +127,7 @@ struct Reader<'t> {
     values: &'t CommandText,
     names: HashMap<String, Variable>,
     /// The files into which the text writes values, each with what it writes.
-    files: HashMap<String, String>,
+    files: BTreeMap<String, String>,
     folder: Option<Rc<str>>,
     commands: Vec<Simple>,
     look_alikes: Vec<LookAlike>,

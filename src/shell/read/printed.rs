@@ -81,7 +81,7 @@ pub(super) fn written_values(commands: &[Simple]) -> Vec<(String, String)> {
 }
 
 /// The file that a command would run as a script.
-pub(super) fn script_file(words: &[Word]) -> Option<&str> {
+pub(in crate::shell) fn script_file(words: &[Word]) -> Option<&str> {
     let (name, arguments) = words.split_first()?;
     let file = match own_name(&name[0]) {
         "." | "source" | "sh" | "bash" | "dash" => arguments.iter().find(|it| !it[0].starts_with('-'))?,

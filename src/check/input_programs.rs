@@ -1,0 +1,206 @@
+//! Judges the texts that become a shell's program through `input=` or a file. Nothing quotes the values in them.
+
+use std::collections::BTreeMap;
+
+use super::checker::Checker;
+use super::command_findings::lost_in_second_shell;
+use super::command_use::CommandUse;
+use super::error::lost::ShellWarning;
+use super::passed_command::judge_use;
+use super::scope::Provenance;
+use super::value_flow::{ProgramText, inside};
+use crate::diagnostic::Span;
+use crate::shell::{LossKind, find_script_files, is_script, place_values, reads_program};
+use crate::syntax::{CommandCall, Expression, Template, TemplatePart, Variable};
+use crate::value::{Column, Hazard, Type};
+
+fn is_command(checker: &Checker<'_, '_>, variable: &Variable) -> bool {
+    let binding = checker.scope.get(&variable.name.node);
+    binding.is_some_and(|it| it.kind == Type::Command)
+}
+
+/// `input=` for a shell is that shell's program, and its values are not quoted.
+pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
+    checker.scope.flow.programs.commands.push(call.command.span);
+    let (Expression::Text(command), false) = (&call.command.node, checker.is_built_in) else {
+        return;
+    };
+    let text = checker.shell_text(command);
+    let files = find_script_files(&text);
+    let unquoted = find_unquoted(checker, command);
+    let programs = &mut checker.scope.flow.programs;
+    for (file, at) in files.written {
+        // The rules for a second shell cover a script that its own command runs.
+        if !files.run.contains(&file) {
+            let values = unquoted.iter().filter(|it| it.1 == at);
+            programs
+                .saved_values
+                .extend(values.map(|it| (file.clone(), it.clone())));
+        }
+    }
+    programs.run_files.extend(files.run);
+    let Some((_, input)) = call.named.iter().find(|(name, _)| name.node == "input") else {
+        return;
+    };
+    if !reads_program(&text) && !files.runs_input {
+        programs
+            .saved_inputs
+            .extend(files.filled.into_iter().map(|it| (it, input.span)));
+        return;
+    }
+    let Expression::Text(program) = &input.node else {
+        checker.scope.flow.programs.inputs.push(input.span);
+        return;
+    };
+    let mut warnings = Vec::from_iter(find_lost_status(checker.shell_text(program).text(), input.span));
+    warnings.extend(find_unquoted(checker, program).into_iter().map(warn_of_argument));
+    let has_pipefail = [command, program]
+        .iter()
+        .any(|it| checker.shell_text(it).text().contains("pipefail"));
+    // The checks fit only around a whole statement, and not into a document or quotes.
+    let text_at = |index: usize| match program.parts.get(index).map(|it| &it.node) {
+        Some(TemplatePart::Text(text)) => text.as_str(),
+        Some(TemplatePart::Variable(_)) => "x",
+        None => "\n",
+    };
+    for (index, part) in program.parts.iter().enumerate() {
+        let TemplatePart::Variable(variable) = &part.node else {
+            continue;
+        };
+        let before = String::from_iter((0..index).map(text_at));
+        let is_statement = (index == 0 || before.ends_with('\n'))
+            && text_at(index + 1).starts_with('\n')
+            && !before.contains("<<")
+            && ['"', '\''].iter().all(|it| before.matches(*it).count() % 2 == 0);
+        if is_command(checker, variable) && is_statement {
+            checker
+                .learned
+                .placements
+                .entry(part.span)
+                .or_default()
+                .is_input_program = true;
+        } else if is_command(checker, variable) && !before.contains("<<") && !has_pipefail {
+            let place = CommandUse {
+                is_unchecked_input: true,
+                ..CommandUse::default()
+            };
+            judge_use(checker, variable, &place, part.span);
+        }
+    }
+    warnings
+        .into_iter()
+        .for_each(|it| checker.findings.push_overridable(it));
+}
+
+fn find_lost_status(program: &str, at: Span) -> Option<ShellWarning> {
+    lost_in_second_shell(program, at, |kind| {
+        !matches!(kind, LossKind::EarlierAnswer | LossKind::EarlierStatement)
+    })
+}
+
+/// The values of a text that a shell might split, each with its name.
+fn find_unquoted(checker: &Checker<'_, '_>, text: &Template) -> Vec<(String, Span)> {
+    let mut found = Vec::new();
+    for part in &text.parts {
+        if let TemplatePart::Variable(variable) = &part.node
+            && may_need_quotes(checker, variable)
+        {
+            found.push((variable.name.node.clone(), part.span));
+        }
+    }
+    found
+}
+
+fn may_need_quotes(checker: &Checker<'_, '_>, variable: &Variable) -> bool {
+    let mut kind = checker.scope.get(&variable.name.node).map(|it| &it.kind);
+    if let (Some(Type::Row(columns)), Some(field)) = (kind, variable.fields.first()) {
+        kind = Column::find(columns, &field.node).map(|it| &it.kind);
+    }
+    let is_text = matches!(
+        kind,
+        Some(Type::String | Type::Path | Type::Any | Type::List(_) | Type::Secret)
+    );
+    is_text && checker.provenance(variable) != Provenance::Written
+}
+
+fn warn_of_argument(value: (String, Span)) -> ShellWarning {
+    warn_of_value(
+        value,
+        "pass it as an argument, as in `sh -s $name`, and write `\"\\$1\"` in the program",
+    )
+}
+
+fn warn_of_value((name, at): (String, Span), help: &'static str) -> ShellWarning {
+    ShellWarning::UnquotableValue {
+        name,
+        place: Hazard::SecondShell.describe().0,
+        help,
+        consequence: "As it is, that shell splits and expands it",
+        at,
+    }
+}
+
+pub(super) fn note_text(checker: &mut Checker<'_, '_>, text: &Template) {
+    let (Some(first), Some(last), false) = (text.parts.first(), text.parts.last(), checker.is_built_in)
+    else {
+        return;
+    };
+    let mut program = ProgramText {
+        text: checker.shell_text(text),
+        unquoted: Vec::new(),
+    };
+    if text.parts.len() > 1 {
+        program.unquoted = find_unquoted(checker, text);
+    }
+    let texts = &mut checker.scope.flow.programs.texts;
+    texts.insert(first.span.join(last.span), program);
+}
+
+/// Where each name is declared. What a command prints is not made of the names and texts in it, so those are dropped.
+pub(super) fn references_outside_commands(checker: &mut Checker<'_, '_>) -> BTreeMap<Span, Span> {
+    let mut references = checker.references();
+    let programs = &mut checker.scope.flow.programs;
+    for command in &programs.commands {
+        references
+            .extract_if(inside(*command), |_, _| true)
+            .for_each(drop);
+        let texts = programs.texts.extract_if(inside(*command), |_, _| true);
+        texts.for_each(drop);
+    }
+    references
+}
+
+/// Judges the texts that reach a shell through names, filters, calls and files.
+pub(super) fn judge_named_programs(checker: &mut Checker<'_, '_>) {
+    const SAVED_HELP: &str = "give it to the script as an argument, and write `\"\\$1\"` there";
+    let programs = &mut checker.scope.flow.programs;
+    let run = std::mem::take(&mut programs.run_files);
+    programs.saved_inputs.retain(|(file, _)| is_script(file, &run));
+    let mut warnings = Vec::new();
+    for (_, value) in programs
+        .saved_values
+        .drain(..)
+        .filter(|it| is_script(&it.0, &run))
+    {
+        warnings.push(warn_of_value(value, SAVED_HELP));
+    }
+    if !programs.inputs.is_empty() || !programs.saved_inputs.is_empty() {
+        let references = references_outside_commands(checker);
+        let (sources, programs) = (&checker.scope.flow.sources, &checker.scope.flow.programs);
+        for (at, program) in programs.texts_behind(&programs.inputs, sources, &references) {
+            warnings.extend(find_lost_status(program.text.text(), at));
+            warnings.extend(program.unquoted.into_iter().take(1).map(warn_of_argument));
+        }
+        let saved = Vec::from_iter(programs.saved_inputs.iter().map(|(_, at)| *at));
+        for (_, program) in programs.texts_behind(&saved, sources, &references) {
+            // Whoever writes a script writes its quotes, too.
+            let placements = place_values(&program.text);
+            let is_bare = |at: &Span| placements.iter().any(|it| it.0 == *at && it.1.hazard.is_none());
+            let bare = program.unquoted.into_iter().find(|(_, at)| is_bare(at));
+            warnings.extend(bare.map(|it| warn_of_value(it, SAVED_HELP)));
+        }
+    }
+    for warning in warnings {
+        checker.findings.push_overridable(warning);
+    }
+}

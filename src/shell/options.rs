@@ -1,0 +1,43 @@
+//! The options of the shell that decide what becomes of a status.
+
+use shuck_ast::Stmt;
+
+use super::tree::{program_name, written_arguments};
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub(super) struct Options {
+    /// `set -e` or `set +e`.
+    pub errexit: Option<bool>,
+    pub pipefail: bool,
+    pub nounset: bool,
+}
+
+impl Options {
+    /// Applies a statement, if it is a `set`.
+    pub fn follow(&mut self, statement: &Stmt, source: &str) {
+        self.errexit = set_option(statement, source, "errexit", Some('e')).or(self.errexit);
+        self.pipefail = set_option(statement, source, "pipefail", None).unwrap_or(self.pipefail);
+        self.nounset = set_option(statement, source, "nounset", Some('u')).unwrap_or(self.nounset);
+    }
+}
+
+/// Whether a `set` turns this option on or off.
+fn set_option(statement: &Stmt, source: &str, option: &str, letter: Option<char>) -> Option<bool> {
+    if program_name(statement, source)? != "set" {
+        return None;
+    }
+    let (mut sign, mut found) = (None, None);
+    for word in written_arguments(statement, source) {
+        if word == "--" {
+            break;
+        }
+        let is_group = word.starts_with(['-', '+']);
+        if is_group {
+            sign = Some(word.starts_with('-'));
+        }
+        if word == option || (is_group && letter.is_some_and(|it| word.contains(it))) {
+            found = sign;
+        }
+    }
+    found
+}

@@ -1,0 +1,76 @@
+//! The files that a command writes or runs as scripts. One step may write a script that another one runs.
+
+use super::behind::{WrappedCommand, behind, own_name};
+use super::read::script_file;
+use super::text::derived_mark;
+use super::{CommandText, Simple, UNKNOWN, is_mark, read_command};
+use crate::diagnostic::Span;
+
+/// Every value in a file's name is the same letter, so that the names of two commands compare.
+#[derive(Debug, Default)]
+pub(crate) struct ScriptFiles {
+    pub(crate) run: Vec<String>,
+    /// The files that get the command's own input.
+    pub(crate) filled: Vec<String>,
+    /// Each value that the command writes into a file among other text, with that file.
+    pub(crate) written: Vec<(String, Span)>,
+    /// Whether a shell gets the command's input by way of `/dev/stdin`, a pipe or a file.
+    pub(crate) runs_input: bool,
+}
+
+pub(crate) fn find_script_files(text: &CommandText) -> ScriptFiles {
+    let reading = read_command(&text.without_values());
+    let mut found = ScriptFiles::default();
+    let (mut copies_input, mut pipes_into_shell) = (false, false);
+    for command in &reading.commands {
+        found.run.extend(script_file(&command.words).map(comparable));
+        if let Some(files) = copies_of_input(command) {
+            copies_input = true;
+            found.filled.extend(files);
+        }
+        pipes_into_shell |=
+            !command.fed_by.is_empty() && matches!(behind(&command.words)[..], [WrappedCommand::Input(_)]);
+    }
+    let is_input = |run: &String| run == "/dev/stdin" || found.filled.iter().any(|it| is_same_file(it, run));
+    found.runs_input = (copies_input && pipes_into_shell) || found.run.iter().any(is_input);
+    for (file, content) in reading.files.iter().filter(|(_, it)| it.contains(UNKNOWN)) {
+        let marks = text.marks().into_iter();
+        let values = marks.filter(|(mark, ..)| content.contains(derived_mark(*mark)));
+        found
+            .written
+            .extend(values.map(|(.., at)| (comparable(file), at)));
+    }
+    found
+}
+
+/// Whether a shell will read a file: a command runs it, or its name says so.
+pub(crate) fn is_script(file: &str, run: &[String]) -> bool {
+    file.ends_with(".sh") || file.starts_with("/etc/cron") || run.iter().any(|it| is_same_file(it, file))
+}
+
+/// The commands may stand in different folders.
+fn is_same_file(one: &str, other: &str) -> bool {
+    own_name(one) == own_name(other)
+}
+
+fn comparable(file: &str) -> String {
+    String::from_iter(file.chars().map(|it| if is_mark(it) { UNKNOWN } else { it }))
+}
+
+/// The files to which a command copies the input of the whole text. `None` if it does not pass that input on.
+fn copies_of_input(command: &Simple) -> Option<Vec<String>> {
+    if !command.fed_by.is_empty() || !command.input.is_empty() {
+        return None;
+    }
+    let (name, arguments) = command.words.split_first()?;
+    let arguments = arguments.iter().map(|it| it[0].as_str());
+    let operands = Vec::from_iter(arguments.filter(|it| !it.starts_with('-')));
+    let mut files = Vec::from_iter(command.writes.iter().map(|it| it[0].as_str()));
+    match (own_name(&name[0]), &operands[..]) {
+        ("cat", []) => {}
+        ("tee", _) => files.extend(operands),
+        ("cp" | "install", [.., "/dev/stdin", target]) => files.push(target),
+        _ => return None,
+    }
+    Some(files.into_iter().map(comparable).collect())
+}
