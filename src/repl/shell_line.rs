@@ -18,6 +18,8 @@ pub(super) struct Destination {
     pub written: String,
     /// The `cd` commands that lead to the current folder.
     pub folder: Option<String>,
+    /// A way to the folder that those have found, which no later change of a link or a listing moves.
+    pub resolved: Option<String>,
     /// Those that lead to the folder before it, for `cd -`.
     pub previous: Option<String>,
 }
@@ -42,13 +44,19 @@ impl Destination {
             nodes: read.nodes,
             written,
             folder: None,
+            resolved: None,
             previous: None,
         })
     }
 
+    /// The `cd` with which each command begins.
+    pub fn current_folder(&self) -> Option<&str> {
+        self.resolved.as_deref().or(self.folder.as_deref())
+    }
+
     /// A command as it is sent: each one has a shell of its own, which starts in the home folder.
     pub fn in_folder(&self, command: &str) -> String {
-        match &self.folder {
+        match self.current_folder() {
             None => command.to_owned(),
             Some(folder) if command.contains([';', '&', '\n']) || command.contains("||") => {
                 let end = if command.contains(['#', '\n']) { "\n" } else { "" };
@@ -61,15 +69,17 @@ impl Destination {
     /// Where a `cd` leads from here.
     pub fn after(&self, cd: &str) -> Destination {
         let is_absolute = cd == "cd" || cd["cd".len()..].trim_start().starts_with(['/', '~']);
-        let folder = if cd["cd".len()..].trim() == "-" {
-            self.previous.clone()
-        } else if is_absolute {
-            Some(cd.to_owned())
-        } else {
-            Some(self.in_folder(cd))
+        let is_back = cd["cd".len()..].trim() == "-";
+        let folder = match &self.folder {
+            _ if is_back => self.previous.clone(),
+            Some(typed) if !is_absolute => Some(format!("{typed} && {cd}")),
+            _ => Some(cd.to_owned()),
         };
+        // With `..`, a shell goes back through a link the way it came.
+        let goes_deeper = !is_back && !is_absolute && !cd.contains("..");
         Destination {
             folder,
+            resolved: goes_deeper.then(|| self.in_folder(cd)),
             previous: self.folder.clone(),
             ..self.clone()
         }
@@ -179,14 +189,12 @@ impl ShellLine {
             && (self.destination.is_some() || ends_with_nodes.is_none())
     }
 
-    /// Whether it is one `cd` and nothing else.
-    pub fn is_cd(&self) -> bool {
-        let command = &self.command;
-        split_word(command).0 == "cd"
-            && !command.contains(['#', '\n'])
-            && !command.ends_with([';', '&'])
-            && !comes_apart(command, false)
-            && !is_pipe(command)
+    /// The command without a final `;` or comment, if it is one `cd` and nothing else.
+    pub fn lone_cd(&self) -> Option<&str> {
+        static END: LazyLock<Regex> = LazyLock::new(|| pattern(r"[ ;]*( #[^\n]*)?$"));
+        let cd = &self.command[..END.find(&self.command)?.start()];
+        let is_alone = is_complete(cd) && !cd.ends_with('&') && !comes_apart(cd, false) && !is_pipe(cd);
+        (split_word(cd).0 == "cd" && is_alone).then_some(cd)
     }
 
     /// Whether it begins as only a command of a shell does.
@@ -321,6 +329,7 @@ mod tests {
             nodes: NodeSet::default(),
             written: "web".to_owned(),
             folder: None,
+            resolved: None,
             previous: None,
         };
         let there = home.after("cd /etc").after("cd /srv").after("cd -");

@@ -246,6 +246,7 @@ fn send_to_node(text: &str, nodes: &str) -> Vec<String> {
         nodes: NodeSet::default(),
         written: nodes.to_owned(),
         folder: None,
+        resolved: None,
         previous: None,
     };
     send(text, &destination)

@@ -21,26 +21,26 @@ impl Conversation {
             self.destination = self.destination_of(&line);
             return true;
         }
-        let is_cd = line.is_cd() && line.is_look(self.session.inventory());
-        if !is_cd || self.session.background().accepts(text) {
+        let Some(cd) = line.lone_cd() else {
+            return false;
+        };
+        if !line.is_look(self.session.inventory()) || self.session.background().accepts(text) {
             return false;
         }
         let Some(here) = self.destination_of(&line) else {
             return false;
         };
-        let mut there = here.after(&line.command);
+        let mut there = here.after(cd);
         let count = self.done.len();
-        self.statement(&there.probe("pwd"));
+        self.statement(&there.probe("pwd -P"));
         if self.done.get(count).is_none_or(|done| done.outcome != Done::WELL) {
             return true;
         }
-        // `cd $(ls -t | head -1)` would lead elsewhere once there is a newer folder.
-        if line.command.contains("$(") || line.command.contains(['`', '*', '?']) {
-            match self.shared_output() {
-                Some(folder) => there = here.after(&format!("cd {}", quote(&folder))),
-                None => say!(
-                    "warning: the folder differs between the nodes, so each later line repeats this `cd`"
-                ),
+        // `cd current` and `cd $(ls -t | head -1)` would lead elsewhere once there is a newer folder.
+        match self.shared_output() {
+            Some(folder) => there.resolved = Some(format!("cd {}", quote(&folder))),
+            None => {
+                say!("warning: the folder differs between the nodes, so each later line repeats this `cd`")
             }
         }
         self.destination = Some(there);
@@ -91,7 +91,7 @@ impl Conversation {
         {
             self.destination = Some(named);
         }
-        let folder = self.destination.as_ref().and_then(|it| it.folder.as_deref());
+        let folder = self.destination.as_ref().and_then(Destination::current_folder);
         if let Some(folder) = folder.filter(|it| text.contains(" run ") && !text.contains(it)) {
             say!(
                 "note: `{}` holds for shell lines only; a `run` starts in the home folder",

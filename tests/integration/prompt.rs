@@ -694,35 +694,48 @@ fn save_keeps_guards_and_downloads_inside_a_block() {
 
 #[test]
 fn cd_stays_in_the_folder_that_it_has_found() {
-    let folder = TempDir::new().expect("a folder");
-    let root = folder.path().display();
-    fs::create_dir_all(folder.path().join("r/1/first")).expect("the folder is writable");
-    let mut terminal = start_on_local_node(folder.path());
-    let lines = [
-        &format!("cd $(ls -d {root}/r/* | tail -n 1)"),
-        &format!(r#"on a < run "mkdir -p {root}/r/2/second" >"#),
-        "ls",
-        "let seen = $_ | get value | only",
-        &format!(r#"on a < run "touch {root}/$seen" >"#),
-        ":quit",
-    ];
-    type_lines(&mut terminal, lines.into_iter());
-    terminal.end();
-    assert!(folder.path().join("first").exists());
+    for cd in [
+        "cd $(ls -d ROOT/r/* | tail -n 1)",
+        "cd $(readlink ROOT/current)",
+        "cd ROOT/current",
+        "cd ROOT/r/1;",
+        "cd ROOT/r/1  # the first",
+    ] {
+        let folder = TempDir::new().expect("a folder");
+        let lines = [
+            r#"on a < run "mkdir -p ROOT/r/1/first && ln -s ROOT/r/1 ROOT/current" >"#,
+            cd,
+            r#"on a < run "mkdir -p ROOT/r/2/second && ln -sfn ROOT/r/2 ROOT/current" >"#,
+            "ls",
+            "let seen = $_ | get value | only",
+            r#"on a < run "touch ROOT/$seen" >"#,
+            ":quit",
+        ];
+        let lines = lines.map(|it| it.replace("ROOT", &folder.path().to_string_lossy()));
+        let mut terminal = start_on_local_node(folder.path());
+        type_lines(&mut terminal, lines.iter().map(String::as_str));
+        terminal.end();
+        assert!(folder.path().join("first").exists(), "{cd}");
+    }
 }
 
 #[test]
-fn script_of_an_earlier_line_is_judged_as_in_a_runbook() {
-    let folder = TempDir::new().expect("a folder");
-    let mut terminal = start_on_local_node(folder.path());
-    let lines = [
-        r#"let name = locally < probe "echo x" >"#,
-        r#"let script = "touch $name\n""#,
-        r#"let copy = $script"#,
-        r#"on a < run "sh" input=$copy >"#,
-        ":quit",
-    ];
-    type_lines(&mut terminal, lines.into_iter());
-    let (_, screen) = terminal.end();
-    assert!(screen.contains("check::unquotable_value"), "{screen}");
+fn value_of_an_earlier_line_draws_the_warnings_of_a_runbook() {
+    for (line, code) in [
+        (r#"on a < run "sh" input=$copy >"#, "check::unquotable_value"),
+        ("ls -d /$NAME", "check::value_in_single_quotes"),
+    ] {
+        let folder = TempDir::new().expect("a folder");
+        let mut terminal = start_on_local_node(folder.path());
+        let lines = [
+            r#"let NAME = locally < probe "echo x" >"#,
+            r#"let script = "touch $NAME\n""#,
+            "let copy = $script",
+            line,
+            ":quit",
+        ];
+        type_lines(&mut terminal, lines.into_iter());
+        let (_, screen) = terminal.end();
+        assert!(screen.contains(code), "{screen}");
+    }
 }

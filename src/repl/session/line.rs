@@ -358,10 +358,14 @@ impl Background {
             line.written.insert_str(at, "require ");
         }
         let read = find_all::<Variable>(&main.script.statements);
-        let named = self
-            .named
-            .iter()
-            .filter(|(name, _)| read.iter().any(|it| it.name.node == *name));
+        // `check` warns where the shell gets a `$name` that is meant for a value.
+        let is_read = |name: &str| {
+            read.iter().any(|it| it.name.node == name)
+                || ["$", "${"]
+                    .iter()
+                    .any(|sign| line.written.contains(&format!("{sign}{name}")))
+        };
+        let named = self.named.iter().filter(|(name, _)| is_read(name));
         let named: Vec<(String, Type)> = named.cloned().collect();
         let known = self
             .known
