@@ -1,4 +1,4 @@
-use super::{Context, EvaluateError, ExecutionTarget, Frame, Stop};
+use super::{Context, EvaluateError, Frame, Stop};
 use crate::check::{ParameterDefinition, named_argument};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::NodeSet;
@@ -22,6 +22,19 @@ impl Context<'_> {
         arguments: &Arguments,
         at: Span,
     ) -> Result<Bound, Stop> {
+        self.bind_in_module(frame, "", parameters, arguments, at)
+    }
+
+    /// The same for a definition of this module, whose names its defaults see.
+    pub(crate) fn bind_in_module(
+        &self,
+        frame: &Frame,
+        module: &str,
+        parameters: &[ParameterDefinition],
+        arguments: &Arguments,
+        at: Span,
+    ) -> Result<Bound, Stop> {
+        let callee = &Frame::fresh(module, frame.place.clone());
         let mut bound: Bound = Vec::new();
         let mut words = arguments.positional.iter();
         for parameter in parameters {
@@ -43,7 +56,10 @@ impl Context<'_> {
                     .map(|written| self.evaluate_for(frame, written, &parameter.kind))
                     .transpose()?
             };
-            bound.push((parameter.name.clone(), self.or_default(parameter, value, at)?));
+            bound.push((
+                parameter.name.clone(),
+                self.or_default(callee, parameter, value, at)?,
+            ));
         }
         Ok(bound)
     }
@@ -51,6 +67,7 @@ impl Context<'_> {
     /// The same for values that are already there.
     pub(super) fn bind_values(
         &self,
+        callee: &Frame,
         parameters: &[ParameterDefinition],
         values: Vec<Value>,
         at: Span,
@@ -71,7 +88,10 @@ impl Context<'_> {
                     .map(|value| self.coerce(value, &parameter.kind, at))
                     .transpose()?
             };
-            bound.push((parameter.name.clone(), self.or_default(parameter, value, at)?));
+            bound.push((
+                parameter.name.clone(),
+                self.or_default(callee, parameter, value, at)?,
+            ));
         }
         Ok(bound)
     }
@@ -103,17 +123,14 @@ impl Context<'_> {
 
     fn or_default(
         &self,
+        callee: &Frame,
         parameter: &ParameterDefinition,
         value: Option<Value>,
         at: Span,
     ) -> Result<Value, Stop> {
         match (value, &parameter.default) {
             (Some(value), _) => Ok(value),
-            (None, Some(default)) => self.evaluate_for(
-                &Frame::fresh("", ExecutionTarget::Nowhere),
-                default,
-                &parameter.kind,
-            ),
+            (None, Some(default)) => self.evaluate_for(callee, default, &parameter.kind),
             (None, None) if parameter.is_rest => Ok(Value::list(Vec::new())),
             (None, None) => Err(EvaluateError::Arguments {
                 what: messages::missing_argument(&parameter.name),

@@ -84,7 +84,7 @@ impl Context<'_> {
         if matches!(inner.place, ExecutionTarget::Local) && !fact.reads_clock() {
             inner.place = ExecutionTarget::Nowhere;
         }
-        for (parameter, value) in self.bind_values(&fact.parameters, arguments, at)? {
+        for (parameter, value) in self.bind_values(&inner, &fact.parameters, arguments, at)? {
             inner = inner.with(&parameter, value);
         }
         let value = self.body(&inner, &fact.body)?;

@@ -29,7 +29,14 @@ impl Context<'_> {
         if inner.place == ExecutionTarget::Local {
             inner.place = ExecutionTarget::Nowhere;
         }
-        for (parameter, value) in self.bind(frame, &guard.parameters, &call.arguments, name.span)? {
+        let bound = self.bind_in_module(
+            frame,
+            &guard.module,
+            &guard.parameters,
+            &call.arguments,
+            name.span,
+        )?;
+        for (parameter, value) in bound {
             let value = match (value, frame.scope.get(DOWN_TOGETHER)) {
                 (Value::Nodes(nodes), Some(Value::Nodes(all)))
                     if parameter == LOSING && !nodes.intersection(all).is_empty() =>

@@ -396,7 +396,7 @@ impl<'p> Resolver<'p> {
         flow: &mut Flow<'p>,
     ) -> Vec<Part<'p>> {
         let bound = self.evaluate(scope, |it, frame| {
-            it.bind(frame, &verb.parameters, arguments, verb.span)
+            it.bind_in_module(frame, &verb.module, &verb.parameters, arguments, verb.span)
         });
         let mut inner = scope.in_frame(Frame::fresh(&verb.module, scope.frame.place.clone()));
         let mut parts = Vec::new();

@@ -51,7 +51,7 @@ impl Executor<'_> {
         }
         let bound = self
             .measured(context, |evaluator, frame| {
-                evaluator.bind(frame, &verb.parameters, arguments, context.span)
+                evaluator.bind_in_module(frame, &verb.module, &verb.parameters, arguments, context.span)
             })
             .await?;
         if verb.irreversible && !context.confirmed.get() {
