@@ -17,8 +17,9 @@ use super::misleading_shell::{misread_command, misread_value};
 use super::passed_command::place_all;
 use super::pasted_escapes::misread_escapes;
 use super::scope::{Provenance, Role};
+use super::shell_variables::{note_shell_variables, report_hidden_value};
 use crate::diagnostic::{Span, Spanned};
-use crate::shell::{CommandText, NODE, Reading, find_outer_variables, find_unread_variables, read_command};
+use crate::shell::{CommandText, NODE, Reading, find_unread_variables, read_command};
 use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable};
 use crate::value::{Echo, Hazard, Placement, Type, quote};
 
@@ -260,34 +261,16 @@ impl Checker<'_, '_> {
             self.findings
                 .push_overridable(ShellWarning::ContinuedComment { at });
         }
-        // jq has variables of its own.
-        let is_passed = |name: &str| {
-            ["--arg", "--argjson"]
-                .iter()
-                .any(|it| text.text().contains(&format!("{it} {name} ")))
-        };
-        let is_value = |name: &String| (name == "node" || self.scope.get(name).is_some()) && !is_passed(name);
         let is_single = template.quoting == Quoting::Single;
-        // A file that the command reads may set the variable.
-        let is_sourced = text
-            .text()
-            .split_whitespace()
-            .any(|it| [".", "source", "eval"].contains(&it));
-        if (is_single || !(is_standard || is_sourced))
-            && let Some(name) = find_outer_variables(text.text()).into_iter().find(is_value)
-        {
-            // One finding: the value is not called unused on top.
-            self.scope.take(&name);
-            self.findings.push_overridable(if is_single {
-                ShellWarning::SingleQuoted { name, at }
-            } else {
-                ShellWarning::EscapedValue { name, at }
-            });
-        } else if !is_standard
-            && let Some(misreading) = misread_command(&text, purpose == Purpose::Look("`probe`"))
+        let hides_value =
+            (is_single || !is_standard) && report_hidden_value(self, text.text(), is_single, at);
+        if !hides_value && !is_standard {
+            note_shell_variables(self, text.text(), at);
+            if let Some(misreading) = misread_command(&text, purpose == Purpose::Look("`probe`"))
                 .or_else(|| misread_escapes(self.declared.hints.text_at(at)?, text.text()))
-        {
-            self.warn_misleading(misreading, at);
+            {
+                self.warn_misleading(misreading, at);
+            }
         }
         let usage = Usage {
             is_standard,

@@ -65,6 +65,7 @@ mod services;
 mod settings;
 mod several_words;
 mod shadows;
+mod shell_variables;
 mod skipped_lines;
 mod statements;
 mod symbol_table;

@@ -132,6 +132,14 @@ impl ProgramText {
     }
 }
 
+/// The variables of the shell in all commands.
+#[derive(Debug, Default)]
+pub(super) struct ShellVariables {
+    pub(super) assigned: HashSet<String>,
+    /// Those that a command expands without setting them, each with the first such command.
+    pub(super) inherited: BTreeMap<String, Span>,
+}
+
 /// The spans that begin inside this one.
 pub(super) fn inside(outer: Span) -> Range<Span> {
     Span::new(outer.start, outer.start)..Span::new(outer.end, outer.end)

@@ -66,7 +66,9 @@ pub(crate) use read::read_command;
 pub(crate) use scripts::{find_script_files, is_script};
 pub(crate) use services::{killed, managed};
 pub(crate) use text::{CommandText, NODE, UNKNOWN, is_mark};
-pub(crate) use variables::{expands_outer, expands_unset, find_outer_variables, find_unread_variables};
+pub(crate) use variables::{
+    expands_outer, expands_unset, find_assigned_variables, find_outer_variables, find_unread_variables,
+};
 
 use std::collections::BTreeMap;
 use std::ops::Range;

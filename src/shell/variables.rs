@@ -36,6 +36,17 @@ pub(crate) fn find_unread_variables(text: &str) -> Vec<String> {
         .collect()
 }
 
+/// The variables that a text assigns.
+pub(crate) fn find_assigned_variables(text: &str) -> Vec<String> {
+    let Some(body) = text.contains('=').then(|| parse_strictly(text).ok()).flatten() else {
+        return Vec::new();
+    };
+    let assigned = all_statements(&body)
+        .into_iter()
+        .flat_map(|(it, _)| assignments(it));
+    assigned.map(|it| it.target.name.to_string()).collect()
+}
+
 /// The names that a `for` or a `read` sets.
 pub(super) fn loop_variables<'s>(statement: &Stmt, source: &'s str) -> Vec<&'s str> {
     match &statement.command {

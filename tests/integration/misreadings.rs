@@ -9,6 +9,7 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    ("3/9C0A1F8\n3/1D00A0F8", r#"$v | lines | max"#, None),
     ("0x9000000ff\n0x1a00000001", r#"$v | lines | max"#, None),
     ("snapshot.9ff\nsnapshot.1a00", r#"$v | lines | sort | last"#, None),
     (
@@ -1161,6 +1162,26 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < if (probe "echo 0x1f") is 31 < fail "set" >; run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < if (probe "echo 0x0") is not 0 < run "save x" > >"#,
+        None,
+    ),
+    (
+        r#"on a < if (probe "echo 0x2") is 1 < fail "set" >; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < let v = probe "echo w"; run "set -ex; echo $v >traced 2>&1; n=1; echo \$n >>traced 2>&1; xargs save <traced" >"#,
+        Some("[w][1]"),
+    ),
+    (
+        r#"verb mark(p: string = "x/$node") < run "save $p" >; on a < mark >"#,
+        Some("[x/a]"),
+    ),
     (
         r#"on a < run "set -u; echo \$NEVER_SET | tee unset-file"; run "save x" >"#,
         None,
@@ -4109,6 +4130,10 @@ fn each_host_gets_its_own_local_probe() {
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
     (
+        r#"run "export DIR=sub && mkdir \$DIR"; run "touch ./\$DIR/f""#,
+        r#"run "export PATH=bin:\$PATH DIR=sub && mkdir \$DIR"; run "DIR=sub && PATH=bin:\$PATH touch ./\$DIR/f""#,
+    ),
+    (
         r#"run "set -e; sort | gzip > sorted.gz & wait \$!" input="b\n""#,
         r#"run "set -e; exec 3<&0; sort <&3 > sorted & wait \$!" input="b\n""#,
     ),
@@ -5408,5 +5433,16 @@ fn pipe_in_the_background_is_checked_or_reported() {
     ] {
         let runbook = format!("on a < run \"set -e; fine | cat >out & {rest}\" >");
         assert_eq!(host.findings_of_whole(&runbook), expected, "{runbook}");
+    }
+}
+
+#[test]
+fn default_of_a_verb_sees_the_constant_of_its_own_module() {
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        let verb = r#"verb mark(given: string = $port) < run "save $given" >"#;
+        host.write("one.runbook", &format!("module one\nlet port = \"own\"\n{verb}"));
+        host.write("two.runbook", "module two\nlet port = \"other\"");
+        let ran = host.run_whole("use one\nuse two\non a < mark >", &[]);
+        assert_eq!(host.take("saved").as_deref(), Some("[own]"), "{}", told(&ran));
     }
 }

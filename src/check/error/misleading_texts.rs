@@ -386,6 +386,10 @@ impl Misreading {
                 "a fact sends equal probes once, so calls with other arguments get the same random value",
                 "make each value in a `for`, with `let value = probe \"…\"`",
             ),
+            Self::VariableOfOtherStep => (
+                "this command expands a variable that another step has set, and each step gets a new shell",
+                "set it here too, or keep the value in a `let`",
+            ),
             Self::UnsetVariable => (
                 "the shell expands a variable here that nothing has set: quorate sends `\\$` as `$`",
                 "to keep the `$`, put it in single quotes, or quote the end word of a here-document, as in `<<'EOF'`",

@@ -458,6 +458,10 @@ function doubt_wrapping(v, other,    bare) {
 
 # Whether a text has the same number as an amount, as "0.0%" and "0 files" have for 0, or as much in other units.
 function may_be_amount(text, v,    units, count, at, sum, part, factor, is_size) {
+    if (text ~ /^0x[0-9a-fA-F]+$/ && length(text) <= 14) {
+        for (at = 3; at <= length(text); at++) sum = sum * 16 + index("123456789abcdef", tolower(substr(text, at, 1)))
+        return sprintf("%.0f", sum) == show(v) ""
+    }
     if (text ~ /^[0-9]+(,[0-9][0-9][0-9])+$/) {
         part = text
         gsub(/,/, "", part)
