@@ -427,7 +427,7 @@ fn changes_only_its_shell(reading: &Reading) -> bool {
     !reading.commands.is_empty() && reading.commands.iter().all(is_idle)
 }
 
-/// Whether a list is a single bracketed IPv6 address, or has quotes, a range or an item with a space.
+/// Whether a list is a single bracketed IPv6 address, or has quotes, a range, or an item with a space or a comma.
 fn has_doubtful_item(text: &str) -> bool {
     let text = text.trim();
     let items = text
@@ -439,7 +439,15 @@ fn has_doubtful_item(text: &str) -> bool {
         .split('[')
         .skip(1)
         .any(|it| it.split(']').next().is_some_and(|it| !it.contains(':')));
+    // `--tags=a,b`
+    let words = Vec::from_iter(items.split(','));
+    let cuts_value = words.windows(2).any(|it| {
+        it[0].contains('=')
+            && !it[1].contains('=')
+            && it[1].starts_with(|it: char| it.is_ascii_alphanumeric())
+    });
     is_address
+        || cuts_value
         || has_range
         || items.contains(['"', '\''])
         || (items.contains([',', '\n']) && items.split([',', '\n']).any(|it| it.trim().contains(' ')))

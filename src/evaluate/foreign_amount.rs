@@ -15,7 +15,10 @@ pub(super) fn may_be_amount(text: &str, amount: &Value) -> bool {
     if thousands.is_match(text) && text.replace(',', "") == amount.to_string() {
         return true;
     }
-    if let Some(digits) = text.strip_prefix("0x").filter(|it| it.len() <= 12) {
+    if let Some(digits) = text
+        .strip_prefix("0x")
+        .filter(|it| it.len() <= 12 && !it.starts_with('+'))
+    {
         return u64::from_str_radix(digits, 16).is_ok_and(|it| it.to_string() == amount.to_string());
     }
     if let (Value::Duration(time), true) = (amount.plain(), clock.is_match(text)) {

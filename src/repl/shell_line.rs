@@ -9,6 +9,7 @@ use super::session::{Background, is_unfinished};
 use crate::complete::Vocabulary;
 use crate::inventory::{Inventory, NodeSet};
 use crate::shell::{comes_apart, is_complete, is_known_program, is_pipe, only_looks};
+use crate::value::quote;
 
 /// Where commands go that name no nodes.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -82,6 +83,19 @@ impl Destination {
             resolved: goes_deeper.then(|| self.in_folder(cd)),
             previous: self.folder.clone(),
             ..self.clone()
+        }
+    }
+
+    /// Stays in the folder that a `cd` has found.
+    pub fn settle(&mut self, found: &str) {
+        self.resolved = Some(format!("cd {}", quote(found)));
+        // A way with a pattern or a substitution may lead elsewhere the next time.
+        if self
+            .folder
+            .as_ref()
+            .is_some_and(|it| it.contains(['$', '`', '*', '?']))
+        {
+            self.folder.clone_from(&self.resolved);
         }
     }
 

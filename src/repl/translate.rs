@@ -8,7 +8,7 @@ use super::ssh_line::find_differences;
 use super::suggest::{suggest_for_service, suggest_statement};
 use crate::report::neutralise_text;
 use crate::run::SessionState;
-use crate::value::{Value, quote};
+use crate::value::Value;
 
 impl Conversation {
     /// Answers `on NODES` and `cd FOLDER`, which say where later commands go; whether the text is one of them.
@@ -38,7 +38,7 @@ impl Conversation {
         }
         // `cd current` and `cd $(ls -t | head -1)` would lead elsewhere once there is a newer folder.
         match self.shared_output() {
-            Some(folder) => there.resolved = Some(format!("cd {}", quote(&folder))),
+            Some(folder) => there.settle(&folder),
             None => {
                 say!("warning: the folder differs between the nodes, so each later line repeats this `cd`")
             }
@@ -47,14 +47,16 @@ impl Conversation {
         true
     }
 
-    /// What the last command has printed, if that is the same on all of its nodes.
+    /// The last line that the last command has printed, if that is the same on all of its nodes.
     fn shared_output(&self) -> Option<String> {
         let Value::Table(table) = self.session.session_state().value(SessionState::LAST)? else {
             return None;
         };
         let mut outputs = table.rows.iter().filter_map(|row| row.cells.last());
         let first = outputs.next()?;
-        outputs.all(|it| it == first).then(|| first.to_string())
+        // With `CDPATH`, `cd` prints the folder too.
+        let line = first.to_string().lines().last()?.to_owned();
+        outputs.all(|it| it == first).then_some(line)
     }
 
     /// Warns where a line would mean something else in the operator's shell, before it is run or offered.

@@ -1,10 +1,11 @@
 //! Jobs that a command leaves running.
 
-use shuck_ast::{Stmt, StmtTerminator};
+use shuck_ast::{Command, Stmt, StmtTerminator};
 
 use super::outcome::may_fail_in_pipe;
 use super::read::parse_strictly;
-use super::tree::{all_statements, program_name};
+use super::status::follow_statuses;
+use super::tree::{all_statements, is_pipe, program_name, range};
 
 /// Whether a background job prints to the command's own output, and nothing waits for it.
 pub(crate) fn has_unawaited_output(text: &str) -> bool {
@@ -29,4 +30,21 @@ pub(crate) fn reads_input_in_background(text: &str) -> bool {
         matches!(it.terminator, Some(StmtTerminator::Background(_))) && !it.span.slice(text).contains("<&")
     };
     !readers.is_empty() && readers.iter().all(has_no_input)
+}
+
+/// Whether a `kill` may get the `$!` of a checked pipe, which is the id of the check and not of the last program.
+pub(crate) fn kills_checked_pipe(text: &str) -> bool {
+    let mut words = text.split(|it: char| !it.is_alphanumeric());
+    if !text.contains("$!") || !words.any(|it| it == "kill") {
+        return false;
+    }
+    let Ok(body) = parse_strictly(text) else {
+        return false;
+    };
+    let checked = follow_statuses(&body, text).pipelines;
+    all_statements(&body).iter().any(|(it, _)| {
+        matches!(it.terminator, Some(StmtTerminator::Background(_)))
+            && matches!(&it.command, Command::Binary(pipe) if is_pipe(pipe.op))
+            && checked.range(range(it.span)).next().is_some()
+    })
 }

@@ -33,6 +33,7 @@ mod read;
 mod removal;
 mod scripts;
 mod services;
+mod spared;
 mod status;
 mod surroundings;
 #[cfg(test)]
@@ -42,7 +43,7 @@ mod tree;
 mod variables;
 
 pub(crate) use acting::{find_change, find_unseen_statements, operands};
-pub(crate) use background::{has_unawaited_output, reads_input_in_background};
+pub(crate) use background::{has_unawaited_output, kills_checked_pipe, reads_input_in_background};
 pub(crate) use bash::{BASH_TEXT, may_evaluate_braces, needs_bash, redirects_timed_errors};
 pub(crate) use behind::{SSH_VALUED, WrappedCommand, behind, own_name};
 pub(crate) use clients::{ClientRule, names_client};

@@ -283,6 +283,18 @@ pub(super) fn may_find_nothing(part: &Stmt, source: &str) -> bool {
         || targets.any(|it| it.span.slice(source) == "/dev/null")
 }
 
+/// Whether a statement is a `for` loop that only prints some of its items, as with `[ … ] && echo`.
+pub(super) fn is_selecting_loop(statement: &Stmt, source: &str) -> bool {
+    let Command::Compound(CompoundCommand::For(turns)) = &statement.command else {
+        return false;
+    };
+    let selects = |it: &Stmt| {
+        matches!(&it.command, Command::Binary(list)
+            if list.op == BinaryOp::And && is_test(&list.left, source) && !part_may_fail(&list.right, source))
+    };
+    matches!(turns.body.as_slice(), [only] if selects(only))
+}
+
 /// Whether a statement asks a question, so that a failure is its answer.
 pub(super) fn is_test(statement: &Stmt, source: &str) -> bool {
     match &statement.command {

@@ -11,6 +11,7 @@ use super::echo::{has_sure_echo, relies_on_echo};
 use super::outcome::{numeric_operands, opened_file, wrapped_program};
 use super::read::{parse_strictly, read_command};
 use super::removal::{find_removed_values, removes_folders};
+use super::spared::find_spared_values;
 use super::text::derived_mark;
 use super::tree::{
     WordRole, all_statements, arithmetic_text, assignments, children, has_option, here_documents, patterns,
@@ -72,6 +73,7 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         .any(|(it, _)| program_name(it, source).as_deref() == Some("eval"));
     let mut held_in_paths = find_held_in_paths(&statements, source);
     held_in_paths.extend(find_removed_values(&statements, source));
+    held_in_paths.extend(find_spared_values(&statements, source));
     let passed_on = find_passed_on(&statements, source);
     let mut arithmetic = String::new();
     for (statement, in_backticks) in statements {

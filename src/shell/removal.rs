@@ -6,9 +6,8 @@ use regex::Regex;
 use shuck_ast::{Command, Stmt};
 
 use super::is_mark;
-use super::outcome::{is_test, wrapped_program};
-use super::tree::{assignments, children, has_option, is_pipe, program_name, written_arguments};
-use super::variables::loop_variables;
+use super::outcome::wrapped_program;
+use super::tree::{assignments, has_option, is_pipe, program_name, written_arguments};
 
 /// A variable that is all of the last name in a path. Expanding it once more changes nothing.
 static LAST_NAME: LazyLock<Regex> = LazyLock::new(|| {
@@ -19,11 +18,6 @@ static LAST_NAME: LazyLock<Regex> = LazyLock::new(|| {
 /// A variable, and a substitution that is empty if its argument is.
 static EXPANSION: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\$\((?:basename|echo) (\p{Co})\)|\$\{(\w+)\}").expect("it is tested"));
-
-/// A variable of the shell that is compared with a value, on either side.
-static COMPARISON: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"\$\{?(\w+)\S* [=!]?= \p{Co}( |$)| \p{Co} [=!]?= \$\{?(\w+)").expect("it is tested")
-});
 
 pub(super) fn removes_folders(statement: &Stmt, source: &str) -> bool {
     let arguments = written_arguments(statement, source);
@@ -50,13 +44,12 @@ pub(super) fn removed_expansions(statement: &Stmt, source: &str) -> Vec<String> 
 }
 
 /// The values that make up a whole name by way of the shell or another program, as in `old/$(basename VALUE)`,
-/// `${base}VALUE` and `printf '%s/%s' old VALUE`; and those that name the item which a loop spares.
+/// `${base}VALUE` and `printf '%s/%s' old VALUE`.
 pub(super) fn find_removed_values(statements: &[(&Stmt, bool)], source: &str) -> Vec<char> {
     if !statements.iter().any(|(it, _)| removes_folders(it, source)) {
         return Vec::new();
     }
     let mut names = String::new();
-    let items = Vec::from_iter(statements.iter().flat_map(|(it, _)| loop_variables(it, source)));
     for (statement, _) in statements {
         let arguments = written_arguments(statement, source);
         if removes_folders(statement, source) {
@@ -72,18 +65,6 @@ pub(super) fn find_removed_values(statements: &[(&Stmt, bool)], source: &str) ->
                     .into_owned();
                 names.extend(path.split('/').filter(|it| it.chars().all(is_mark)));
             }
-        }
-        // An empty value spares nothing in `[ "$item" = VALUE ] || rm -r "$item"`.
-        if is_test(statement, source)
-            && children(statement).is_empty()
-            && let Some(sides) = COMPARISON.captures(&statement.span.slice(source).replace('"', ""))
-            && sides
-                .iter()
-                .skip(1)
-                .flatten()
-                .any(|it| items.contains(&it.as_str()))
-        {
-            names.push_str(&sides[0]);
         }
         if let (Some("printf"), [format, .., last]) =
             (program_name(statement, source).as_deref(), &arguments[..])

@@ -50,6 +50,9 @@ pub(crate) fn is_script(file: &str, run: &[String]) -> bool {
 
 /// The commands may stand in different folders.
 fn is_same_file(one: &str, other: &str) -> bool {
+    if one.starts_with('/') && other.starts_with('/') {
+        return one == other;
+    }
     own_name(one) == own_name(other)
 }
 

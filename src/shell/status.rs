@@ -12,8 +12,8 @@ use shuck_ast::{
 use super::fate::{Fate, LossKind, LossyPipeline, Site, Statuses};
 use super::options::Options;
 use super::outcome::{
-    counts, ends_badly, find_unfollowed, is_bash_test, is_grep, is_test, judges_json, may_fail,
-    may_fail_early, may_fail_in_pipe, may_find_nothing, only_answers, part_may_fail, reads_status,
+    counts, ends_badly, find_unfollowed, is_bash_test, is_grep, is_selecting_loop, is_test, judges_json,
+    may_fail, may_fail_early, may_fail_in_pipe, may_find_nothing, only_answers, part_may_fail, reads_status,
     runs_for_each_file, waits_for_several,
 };
 use super::surroundings::Surroundings;
@@ -402,16 +402,14 @@ impl<'t> Scan<'t> {
         // The subshells of a check have no jobs.
         let lists_jobs = program_name(parts[0], self.source).as_deref() == Some("jobs");
         // `$!` would be the check, and no longer the last program of the pipe.
-        let is_job = matches!(statement.terminator, Some(StmtTerminator::Background(_)));
-        let is_awaited = self.source.contains("wait");
-        let needs_its_id =
-            is_job && self.source.contains("$!") && (!is_awaited || self.source.contains("kill"));
-        let may_check = !around.is_quoted && !self.has_plain_pipes && !lists_jobs;
-        let needs_check = parts.windows(2).any(hides) && may_check && !sees_parts;
-        if needs_check && needs_its_id && is_awaited && self.options.errexit != Some(false) {
-            self.found.losses.entry(LossKind::Pipe).or_insert(signs[0]);
-        }
-        let is_checked = needs_check && !needs_its_id;
+        let needs_its_id = matches!(statement.terminator, Some(StmtTerminator::Background(_)))
+            && self.source.contains("$!")
+            && !self.source.contains("wait");
+        // Such a loop ends with 1 if its last item is not wanted.
+        let selects_items = self.options.errexit.is_none()
+            && matches!(parts[..], [first, _] if is_selecting_loop(first, self.source));
+        let may_check = !around.is_quoted && !self.has_plain_pipes && !lists_jobs && !needs_its_id;
+        let is_checked = parts.windows(2).any(hides) && may_check && !sees_parts && !selects_items;
         for (index, part) in parts.iter().enumerate() {
             let fate = match parts.get(index + 1) {
                 Some(next) if !is_checked && !sees_parts => self.before(next, signs[index], around),

@@ -41,9 +41,11 @@ pub(crate) fn find_assigned_variables(text: &str) -> Vec<String> {
     let Some(body) = text.contains('=').then(|| parse_strictly(text).ok()).flatten() else {
         return Vec::new();
     };
-    let assigned = all_statements(&body)
-        .into_iter()
-        .flat_map(|(it, _)| assignments(it));
+    // `NAME=VALUE program` sets it for that program alone.
+    let statements = all_statements(&body).into_iter().map(|(it, _)| it);
+    let is_alone =
+        |it: &&Stmt| matches!(it.command, Command::Decl(_)) || program_name(it, text).as_deref() == Some("");
+    let assigned = statements.filter(is_alone).flat_map(assignments);
     assigned.map(|it| it.target.name.to_string()).collect()
 }
 

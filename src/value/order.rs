@@ -364,11 +364,25 @@ fn is_surely_before(one: &str, two: &str) -> bool {
         (0, _) | (_, 0) if month.is_match(one) && month.is_match(two) => false,
         (0, _) | (_, 0) => name.is_match(one) && name.is_match(two),
         _ if zones_may_decide(one, two) => false,
-        // ZooKeeper's `snapshot.1a00` is newer than `snapshot.9ff`.
-        _ if hex_digits(&two[same..]).is_some_and(|it| hex_digits(&one[same..]) > Some(it)) => false,
+        (first, _)
+            if is_longer_in_hex(
+                &one[same..],
+                &two[same..],
+                first + usize::from(!one.contains("0x")),
+            ) =>
+        {
+            false
+        }
         _ if may_end_with_year(one, two, same) || size_at(one) != size_at(two) => false,
         (first, second) => first <= second && !local_date.is_match(one) && zone(one) == zone(two),
     }
+}
+
+/// Whether the first text begins with the longer hexadecimal number, as `1a00` beside `9ff`. Up to the length `plain`,
+/// it is more likely a decimal number with a suffix, as `20240101a` is.
+fn is_longer_in_hex(one: &str, two: &str, plain: usize) -> bool {
+    let lengths = hex_digits(one).zip(hex_digits(two));
+    lengths.is_some_and(|(one, two)| one > two && one > plain)
 }
 
 /// The length of the word with which a text begins, if that may be a hexadecimal number.

@@ -9,6 +9,12 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    (
+        "x-20240101a\nx-20240102",
+        r#"$v | lines | max"#,
+        Some("[x-20240102]"),
+    ),
+    ("0x1a\n0x9", r#"$v | lines | max"#, None),
     ("3/9C0A1F8\n3/1D00A0F8", r#"$v | lines | max"#, None),
     ("0x9000000ff\n0x1a00000001", r#"$v | lines | max"#, None),
     ("snapshot.9ff\nsnapshot.1a00", r#"$v | lines | sort | last"#, None),
@@ -1162,6 +1168,42 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < let k = probe "true"; run "set -e; mkdir -p spare1/1; cd spare1; for d in *; do case \$d in $k) ;; *) rm -r \$d;; esac; done; cd ..; save spare1/*" >"#,
+        None,
+    ),
+    (
+        r#"on a < let k = probe "true"; run "set -e; mkdir -p spare2/1; cd spare2; for d in *; do [ \"x\$d\" = x$k ] || rm -r \$d; done; cd ..; save spare2/*" >"#,
+        None,
+    ),
+    (
+        r#"on a < let k = probe "true"; run "set -e; mkdir -p spare3/1; cd spare3; for d in *; do if [ \$d = $k ]; then echo kept; else rm -r \$d; fi; done; cd ..; save spare3/*" >"#,
+        None,
+    ),
+    (
+        r#"on a < let k = probe "true"; run "set -e; mkdir -p spare4/1; cd spare4; for d in *; do [ \$d = $k ] && continue; rm -r \$d; done; cd ..; save spare4/*" >"#,
+        None,
+    ),
+    (
+        r#"on a < let k = probe "true"; run "set -e; mkdir -p spare5/1; cd spare5; for d in *; do if [ \$d = $k ]; then rm -r \$d; fi; done; cd ..; save spare5/*" >"#,
+        Some("[spare5/1]"),
+    ),
+    (
+        r#"on a < let k = probe "true"; run "set -e; mkdir -p spare6/1; cd spare6; for d in *; do [ \$d = $k ] || touch \$d/seen; rm -rf tmp; done; cd ..; save spare6/*" >"#,
+        Some("[spare6/1]"),
+    ),
+    (
+        r#"on a < let k = probe "true"; run "set -e; mkdir -p spare7/1; cd spare7; for d in *; do [ -n $k ] || break; [ \$d = $k ] || rm -r \$d; done; cd ..; save spare7/*" >"#,
+        Some("[spare7/1]"),
+    ),
+    (
+        r#"on a < let n = probe "echo skills"; run "set -e; fails | cat >$n & wait \$!; save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "cd . && for i in 1 2; do [ \$i = 1 ] && echo \$i; done | xargs save" >"#,
+        Some("[1]"),
+    ),
     (
         r#"on a < if (probe "echo 0x1f") is 31 < fail "set" >; run "save x" >"#,
         None,
@@ -3173,6 +3215,9 @@ fn given_list_is_not_cut_inside_an_item_in_silence() {
             ("d=a b", false),
             ("d=a, b", false),
             ("d=[::1]:80,[::2]", false),
+            ("d=--tags=a,--all", false),
+            ("d=a=1,b=2", false),
+            ("d=--tags=a,b", true),
             ("d=[::1]", true),
             ("d=db[1-2]", true),
             ("d=a b,c", true),
@@ -4129,6 +4174,10 @@ fn each_host_gets_its_own_local_probe() {
 
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
+    (
+        r#"run "set -e; dump | gzip >o & p=\$!; trap 'kill \$p' INT; wait \$p""#,
+        r#"run "set -eo pipefail; dump | gzip >o & p=\$!; trap 'kill \$p' INT; wait \$p""#,
+    ),
     (
         r#"run "export DIR=sub && mkdir \$DIR"; run "touch ./\$DIR/f""#,
         r#"run "export PATH=bin:\$PATH DIR=sub && mkdir \$DIR"; run "DIR=sub && PATH=bin:\$PATH touch ./\$DIR/f""#,
@@ -5421,18 +5470,6 @@ fn value_in_a_script_that_another_step_runs_draws_a_warning() {
                 .contains(&"unquotable_value".to_owned());
             assert_eq!(warns, is_bare && is_script, "{runbook}");
         }
-    }
-}
-
-#[test]
-fn pipe_in_the_background_is_checked_or_reported() {
-    let host = Host::new("dash", Way::Run);
-    for (rest, expected) in [
-        (r"wait \$!", &[][..]),
-        (r"p=\$!; trap 'kill \$p' INT; wait \$p", &["lost_status"]),
-    ] {
-        let runbook = format!("on a < run \"set -e; fine | cat >out & {rest}\" >");
-        assert_eq!(host.findings_of_whole(&runbook), expected, "{runbook}");
     }
 }
 

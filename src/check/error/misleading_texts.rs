@@ -390,6 +390,10 @@ impl Misreading {
                 "this command expands a variable that another step has set, and each step gets a new shell",
                 "set it here too, or keep the value in a `let`",
             ),
+            Self::KilledCheck => (
+                "quorate checks this background pipe in a shell of its own, so `kill` would miss its programs",
+                "begin with `set -o pipefail;`, and bash checks the pipe itself",
+            ),
             Self::UnsetVariable => (
                 "the shell expands a variable here that nothing has set: quorate sends `\\$` as `$`",
                 "to keep the `$`, put it in single quotes, or quote the end word of a here-document, as in `<<'EOF'`",

@@ -169,11 +169,16 @@ function is_surely_before(one, two,    at, first, second) {
     if (!first && second && at > 1 && substr(one, at - 1, 1) ~ /[0-9]/) return 1
     if (!first || !second) return is_plain_name(one) && is_plain_name(two) && !(has_month(one) && has_month(two))
     if (zones_may_decide(one, two)) return 0
-    if (hex_digits(substr(two, at)) && hex_digits(substr(one, at)) > hex_digits(substr(two, at))) return 0
+    if (is_longer_in_hex(substr(one, at), substr(two, at), first + !index(one, "0x"))) return 0
     if (may_end_with_year(one, two, at) || size_unit(substr(one, at)) != size_unit(substr(two, at))) return 0
     if ((" " one " ") ~ "[^0-9][0-9][0-9][-./][0-9][0-9][-./](19|20)[0-9][0-9][^0-9]") return 0
     if ((" " one " ") ~ "[^0-9]([0-3][0-9][0-3][0-9]20[0-9][0-9][^0-9]|[0-9][0-9]?[-_ ]?(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[-_ ]?[0-9])") return 0
     return first <= second && !compare_texts(zone_of(one), zone_of(two))
+}
+
+# Whether the first text begins with the longer hexadecimal number, and that is longer than a decimal one with a suffix.
+function is_longer_in_hex(one, two, longest_plain) {
+    return hex_digits(two) && hex_digits(one) > hex_digits(two) && hex_digits(one) > longest_plain
 }
 
 # The length of the word with which a text begins, if that may be a hexadecimal number; otherwise 0.

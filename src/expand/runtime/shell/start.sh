@@ -187,7 +187,7 @@ read_parameter() {
 warn_of_spaced_item() {
     case $2 in @?*) if [ -f "${2#@}" ]; then set -- "$1" "$(cat "${2#@}")$newline"; fi ;; esac
     case $2 in *[,\"\']* | *"$newline"*) set -- "$1" "$2" "[^[ ,]  *[^] ,]|[\"']|" ;; *) set -- "$1" "$2" '' ;; esac
-    if printf '%s\n' "$2" | grep -q -E "$3.[[][^]:]*[]]|^[[][^] ,]*::[^] ,]*[]]\$"; then say "warning: @spaced_item($1)" >&2; fi
+    if printf '%s\n' "$2" | grep -q -E "$3=[^,]*,[A-Za-z0-9][^,=]*(,|\$)|.[[][^]:]*[]]|^[[][^] ,]*::[^] ,]*[]]\$"; then say "warning: @spaced_item($1)" >&2; fi
 }
 
 # Warns that the parameter NAME is empty in a path, or has a sign that no shell will expand.

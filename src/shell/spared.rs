@@ -1,0 +1,79 @@
+//! The values that name the item which a removing loop of the shell spares. If one is empty, the loop spares nothing.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+use shuck_ast::{BinaryOp, Command, CompoundCommand, Stmt};
+
+use super::is_mark;
+use super::removal::removes_folders;
+use super::tree::{children, written_arguments};
+use super::variables::loop_variables;
+
+/// A variable and a value on the two sides of `=` or `!=`, in a test without its double quotes.
+static COMPARISON: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"^(?:\[+|test) x?(?:\$\S+ [=!]?= x?\p{Co}|\p{Co} [=!]?= x?\$\S+)(?: |$)")
+        .expect("it is tested")
+});
+
+/// With such a test, the author expects an empty value.
+static TEST_FOR_EMPTY: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r#" -[nzde] \p{Co}|\p{Co} [=!]?= (""|'')"#).expect("it is tested"));
+
+pub(super) fn find_spared_values(statements: &[(&Stmt, bool)], source: &str) -> Vec<char> {
+    let mut found = Vec::new();
+    for (turns, _) in statements {
+        let Command::Compound(CompoundCommand::For(_)) = turns.command else {
+            continue;
+        };
+        let [item] = loop_variables(turns, source)[..] else {
+            continue;
+        };
+        let names_item =
+            |text: &str| text.contains(&format!("${item}")) || text.contains(&format!("${{{item}"));
+        let removes = |statement: &Stmt| {
+            with_inner(statement)
+                .iter()
+                .any(|it| removes_folders(it, source) && names_item(&written_arguments(it, source).concat()))
+        };
+        if !removes(turns) || TEST_FOR_EMPTY.is_match(source) {
+            continue;
+        }
+        for statement in with_inner(turns) {
+            let (test, removes_at_yes) = match &statement.command {
+                Command::Binary(list) => (&*list.left, removes(&list.right) == (list.op == BinaryOp::And)),
+                Command::Compound(CompoundCommand::If(branch)) => match branch.condition.last() {
+                    Some(test) => (test, branch.then_branch.iter().any(removes)),
+                    None => continue,
+                },
+                Command::Compound(CompoundCommand::Case(case))
+                    if names_item(case.word.span.slice(source)) =>
+                {
+                    let kept = case.cases.iter().filter(|it| !it.body.iter().any(removes));
+                    let patterns = kept.flat_map(|it| &it.patterns);
+                    found.extend(patterns.flat_map(|it| it.span.slice(source).chars()));
+                    continue;
+                }
+                _ => continue,
+            };
+            let test = test.span.slice(source).replace('"', "");
+            if let Some(sides) = COMPARISON.captures(&test).filter(|it| names_item(&it[0]))
+                && sides[0].contains(" != ") == removes_at_yes
+            {
+                found.extend(sides[0].chars());
+            }
+        }
+    }
+    found.retain(|it| is_mark(*it));
+    found
+}
+
+/// A statement and all that are inside it.
+fn with_inner(statement: &Stmt) -> Vec<&Stmt> {
+    let (mut all, mut next) = (vec![statement], 0);
+    while let Some(inner) = all.get(next).copied() {
+        all.extend(children(inner));
+        next += 1;
+    }
+    all
+}
