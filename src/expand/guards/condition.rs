@@ -350,7 +350,7 @@ impl Expander<'_> {
                 at: call.name.span,
             });
         };
-        let mut codes = self.bound(function, scope, &guard.parameters, &call.arguments)?;
+        let mut codes = self.bound(function, scope, &guard.module, &guard.parameters, &call.arguments)?;
         let losing = guard.parameters.iter().position(|it| it.name == LOSING);
         if let Some((at, key)) = losing.zip(scope.stopping.as_ref()) {
             codes[at] = format!("losing_also({}, {}, place)", codes[at], awk_string(key));

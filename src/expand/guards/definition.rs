@@ -100,7 +100,7 @@ impl Expander<'_> {
                 };
                 let kind = awk_string(&encode_type(inner));
                 match (rest.is_empty(), &parameter.default) {
-                    (true, Some(default)) => self.default_code(default, &parameter.kind)?,
+                    (true, Some(default)) => self.default_code(&fact.module, default, &parameter.kind)?,
                     _ => rest.into_iter().fold("\"L\"".to_owned(), |list, code| {
                         format!("rest_add({list}, {code}, {kind})")
                     }),
@@ -108,7 +108,7 @@ impl Expander<'_> {
             } else {
                 match (given.next(), &parameter.default) {
                     (Some(code), _) => code,
-                    (None, Some(default)) => self.default_code(default, &parameter.kind)?,
+                    (None, Some(default)) => self.default_code(&fact.module, default, &parameter.kind)?,
                     (None, None) => awk_string(&format!("!f{}", messages::missing_argument(&parameter.name))),
                 }
             });
@@ -319,11 +319,12 @@ impl Expander<'_> {
         function.line(format!("{verdict} = verdict_merge({verdict}, {found})"));
     }
 
-    /// The values of a call's arguments, in the order of the parameters.
+    /// The values of a call's arguments, in the order of the parameters. Defaults see the names of `module`.
     pub fn bound(
         &mut self,
         function: &mut Function,
         scope: &Scope,
+        module: &str,
         parameters: &[ParameterDefinition],
         arguments: &Arguments,
     ) -> Result<Vec<String>, ExpandError> {
@@ -362,7 +363,7 @@ impl Expander<'_> {
             };
             codes.push(match (given, &parameter.default) {
                 (Some(code), _) => code,
-                (None, Some(default)) => self.default_code(default, &parameter.kind)?,
+                (None, Some(default)) => self.default_code(module, default, &parameter.kind)?,
                 (None, None) if parameter.is_rest => "\"L\"".to_owned(),
                 (None, None) => awk_string(&format!("!f{}", messages::missing_argument(&parameter.name))),
             });
@@ -370,9 +371,9 @@ impl Expander<'_> {
         Ok(codes)
     }
 
-    fn default_code(&mut self, default: &Spanned<Expression>, kind: &Type) -> Code {
+    fn default_code(&mut self, module: &str, default: &Spanned<Expression>, kind: &Type) -> Code {
         let mut function = Function::new("");
-        self.argument(&mut function, &Scope::fresh(""), default, kind)
+        self.argument(&mut function, &Scope::fresh(module), default, kind)
     }
 
     fn rest(

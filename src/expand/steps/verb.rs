@@ -72,7 +72,7 @@ impl Expander<'_> {
         arguments: &Arguments,
     ) -> Result<Vec<Vec<String>>, ExpandError> {
         let known = self.compute(&context.scope.known, |evaluator, frame| {
-            evaluator.bind(frame, &verb.parameters, arguments, verb.span)
+            evaluator.bind_in_module(frame, &verb.module, &verb.parameters, arguments, verb.span)
         });
         if let Some(bound) = known.filter(|bound| bound.iter().all(|(_, value)| super::step::is_known(value)))
         {
@@ -87,7 +87,13 @@ impl Expander<'_> {
             "put_items",
             &format!("{} arguments", verb.name),
             |it, function, context| {
-                let codes = it.bound(function, &context.scope, &verb.parameters, arguments)?;
+                let codes = it.bound(
+                    function,
+                    &context.scope,
+                    &verb.module,
+                    &verb.parameters,
+                    arguments,
+                )?;
                 let mut list = "\"L\"".to_owned();
                 for (parameter, code) in verb.parameters.iter().zip(codes) {
                     // A secret stays in the shell, and what is known now needs no question.
