@@ -16,7 +16,7 @@ use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::tree::{
     all_statements, assignments, has_option, here_documents, operand, patterns, program_name,
-    runs_computed_code, words, written_arguments,
+    runs_computed_code, with_inner, words, written_arguments,
 };
 use super::{WARNING_MARK, is_mark};
 use crate::value::quote;
@@ -197,6 +197,22 @@ pub(crate) fn redirects_timed_errors(text: &str) -> bool {
     })
 }
 
+/// `{ time …; } 2>&1` is for bash's own `time`. dash starts the program, whose report has another form.
+fn captures_timing(statement: &Stmt, source: &str) -> bool {
+    let is_timed = |it: &Stmt| match &it.command {
+        // Only the program takes options.
+        Command::Compound(CompoundCommand::Time(time)) => time
+            .command
+            .as_ref()
+            .is_some_and(|it| !it.span.slice(source).starts_with('-')),
+        _ => false,
+    };
+    if is_timed(statement) {
+        return source.contains("TIMEFORMAT=");
+    }
+    statement.redirects.iter().any(|it| it.fd == Some(2)) && with_inner(statement).into_iter().any(is_timed)
+}
+
 /// Whether a statement is valid in dash, but has another result there for some data.
 fn may_differ_in_dash(statement: &Stmt, source: &str) -> bool {
     let name = program_name(statement, source).unwrap_or_default();
@@ -226,6 +242,7 @@ fn may_differ_in_dash(statement: &Stmt, source: &str) -> bool {
             .any(|it| it.span.slice(source).contains("$@"));
     runs_computed_code(statement, source)
         || has_computed_operator
+        || captures_timing(statement, source)
         || may_enter_other_folder
         || joins_arguments
         // dash starts again at each call of a function.
@@ -437,10 +454,10 @@ fn is_portable_format(word: &str) -> bool {
 }
 
 fn is_home_assignment(word: &str) -> bool {
-    let Some((name, _)) = word.split_once("=~/") else {
-        return false;
-    };
-    !name.is_empty() && name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
+    static ASSIGNMENT: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"^\w+=(('[^']*'|"[^"]*"|[^'"])*:)?~[\w.-]*([/:]|$)"#).expect("it is tested")
+    });
+    word.contains('~') && ASSIGNMENT.is_match(word)
 }
 
 fn is_bash_redirect(redirect: &Redirect, source: &str) -> bool {

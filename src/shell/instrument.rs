@@ -16,6 +16,7 @@ use super::arithmetic::arithmetic_checks;
 use super::bash::{in_bash, needs_bash, options_of_sh};
 use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
 use super::fate::{Fate, LossKind, Site};
+use super::interpreter::{interpreter_test, may_be_own_script, script_test};
 use super::outcome::{
     compares_numbers, is_bash_test, looks_for_program, may_fail, may_fail_in_pipe, may_misprint, opened_file,
     tells_trouble_from_no,
@@ -69,7 +70,12 @@ fn with_checks<'t>(command: &CommandLine, text: &'t str) -> Cow<'t, str> {
         return Cow::Borrowed(text);
     }
     // Where the checks do not fit, `check` has said so. The pipes are still checked, or else the command fails.
-    let checked = instrument(text, command.checks_pipes, command.status_checks);
+    let checked = add_checks(
+        text,
+        command.checks_pipes,
+        command.status_checks,
+        command.tests_scripts,
+    );
     checked
         .or_else(|| instrument(text, command.checks_pipes, StatusChecks::None))
         .unwrap_or(Cow::Borrowed(
@@ -111,7 +117,18 @@ pub(crate) fn text_for_shell(command: &CommandLine) -> String {
 
 /// `None` if the checks cannot be placed. A text that no shell can read stays as it is.
 pub(super) fn instrument(text: &str, checks_pipes: bool, checks: StatusChecks) -> Option<Cow<'_, str>> {
-    let (None, Ok(body)) = (plain_words(text), parse_strictly(text)) else {
+    add_checks(text, checks_pipes, checks, false)
+}
+
+fn add_checks(
+    text: &str,
+    checks_pipes: bool,
+    checks: StatusChecks,
+    tests_scripts: bool,
+) -> Option<Cow<'_, str>> {
+    let is_plain =
+        plain_words(text).is_some_and(|words| !words.first().is_some_and(|it| may_be_own_script(it)));
+    let (false, Ok(body)) = (is_plain, parse_strictly(text)) else {
         return Some(Cow::Borrowed(text));
     };
     let mut statuses = follow_statuses(&body, text);
@@ -132,6 +149,7 @@ pub(super) fn instrument(text: &str, checks_pipes: bool, checks: StatusChecks) -
         calls: HashMap::new(),
         needs_signal: false,
         tests_files: false,
+        scripts: 0,
     };
     if checks_pipes {
         rewriter.wrappings = pipe_checks(
@@ -146,16 +164,26 @@ pub(super) fn instrument(text: &str, checks_pipes: bool, checks: StatusChecks) -
     if checks != StatusChecks::None {
         for ((start, _), site) in &statuses.sites {
             rewriter.check(*start, site)?;
+            if tests_scripts
+                && let Some(before) = script_test(*start, site, text)
+                && let Some(at) = extent(site.statement, text)
+            {
+                rewriter.scripts += 1;
+                let after = "; }".to_owned();
+                rewriter.wrappings.push(Wrapping { at, before, after });
+            }
         }
     }
     if rewriter.wrappings.is_empty() {
         return Some(Cow::Borrowed(text));
     }
-    let prelude = if rewriter.wrappings.len() > pipes || rewriter.needs_signal {
-        rewriter.prelude()
-    } else {
-        String::new()
-    };
+    let mut prelude = String::new();
+    if rewriter.wrappings.len() > pipes + rewriter.scripts || rewriter.needs_signal {
+        prelude = rewriter.prelude();
+    }
+    if rewriter.scripts > 0 {
+        prelude += &interpreter_test();
+    }
     let checked = prelude + &rewriter.render(&rewriter.edges(), 0..text.len(), None);
     if checked.len() > LONGEST_CHECKED && rewriter.wrappings.len() > pipes {
         return None;
@@ -178,6 +206,8 @@ struct Rewriter<'t> {
     /// Whether a check stands in a subshell, whose `exit` would not end the text.
     needs_signal: bool,
     tests_files: bool,
+    /// How many wrappings only test a script.
+    scripts: usize,
 }
 
 /// Where a wrapping opens or closes.

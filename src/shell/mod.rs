@@ -18,6 +18,7 @@ mod escapes;
 mod fate;
 mod harmless;
 mod instrument;
+mod interpreter;
 mod letters;
 pub(crate) mod literal;
 mod looking;

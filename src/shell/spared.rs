@@ -7,7 +7,7 @@ use shuck_ast::{BinaryOp, Command, CompoundCommand, Stmt};
 
 use super::is_mark;
 use super::removal::removes_folders;
-use super::tree::{children, written_arguments};
+use super::tree::{with_inner, written_arguments};
 use super::variables::loop_variables;
 
 /// A variable and a value on the two sides of `=` or `!=`, in a test without its double quotes.
@@ -66,14 +66,4 @@ pub(super) fn find_spared_values(statements: &[(&Stmt, bool)], source: &str) -> 
     }
     found.retain(|it| is_mark(*it));
     found
-}
-
-/// A statement and all that are inside it.
-fn with_inner(statement: &Stmt) -> Vec<&Stmt> {
-    let (mut all, mut next) = (vec![statement], 0);
-    while let Some(inner) = all.get(next).copied() {
-        all.extend(children(inner));
-        next += 1;
-    }
-    all
 }

@@ -440,3 +440,13 @@ pub(super) fn arithmetic_text(statement: &Stmt, source: &str) -> String {
         .for_each(|(_, word)| collect(&word.parts, source, &mut text));
     text
 }
+
+/// A statement and all that are inside it.
+pub(super) fn with_inner(statement: &Stmt) -> Vec<&Stmt> {
+    let (mut all, mut next) = (vec![statement], 0);
+    while let Some(inner) = all.get(next).copied() {
+        all.extend(children(inner));
+        next += 1;
+    }
+    all
+}

@@ -11,8 +11,8 @@ use super::is_mark;
 use super::outcome::wrapped_program;
 use super::read::parse_strictly;
 use super::tree::{
-    WordRole, all_statements, arithmetic_text, assignments, children, expanded_names, here_documents,
-    program_name, range, words, written_arguments,
+    WordRole, all_statements, arithmetic_text, assignments, expanded_names, here_documents, program_name,
+    range, with_inner, words, written_arguments,
 };
 
 /// The variables that a text sets in a loop, by `read`, or to something other than a value, and never expands.
@@ -330,13 +330,8 @@ fn function_body<'t>(name: &str, statements: &[(&'t Stmt, bool)], source: &str) 
                 .iter()
                 .any(|it| it.word.span.slice(source) == name)
         {
-            inside.push((&*function.body, false));
+            inside.extend(with_inner(&function.body).into_iter().map(|it| (it, false)));
         }
-    }
-    let mut next = 0;
-    while let Some((inner, _)) = inside.get(next).copied() {
-        inside.extend(children(inner).into_iter().map(|it| (it, false)));
-        next += 1;
     }
     inside
 }

@@ -59,6 +59,8 @@ pub struct CommandLine {
     /// Whether a failure of any part fails a pipeline, which a shell would not see to.
     pub(crate) checks_pipes: bool,
     pub(crate) status_checks: StatusChecks,
+    /// Whether it warns of a script without a `#!` line. A plan is for reading, and leaves that test out.
+    pub(crate) tests_scripts: bool,
     /// Whether it goes to bash if it has bash's syntax. The standard modules write for `sh`.
     pub(crate) may_need_bash: bool,
     /// The `echo` that its values need.
@@ -145,6 +147,7 @@ impl CommandLine {
             transfer: None,
             checks_pipes: false,
             status_checks: StatusChecks::None,
+            tests_scripts: true,
             may_need_bash: false,
             echo: Echo::Own,
             is_own: false,

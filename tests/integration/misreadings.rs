@@ -1169,6 +1169,14 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < run "env P=x:~/bin Q=~ sh -c 'test \$P = x:\$HOME/bin -a \$Q = \$HOME && save x'" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"on a < run "{ time true; } 2>&1 | awk '/^real/ { print \$1 }' | xargs save" >"#,
+        Some("[real]"),
+    ),
+    (
         r#"on a < let k = probe "true"; run "set -e; mkdir -p spare1/1; cd spare1; for d in *; do case \$d in $k) ;; *) rm -r \$d;; esac; done; cd ..; save spare1/*" >"#,
         None,
     ),
@@ -5481,5 +5489,23 @@ fn default_of_a_verb_sees_the_constant_of_its_own_module() {
         host.write("two.runbook", "module two\nlet port = \"other\"");
         let ran = host.run_whole("use one\nuse two\non a < mark >", &[]);
         assert_eq!(host.take("saved").as_deref(), Some("[own]"), "{}", told(&ran));
+    }
+}
+
+#[test]
+fn script_without_an_interpreter_line_draws_a_warning() {
+    let host = Host::new("dash", Way::Script);
+    for (first_line, warns) in [("#!/bin/sh", false), ("# none", true)] {
+        host.write("job", &format!("{first_line}\nsave x\n"));
+        fs::set_permissions(host.file("job"), fs::Permissions::from_mode(0o755)).expect("it is ours");
+        for command in ["./job", "cd . && ./job a >log", "set -e; ./job | cat; ./job"] {
+            let ran = host.run_whole(&format!("on a < run \"{command}\" >"), &[]);
+            let found = (
+                ran.status.code(),
+                !ran.stderr.is_empty(),
+                host.take("saved").is_some(),
+            );
+            assert_eq!(found, (Some(0), warns, true), "{command}: {}", told(&ran));
+        }
     }
 }

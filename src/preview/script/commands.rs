@@ -428,7 +428,9 @@ fn for_step(command: &Command, call: &CommandCall) -> Command {
 
 /// The script sends a command as it is, so its checks are written into it.
 fn for_shell(command: &Command) -> Command {
-    let text = text_for_shell(&command.line);
+    let mut line = command.line.clone();
+    line.tests_scripts = false;
+    let text = text_for_shell(&line);
     Command {
         line: CommandLine::from_quoted(text),
         service: None,

@@ -50,6 +50,7 @@ act() {
     called=$2
     case $2 in
     ': '*"$newline"*) called=${2#: } called=${called%%"$newline"*} ;;
+    '_qh() '*) called=${2#*'esac; }; '} ;;
     esac
     show_output "$1" "$called"
     judge_outcome "$1" "$called"
