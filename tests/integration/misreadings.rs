@@ -1169,6 +1169,10 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < run "cp /bin/sleep nap"; run "./nap 20 >/dev/null 2>&1 &" limit=10s; run "save x" >"#,
+        Some("[x]"),
+    ),
+    (
         r#"on a < run "env P=x:~/bin Q=~ sh -c 'test \$P = x:\$HOME/bin -a \$Q = \$HOME && save x'" >"#,
         Some("[x]"),
     ),
