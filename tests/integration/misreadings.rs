@@ -1169,7 +1169,7 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
-        r#"on a < run "cp /bin/sleep nap"; run "./nap 20 >/dev/null 2>&1 &" limit=10s; run "save x" >"#,
+        r#"on a < run "ln -sf /bin/sleep nap"; run "./nap 20 >/dev/null 2>&1 &" limit=10s; run "save x" >"#,
         Some("[x]"),
     ),
     (
