@@ -331,6 +331,7 @@ impl Checker<'_, '_> {
         }
         judge_argument(self, value, parameter.span);
         super::text_edges::note_passed_edges(self, value, parameter.span);
+        super::truth_texts::note_argument(self, value, parameter);
         super::removed_paths::note_argument(self, value, parameter.span);
         if usage == Some(Origin::Looped) {
             super::lost_order::judge_ordered_argument(self, value);

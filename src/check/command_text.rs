@@ -343,6 +343,9 @@ impl Checker<'_, '_> {
             self.warn_misleading(Misreading::ReachesSecondShell, at);
         }
         let texts = self.texts_of(variable);
+        if let Some(binding) = self.scope.get(&name).filter(|it| it.role == Role::Parameter) {
+            super::truth_texts::note_truth_test(self, binding.span, &placement, text);
+        }
         let is_optional = parts_given_to(variable, &self.scope)
             .iter()
             .any(|it| it.may_be_empty);

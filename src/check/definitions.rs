@@ -64,6 +64,7 @@ pub(super) fn check_bodies(
     }
     super::removed_paths::judge_removed_paths(&mut checker);
     super::input_programs::judge_named_programs(&mut checker);
+    super::truth_texts::judge_passed_truths(&mut checker);
     super::shell_variables::judge_shell_variables(&mut checker);
     checker.learned
 }

@@ -402,6 +402,9 @@ pub(super) fn known_texts(checker: &Checker<'_, '_>, written: &Expression) -> Ve
             texts.iter().map(|it| it.trim().to_owned()).collect()
         }
         Expression::Text(template) if template.parts.len() == 1 => {
+            if find_all(template).into_iter().any(|it| is_bool(checker, it)) {
+                return vec!["yes".to_owned(), "no".to_owned()];
+            }
             let texts = find_all(template).into_iter().flat_map(|it| checker.texts_of(it));
             texts.collect()
         }
@@ -417,4 +420,9 @@ pub(super) fn known_texts(checker: &Checker<'_, '_>, written: &Expression) -> Ve
         }
         _ => Vec::new(),
     }
+}
+
+pub(super) fn is_bool(checker: &Checker<'_, '_>, variable: &Variable) -> bool {
+    let binding = checker.scope.get(&variable.name.node);
+    binding.is_some_and(|it| it.kind == Type::Bool)
 }

@@ -7,12 +7,13 @@ use super::command_findings::lost_in_second_shell;
 use super::command_use::CommandUse;
 use super::error::lost::ShellWarning;
 use super::passed_command::judge_use;
-use super::scope::Provenance;
-use super::value_flow::{ProgramText, inside};
+use super::program_values::{judge_plain_values, read_program};
+use super::shell_variables::find_hidden_value;
+use super::value_flow::inside;
 use crate::diagnostic::Span;
 use crate::shell::{LossKind, find_script_files, is_script, place_values, reads_program};
 use crate::syntax::{CommandCall, Expression, Template, TemplatePart, Variable};
-use crate::value::{Column, Hazard, Type};
+use crate::value::{Hazard, Type};
 
 fn is_command(checker: &Checker<'_, '_>, variable: &Variable) -> bool {
     let binding = checker.scope.get(&variable.name.node);
@@ -27,7 +28,10 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
     };
     let text = checker.shell_text(command);
     let files = find_script_files(&text);
-    let unquoted = find_unquoted(checker, command);
+    let mut unquoted = Vec::new();
+    if !files.written.is_empty() {
+        unquoted.extend(read_program(checker, command).unquoted());
+    }
     let programs = &mut checker.scope.flow.programs;
     for (file, at) in files.written {
         // The rules for a second shell cover a script that its own command runs.
@@ -52,8 +56,15 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
         checker.scope.flow.programs.inputs.push(input.span);
         return;
     };
-    let mut warnings = Vec::from_iter(find_lost_status(checker.shell_text(program).text(), input.span));
-    warnings.extend(find_unquoted(checker, program).into_iter().map(warn_of_argument));
+    let read = read_program(checker, program);
+    let mut warnings = Vec::from_iter(find_lost_status(read.text.text(), input.span));
+    let unquoted = read.values.iter().filter(|it| it.may_need_quotes);
+    warnings.extend(unquoted.map(|it| warn_of_argument((it.name.clone(), it.at))));
+    // The command may hand such a variable on, as in `env name=$name sh`.
+    let is_passed = |name: &String| text.text().contains(&format!("{name}="));
+    let hidden = find_hidden_value(checker, read.text.text(), false).filter(|it| !is_passed(it));
+    warnings.extend(hidden.map(|name| ShellWarning::EscapedValue { name, at: input.span }));
+    judge_plain_values(checker, &read);
     let has_pipefail = [command, program]
         .iter()
         .any(|it| checker.shell_text(it).text().contains("pipefail"));
@@ -98,31 +109,6 @@ fn find_lost_status(program: &str, at: Span) -> Option<ShellWarning> {
     })
 }
 
-/// The values of a text that a shell might split, each with its name.
-fn find_unquoted(checker: &Checker<'_, '_>, text: &Template) -> Vec<(String, Span)> {
-    let mut found = Vec::new();
-    for part in &text.parts {
-        if let TemplatePart::Variable(variable) = &part.node
-            && may_need_quotes(checker, variable)
-        {
-            found.push((variable.name.node.clone(), part.span));
-        }
-    }
-    found
-}
-
-fn may_need_quotes(checker: &Checker<'_, '_>, variable: &Variable) -> bool {
-    let mut kind = checker.scope.get(&variable.name.node).map(|it| &it.kind);
-    if let (Some(Type::Row(columns)), Some(field)) = (kind, variable.fields.first()) {
-        kind = Column::find(columns, &field.node).map(|it| &it.kind);
-    }
-    let is_text = matches!(
-        kind,
-        Some(Type::String | Type::Path | Type::Any | Type::List(_) | Type::Secret)
-    );
-    is_text && checker.provenance(variable) != Provenance::Written
-}
-
 fn warn_of_argument(value: (String, Span)) -> ShellWarning {
     warn_of_value(
         value,
@@ -145,13 +131,7 @@ pub(super) fn note_text(checker: &mut Checker<'_, '_>, text: &Template) {
     else {
         return;
     };
-    let mut program = ProgramText {
-        text: checker.shell_text(text),
-        unquoted: Vec::new(),
-    };
-    if text.parts.len() > 1 {
-        program.unquoted = find_unquoted(checker, text);
-    }
+    let program = read_program(checker, text);
     let texts = &mut checker.scope.flow.programs.texts;
     texts.insert(first.span.join(last.span), program);
 }
@@ -187,16 +167,20 @@ pub(super) fn judge_named_programs(checker: &mut Checker<'_, '_>) {
     if !programs.inputs.is_empty() || !programs.saved_inputs.is_empty() {
         let references = references_outside_commands(checker);
         let (sources, programs) = (&checker.scope.flow.sources, &checker.scope.flow.programs);
-        for (at, program) in programs.texts_behind(&programs.inputs, sources, &references) {
-            warnings.extend(find_lost_status(program.text.text(), at));
-            warnings.extend(program.unquoted.into_iter().take(1).map(warn_of_argument));
-        }
+        let sent = programs.texts_behind(&programs.inputs, sources, &references);
         let saved = Vec::from_iter(programs.saved_inputs.iter().map(|(_, at)| *at));
-        for (_, program) in programs.texts_behind(&saved, sources, &references) {
+        let saved = programs.texts_behind(&saved, sources, &references);
+        for (at, program) in sent {
+            warnings.extend(find_lost_status(program.text.text(), at));
+            warnings.extend(program.unquoted().take(1).map(warn_of_argument));
+            judge_plain_values(checker, &program);
+        }
+        for (_, program) in saved {
+            judge_plain_values(checker, &program);
             // Whoever writes a script writes its quotes, too.
             let placements = place_values(&program.text);
             let is_bare = |at: &Span| placements.iter().any(|it| it.0 == *at && it.1.hazard.is_none());
-            let bare = program.unquoted.into_iter().find(|(_, at)| is_bare(at));
+            let bare = program.unquoted().find(|(_, at)| is_bare(at));
             warnings.extend(bare.map(|it| warn_of_value(it, SAVED_HELP)));
         }
     }

@@ -11,13 +11,12 @@ const ENVIRONMENT: [&str; 9] = [
     "HOME", "HOSTNAME", "IFS", "LANG", "LOGNAME", "PWD", "SHELL", "TERM", "USER",
 ];
 
-/// Warns of a variable that has the name of one of the runbook's values, and says whether there is one.
-pub(super) fn report_hidden_value(
-    checker: &mut Checker<'_, '_>,
+/// A variable that a text expands, and that has the name of one of the runbook's values.
+pub(super) fn find_hidden_value(
+    checker: &Checker<'_, '_>,
     text: &str,
     is_single_quoted: bool,
-    at: Span,
-) -> bool {
+) -> Option<String> {
     // jq has variables of its own.
     let is_passed = |name: &str| {
         ["--arg", "--argjson"]
@@ -30,9 +29,19 @@ pub(super) fn report_hidden_value(
         .split_whitespace()
         .any(|it| [".", "source", "eval"].contains(&it));
     if is_sourced && !is_single_quoted {
-        return false;
+        return None;
     }
-    let Some(name) = find_outer_variables(text).into_iter().find(is_value) else {
+    find_outer_variables(text).into_iter().find(is_value)
+}
+
+/// Warns of such a variable, and says whether there is one.
+pub(super) fn report_hidden_value(
+    checker: &mut Checker<'_, '_>,
+    text: &str,
+    is_single_quoted: bool,
+    at: Span,
+) -> bool {
+    let Some(name) = find_hidden_value(checker, text, is_single_quoted) else {
         return false;
     };
     // One finding: the value is not called unused on top.

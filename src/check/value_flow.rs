@@ -6,6 +6,7 @@ use std::ops::Range;
 use crate::diagnostic::Span;
 use crate::shell::CommandText;
 use crate::syntax::Variable;
+use crate::value::Type;
 
 /// For each declaration, where its value is written: after its `=`, in the body of a fact, or at each call.
 #[derive(Debug, Default)]
@@ -95,8 +96,19 @@ pub(super) struct ProgramFlow {
 #[derive(Debug, Clone)]
 pub(super) struct ProgramText {
     pub(super) text: CommandText,
-    /// The values that the shell might split, each with its name.
-    pub(super) unquoted: Vec<(String, Span)>,
+    /// One for each mark of the text.
+    pub(super) values: Vec<ProgramValue>,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct ProgramValue {
+    pub(super) name: String,
+    pub(super) at: Span,
+    pub(super) declared: Option<Span>,
+    pub(super) kind: Type,
+    /// All that it is known to be.
+    pub(super) texts: Vec<String>,
+    pub(super) may_need_quotes: bool,
 }
 
 impl ProgramFlow {
@@ -124,12 +136,33 @@ impl ProgramFlow {
 }
 
 impl ProgramText {
-    fn moved_to(&self, at: Span) -> ProgramText {
-        ProgramText {
-            text: self.text.moved_to(at),
-            unquoted: self.unquoted.iter().map(|(name, _)| (name.clone(), at)).collect(),
-        }
+    /// The values that the shell might split, each with its name. One that is the whole text is meant as a program.
+    pub(super) fn unquoted(&self) -> impl Iterator<Item = (String, Span)> {
+        let is_whole = self.text.text().chars().nth(1).is_none();
+        let values = self
+            .values
+            .iter()
+            .filter(move |it| it.may_need_quotes && !is_whole);
+        values.map(|it| (it.name.clone(), it.at))
     }
+
+    fn moved_to(&self, at: Span) -> ProgramText {
+        let mut moved = self.clone();
+        moved.text = self.text.moved_to(at);
+        for value in &mut moved.values {
+            (value.at, value.declared) = (at, None);
+        }
+        moved
+    }
+}
+
+/// What it takes to judge a `bool` that is passed as a text.
+#[derive(Debug, Default)]
+pub(super) struct TruthFlow {
+    /// The declarations of the names that a command would misread as `yes` or `no`.
+    pub(super) tested: HashSet<Span>,
+    /// Each text parameter that gets a `bool`, with that argument.
+    pub(super) passed: Vec<(Span, Span)>,
 }
 
 /// The variables of the shell in all commands.

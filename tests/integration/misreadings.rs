@@ -5007,6 +5007,18 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"param dry: bool = yes; on a < let d = "$dry"; run "test $d = true || rm data" >"#,
+        r#"param dry: bool = yes; on a < let d = "$dry"; run "test $d = yes || rm data" >"#,
+    ),
+    (
+        r#"param dry: bool = yes; verb outer(d: string) < inner $d >; verb inner(d: string) < run "test $d = true || rm data" >; on a < outer $dry >"#,
+        r#"param dry: [true false] = true; verb outer(d: string) < inner $d >; verb inner(d: string) < run "test $d = true || rm data" >; on a < outer $dry >"#,
+    ),
+    (
+        r#"param dry: bool; verb clean(d: string) < run "test $d = true || rm data" >; on a < clean "$dry" >"#,
+        r#"param dry: bool; verb clean(d: string) < run "test $d = yes || rm data" >; on a < clean "$dry" >"#,
+    ),
+    (
         r#"verb dump < run "dump" output-file="all.sql" >; on web < dump >"#,
         r#"verb dump < run "dump" output-file="${node}.sql" >; on web < dump >"#,
     ),
@@ -5511,5 +5523,43 @@ fn script_without_an_interpreter_line_draws_a_warning() {
             );
             assert_eq!(found, (Some(0), warns, true), "{command}: {}", told(&ran));
         }
+    }
+}
+
+#[test]
+fn plain_value_in_a_program_for_a_shell_is_judged_by_its_place() {
+    let host = Host::new("dash", Way::Run);
+    let ways = [
+        r#"run "sh -s" input=TEXT"#,
+        r#"let s = TEXT; run "bash" input=$s"#,
+        r#"run "cat >job" input=TEXT; run "sh job""#,
+    ];
+    for (kind, wrong, right) in [
+        ("int = 2", r"p=osd && rm -r d/\$p$v", r"p=osd && rm -r d/\${p}$v"),
+        (
+            "version = 2.4.1",
+            r#"p=a && ls \"\$p$v\""#,
+            r#"p=a && ls \"\${p}$v\""#,
+        ),
+        ("int = 2", "echo $v>level", "echo $v >level"),
+        (
+            "bool = yes",
+            "test $v = true || rm data",
+            "test $v = yes || rm data",
+        ),
+    ] {
+        for (way, (text, count)) in ways.iter().flat_map(|way| [(way, (wrong, 1)), (way, (right, 0))]) {
+            let steps = way.replace("TEXT", &format!(r#""{text}\n""#));
+            let runbook = format!("param v: {kind}; on a < {steps} >");
+            assert_eq!(
+                host.findings_of_whole(&runbook),
+                vec!["misleading"; count],
+                "{runbook}"
+            );
+        }
+    }
+    for (command, expected) in [("sh", &["escaped_value"][..]), ("env v=$v sh", &[])] {
+        let runbook = format!(r#"param v: int; on a < note "$v"; run "{command}" input="rm d/\$v\n" >"#);
+        assert_eq!(host.findings_of_whole(&runbook), expected, "{runbook}");
     }
 }
