@@ -547,8 +547,12 @@ fn misleading_statuses_are_reported() {
         ("set -e\nfine &\nwait $(jobs -p)", true),
         ("grep x file | wc -l || echo 0", true),
         (
-            "x=$(for f in a b; do [ $f = a ] && echo $f; done | sort) || x=none",
+            "x=$(for f in a b; do [ $f = a ] && cat $f; done | sort) || x=none",
             true,
+        ),
+        (
+            "x=$(for f in a b; do [ $f = a ] && echo $f; done | sort) || x=none",
+            false,
         ),
         ("{ grep x file || true; } | wc -l", false),
         ("set -e\nfine & p=$!\nwait $p", false),

@@ -1169,6 +1169,10 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < run 'x=$(for f in a b; do [ $f = a ] && echo $f; done | sort) || x=none && save $x' >"#,
+        Some("[a]"),
+    ),
+    (
         r#"on a < run "ln -sf /bin/sleep nap"; run "./nap 20 >/dev/null 2>&1 &" limit=10s; run "save x" >"#,
         Some("[x]"),
     ),
