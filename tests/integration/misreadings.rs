@@ -5520,11 +5520,10 @@ fn script_without_an_interpreter_line_draws_a_warning() {
         fs::set_permissions(host.file("job"), fs::Permissions::from_mode(0o755)).expect("it is ours");
         for command in ["./job", "cd . && ./job a >log", "set -e; ./job | cat; ./job"] {
             let ran = host.run_whole(&format!("on a < run \"{command}\" >"), &[]);
-            let found = (
-                ran.status.code(),
-                !ran.stderr.is_empty(),
-                host.take("saved").is_some(),
-            );
+            let has_warning = told(&ran)
+                .lines()
+                .any(|it| it.trim().starts_with("quorate-warning:"));
+            let found = (ran.status.code(), has_warning, host.take("saved").is_some());
             assert_eq!(found, (Some(0), warns, true), "{command}: {}", told(&ran));
         }
     }
