@@ -10,7 +10,7 @@ use super::listed_words::constant_text;
 use super::misleading_shell::has_expansion;
 use super::scope::Provenance;
 use crate::diagnostic::{Span, Spanned, nearest};
-use crate::syntax::{Arguments, Block, Expression, On, Quoting, Statement, Template, TemplatePart};
+use crate::syntax::{Arguments, Block, Expression, On, Quoting, Statement, Template, TemplatePart, Variable};
 use crate::value::{Column, Placement, Type, Value};
 
 impl Checker<'_, '_> {
@@ -323,15 +323,29 @@ impl Checker<'_, '_> {
                     field: field.to_owned(),
                     at: Span::new(first.span.start, second.span.start + 1 + field.len() as u32),
                 });
+            } else if first.span.end - first.span.start != name.len() as u32 + 1 {
+                // Braces show where the name ends.
+                continue;
             } else if kind == Some(&Type::Node)
-                && variable.fields.is_empty()
-                && first.span.end - first.span.start == name.len() as u32 + 1
                 && (["address", "name"].contains(&field)
                     || nearest(field, self.inventory.variable_names()).is_some())
             {
                 self.warn_misleading(Misreading::MistypedField, first.span.join(second.span));
+            } else if kind == Some(&Type::String) && self.may_mean_node_variable(variable, field) {
+                self.warn_misleading(Misreading::FieldOfText, first.span.join(second.span));
             }
         }
+    }
+
+    /// Whether a text is known to name a node that has this variable, or the variable differs between the nodes.
+    fn may_mean_node_variable(&self, text: &Variable, field: &str) -> bool {
+        let inventory = self.inventory;
+        if !inventory.variable_names().any(|known| known == field) {
+            return false;
+        }
+        let mut values = inventory.nodes().map(|it| inventory.variable(&it.name, field));
+        let first = values.next().flatten();
+        values.any(|it| it != first) || self.texts_of(text).iter().any(|it| inventory.node(it).is_some())
     }
 
     /// Looks at the values in a text.

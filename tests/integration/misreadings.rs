@@ -5011,6 +5011,10 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"for h in [a b] < on $h < run "echo $h.role" > >"#,
+        r#"for h in [a b] < on $h < run "echo ${node.role} $h.log" > >"#,
+    ),
+    (
         r#"param dry: bool = yes; on a < let d = "$dry"; run "test $d = true || rm data" >"#,
         r#"param dry: bool = yes; on a < let d = "$dry"; run "test $d = yes || rm data" >"#,
     ),

@@ -139,6 +139,7 @@ pub(in crate::check) enum Misreading {
     SkipInLocally,
     QuotedNode,
     EmptyException,
+    FieldOfText,
     KilledCheck,
     VariableOfOtherStep,
     InputInBackground,

@@ -490,6 +490,10 @@ impl Misreading {
                 "the report of `time` follows this `2>` where `sh` is dash, but not where it is bash",
                 "to have it there, write `{ time …; } >FILE 2>&1`; otherwise write `time sh -c '… >FILE 2>&1'`",
             ),
+            Self::FieldOfText => (
+                "this value is a text and no node, so the dot and the name after it are plain text",
+                "for the node's variable, write `${node.NAME}` inside its `on`; for the text, write `${name}.TEXT`",
+            ),
             Self::MistypedField => (
                 "this is the name of the node and some text, although it is nearly a variable of the inventory",
                 "for a variable, write `${node.NAME}`; for the text, write `${node}.TEXT`",
