@@ -78,7 +78,9 @@ fn value_arrives_unchanged_or_is_stopped() {
                 let ran = host.run(&format!("let v = probe \"cat value\"\nrun {}", quoted(code)));
                 let saved = host.take("saved");
                 assert_eq!(host.take("executed"), None, "{case}");
-                if ran.status.success() || takes_all || value == "plain" {
+                // As a whole pattern, a measured `*` may be meant as a wildcard.
+                let is_doubted = value == "*" && (code.contains(" in %v)") || code.contains("== %v"));
+                if !is_doubted && (ran.status.success() || takes_all || value == "plain") {
                     assert_eq!(saved, Some(format!("[{value}]")), "{case}: {}", told(&ran));
                 } else {
                     assert_eq!(
