@@ -65,9 +65,7 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
     let hidden = find_hidden_value(checker, read.text.text(), false).filter(|it| !is_passed(it));
     warnings.extend(hidden.map(|name| ShellWarning::EscapedValue { name, at: input.span }));
     judge_plain_values(checker, &read);
-    let has_pipefail = [command, program]
-        .iter()
-        .any(|it| checker.shell_text(it).text().contains("pipefail"));
+    let has_pipefail = text.text().contains("pipefail") || read.text.text().contains("pipefail");
     // The checks fit only around a whole statement, and not into a document or quotes.
     let text_at = |index: usize| match program.parts.get(index).map(|it| &it.node) {
         Some(TemplatePart::Text(text)) => text.as_str(),

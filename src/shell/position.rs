@@ -14,8 +14,8 @@ use super::removal::{find_removed_values, removes_folders};
 use super::spared::find_spared_values;
 use super::text::derived_mark;
 use super::tree::{
-    WordRole, all_statements, arithmetic_text, assignments, children, has_option, here_documents, patterns,
-    program_name, range, words, written_arguments,
+    WordRole, all_statements, arithmetic_text, assignments, has_option, here_documents, patterns,
+    program_name, range, with_inner, words, written_arguments,
 };
 use super::variables::{find_held_in_paths, find_passed_on};
 use super::{CommandText, UNKNOWN, is_mark};
@@ -470,9 +470,7 @@ fn relay_name<'s>(statement: &Stmt, source: &'s str) -> Option<&'s str> {
     let Command::Function(function) = &statement.command else {
         return None;
     };
-    let mut inside = vec![&*function.body];
-    while let Some(inner) = inside.pop() {
-        inside.extend(children(inner));
+    for inner in with_inner(&function.body) {
         if !matches!(inner.command, Command::Simple(_)) {
             continue;
         }
