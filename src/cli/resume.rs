@@ -12,9 +12,12 @@ use super::run::{asks_on_failure, check_answers, check_ssh_config, read_answers}
 use super::show::find_run;
 use super::streams::{error_style, print, say};
 use crate::diagnostic::Style;
-use crate::driver::{Continuation, Interrupted, RunList, StepMark, export_run, import_run, write_export};
+use crate::driver::{
+    Continuation, Interrupted, RunList, StepMark, absolute_ssh_config, export_run, import_run, write_export,
+};
 use crate::inventory::NodeSet;
 use crate::journal::{Account, RunState};
+use crate::plan::{Plan, Step, StepKind};
 use crate::project::{limit_of_remaining, read_limit};
 use crate::report::neutralise_text;
 use crate::run::RunOptions;
@@ -43,6 +46,7 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     let report_options = read_report_options(flags, &interrupted)?;
     let prepared = prepare(flags, &interrupted, style)?;
     let (project, plan) = (prepared.project, prepared.plan);
+    return_to_folder(&interrupted, &plan);
     let changes = interrupted.changes(&project);
     let step_names = interrupted.step_names(&project, &plan, &prepared.given);
     let mut may_repeat = false;
@@ -129,6 +133,33 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     carry_out(&report_options, color, ready)
 }
 
+/// Relative paths mean what they meant in the run, wherever the operator is now.
+fn return_to_folder(interrupted: &Interrupted, plan: &Plan) {
+    let is_local = |step: &Step| match &step.kind {
+        StepKind::Command(call) => call.has_local_file(),
+        kind => matches!(kind, StepKind::Locally(_)),
+    };
+    match interrupted.local_files().return_to_folder() {
+        Some((folder, true)) if plan.all_steps().any(is_local) => {
+            say(&format!(
+                "note: local paths start from {}, as they did in the run\n",
+                folder.display()
+            ));
+        }
+        Some((folder, false)) => say(&format!(
+            "warning: the run worked in {}, which cannot be entered; local paths now start from the current folder\n",
+            folder.display()
+        )),
+        _ => {}
+    }
+    let files = interrupted.local_files().files_from_elsewhere().join(", ");
+    if !files.is_empty() {
+        say(&format!(
+            "warning: finished steps used {files} on another machine; make sure that this machine has the same content\n"
+        ));
+    }
+}
+
 /// What a resume is told that the run does not know, to be said once more with the next one.
 fn write_again(flags: &ResumeFlags) -> String {
     let mut again = String::new();
@@ -154,6 +185,8 @@ fn read_report_options(flags: &ResumeFlags, interrupted: &Interrupted) -> Result
     options.lock.goes_on = true;
     options.lock.reason = options.lock.reason.take().or(opening.reason.clone());
     options.window = flags.window.clone();
+    // The resume may change its folder.
+    options.connection.config = options.connection.config.as_deref().map(absolute_ssh_config);
     options.connection.is_openssh_forced |= opening.is_openssh_forced;
     if options.connection.config.is_none() && opening.ssh_config.is_some() {
         options.connection.config.clone_from(&opening.ssh_config);
@@ -284,7 +317,9 @@ fn prepare(flags: &ResumeFlags, interrupted: &Interrupted, style: Style) -> Resu
         ));
     }
     let mut given = Settings::read(&flags.set_or_read, &flags.set)?;
-    let opened = interrupted.open(flags.inventory.as_deref())?;
+    let inventory = flags.inventory.as_deref();
+    let inventory = inventory.map(|file| std::path::absolute(file).unwrap_or_else(|_| file.to_owned()));
+    let opened = interrupted.open(inventory.as_deref())?;
     for (index, (name, recorded)) in opening.given.iter().enumerate() {
         let value = interrupted.parameter(index, &opened.0)?;
         let new = given.values.insert(name.clone(), value.clone());

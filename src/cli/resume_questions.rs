@@ -156,9 +156,21 @@ impl Confirmations<'_> {
         let mut anew = interrupted.taken_back().bodies;
         anew.retain(|body| !body.node().is_some_and(is_left_out));
         for (number, block) in (1..).zip(&anew) {
-            let text =
-                format!("`{block}` failed, and its cleanup steps have run. Repeat it from its first step?");
-            if !self.ask(&format!("{}{number}", resume_names::REPEAT_UNDONE), &text)? {
+            let (kind, text) = match interrupted.reverted_outside(block, plan, names) {
+                Some([cleanup, step]) => (
+                    QuestionKind::Irreversible,
+                    format!(
+                        "`{block}` failed, and its cleanup `{cleanup}` may have reverted the earlier step `{step}`. The resume does not repeat that step, so do it by hand if the block needs it. Repeat the block from its first step?"
+                    ),
+                ),
+                None => (
+                    QuestionKind::Confirm,
+                    format!(
+                        "`{block}` failed, and its cleanup steps have run. Repeat it from its first step?"
+                    ),
+                ),
+            };
+            if !self.ask_as(kind, &format!("{}{number}", resume_names::REPEAT_UNDONE), &text)? {
                 return Ok(None);
             }
         }

@@ -3,6 +3,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use super::journal_folder::{describe_self, journal_folder, load_account, name_side, write_now};
+use super::local_files::{LocalFiles, current_folder};
 use super::{JournaledRun, LivenessLock};
 use crate::diagnostic::Problems;
 use crate::inventory::{NodeSet, matches_stored};
@@ -33,6 +34,7 @@ pub struct Interrupted {
     inventory: String,
     used_secrets: UsedSecrets,
     given_away: Option<HandedOver>,
+    is_imported: bool,
     /// The `finally` blocks outside any node that have run after its failure. `past` has forgotten them.
     pub(super) reverted: Vec<StepPath>,
 }
@@ -83,6 +85,7 @@ impl Interrupted {
             });
         }
         let mut interrupted = Interrupted::of(account)?;
+        interrupted.is_imported = is_imported;
         if let Some(journal) = &journal {
             interrupted.used_secrets = journal.used_secrets(run)?;
         }
@@ -140,6 +143,7 @@ impl Interrupted {
             inventory,
             used_secrets: UsedSecrets::default(),
             given_away: None,
+            is_imported: false,
             reverted,
         })
     }
@@ -190,6 +194,14 @@ impl Interrupted {
     /// What is known of it.
     pub fn past(&self) -> &RunHistory {
         &self.past
+    }
+
+    pub(crate) fn local_files(&self) -> LocalFiles<'_> {
+        LocalFiles {
+            entries: &self.account.entries,
+            past: &self.past,
+            is_imported: self.is_imported,
+        }
     }
 
     /// Blocks on nodes whose undo has run: they are begun anew, or the run is not taken up.
@@ -353,6 +365,7 @@ impl Interrupted {
                 "the secret {origin} has changed in the inventory; steps that used the old value are not repeated\n"
             ));
         }
+        changes.told.push_str(&self.local_files().edited_files());
         changes
     }
 
@@ -401,6 +414,11 @@ impl Interrupted {
         let at_ms = u64::try_from(self.past.length().as_millis()).unwrap_or(u64::MAX);
         {
             let mut journal = journaled.journal.borrow_mut();
+            if let Some(folder) =
+                current_folder().filter(|it| Some(it) != self.local_files().working_folder().as_ref())
+            {
+                journal.push(&folder.entry(at_ms));
+            }
             journal.push(&Entry::Resumed(Resumption {
                 when: write_now(),
                 who: who.clone(),

@@ -56,12 +56,21 @@ pub fn history_file() -> Option<PathBuf> {
 pub fn journal_folder() -> Result<PathBuf, ProjectError> {
     let named = std::env::var_os("QUORATE_JOURNAL").filter(|path| !path.is_empty());
     let folder = named
-        .map(PathBuf::from)
+        .map(|path| FIRST_FOLDER.get().cloned().unwrap_or_default().join(path))
         .or_else(|| Some(state_folder()?.join("journal")));
     folder.ok_or_else(|| ProjectError::NotKept {
         path: "the state folder".to_owned(),
         why: "the user has no home folder".to_owned(),
     })
+}
+
+/// Where this process started, if it has changed its folder since.
+static FIRST_FOLDER: std::sync::OnceLock<PathBuf> = std::sync::OnceLock::new();
+
+/// Changes the current folder. A relative `$QUORATE_JOURNAL` keeps its meaning.
+pub(super) fn change_folder(folder: &Path) -> std::io::Result<()> {
+    FIRST_FOLDER.get_or_init(|| std::env::current_dir().unwrap_or_default());
+    std::env::set_current_dir(folder)
 }
 
 /// Who runs this: the user's name, and the machine's.

@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use super::LivenessLock;
 use super::journal_folder::{describe_self, journal_folder, name_run, name_side, write_now};
+use super::local_files::current_folder;
 use crate::inventory::{Inventory, describe_without_secrets, write_kept_inventory};
 use crate::journal::{Journal, JournalError, Opening, RunJournal};
 use crate::library::{RUNBOOKS, Shipped};
@@ -149,7 +150,11 @@ impl Project {
             reason: given.reason.clone(),
             ..self.opening()
         };
-        self.open_run(opening)
+        let journaled = self.open_run(opening)?;
+        if let Some(folder) = current_folder() {
+            journaled.journal.borrow_mut().push(&folder.entry(0));
+        }
+        Ok(journaled)
     }
 
     /// Opens the journal for a session at the prompt.
@@ -228,7 +233,7 @@ fn open_run(mut opening: Opening, inventory: &Inventory) -> Result<JournaledRun,
 }
 
 /// The path of a configuration of `ssh` from the root; to `ssh`, `none` is no file.
-fn absolute_ssh_config(file: &str) -> String {
+pub(crate) fn absolute_ssh_config(file: &str) -> String {
     match file {
         "none" => file.to_owned(),
         file => absolute(Path::new(file)),

@@ -12,6 +12,7 @@ mod host_units;
 mod interrupted;
 mod journal_folder;
 mod journaled_run;
+mod local_files;
 pub(crate) mod locking;
 mod marks;
 mod own_machine;
@@ -39,6 +40,7 @@ pub use journal_folder::{
     LivenessLock, describe_self, export_run, history_file, import_run, journal_folder, load_account,
     load_accounts, output_folder, verify_journal, write_export, write_now,
 };
+pub(crate) use journaled_run::absolute_ssh_config;
 pub use journaled_run::{JournaledRun, RunArguments};
 pub use locking::LockOptions;
 pub use marks::StepMark;

@@ -1,4 +1,4 @@
-//! Finds the steps that a `finally` of the whole runbook has reverted, so that a resume can repeat them.
+//! Finds the finished steps that a `finally` or an `undo` has reverted, and that the rest of the run may need.
 
 use std::collections::HashSet;
 use std::mem::discriminant;
@@ -37,6 +37,79 @@ impl Interrupted {
         });
         found.collect()
     }
+
+    /// A cleanup of `body`, and the finished step outside that block which it seems to have reverted. Repeating the
+    /// block does not repeat that step.
+    ///
+    /// Nothing says what a command reverts. But `rm /run/maint` is more like `touch /run/maint` than like the work.
+    pub(crate) fn reverted_outside(
+        &self,
+        body: &StepPath,
+        plan: &Plan,
+        names: &StepNames,
+    ) -> Option<[String; 2]> {
+        let find = |path: &StepPath| {
+            let (steps, index) = locate(&plan.steps, &Vec::from_iter(path.parts()), names)?;
+            Some(&steps[index])
+        };
+        let is_own_command = |step: &&Step| {
+            matches!(step.kind, StepKind::Command(_))
+                && step.acts()
+                && !plan.program.origin(step.span).is_standard()
+        };
+        let changes = Vec::from_iter(self.past().changes());
+        let cleanups = changes
+            .iter()
+            .filter(|(path, _)| path.is_in(body) && path.is_cleanup());
+        let work = changes_without_cleanups(std::slice::from_ref(find(&body.parent())?));
+        for (path, node) in cleanups {
+            let Some(cleanup) = find(path).filter(is_own_command) else {
+                continue;
+            };
+            let cleanup = describe_step(&cleanup.kind);
+            let own = work
+                .iter()
+                .map(|step| likeness(&cleanup, &describe_step(&step.kind)));
+            let mut best = (own.max().unwrap_or(0), None);
+            let earlier = changes
+                .iter()
+                .filter(|(it, at)| at == node && !it.is_in(&body.parent()) && !it.is_cleanup());
+            for step in earlier.filter_map(|(path, _)| find(path)).filter(is_own_command) {
+                let words = describe_step(&step.kind);
+                if likeness(&cleanup, &words) > best.0 {
+                    best = (likeness(&cleanup, &words), Some(words));
+                }
+            }
+            if let Some(step) = best.1 {
+                return Some([cleanup, step]);
+            }
+        }
+        None
+    }
+}
+
+fn changes_without_cleanups(steps: &[Step]) -> Vec<&Step> {
+    let mut found = Vec::new();
+    for step in steps.iter().filter(|it| it.acts()) {
+        match &step.kind {
+            StepKind::Finally(_) | StepKind::Undo(..) => {}
+            kind if kind.bodies().is_empty() => found.push(step),
+            kind => found.extend(kind.bodies().into_iter().flat_map(changes_without_cleanups)),
+        }
+    }
+    found
+}
+
+/// How many of their words two steps share, in percent. The keyword and options do not count.
+fn likeness(one: &str, other: &str) -> usize {
+    let [one, other] = [one, other].map(|text| -> HashSet<&str> {
+        let words = text.split(|it: char| it.is_whitespace() || "\"'<>|&;=".contains(it));
+        let words = words.skip(1).map(|word| word.trim_end_matches(['/', '*']));
+        words
+            .filter(|word| !word.is_empty() && !word.starts_with('-'))
+            .collect()
+    });
+    100 * one.intersection(&other).count() / one.union(&other).count().max(1)
 }
 
 /// The block that has the step with this path, and its place there. Parts that name a turn or an attempt are skipped.

@@ -1,6 +1,7 @@
-//! What is known of an attempt at a host's block after its cleanups have run. They may have reverted only a part of it,
-//! so the next attempt can measure what the first one has changed.
+//! What is known of earlier attempts. A failed step may have done a part of its work, and a cleanup may have reverted
+//! only a part, so the next attempt can measure what the first one has changed.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use foldhash::HashMap;
@@ -16,11 +17,25 @@ pub(crate) struct Attempts {
     named: HashMap<StepPath, Vec<(StepPath, usize, String)>>,
     /// The values that a change has followed.
     pub first_values: HashMap<StepPath, String>,
-    /// Where each block was when it failed.
-    pub failed_at: HashMap<StepPath, StepPath>,
+    /// The changes that were begun and not finished, and the steps at which reverted blocks have failed.
+    failed_at: BTreeSet<StepPath>,
 }
 
 impl Attempts {
+    /// The steps at or below `path` at which an earlier attempt has failed.
+    pub fn failures_in<'a>(&'a self, path: &'a StepPath) -> impl Iterator<Item = &'a StepPath> {
+        let below = self.failed_at.range(path..);
+        let below = below.take_while(|it| it.as_str().starts_with(path.as_str()));
+        below.filter(|it| it.is_in(path))
+    }
+
+    /// Notes a row that the history drops because its step is to be tried again.
+    pub(super) fn forget(&mut self, row: &Row) {
+        if row.may_have_changed() && !row.path.is_cleanup() {
+            self.failed_at.insert(row.path.clone());
+        }
+    }
+
     pub(super) fn take(&mut self, order: usize, event: &EventKind<impl Sized>) {
         match event {
             EventKind::Named { place, value, .. } if place.node.is_some() && value != MASK => {
@@ -56,7 +71,8 @@ impl Attempts {
         {
             self.first_values.insert(path, value);
         }
+        self.failed_at.retain(|path| !path.is_in(body));
         self.failed_at
-            .extend(work.next_back().map(|row| (body.clone(), row.path.clone())));
+            .extend(work.next_back().map(|row| row.path.clone()));
     }
 }

@@ -1,18 +1,21 @@
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::future::{Future, poll_fn};
+use std::path::Path;
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::task::{Context, Poll, Wake, Waker};
+use std::sync::atomic::Ordering;
+use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use async_trait::async_trait;
 
 use super::entry::{Answered, Replied, Sent, Settled};
 use super::entry_forms::{reply_of, without_paths};
+use super::local_files::{LocalFile, stamp_of};
 use super::lost_output::OutputRecovery;
+use super::noting_waker::Noting;
 use super::replay::{Phase, Replay, Slot, Turn};
 use super::row::{OperationKey, seconds_now};
 use super::run_history::RunHistory;
@@ -95,6 +98,9 @@ pub(crate) trait SharedReplies {
 
     /// Records the reply. As in a replay, it comes when the walk waits everywhere, so hosts keep their order.
     async fn repeat(&self, request: &Request, outcome: &Outcome);
+
+    /// Records the state of a local file that a step has used, so that a resume notices an edit.
+    fn note_file(&self, step: &StepPath, path: &Path);
 }
 
 #[async_trait(?Send)]
@@ -108,6 +114,13 @@ impl SharedReplies for ReplayingIo<'_> {
         self.repeated.borrow_mut().push_back(slot.clone());
         Turn(slot).await;
         self.write_reply(key_of(request), request, &Ok(outcome.clone()));
+    }
+
+    fn note_file(&self, step: &StepPath, path: &Path) {
+        if let Some(stamp) = self.replay.is_live().then(|| stamp_of(path)).flatten() {
+            let (step, stamp) = (step.clone(), &stamp);
+            self.push(LocalFile { step, path, stamp }.entry(self.now_ms()));
+        }
     }
 }
 
@@ -399,28 +412,6 @@ impl<'d> ReplayingIo<'d> {
             is_kept: request.is_kept,
             reply,
         }));
-    }
-}
-
-/// Wakes somebody, and notes that.
-struct Noting {
-    other: Waker,
-    is_woken: AtomicBool,
-}
-
-impl Noting {
-    fn of(other: &Waker) -> Arc<Noting> {
-        Arc::new(Noting {
-            other: other.clone(),
-            is_woken: AtomicBool::new(false),
-        })
-    }
-}
-
-impl Wake for Noting {
-    fn wake(self: Arc<Self>) {
-        self.is_woken.store(true, Ordering::Relaxed);
-        self.other.wake_by_ref();
     }
 }
 

@@ -163,6 +163,12 @@ impl Row {
         }
     }
 
+    /// Whether it is a change that has reached its host, or that a person was asked to make.
+    pub fn may_have_changed(&self) -> bool {
+        let is_unsent = matches!(&self.what, What::Command(it) if matches!(it.fate, Fate::Replied(Reply::Unreachable(_))));
+        self.is_weighty() && !is_unsent
+    }
+
     /// Whether it is the reply to a command or a question.
     pub fn is_answer(&self) -> bool {
         matches!(self.what, What::Command(_) | What::Answer(_))

@@ -8,7 +8,7 @@ use super::entry::{Answered, Marked, Replied, Sent, Settled};
 use super::later::Later;
 use super::masking::{MaskedEntry, fits};
 use super::row::{BEFORE_THE_WORK, BLOCK_ENDED};
-use super::row::{Command, Fate, RETRY, Row, SKIP, WHAT_NOW, What, may_run};
+use super::row::{Command, Fate, RETRY, Row, SKIP, WHAT_NOW, What};
 use super::{CaughtBy, DebtKind, Entry, EventKind, Record, StepPlace, StepResult, WrittenSpan};
 use crate::inventory::{MASK, NodeName};
 use crate::plan::StepNames;
@@ -60,21 +60,6 @@ pub(super) type TellerName = (StepPath, Option<NodeName>);
 struct Mark {
     path: StepPath,
     node: Option<String>,
-}
-
-/// An act of which nobody knows whether it was done.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OpenAct {
-    /// Which statement it belongs to.
-    pub path: StepPath,
-    /// Where.
-    pub node: Option<String>,
-    /// What.
-    pub command: String,
-    /// Whether what it printed is given a name.
-    pub is_kept: bool,
-    /// How long it may still be running.
-    pub may_run: Duration,
 }
 
 impl RunHistory {
@@ -452,7 +437,9 @@ impl RunHistory {
                     && is_same(row, &command.command))
         };
         if !settled.is_done {
-            self.rows.retain(|row| !is_it(row));
+            for row in self.rows.extract_if(.., |row| is_it(row)) {
+                self.aftermath.attempts.forget(&row);
+            }
             return;
         }
         for row in self.rows.iter_mut().filter(|row| is_it(row)) {
@@ -501,6 +488,7 @@ impl RunHistory {
             if !later.keeps(&row) {
                 // Without a change that is forgotten now, other rows may be forgotten next time.
                 self.is_pruned &= !row.what.is_deed();
+                self.aftermath.attempts.forget(&row);
                 continue;
             }
             let is_open = matches!(&row.what, What::Command(command) if command.is_open());
@@ -548,21 +536,6 @@ impl RunHistory {
     /// Time since the run began until the last of what is known: there the run stands.
     pub fn length(&self) -> Duration {
         Duration::from_millis(self.rows.iter().map(|row| row.at).max().unwrap_or_default())
-    }
-
-    /// The acts of which nobody knows whether they were done.
-    pub fn open_acts(&self) -> Vec<OpenAct> {
-        let open = self.rows.iter().filter_map(|row| match &row.what {
-            What::Command(command) if command.fate == Fate::Unsettled && command.acts => Some(OpenAct {
-                is_kept: command.is_kept,
-                may_run: may_run(command),
-                path: row.path.clone(),
-                node: command.node.clone(),
-                command: command.command.clone(),
-            }),
-            _ => None,
-        });
-        open.collect()
     }
 
     /// How many acts were done.

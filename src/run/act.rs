@@ -249,7 +249,7 @@ impl Executor<'_> {
             }
             act.input = Some(secret.into());
         }
-        if call.named.iter().any(|(name, _)| name.node.ends_with("-file")) {
+        if call.has_local_file() {
             Box::pin(self.attach_files(context, call, &mut act)).await?;
         }
         if let Some(Value::Regex(text)) = named("expect", Type::Regex).await? {
@@ -294,7 +294,7 @@ impl Executor<'_> {
             let effect = act.command.kind.is_of_service().then_some(&act.settles);
             self.compare_before_change(context, act.command.as_str(), effect)
                 .await?;
-            self.state.borrow_mut().has_changed = true;
+            self.pass_change(context);
             if self.is_dry_run() {
                 self.state.borrow_mut().held_back = true;
                 self.record(EventKind::HeldBack {
@@ -333,6 +333,12 @@ impl Executor<'_> {
         self.end_reading(context);
         let mut replied = self.io.transport.carry_out(&request).await;
         self.end_reading(context);
+        // `copy` notes its file itself, because it sends none to a host that is up to date.
+        if let Some(file) = act.input.as_ref().and_then(|input| input.file.as_ref())
+            && self.plan.program.origin(context.span) != Origin::FILES
+        {
+            self.note_local_file(context, file);
+        }
         if let Err(TransportError::Unsettled { may_run, .. }) = replied {
             let settlement = self.settle(context, act, may_run).await;
             replied = self.io.transport.settle(&request, &settlement).await;

@@ -45,6 +45,7 @@ impl Executor<'_> {
             name: name.to_owned(),
             value: shown,
         });
+        self.remember_value(context, name, &found);
         *context = context.with(name, found);
         Ok(Value::text(""))
     }
@@ -131,8 +132,14 @@ impl Executor<'_> {
                 .await?
         };
         match truth {
-            Truth::Yes => self.sequence(context.clone(), body, cleanups).await,
-            Truth::No => self.sequence(context.clone(), otherwise, cleanups).await,
+            Truth::Yes | Truth::No => {
+                let (taken, other) = match truth {
+                    Truth::Yes => (body, otherwise),
+                    _ => (otherwise, body),
+                };
+                RepeatedBlock(self).compare_branch(context, taken, other).await?;
+                self.sequence(context.clone(), taken, cleanups).await
+            }
             Truth::Unknown(_) if self.is_dry_run() => {
                 // Either may be taken when it is run for real, so both are shown.
                 self.record(EventKind::Branch {
@@ -165,10 +172,6 @@ impl Executor<'_> {
                 })
             }
         }
-    }
-
-    pub(super) async fn end_branch(&self, context: &ExecutionContext, step: &Step) -> Result<(), Interrupt> {
-        RepeatedBlock(self).compare_branch(context, step).await
     }
 
     pub(super) async fn skip(&self, context: &ExecutionContext, why: String) -> StepOutcome {
@@ -208,13 +211,19 @@ impl Executor<'_> {
         let turns = self.measure_turns(&inner, list).await;
         let turns = self.value_or_assume(&inner, list, (turns, Vec::new()))?;
         let (mut last, mut parts) = (Value::text(""), PathParts::default());
-        for item in turns {
-            let turn = format!("{name} = {item}");
+        let describe_turn = |item: &Value| format!("{name} = {item}");
+        let names = turns.iter().map(|it| self.turn_name(context, describe_turn(it)));
+        let paths = Vec::from_iter(names.map(|it| context.path.child(&parts.name(it))));
+        RepeatedBlock(self).compare_turns(context, &paths).await?;
+        for (item, path) in turns.into_iter().zip(paths) {
             self.record(EventKind::Branch {
                 place: context.place(),
-                what: turn.clone(),
+                what: describe_turn(&item),
             });
-            let inner = context.further(&parts.name(self.turn_name(context, turn)));
+            let inner = ExecutionContext {
+                path,
+                ..context.clone()
+            };
             last = self
                 .scoped_in((context, cleanups), inner.with(name, item), body)
                 .await?;

@@ -4,6 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::overlap::NextWait;
+use super::resume::opening_values::OpeningValue;
 use super::rollout::Turn;
 use crate::diagnostic::Span;
 use crate::evaluate::Frame;
@@ -70,6 +71,8 @@ pub(super) struct ExecutionContext {
     pub is_deciding: bool,
     /// The waits that come right after this step.
     pub next_waits: Vec<Rc<NextWait>>,
+    /// The last `let` that has come before the first change of the run, or of a host's block.
+    pub opening_value: Option<Rc<OpeningValue>>,
     /// In a simulation: what is noted about the replies of the current measurement.
     pub replies: Option<Rc<Replies>>,
 }

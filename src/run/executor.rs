@@ -25,7 +25,7 @@ use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{Event, EventKind, Recorder, RunFailureKind};
 use crate::messages;
 use crate::plan::resolve::Scope;
-use crate::plan::{DEFAULT_FAN_OUT, NodeLimit, Plan, Step, StepKind, StepNames, describe_step};
+use crate::plan::{DEFAULT_FAN_OUT, NodeLimit, Plan, Step, StepKind, describe_step};
 use crate::syntax::{SimpleWord, Written};
 use crate::transport::{Decision, Io, StepPath};
 use crate::value::Value;
@@ -238,10 +238,7 @@ impl Executor<'_> {
         let enclosing = context.path.clone();
         let first = steps.first().map(|step| step.id);
         let paths: Rc<[StepPath]> = self.cached((&enclosing, first, steps.len()), || {
-            let names = match self.resume.past() {
-                Some(past) => past.step_names.of_block(steps),
-                None => StepNames::default().of_block(steps),
-            };
+            let names = self.resume.names_of(steps);
             names.iter().map(|name| enclosing.child(name)).collect()
         });
         let after_block = std::mem::take(&mut context.next_waits);
@@ -300,9 +297,6 @@ impl Executor<'_> {
                     outcome => break outcome?,
                 }
             };
-            if matches!(step.kind, StepKind::If { .. } | StepKind::For { .. }) {
-                Box::pin(self.end_branch(context, step)).await?;
-            }
         }
         context.path = enclosing;
         Ok(last)

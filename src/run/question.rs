@@ -132,7 +132,7 @@ impl Executor<'_> {
             None => None,
         };
         self.compare_before_change(context, name, None).await?;
-        self.state.borrow_mut().has_changed = true;
+        self.pass_change(context);
         self.state.borrow_mut().is_after_manual = true;
         if let Some(node) = context.node() {
             self.stop_relying(None, node);

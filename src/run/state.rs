@@ -47,6 +47,8 @@ pub(super) struct State {
     pub relied_on: Rc<BTreeMap<(NodeName, String), (crate::plan::ServiceTarget, bool)>>,
     /// Whether the walk has passed a change.
     pub has_changed: bool,
+    /// The same for each host's block that has not ended.
+    pub changed_bodies: BTreeSet<StepPath>,
     /// Whether a manual step has come since the last stop. The person may have been meant to start a host.
     pub is_after_manual: bool,
     pub opening_guards: Rc<Vec<OpeningGuard>>,

@@ -14,6 +14,14 @@ use crate::transport::{Input, read_names};
 use crate::value::{Transfer, Type, Value};
 
 impl Executor<'_> {
+    /// Lets a resume notice that the hosts still to do would get another file than this one has got.
+    pub(super) fn note_local_file(&self, context: &ExecutionContext, file: &Path) {
+        let is_real = self.resume.past().is_some_and(|past| past.is_stored) && !self.options.dry_run;
+        if let Some(journal) = self.resume.journal().filter(|_| is_real) {
+            journal.note_file(&context.path, file);
+        }
+    }
+
     /// Reads `input-file` and `output-file`, and the options that the module `files` adds to them.
     pub(super) async fn attach_files(
         &self,

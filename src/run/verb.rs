@@ -1,3 +1,4 @@
+use std::path::Path;
 use std::sync::Arc;
 
 use tokio::sync::MutexGuard;
@@ -7,7 +8,7 @@ use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use crate::check::conventions::{ON_KEEP, ON_LEAVE_ALERTS, is_called_by_name};
-use crate::check::{Membership, VerbDefinition};
+use crate::check::{Membership, Origin, VerbDefinition};
 use crate::diagnostic::Spanned;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::{NodeName, NodeSet};
@@ -83,6 +84,12 @@ impl Executor<'_> {
             true => self.sequence(inner.clone(), body, cleanups).await,
             false => self.scoped(inner.clone(), body).await,
         };
+        if verb.name == "copy"
+            && self.plan.program.origin(verb.span) == Origin::FILES
+            && let Some(Value::Path(file)) = inner.frame.scope.get("file")
+        {
+            self.note_local_file(context, Path::new(&**file));
+        }
         if !matches!(outcome, Err(Interrupt::RunFailure(_))) {
             for (membership, host) in &hosts {
                 self.after_membership(&inner, membership, host).await?;

@@ -95,7 +95,7 @@ fn chosen(command: &CommandLine) -> Option<&[Vec<u8>]> {
 }
 
 /// Replaces a leading `~/` by the user's home folder.
-pub(super) fn in_home(path: &Path) -> Cow<'_, Path> {
+pub(crate) fn in_home(path: &Path) -> Cow<'_, Path> {
     let rest = path.as_os_str().as_bytes().strip_prefix(b"~");
     let rest = rest.filter(|rest| rest.is_empty() || rest.starts_with(b"/"));
     match (rest, std::env::home_dir()) {

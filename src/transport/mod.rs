@@ -39,6 +39,7 @@ pub use clock::{SteadyClock, SystemClock};
 pub use dry::DryTransport;
 pub use input::Input;
 pub(crate) use input::PIPED_INPUT;
+pub(crate) use input::in_home;
 pub use io::Io;
 pub use local::{LocalTransport, name_user};
 pub(crate) use operator::decision::{

@@ -4,6 +4,7 @@ mod edited;
 pub(super) mod journaled;
 pub(super) mod left_out;
 mod opening_guards;
+pub(super) mod opening_values;
 pub(super) mod repeated;
 mod restore;
 pub(super) mod resumed;
@@ -14,6 +15,7 @@ use std::rc::Rc;
 
 use crate::inventory::NodeName;
 use crate::journal::{Replay, RunHistory, SharedReplies};
+use crate::plan::{Step, StepNames};
 use crate::transport::StepPath;
 use state_comparison::StateComparison;
 
@@ -53,19 +55,24 @@ impl<'w> Resume<'w> {
         self.comparison.settled.borrow_mut().clear();
     }
 
-    /// Notes a step on the way to the one at which its block has failed before.
+    /// Notes that the walk has come to a step, so that no failure in it is left out by a later `skip`.
     pub fn note_progress(&self, step: &StepPath) {
-        if self.failed_at(step).is_some_and(|it| it.is_in(step)) {
-            self.comparison.entered.borrow_mut().push(step.clone());
+        if self.failures_in(step).next().is_some() {
+            self.comparison.entered.borrow_mut().insert(step.clone());
         }
     }
 
-    fn failed_at(&self, step: &StepPath) -> Option<&StepPath> {
-        let failed_at = &self.past()?.aftermath.attempts.failed_at;
-        if failed_at.is_empty() {
-            return None;
+    fn failures_in<'a>(&'a self, path: &'a StepPath) -> impl Iterator<Item = &'a StepPath> {
+        let past = self.past().into_iter();
+        past.flat_map(|past| past.aftermath.attempts.failures_in(path))
+    }
+
+    /// The part that each step of a block adds to its path.
+    pub fn names_of(&self, steps: &[Step]) -> Vec<String> {
+        match self.past() {
+            Some(past) => past.step_names.of_block(steps),
+            None => StepNames::default().of_block(steps),
         }
-        failed_at.get(&step.bodies().next()?)
     }
 
     /// A service that the run stops must be found stopped again. `key` includes its instances.

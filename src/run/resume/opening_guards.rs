@@ -1,11 +1,12 @@
-//! Checks the guards that a runbook opens with again before a resume changes anything, unless the run itself has
-//! made them false.
+//! Checks the guards that open a runbook, or the block of an unfinished host, again before a resume changes anything,
+//! unless the run itself has made them false.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use futures_util::stream::{self, StreamExt};
 
+use super::opening_values::{Definition, OpeningValue, find_definitions, measure_again};
 use super::resumed::Difference;
 use super::state_comparison::{OWN_WORK, OpeningGuard};
 use crate::check::ServiceDefinition;
@@ -22,6 +23,7 @@ use crate::run::gate::overrides::name_of;
 use crate::run::require::refusal;
 use crate::syntax::Test;
 use crate::transport::StepPath;
+use crate::value::Value;
 
 /// The path of the note that a guard was already false when the run stopped. It is a part of the journal's format.
 const FALSE_AT_THE_END: &str = "false when the run stopped";
@@ -36,19 +38,71 @@ struct Measurement {
 }
 
 impl Executor<'_> {
-    pub(in crate::run) fn remember_guard(&self, context: &ExecutionContext, test: &Spanned<Test>) {
-        let mut state = self.state.borrow_mut();
-        if self.resume.past.is_some()
-            && !state.has_changed
-            && !(context.turn.is_changing_host || context.is_caught || context.is_hook)
-        {
-            let (context, test, is_replayed) = (context.clone(), test.clone(), self.is_replaying());
-            Rc::make_mut(&mut state.opening_guards).push(OpeningGuard {
-                context,
-                test,
-                is_replayed,
-            });
+    /// Whether the walk has yet to pass the first change of this host's block, or else of the run.
+    fn is_opening(&self, context: &ExecutionContext) -> bool {
+        if self.resume.past.is_none() || context.is_caught || context.is_hook || context.is_cleanup {
+            return false;
         }
+        let state = self.state.borrow();
+        let Some(body) = &context.turn.changing_body else {
+            return !state.has_changed;
+        };
+        // The verbs of a standard module guard their own steps.
+        !state.changed_bodies.contains(body) && !self.plan.program.origin(context.span).is_standard()
+    }
+
+    pub(in crate::run) fn pass_change(&self, context: &ExecutionContext) {
+        let mut state = self.state.borrow_mut();
+        state.has_changed = true;
+        if self.resume.past.is_some() {
+            state.changed_bodies.extend(context.path.bodies());
+        }
+    }
+
+    /// Drops the guards of a host's block that a resume will not continue.
+    pub(in crate::run) fn end_opening(&self, body: &StepPath, has_ended_well: bool) {
+        let Some(past) = self.resume.past() else { return };
+        let mut state = self.state.borrow_mut();
+        state.changed_bodies.remove(body);
+        let is_its = |guard: &OpeningGuard| guard.body() == Some(body);
+        if (has_ended_well || past.is_over(body)) && state.opening_guards.iter().any(is_its) {
+            Rc::make_mut(&mut state.opening_guards).retain(|guard| !is_its(guard));
+        }
+    }
+
+    pub(in crate::run) fn remember_value(&self, context: &mut ExecutionContext, name: &str, value: &Value) {
+        if !self.is_opening(context) || !self.resume.past().is_some_and(|past| past.is_stored) {
+            return;
+        }
+        context.opening_value = Some(Rc::new(OpeningValue {
+            name: name.to_owned(),
+            value: value.clone(),
+            step: context.step,
+            frame: context.frame.clone(),
+            is_replayed: self.is_replaying(),
+            previous: context.opening_value.take(),
+        }));
+    }
+
+    fn measured_values<'a>(
+        &'a self,
+        context: &'a ExecutionContext,
+        test: &'a Spanned<Test>,
+    ) -> Vec<Definition<'a>> {
+        find_definitions(self.plan, context.opening_value.as_deref(), test)
+    }
+
+    pub(in crate::run) fn remember_guard(&self, context: &ExecutionContext, test: &Spanned<Test>) {
+        if !self.is_opening(context) {
+            return;
+        }
+        let values = self.measured_values(context, test);
+        let guard = OpeningGuard {
+            context: context.clone(),
+            test: test.clone(),
+            is_replayed: self.is_replaying() || values.iter().any(|it| it.is_replayed()),
+        };
+        Rc::make_mut(&mut self.state.borrow_mut().opening_guards).push(guard);
     }
 
     pub(super) async fn compare_opening_guards(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
@@ -92,8 +146,12 @@ impl Executor<'_> {
                 });
                 continue;
             }
+            let when = match guard.body() {
+                Some(_) => "the host's block",
+                None => "the run",
+            };
             let found = format!(
-                "this guard held when the run started, but now {}",
+                "this guard held when {when} started, but now {}",
                 refusal(&what, verdict)
             );
             let (place, holds, reason) = (there.place(), verdict.truth.known(), verdict.reason.clone());
@@ -121,27 +179,37 @@ impl Executor<'_> {
 
     /// Records which opening guards the run leaves false, so that a resume does not blame somebody else.
     ///
-    /// After a failure with every service up, whatever broke the step may have broken the guard, too.
+    /// After a failure with every service up, whatever broke the step may have broken a guard of the cluster, too. But
+    /// the guard of a host, or of a `let`, usually describes the state that the work is meant to end.
     pub(in crate::run) async fn note_false_guards(&self, outcome: &StepOutcome) {
         let Err(Interrupt::RunFailure(failure)) = outcome else {
             return;
         };
         let is_own = match failure.kind {
             RunFailureKind::Parked | RunFailureKind::Interrupted | RunFailureKind::Declined => true,
-            RunFailureKind::Locked => false,
+            RunFailureKind::Locked => return,
             _ => !self.state.borrow().stopped.in_order().is_empty(),
         };
         let comparison = &self.resume.comparison;
         let is_stored = self.resume.past.as_ref().is_some_and(|past| past.is_stored);
-        if !(is_own && is_stored && comparison.has_changed.get())
+        if !(is_stored && comparison.has_changed.get())
             || comparison.difference.borrow().is_some()
             || self.is_dry_run()
         {
             return;
         }
-        let is_checked = |guard: &OpeningGuard| !guard.is_replayed || comparison.has_measured_guards.get();
-        for (guard, _, measured) in self.measure_guards(is_checked).await {
-            if !measured.verdict.holds() {
+        let is_of_the_work = |guard: &OpeningGuard| {
+            guard.body().is_some() || !self.measured_values(&guard.context, &guard.test).is_empty()
+        };
+        // A silent host would only hold up the end of the run.
+        let is_silent = failure.kind == RunFailureKind::Unreachable;
+        let is_wanted = |guard: &OpeningGuard| {
+            (!guard.is_replayed || comparison.has_measured_guards.get())
+                && (is_own || (!is_silent && is_of_the_work(guard)))
+        };
+        for (guard, _, measured) in self.measure_guards(is_wanted).await {
+            let truth = measured.verdict.truth.known();
+            if truth == Some(false) || (truth.is_none() && is_own) {
                 let what = describe_test(&guard.test.node);
                 self.record(EventKind::Note {
                     place: guard.context.further(FALSE_AT_THE_END).place(),
@@ -246,9 +314,14 @@ impl Executor<'_> {
 
     async fn measure_guard(&self, context: &ExecutionContext, test: &Spanned<Test>) -> Measurement {
         let (rounds, facts) = (Cell::new(0), RefCell::new(Vec::new()));
+        let values = match StepPath::is_repair(context.path.as_str()) {
+            true => self.measured_values(context, test),
+            // The journal has these probes, and a replay must send the same ones.
+            false => Vec::new(),
+        };
         let judged = self.measured(context, |evaluator, frame| {
             rounds.set(rounds.get() + 1);
-            let verdict = evaluator.judge(frame, test);
+            let verdict = evaluator.judge(&measure_again(evaluator, &values, frame)?, test);
             let keys = evaluator.measured.facts().into_iter();
             facts.replace(
                 keys.filter_map(|(key, _)| Some(key.split_once('(')?.0.to_owned()))

@@ -1,4 +1,4 @@
-//! A block that starts again measures again, and may then take what it has changed itself for the state before it.
+//! A resume measures again, and may then take what the failed attempt has changed for the state before it.
 
 use std::sync::LazyLock;
 
@@ -65,55 +65,73 @@ impl<'e> RepeatedBlock<'e, '_> {
             .await
     }
 
-    /// Asks if an `if` or a `for` has ended without the step at which it failed before.
-    pub async fn compare_branch(&self, context: &ExecutionContext, step: &Step) -> Result<(), Interrupt> {
-        // A branch with a `fail` is one to be left out.
-        let mut inner = step.kind.bodies().into_iter().flatten();
-        if inner.any(|it| matches!(it.kind, StepKind::Simple(SimpleWord::Fail, _))) {
-            return Ok(());
-        }
-        let own = &context.path;
-        match self.0.resume.failed_at(own) {
-            Some(failed) if failed != own && failed.is_in(own) => {
-                self.ask_unless_entered(context, failed, |it| it != own && it.is_in(own))
-                    .await
-            }
-            _ => Ok(()),
-        }
-    }
-
-    /// Asks if a `skip` comes before that step.
-    pub async fn compare_skip(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
-        match self.0.resume.failed_at(&context.path) {
-            Some(failed) if failed.is_in(&context.path.body()) => {
-                self.ask_unless_entered(context, failed, |it| !context.path.is_in(it) || it == failed)
-                    .await
-            }
-            _ => Ok(()),
-        }
-    }
-
-    async fn ask_unless_entered(
+    /// Asks if an `if` is about to leave out the branch in which an earlier attempt has failed.
+    pub async fn compare_branch(
         &self,
         context: &ExecutionContext,
-        failed: &StepPath,
-        counts: impl Fn(&StepPath) -> bool,
+        taken: &[Step],
+        other: &[Step],
     ) -> Result<(), Interrupt> {
-        if self
-            .0
-            .resume
-            .comparison
-            .entered
-            .borrow()
-            .iter()
-            .any(|it| failed.is_in(it) && counts(it))
-        {
+        let resume = &self.0.resume;
+        let (Some(past), Some(_)) = (resume.past(), resume.failures_in(&context.path).next()) else {
+            return Ok(());
+        };
+        // A branch with a `fail` is one to be left out.
+        let fails = |step: &Step| matches!(step.kind, StepKind::Simple(SimpleWord::Fail, _));
+        if other.iter().any(fails) {
             return Ok(());
         }
+        let has = |steps: &[Step], failed: &StepPath| {
+            let names = resume.names_of(steps);
+            names.iter().any(|name| failed.is_in(&context.path.child(name)))
+        };
+        // After an edit, the failed step may be in neither branch.
+        let is_edited = taken.iter().any(|step| past.step_names.is_added(step));
+        let may_have_had_it = !is_edited && other.iter().any(Step::acts);
+        let is_left_out = |failed: &StepPath| !has(taken, failed) && (has(other, failed) || may_have_had_it);
+        self.ask_if_left_out(context, &context.path, is_left_out, "branch")
+            .await
+    }
+
+    /// The same for a `for`; `turns` are the paths of its turns.
+    pub async fn compare_turns(
+        &self,
+        context: &ExecutionContext,
+        turns: &[StepPath],
+    ) -> Result<(), Interrupt> {
+        let is_left_out = |failed: &StepPath| !turns.iter().any(|turn| failed.is_in(turn));
+        self.ask_if_left_out(context, &context.path, is_left_out, "turn")
+            .await
+    }
+
+    /// The same for a `skip` that comes before the failed step.
+    pub async fn compare_skip(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
+        let is_left_out = |failed: &StepPath| {
+            let entered = self.0.resume.comparison.entered.borrow();
+            let mut around = std::iter::successors(Some(failed.clone()), |it| Some(it.parent()))
+                .take_while(|it| !context.path.is_in(it));
+            !around.any(|it| entered.contains(&it))
+        };
+        self.ask_if_left_out(context, &context.path.body(), is_left_out, "block")
+            .await
+    }
+
+    async fn ask_if_left_out(
+        &self,
+        context: &ExecutionContext,
+        within: &StepPath,
+        is_left_out: impl Fn(&StepPath) -> bool,
+        part: &str,
+    ) -> Result<(), Interrupt> {
+        let mut failures = self.0.resume.failures_in(within);
+        let Some(failed) = failures.find(|it| **it != context.path && is_left_out(it)) else {
+            return Ok(());
+        };
         let found = format!(
-            "this block failed at `{failed}`, and now leaves that step out, perhaps because of its own changes"
+            "`{failed}` did not finish, and may have changed what is measured here: the resume would leave out that step and the rest of its {part}"
         );
-        self.ask_about_attempt(context, found, "Is its work done?").await
+        let asked = self.ask_about_attempt(context, found, "Is all of that work done?");
+        Box::pin(asked).await
     }
 
     async fn ask_about_attempt(
@@ -124,7 +142,7 @@ impl<'e> RepeatedBlock<'e, '_> {
     ) -> Result<(), Interrupt> {
         // A standard module measures in order to find out what is left to do.
         let is_own = !self.0.plan.program.origin(context.span).is_standard();
-        let (Some(node), Some(replay)) = (context.node(), self.0.resume.replay()) else {
+        let Some(replay) = self.0.resume.replay() else {
             return Ok(());
         };
         let body = context.path.body();
@@ -139,9 +157,10 @@ impl<'e> RepeatedBlock<'e, '_> {
             finding: STATE_DIFFERS,
             name: MEASURED_AGAIN,
             question,
-            effect: "if that is right",
+            effect: "once you have checked or finished the work by hand",
         };
-        let there = Executor::comparing(context, node, context.as_root);
+        let mut there = context.catching();
+        (there.path, there.deadline) = (context.path.comparing(), None);
         let asked = Box::pin(self.0.ask_about(&there, difference)).await;
         self.0.park_at_difference(asked.map(drop))
     }

@@ -22,7 +22,7 @@ pub(super) const START_AGAIN: &str = "start-again";
 pub(super) const OWN_WORK: &str = "own-work";
 /// Whether to take a step at another place than the runbook gives it.
 pub(in crate::run) const OUT_OF_ORDER: &str = "out-of-order";
-/// Whether a block that starts again may go on with another value, or by another branch.
+/// Whether a resume may go on with another value, or by another branch.
 pub(super) const MEASURED_AGAIN: &str = "measured-again";
 /// The questions that quorate adds to those of a runbook.
 pub(crate) const RESUME_QUESTIONS: [&str; 5] =
@@ -53,16 +53,23 @@ pub(in crate::run) struct StateComparison {
     /// The hosts on which a step may run before others that are done.
     pub out_of_order: RefCell<NodeSet>,
     /// The steps that have begun on the way to one at which an earlier attempt has failed.
-    pub entered: RefCell<Vec<StepPath>>,
+    pub entered: RefCell<HashSet<StepPath>>,
     /// Whether this process has made a change, not only replayed one.
     pub has_changed: Cell<bool>,
 }
 
-/// A `require` that has held before the first change of the run.
+/// A `require` that has held before the first change of the run, or of a host's block.
 #[derive(Debug, Clone)]
 pub(in crate::run) struct OpeningGuard {
     pub context: ExecutionContext,
     pub test: Spanned<Test>,
-    /// Whether the journal has answered it, not the cluster.
+    /// Whether the journal has answered it, or a `let` that it uses, and not the cluster.
     pub is_replayed: bool,
+}
+
+impl OpeningGuard {
+    /// The host's block that it opens, unless it opens the run.
+    pub fn body(&self) -> Option<&StepPath> {
+        self.context.turn.changing_body.as_ref()
+    }
 }

@@ -13,6 +13,7 @@ use std::rc::Rc;
 
 use crate::diagnostic::Spanned;
 use crate::inventory::NodeSet;
+use crate::transport::StepPath;
 
 /// Where a host's block stands in its rollout.
 #[derive(Debug, Clone, Default)]
@@ -23,8 +24,8 @@ pub(super) struct Turn {
     pub is_admitted: bool,
     /// Whether the run may park before the hosts of the current `on`.
     is_rollout: bool,
-    /// Whether this is the block of a host on which the runbook changes something.
-    pub is_changing_host: bool,
+    /// The innermost block in which the runbook changes something on a host.
+    pub changing_body: Option<StepPath>,
     /// The facts of `last`, if the journal has chosen this host and they were not measured since.
     pub stale_order: Option<Rc<RefCell<Vec<Spanned<String>>>>>,
 }

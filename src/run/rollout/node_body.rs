@@ -44,7 +44,9 @@ impl Executor<'_> {
         if let Some(name) = &on.each {
             inner = inner.with(name, Value::Node(node.clone()));
         }
-        inner.turn.is_changing_host |= on.body.iter().any(Step::acts);
+        if on.body.iter().any(Step::acts) {
+            inner.turn.changing_body = Some(path.clone());
+        }
         let is_outermost = context.node().is_none() && !on.any;
         let is_left_out = is_outermost
             && self
@@ -94,6 +96,7 @@ impl Executor<'_> {
                 )
             }
         };
+        self.end_opening(&path, outcome.is_ok());
         self.record(EventKind::NodeEnded {
             step: context.step,
             node,

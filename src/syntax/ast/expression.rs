@@ -377,6 +377,11 @@ pub struct CommandCall {
 }
 
 impl CommandCall {
+    /// Whether it reads or writes a file of this machine.
+    pub(crate) fn has_local_file(&self) -> bool {
+        self.named.iter().any(|(name, _)| name.node.ends_with("-file"))
+    }
+
     /// Whether any status but 0 fails it.
     pub(crate) fn accepts_only_success(&self) -> bool {
         !self.named.iter().any(|(name, _)| name.node == "ok")

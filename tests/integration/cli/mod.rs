@@ -10,6 +10,7 @@ mod new;
 mod on;
 mod plan;
 mod rehearse;
+mod resume_changes;
 mod run;
 mod streams;
 mod texts;

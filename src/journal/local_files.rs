@@ -1,0 +1,113 @@
+//! The folder in which a run works, and the local files that it has sent.
+//!
+//! Both are stored as replies under the path of a comparison, which no version replays. The texts in this file are a
+//! part of the journal's format.
+
+use std::fs::Metadata;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+use super::{Entry, Replied, Reply, fingerprint};
+use crate::transport::{StepPath, in_home};
+
+const FOLDER: &str = "working folder";
+const FILE: &str = "local file";
+
+/// The current folder of a run on one machine.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct WorkingFolder {
+    pub machine: String,
+    pub path: PathBuf,
+}
+
+impl WorkingFolder {
+    pub fn entry(&self, at_ms: u64) -> Entry {
+        let path = self.path.display().to_string();
+        write(at_ms, &StepPath::default(), FOLDER, [&self.machine, &path])
+    }
+
+    pub fn of(entry: &Entry) -> Option<WorkingFolder> {
+        let (_, [machine, path]) = read(entry, FOLDER)?;
+        Some(WorkingFolder {
+            machine: machine.to_owned(),
+            path: path.into(),
+        })
+    }
+}
+
+/// A file or folder of this machine, as it was when a step used it.
+pub(crate) struct LocalFile<'e> {
+    pub step: StepPath,
+    pub path: &'e Path,
+    /// Changes with every edit.
+    pub stamp: &'e str,
+}
+
+impl<'e> LocalFile<'e> {
+    pub fn entry(&self, at_ms: u64) -> Entry {
+        let path = self.path.display().to_string();
+        write(at_ms, &self.step, FILE, [&path, self.stamp])
+    }
+
+    pub fn of(entry: &'e Entry) -> Option<LocalFile<'e>> {
+        let (step, [path, stamp]) = read(entry, FILE)?;
+        let path = Path::new(path);
+        Some(LocalFile { step, path, stamp })
+    }
+}
+
+/// A short text that changes when a file, or anything in a folder, is edited or replaced. It ignores the content, which
+/// may be a secret or very large. A pipe, a device and a missing file have none.
+pub(crate) fn stamp_of(path: &Path) -> Option<String> {
+    let path = in_home(path).into_owned();
+    let top = path.metadata().ok().filter(|it| it.is_file() || it.is_dir())?;
+    let (mut left, mut lines) = (vec![(path, top)], Vec::new());
+    while let Some((path, metadata)) = left.pop() {
+        if !metadata.is_dir() {
+            lines.push(describe_file(&path, &metadata));
+            continue;
+        }
+        let entries = path.read_dir().into_iter().flatten().flatten();
+        left.extend(entries.filter_map(|it| Some((it.path(), it.metadata().ok()?))));
+    }
+    lines.sort();
+    Some(fingerprint(&lines.concat()))
+}
+
+/// `cp -p` keeps the time of the last edit, but not that of the last change to the inode.
+fn describe_file(path: &Path, file: &Metadata) -> String {
+    let state = (file.ino(), file.len(), file.ctime(), file.ctime_nsec());
+    format!("{}: {state:?}\n", path.display())
+}
+
+fn write(at_ms: u64, step: &StepPath, kind: &str, [name, value]: [&str; 2]) -> Entry {
+    Entry::Replied(Replied {
+        at_ms,
+        path: step.comparing().child(kind).as_str().to_owned(),
+        node: None,
+        command: name.to_owned(),
+        acts: false,
+        is_kept: false,
+        reply: Reply::Ran {
+            status: 0,
+            output: value.to_owned(),
+            errors: String::new(),
+            is_cut: false,
+        },
+    })
+}
+
+fn read<'e>(entry: &'e Entry, kind: &str) -> Option<(StepPath, [&'e str; 2])> {
+    let Entry::Replied(replied) = entry else {
+        return None;
+    };
+    let Reply::Ran { output, .. } = &replied.reply else {
+        return None;
+    };
+    if !replied.path.ends_with(kind) {
+        return None;
+    }
+    let path = StepPath::read(&replied.path);
+    let step = path.parent().parent();
+    (step.comparing().child(kind) == path).then_some((step, [&replied.command, output]))
+}

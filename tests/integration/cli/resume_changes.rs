@@ -1,0 +1,191 @@
+//! What a resume does when the failed step, the operator or somebody else has changed what the run relied on.
+
+use super::*;
+
+/// Makes `app`, as a failed `tar` would, and fails until the file `fine` exists.
+const UNPACK: &str = r#"run "touch app && test -e fine""#;
+const FAIL: &str = r#"run "test -e fine""#;
+const FINISH: &str = r#"run "touch finished""#;
+
+/// A place with the nodes `a` and `b`, in which `runbook` has failed, and the cause is gone.
+fn after_failure(cluster: &str, runbook: &str) -> Place {
+    let place = Place::new();
+    let nodes = "nodes.a.connection = \"local\"\nnodes.b.connection = \"local\"";
+    place.write("cluster.toml", format!("name = \"{cluster}\"\n{nodes}\n"));
+    place.write("role", "replica\n");
+    place.write("app.conf", "old\n");
+    let steps = [("UNPACK", UNPACK), ("FAIL", FAIL), ("FINISH", FINISH)];
+    let runbook = steps
+        .iter()
+        .fold(runbook.to_owned(), |text, (name, step)| text.replace(name, step));
+    place.write("a.runbook", runbook);
+    place.run(&["run", "a.runbook"]).ends(1);
+    place.write("fine", "");
+    place
+}
+
+fn read(place: &Place, name: &str) -> Option<String> {
+    std::fs::read_to_string(place.folder.path().join(name)).ok()
+}
+
+#[test]
+fn resume_asks_before_it_drops_a_half_done_branch() {
+    let choices = [
+        "if not (IS_THERE) < WORK >",
+        "if (IS_THERE) < run \"touch other\" > else < WORK >",
+        "if (IS_THERE) < skip \"done\" >; WORK",
+        "if yes < if not (IS_THERE) < within 1m < WORK > > >",
+    ];
+    let frames = [
+        "on a < CHOICE >",
+        "on a < run \"true\"; CHOICE >",
+        "on a < for turn in [1] < CHOICE > >",
+        "verb deploy() < CHOICE >\non a < deploy >",
+        "on a < on b < CHOICE > >",
+    ];
+    let crossed = frames.map(|frame| choices.map(|choice| frame.replace("CHOICE", choice)));
+    let mut runbooks = crossed.concat();
+    runbooks.push("locally < if not (IS_THERE) < WORK > >".to_owned());
+    runbooks.push("if not (locally < IS_THERE >) < on a + b < WORK > >".to_owned());
+    for runbook in runbooks {
+        let runbook = runbook
+            .replace("IS_THERE", "succeeds \"test -e app\"")
+            .replace("WORK", "UNPACK; FINISH");
+        let place = after_failure("half-done", &runbook);
+        place.run(&["resume", "--yes"]).ends(9);
+        assert_eq!(read(&place, "other"), None, "{runbook}");
+        std::fs::remove_file(place.folder.path().join("app")).expect("the failed step made it");
+        place.run(&["resume"]).ends(0);
+        assert!(read(&place, "finished").is_some(), "{runbook}");
+    }
+}
+
+#[test]
+fn resume_leaves_out_a_branch_that_was_finished_by_hand() {
+    let runbook = r#"on a < if not (succeeds "test -e app") < UNPACK; FINISH >; run "touch last" >"#;
+    let place = after_failure("by-hand", runbook);
+    place.run(&["resume", "--answer", "measured-again=yes"]).ends(0);
+    assert_eq!(read(&place, "finished"), None);
+    assert!(read(&place, "last").is_some());
+}
+
+#[test]
+fn resume_does_not_ask_about_a_branch_that_it_takes_again_or_never_began() {
+    for runbook in [
+        r#"on a < if (succeeds "test -e role") < FAIL > else < run "false" >; FINISH >"#,
+        r#"on a < if not (succeeds "test -e fine") < probe "false"; run "false" >; FINISH >"#,
+        r#"on a < FAIL; FINISH; if (succeeds "test -e fine") < skip "done" >; run "false" >"#,
+    ] {
+        let place = after_failure("same-branch", runbook);
+        place.run(&["resume"]).ends(0);
+        assert!(read(&place, "finished").is_some(), "{runbook}");
+    }
+}
+
+const GUARDED: [&str; 5] = [
+    r#"on a < require ((probe "cat role") is "replica"); run "true"; WORK >"#,
+    r#"on a < let role = probe "cat role"; require ($role is "replica"); WORK >"#,
+    r#"on a < let role = probe "cat role"; let is = $role is "replica"; require ($is); run "true"; WORK >"#,
+    r#"let role = locally < probe "cat role" >; require ($role is "replica"); on a < WORK >"#,
+    r#"on b < run "true" >; on a < require ((probe "cat role") is "replica"); run "true"; WORK >"#,
+];
+
+#[test]
+fn resume_checks_the_guards_of_a_begun_host_again() {
+    for runbook in GUARDED {
+        let place = after_failure("host-guards", &runbook.replace("WORK", "FAIL; FINISH"));
+        place.write("role", "primary\n");
+        place.run(&["resume", "--yes"]).ends(9);
+        assert_eq!(read(&place, "finished"), None, "{runbook}");
+        place.write("role", "replica\n");
+        place.run(&["resume"]).ends(0);
+    }
+}
+
+#[test]
+fn resume_excuses_a_guard_that_the_run_has_made_false() {
+    for runbook in GUARDED {
+        let work = r#"run "echo primary > role"; FAIL; FINISH"#;
+        let place = after_failure("own-guards", &runbook.replace("WORK", work));
+        place.run(&["resume"]).ends(0);
+    }
+}
+
+#[test]
+fn resume_ignores_the_guards_of_a_finished_host() {
+    let runbook = r#"on a < require ((probe "cat role") is "replica"); run "true" >; on b < FAIL >"#;
+    let place = after_failure("finished-guards", runbook);
+    place.write("role", "primary\n");
+    place.run(&["resume"]).ends(0);
+}
+
+const SENDING: [&str; 2] = [
+    r#"copy "app.conf" to "got-$node""#,
+    r#"run "cat > got-$node" input-file="app.conf""#,
+];
+
+fn after_first_host(cluster: &str, step: &str) -> Place {
+    let runbook = format!("on a + b < run \"test $node = a -o -e fine\"; {step} >");
+    after_failure(cluster, &runbook)
+}
+
+#[test]
+fn resume_returns_to_the_folder_of_the_run() {
+    for step in SENDING {
+        let place = after_first_host("other-folder", step);
+        let other = Place::new();
+        other.write("app.conf", "staging\n");
+        let words = ["resume"];
+        let output = place.command(&words).current_dir(other.folder.path()).output();
+        Told::of(&words, output.expect("the command starts")).ends(0);
+        assert_eq!(read(&place, "got-b").as_deref(), Some("old\n"));
+    }
+}
+
+#[test]
+fn resume_stops_for_a_file_that_differs_from_what_finished_hosts_got() {
+    for step in SENDING {
+        let place = after_first_host("edited-file", step);
+        place.write("app.conf", "newer\n");
+        place.run(&["resume", "--yes"]).ends(2);
+        assert_eq!(read(&place, "got-b"), None);
+        place.run(&["resume", "--accept-changes"]).ends(0);
+        assert_eq!(read(&place, "got-b").as_deref(), Some("newer\n"));
+    }
+}
+
+#[test]
+fn resume_sends_a_corrected_file_that_no_host_has_kept() {
+    for work in [
+        r#"copy "app.conf" to "got-$node"; FAIL"#,
+        r#"run "cat > got-$node && test -e fine" input-file="app.conf""#,
+    ] {
+        let place = after_failure("corrected-file", &format!("on a + b < {work} >"));
+        place.write("app.conf", "newer\n");
+        place.run(&["resume", "--yes"]).ends(0);
+        assert_eq!(read(&place, "got-a").as_deref(), Some("newer\n"));
+    }
+}
+
+#[test]
+fn yes_does_not_repeat_a_block_whose_cleanup_has_reverted_an_earlier_one() {
+    for (first, block, code) in [
+        ("touch maint", r#"finally < run "rm -f maint" >; FAIL"#, 8),
+        (
+            "touch maint",
+            r#"undo < run "rm maint" >; run "test -e maint -a -e fine""#,
+            8,
+        ),
+        (
+            "touch maint",
+            r#"finally < run "rm -f maint" >; run "touch maint"; FAIL"#,
+            0,
+        ),
+        ("touch other", r#"finally < run "rm -f maint" >; FAIL"#, 0),
+    ] {
+        let runbook = format!("on a < run \"{first}\" >\non a < {block} >");
+        after_failure("earlier-setup", &runbook)
+            .run(&["resume", "--yes"])
+            .ends(code);
+    }
+}
