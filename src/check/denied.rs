@@ -45,7 +45,7 @@ fn table_with_denied_value(written: &Expression) -> Option<String> {
 
 /// Whether an `if` is a guard that passes on a no: it fails or skips, or only its `else` changes something.
 pub(super) fn goes_on_after_no(body: &Block, otherwise: Option<&Block>) -> bool {
-    ends_block(body) || (otherwise.is_some_and(acts) && !acts(body))
+    ends_block(body) || (otherwise.is_some_and(|it| acts(it)) && !acts(body))
 }
 
 /// Whether the body of an `if` surely fails or skips.
@@ -55,7 +55,7 @@ pub(super) fn ends_block(body: &Block) -> bool {
 }
 
 /// Whether a block may change something.
-pub(super) fn acts(body: &Block) -> bool {
+pub(super) fn acts(body: &dyn Tree) -> bool {
     find_all::<CommandCall>(body).iter().any(|it| it.acts)
         || find_all::<Statement>(body).iter().any(|it| {
             matches!(

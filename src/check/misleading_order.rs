@@ -58,6 +58,12 @@ pub(super) fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
             block.last().map(|it| &it.node),
             Some(Statement::Simple(SimpleWord::Fail, _))
         );
+        let last_change = block.iter().rposition(|it| acts(it));
+        for statement in &block[..last_change.unwrap_or(0)] {
+            if let Statement::On(on) = &statement.node {
+                found.extend(find_idle_skip(&on.body).map(|it| Misreading::SkipOfNothing.at(it)));
+            }
+        }
         for statement in block.iter().rev().skip(1) {
             if ends_with_failure && is_copy(statement) {
                 found.push(Misreading::CopyBeforeFail.at(statement.span));
@@ -68,6 +74,20 @@ pub(super) fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
             }
         }
     }
+}
+
+/// The `skip` of a block that changes nothing, and has nothing after it to leave out.
+fn find_idle_skip(body: &Block) -> Option<Span> {
+    let mut own = own_statements(body);
+    own.retain(|it| !matches!(it.node, Statement::Simple(SimpleWord::Note, _)));
+    let skip = own
+        .last()
+        .filter(|it| matches!(it.node, Statement::Simple(SimpleWord::Skip, _)))?;
+    let goes_on = own.iter().any(|it| matches!(it.node, Statement::For { .. }))
+        || find_all::<On>(body)
+            .iter()
+            .any(|it| it.body.iter().any(|it| it.span.start > skip.span.start));
+    (!goes_on && !acts(body)).then_some(skip.span)
 }
 
 /// Outside of any `on`, a `skip` ends the runbook, and not only its loop or its `locally`.

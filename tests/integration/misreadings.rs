@@ -5011,6 +5011,14 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"on a + b < if (succeeds "test -e new") < skip "current" > >; on a + b < run "upgrade" >"#,
+        r#"on a + b < if (succeeds "test -e new") < skip "current" >; probe "test -e ready" >; on a + b < run "upgrade" >"#,
+    ),
+    (
+        r#"on a < on b < if (succeeds "test -e busy") < skip "busy" > >; run "upgrade" >"#,
+        r#"on a < if (on any b < succeeds "test -e busy" >) < skip "busy" >; run "upgrade" >"#,
+    ),
+    (
         r#"for h in [a b] < on $h < run "echo $h.role" > >"#,
         r#"for h in [a b] < on $h < run "echo ${node.role} $h.log" > >"#,
     ),

@@ -137,6 +137,7 @@ pub(in crate::check) enum Misreading {
     OpenDocument,
     UnitInAwk,
     SkipInLocally,
+    SkipOfNothing,
     QuotedNode,
     EmptyException,
     FieldOfText,

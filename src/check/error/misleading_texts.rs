@@ -214,6 +214,10 @@ impl Misreading {
                 "outside of `on`, `skip` ends the whole runbook, and not only this `locally`",
                 "to end only this block, put its rest into an `if`; to end the runbook, test before the `locally`",
             ),
+            Self::SkipOfNothing => (
+                "`skip` ends only its own `on` block, so the steps after that block still run",
+                "move the test into the block that it is to end, as in `if (on any db1 < … >) < skip \"why\" >`",
+            ),
             Self::QuotedNode => (
                 "in quotes, the node is only a text, which differs from its address and from its name with a domain",
                 "write `$node` without quotes",
