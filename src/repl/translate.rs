@@ -96,7 +96,7 @@ impl Conversation {
         let folder = self.destination.as_ref().and_then(Destination::current_folder);
         if let Some(folder) = folder.filter(|it| text.contains(" run ") && !text.contains(it)) {
             say!(
-                "note: `{}` holds for shell lines only; a `run` starts in the home folder",
+                "note: `{}` holds for shell lines only, not for a `run`",
                 neutralise_text(folder)
             );
         }
