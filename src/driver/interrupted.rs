@@ -3,7 +3,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use super::journal_folder::{describe_self, journal_folder, load_account, name_side, write_now};
-use super::local_files::{LocalFiles, current_folder};
+use super::local_files::LocalFiles;
 use super::{JournaledRun, LivenessLock};
 use crate::diagnostic::Problems;
 use crate::inventory::{NodeSet, matches_stored};
@@ -365,7 +365,7 @@ impl Interrupted {
                 "the secret {origin} has changed in the inventory; steps that used the old value are not repeated\n"
             ));
         }
-        changes.told.push_str(&self.local_files().edited_files());
+        changes.told.push_str(&self.local_files().describe_edits());
         changes
     }
 
@@ -414,10 +414,8 @@ impl Interrupted {
         let at_ms = u64::try_from(self.past.length().as_millis()).unwrap_or(u64::MAX);
         {
             let mut journal = journaled.journal.borrow_mut();
-            if let Some(folder) =
-                current_folder().filter(|it| Some(it) != self.local_files().working_folder().as_ref())
-            {
-                journal.push(&folder.entry(at_ms));
+            for entry in self.local_files().accept_edits(at_ms) {
+                journal.push(&entry);
             }
             journal.push(&Entry::Resumed(Resumption {
                 when: write_now(),

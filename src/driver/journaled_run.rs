@@ -152,7 +152,7 @@ impl Project {
         };
         let journaled = self.open_run(opening)?;
         if let Some(folder) = current_folder() {
-            journaled.journal.borrow_mut().push(&folder.entry(0));
+            journaled.journal.borrow_mut().push(&folder.entry());
         }
         Ok(journaled)
     }

@@ -29,42 +29,39 @@ struct SentFile<'e> {
 pub(crate) struct LocalFiles<'r> {
     pub entries: &'r [(u64, Entry)],
     pub past: &'r RunHistory,
-    /// Whether the run began with another journal. Its earlier folder is then not ours, even on a machine of our name.
+    /// Whether the run began with another journal. Its folder is then not ours, even on a machine of our name.
     pub is_imported: bool,
 }
 
 impl LocalFiles<'_> {
-    /// The folder in which the run has last worked on this machine.
-    pub(super) fn working_folder(&self) -> Option<WorkingFolder> {
-        let (entries, machine) = (self.entries.iter().rev(), describe_self().1);
-        let own = entries.take_while(|(_, entry)| !self.is_arrival(entry));
-        let mut folders = own.filter_map(|(_, entry)| WorkingFolder::of(entry));
-        folders.find(|folder| folder.machine == machine)
-    }
-
-    fn is_arrival(&self, entry: &Entry) -> bool {
-        self.is_imported && matches!(entry, Entry::HandedOver(_))
-    }
-
-    /// Changes to that folder. Returns it, unless it is the current one, and whether that worked.
+    /// Changes to the folder in which the run began. Returns it, unless it is the current one, and whether that worked.
     pub(crate) fn return_to_folder(&self) -> Option<(PathBuf, bool)> {
-        let folder = self.working_folder()?;
-        if current_folder().as_ref() == Some(&folder) {
+        let folder = self.entries.iter().find_map(|(_, it)| WorkingFolder::of(it))?;
+        if self.is_imported
+            || folder.machine != describe_self().1
+            || current_folder().as_ref() == Some(&folder)
+        {
             return None;
         }
         let has_changed = change_folder(&folder.path).is_ok();
         Some((folder.path, has_changed))
     }
 
-    /// A line for each file that finished steps have used, and that has been edited since.
-    pub(super) fn edited_files(&self) -> String {
+    /// The files that finished steps have used and that were edited since, each with these steps and its new stamp.
+    fn edited_files(&self) -> Vec<(&Path, Vec<StepPath>, String)> {
+        let files = self.sent_files().into_iter().filter(|(_, it)| it.is_from_here);
+        let edited = files.filter_map(|(path, file)| {
+            let stamp = stamp_of(path).filter(|now| now != file.stamp)?;
+            Some((path, file.steps, stamp))
+        });
+        edited.collect()
+    }
+
+    pub(super) fn describe_edits(&self) -> String {
         let mut told = String::new();
-        for (path, file) in self.sent_files() {
-            if !file.is_from_here || stamp_of(path).is_none_or(|now| now == file.stamp) {
-                continue;
-            }
+        for (path, steps, _) in self.edited_files() {
             let mut hosts = NodeSet::default();
-            for node in file.steps.iter().filter_map(StepPath::node) {
+            for node in steps.iter().filter_map(StepPath::node) {
                 hosts.insert(node.into());
             }
             let place = match hosts.is_empty() {
@@ -79,6 +76,15 @@ impl LocalFiles<'_> {
         told
     }
 
+    /// The entries after which only further edits count.
+    pub(super) fn accept_edits(&self, at_ms: u64) -> Vec<Entry> {
+        let entries = self.edited_files().into_iter().map(|(path, steps, stamp)| {
+            let (step, stamp) = (steps[0].clone(), &stamp);
+            LocalFile { step, path, stamp }.entry(at_ms)
+        });
+        entries.collect()
+    }
+
     /// The files that finished steps have taken from another machine, where nothing can compare them.
     pub(crate) fn files_from_elsewhere(&self) -> Vec<String> {
         let files = self.sent_files().into_iter().filter(|(_, it)| !it.is_from_here);
@@ -90,10 +96,7 @@ impl LocalFiles<'_> {
         let mut is_here = true;
         for (_, entry) in self.entries {
             match entry {
-                Entry::Resumed(resumption) => {
-                    is_here = resumption.host == machine;
-                    files.retain(|_, _| resumption.accepted.is_none());
-                }
+                Entry::Resumed(resumption) => is_here = resumption.host == machine,
                 Entry::Opened(opening) => is_here = opening.host == machine,
                 Entry::BegunAnew(anew) => {
                     let block = StepPath::read(&anew.path);
@@ -101,7 +104,9 @@ impl LocalFiles<'_> {
                         file.steps.retain(|step| !step.is_in(&block));
                     }
                 }
-                _ if self.is_arrival(entry) => files.values_mut().for_each(|it| it.is_from_here = false),
+                Entry::HandedOver(_) if self.is_imported => {
+                    files.values_mut().for_each(|it| it.is_from_here = false)
+                }
                 _ => {}
             }
             if let Some(used) = LocalFile::of(entry) {

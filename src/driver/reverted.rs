@@ -62,26 +62,24 @@ impl Interrupted {
             .iter()
             .filter(|(path, _)| path.is_in(body) && path.is_cleanup());
         let work = changes_without_cleanups(std::slice::from_ref(find(&body.parent())?));
-        for (path, node) in cleanups {
-            let Some(cleanup) = find(path).filter(is_own_command) else {
-                continue;
-            };
+        let work = Vec::from_iter(work.iter().map(|step| describe_step(&step.kind)));
+        let is_earlier = |path: &StepPath| !path.is_in(&body.parent()) && !path.is_cleanup();
+        let mut seen = HashSet::new();
+        let earlier = changes.iter().map(|(path, _)| *path);
+        let earlier = earlier.filter(|path| is_earlier(path) && seen.insert(path.without_nodes()));
+        let earlier = earlier.filter_map(find).filter(is_own_command);
+        let mut earlier = Vec::from_iter(earlier.map(|step| describe_step(&step.kind)));
+        earlier.retain(|step| !work.contains(step));
+        for cleanup in cleanups.filter_map(|(path, _)| find(path)).filter(is_own_command) {
             let cleanup = describe_step(&cleanup.kind);
-            let own = work
-                .iter()
-                .map(|step| likeness(&cleanup, &describe_step(&step.kind)));
-            let mut best = (own.max().unwrap_or(0), None);
-            let earlier = changes
-                .iter()
-                .filter(|(it, at)| at == node && !it.is_in(&body.parent()) && !it.is_cleanup());
-            for step in earlier.filter_map(|(path, _)| find(path)).filter(is_own_command) {
-                let words = describe_step(&step.kind);
-                if likeness(&cleanup, &words) > best.0 {
-                    best = (likeness(&cleanup, &words), Some(words));
-                }
+            // A line for a log reverts nothing.
+            if cleanup.contains(">>") {
+                continue;
             }
-            if let Some(step) = best.1 {
-                return Some([cleanup, step]);
+            let own = work.iter().map(|step| likeness(&cleanup, step)).max();
+            let best = earlier.iter().map(|step| (likeness(&cleanup, step), step)).max();
+            if let Some((_, step)) = best.filter(|(likeness, _)| *likeness >= own.unwrap_or(0).max(1)) {
+                return Some([cleanup, step.clone()]);
             }
         }
         None
@@ -100,16 +98,20 @@ fn changes_without_cleanups(steps: &[Step]) -> Vec<&Step> {
     found
 }
 
-/// How many of their words two steps share, in percent. The keyword and options do not count.
+/// How many of their words two commands share, in percent. Options do not count, and the same program is not enough.
 fn likeness(one: &str, other: &str) -> usize {
-    let [one, other] = [one, other].map(|text| -> HashSet<&str> {
-        let words = text.split(|it: char| it.is_whitespace() || "\"'<>|&;=".contains(it));
+    let words_of = |text| -> Vec<&str> {
+        let words = str::split(text, |it: char| it.is_whitespace() || "\"'<>|&;=".contains(it));
+        // The first word is `run`.
         let words = words.skip(1).map(|word| word.trim_end_matches(['/', '*']));
-        words
-            .filter(|word| !word.is_empty() && !word.starts_with('-'))
-            .collect()
-    });
-    100 * one.intersection(&other).count() / one.union(&other).count().max(1)
+        Vec::from_iter(words.filter(|word| !word.is_empty() && !word.starts_with('-')))
+    };
+    let (one, other) = (words_of(one), words_of(other));
+    if !one.iter().skip(1).any(|word| other.contains(word)) {
+        return 0;
+    }
+    let [one, other] = [one, other].map(HashSet::<&str>::from_iter);
+    100 * one.intersection(&other).count() / one.union(&other).count()
 }
 
 /// The block that has the step with this path, and its place there. Parts that name a turn or an attempt are skipped.

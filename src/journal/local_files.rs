@@ -3,6 +3,7 @@
 //! Both are stored as replies under the path of a comparison, which no version replays. The texts in this file are a
 //! part of the journal's format.
 
+use std::collections::BTreeMap;
 use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -13,7 +14,7 @@ use crate::transport::{StepPath, in_home};
 const FOLDER: &str = "working folder";
 const FILE: &str = "local file";
 
-/// The current folder of a run on one machine.
+/// The folder in which a run began.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct WorkingFolder {
     pub machine: String,
@@ -21,9 +22,9 @@ pub(crate) struct WorkingFolder {
 }
 
 impl WorkingFolder {
-    pub fn entry(&self, at_ms: u64) -> Entry {
+    pub fn entry(&self) -> Entry {
         let path = self.path.display().to_string();
-        write(at_ms, &StepPath::default(), FOLDER, [&self.machine, &path])
+        write(0, &StepPath::default(), FOLDER, [&self.machine, &path])
     }
 
     pub fn of(entry: &Entry) -> Option<WorkingFolder> {
@@ -53,6 +54,31 @@ impl<'e> LocalFile<'e> {
         let (step, [path, stamp]) = read(entry, FILE)?;
         let path = Path::new(path);
         Some(LocalFile { step, path, stamp })
+    }
+}
+
+/// The files that this process has sent, each with the last such step and its stamp.
+#[derive(Default)]
+pub(super) struct SentFiles(BTreeMap<PathBuf, (StepPath, String)>);
+
+impl SentFiles {
+    pub fn note(&mut self, step: &StepPath, path: &Path, at_ms: u64) -> Option<Entry> {
+        let (step, stamp) = (step.clone(), &stamp_of(path)?);
+        self.0.insert(path.to_owned(), (step.clone(), stamp.clone()));
+        Some(LocalFile { step, path, stamp }.entry(at_ms))
+    }
+
+    /// The entries for the files that a local step has just written. A resume must not take that for an edit.
+    pub fn renew(&mut self, at_ms: u64) -> Vec<Entry> {
+        let mut entries = Vec::new();
+        for (path, (step, stamp)) in &mut self.0 {
+            if let Some(new) = stamp_of(path).filter(|new| new != stamp) {
+                *stamp = new;
+                let step = step.clone();
+                entries.push(LocalFile { step, path, stamp }.entry(at_ms));
+            }
+        }
+        entries
     }
 }
 

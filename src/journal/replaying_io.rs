@@ -13,7 +13,7 @@ use async_trait::async_trait;
 
 use super::entry::{Answered, Replied, Sent, Settled};
 use super::entry_forms::{reply_of, without_paths};
-use super::local_files::{LocalFile, stamp_of};
+use super::local_files::SentFiles;
 use super::lost_output::OutputRecovery;
 use super::noting_waker::Noting;
 use super::replay::{Phase, Replay, Slot, Turn};
@@ -59,6 +59,7 @@ pub struct ReplayingIo<'d> {
     unsettled: Cell<usize>,
     settled: Cell<usize>,
     unknown: RefCell<Vec<StillUnknown>>,
+    sent_files: RefCell<SentFiles>,
     watch: Option<Watch<'d>>,
     /// Time that had gone by when this walk began, in a session of several.
     since: Duration,
@@ -117,9 +118,10 @@ impl SharedReplies for ReplayingIo<'_> {
     }
 
     fn note_file(&self, step: &StepPath, path: &Path) {
-        if let Some(stamp) = self.replay.is_live().then(|| stamp_of(path)).flatten() {
-            let (step, stamp) = (step.clone(), &stamp);
-            self.push(LocalFile { step, path, stamp }.entry(self.now_ms()));
+        if self.replay.is_live()
+            && let Some(entry) = self.sent_files.borrow_mut().note(step, path, self.now_ms())
+        {
+            self.push(entry);
         }
     }
 }
@@ -181,6 +183,7 @@ impl<'d> ReplayingIo<'d> {
             unsettled: Cell::new(0),
             settled: Cell::new(0),
             unknown: RefCell::default(),
+            sent_files: RefCell::default(),
             watch: None,
             since: Duration::ZERO,
             hides_values: false,
@@ -466,6 +469,10 @@ impl Transport for ReplayingIo<'_> {
         self.owes_sync.set(self.owes_sync.get() || acts);
         self.replay.note_answered(&key.path);
         self.write_reply(key, request, &replied);
+        if request.node.is_none() && acts {
+            let renewed = self.sent_files.borrow_mut().renew(self.now_ms());
+            renewed.into_iter().for_each(|entry| self.push(entry));
+        }
         replied
     }
 

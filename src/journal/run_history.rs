@@ -459,6 +459,9 @@ impl RunHistory {
             node: marked.node.clone(),
         };
         for row in self.rows.iter_mut().filter(|row| row.path.is_in(&mark.path)) {
+            if !marked.is_done && row.node() == mark.node.as_ref() {
+                self.aftermath.attempts.forget(row);
+            }
             match &mut Arc::make_mut(row).what {
                 What::Command(command) if command.acts && command.node == mark.node => {
                     command.fate = Fate::Settled;

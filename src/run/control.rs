@@ -174,6 +174,23 @@ impl Executor<'_> {
         }
     }
 
+    /// The context in which a step measures its turns or nodes. After a question about them, the next resume must see
+    /// what a person has repaired.
+    pub(super) fn choosing(&self, context: &ExecutionContext) -> ExecutionContext {
+        match self.resume.chooses_again(&context.path) {
+            true => context.clone(),
+            false => context.keeping_replies(),
+        }
+    }
+
+    pub(super) async fn end_failed_step(
+        &self,
+        context: &ExecutionContext,
+        step: &Step,
+    ) -> Result<(), Interrupt> {
+        RepeatedBlock(self).compare_ended(context, step).await
+    }
+
     pub(super) async fn skip(&self, context: &ExecutionContext, why: String) -> StepOutcome {
         RepeatedBlock(self).compare_skip(context).await?;
         Err(Interrupt::Skipped(why))
@@ -187,7 +204,7 @@ impl Executor<'_> {
         let found = if self.has_held_back() && !is_constant(list) {
             Value::unknown("only a real run can determine it")
         } else {
-            self.value(&context.keeping_replies(), list).await?
+            self.value(&self.choosing(context), list).await?
         };
         match found {
             // The body is shown once.
@@ -252,6 +269,7 @@ impl Executor<'_> {
                     by,
                     failure: *failure,
                 });
+                RepeatedBlock(self).compare_unfinished(context, body).await?;
                 self.sequence(context.clone(), otherwise, cleanups).await
             }
             outcome => outcome,

@@ -297,6 +297,9 @@ impl Executor<'_> {
                     outcome => break outcome?,
                 }
             };
+            if self.resume.failures_in(path).next().is_some() {
+                Box::pin(self.end_failed_step(context, step)).await?;
+            }
         }
         context.path = enclosing;
         Ok(last)

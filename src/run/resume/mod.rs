@@ -55,16 +55,22 @@ impl<'w> Resume<'w> {
         self.comparison.settled.borrow_mut().clear();
     }
 
-    /// Notes that the walk has come to a step, so that no failure in it is left out by a later `skip`.
+    /// Notes that the walk has come to a step in which an earlier attempt has failed.
     pub fn note_progress(&self, step: &StepPath) {
         if self.failures_in(step).next().is_some() {
             self.comparison.entered.borrow_mut().insert(step.clone());
         }
     }
 
-    fn failures_in<'a>(&'a self, path: &'a StepPath) -> impl Iterator<Item = &'a StepPath> {
+    pub fn failures_in<'a>(&'a self, path: &'a StepPath) -> impl Iterator<Item = &'a StepPath> {
         let past = self.past().into_iter();
         past.flat_map(|past| past.aftermath.attempts.failures_in(path))
+    }
+
+    /// Whether a repeated block has failed inside this step. The step then chooses its nodes or turns again.
+    pub fn chooses_again(&self, step: &StepPath) -> bool {
+        let is_repeated = |past: &RunHistory| step.bodies().any(|it| past.aftermath.begun_anew.contains(&it));
+        self.failures_in(step).next().is_some() && self.past().is_some_and(is_repeated)
     }
 
     /// The part that each step of a block adds to its path.

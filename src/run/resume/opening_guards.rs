@@ -27,6 +27,8 @@ use crate::value::Value;
 
 /// The path of the note that a guard was already false when the run stopped. It is a part of the journal's format.
 const FALSE_AT_THE_END: &str = "false when the run stopped";
+/// The same for a guard that was false only with the new values of its `let` statements.
+const VALUES_CHANGED_AT_THE_END: &str = "other values when the run stopped";
 
 /// A guard as it was measured.
 struct Measurement {
@@ -79,29 +81,39 @@ impl Executor<'_> {
             value: value.clone(),
             step: context.step,
             frame: context.frame.clone(),
+            body: context.turn.changing_body.clone(),
             is_replayed: self.is_replaying(),
             previous: context.opening_value.take(),
         }));
     }
 
-    fn measured_values<'a>(
-        &'a self,
-        context: &'a ExecutionContext,
-        test: &'a Spanned<Test>,
-    ) -> Vec<Definition<'a>> {
-        find_definitions(self.plan, context.opening_value.as_deref(), test)
+    /// The `let` statements that are measured again for a guard. Those of the whole run say how things were before the
+    /// first host, so a later host's guard keeps their values.
+    fn definitions_of<'a>(&'a self, guard: &'a OpeningGuard) -> Vec<Definition<'a>> {
+        if self.is_noted(guard, VALUES_CHANGED_AT_THE_END) {
+            return Vec::new();
+        }
+        let counts =
+            |value: &OpeningValue| guard.is_before_all_changes || value.body.as_ref() == guard.body();
+        find_definitions(
+            self.plan,
+            guard.context.opening_value.as_deref(),
+            &guard.test,
+            counts,
+        )
     }
 
     pub(in crate::run) fn remember_guard(&self, context: &ExecutionContext, test: &Spanned<Test>) {
         if !self.is_opening(context) {
             return;
         }
-        let values = self.measured_values(context, test);
-        let guard = OpeningGuard {
+        let mut guard = OpeningGuard {
             context: context.clone(),
             test: test.clone(),
-            is_replayed: self.is_replaying() || values.iter().any(|it| it.is_replayed()),
+            is_replayed: self.is_replaying(),
+            is_before_all_changes: !self.state.borrow().has_changed,
         };
+        guard.is_replayed |= self.definitions_of(&guard).iter().any(Definition::is_replayed);
         Rc::make_mut(&mut self.state.borrow_mut().opening_guards).push(guard);
     }
 
@@ -134,7 +146,8 @@ impl Executor<'_> {
             postponed
                 .borrow_mut()
                 .extend(down.as_ref().map(|_| guard.context.path.clone()));
-            let noted = || self.explain_by_note(&guard).filter(|_| is_first);
+            let is_noted = is_first && self.is_noted(&guard, FALSE_AT_THE_END);
+            let noted = || is_noted.then(|| "the guard was already false when the run stopped".to_owned());
             if let Some(why) = down
                 .or_else(noted)
                 .or_else(|| self.explain_by_progress(context, &measured))
@@ -180,7 +193,7 @@ impl Executor<'_> {
     /// Records which opening guards the run leaves false, so that a resume does not blame somebody else.
     ///
     /// After a failure with every service up, whatever broke the step may have broken a guard of the cluster, too. But
-    /// the guard of a host, or of a `let`, usually describes the state that the work is meant to end.
+    /// a host's guard, or a `let`, usually describes the state that the work is meant to end.
     pub(in crate::run) async fn note_false_guards(&self, outcome: &StepOutcome) {
         let Err(Interrupt::RunFailure(failure)) = outcome else {
             return;
@@ -198,26 +211,34 @@ impl Executor<'_> {
         {
             return;
         }
-        let is_of_the_work = |guard: &OpeningGuard| {
-            guard.body().is_some() || !self.measured_values(&guard.context, &guard.test).is_empty()
-        };
         // A silent host would only hold up the end of the run.
-        let is_silent = failure.kind == RunFailureKind::Unreachable;
+        let is_silent = matches!(
+            failure.kind,
+            RunFailureKind::Unreachable | RunFailureKind::Unknown
+        );
+        let is_of_the_work = |it: &OpeningGuard| it.body().is_some() || !self.definitions_of(it).is_empty();
         let is_wanted = |guard: &OpeningGuard| {
             (!guard.is_replayed || comparison.has_measured_guards.get())
                 && (is_own || (!is_silent && is_of_the_work(guard)))
         };
-        for (guard, _, measured) in self.measure_guards(is_wanted).await {
-            let truth = measured.verdict.truth.known();
-            if truth == Some(false) || (truth.is_none() && is_own) {
-                let what = describe_test(&guard.test.node);
-                self.record(EventKind::Note {
-                    place: guard.context.further(FALSE_AT_THE_END).place(),
-                    text: format!(
-                        "`{what}` no longer holds; if you resume, quorate will assume that this run's own changes are the cause"
-                    ),
-                });
+        for (guard, there, measured) in self.measure_guards(is_wanted).await {
+            if measured.verdict.holds() {
+                continue;
             }
+            let note = if is_own || guard.body().is_some() {
+                FALSE_AT_THE_END
+            } else if self.measure_guard(&there, &guard.test, &[]).await.verdict.holds() {
+                VALUES_CHANGED_AT_THE_END
+            } else {
+                continue;
+            };
+            let what = describe_test(&guard.test.node);
+            self.record(EventKind::Note {
+                place: guard.context.further(note).place(),
+                text: format!(
+                    "`{what}` no longer holds; if you resume, quorate will assume that this run's own changes are the cause"
+                ),
+            });
         }
     }
 
@@ -242,7 +263,7 @@ impl Executor<'_> {
                 && self.is_about(
                     &there,
                     test,
-                    &self.measure_guard(&there, test).await,
+                    &self.measure_guard(&there, test, &[]).await,
                     &target.service,
                 )
             {
@@ -304,7 +325,8 @@ impl Executor<'_> {
             (there.path, there.is_kept) = (there.path.comparing(), false);
             // The member that the next step takes down has its token already, and must not count as down.
             there.bodies = self.state.borrow().tokens.holders();
-            let measured = self.measure_guard(&there, &guard.test).await;
+            let definitions = self.definitions_of(guard);
+            let measured = self.measure_guard(&there, &guard.test, &definitions).await;
             (guard.clone(), there, measured)
         });
         let mut measured: Vec<_> = measured.buffered(self.fan_out()).collect().await;
@@ -312,16 +334,16 @@ impl Executor<'_> {
         measured
     }
 
-    async fn measure_guard(&self, context: &ExecutionContext, test: &Spanned<Test>) -> Measurement {
+    async fn measure_guard(
+        &self,
+        context: &ExecutionContext,
+        test: &Spanned<Test>,
+        definitions: &[Definition<'_>],
+    ) -> Measurement {
         let (rounds, facts) = (Cell::new(0), RefCell::new(Vec::new()));
-        let values = match StepPath::is_repair(context.path.as_str()) {
-            true => self.measured_values(context, test),
-            // The journal has these probes, and a replay must send the same ones.
-            false => Vec::new(),
-        };
         let judged = self.measured(context, |evaluator, frame| {
             rounds.set(rounds.get() + 1);
-            let verdict = evaluator.judge(&measure_again(evaluator, &values, frame)?, test);
+            let verdict = evaluator.judge(&measure_again(evaluator, definitions, frame)?, test);
             let keys = evaluator.measured.facts().into_iter();
             facts.replace(
                 keys.filter_map(|(key, _)| Some(key.split_once('(')?.0.to_owned()))
@@ -359,10 +381,11 @@ impl Executor<'_> {
         Some(format!("this run has taken {name} down on {node}"))
     }
 
-    fn explain_by_note(&self, guard: &OpeningGuard) -> Option<String> {
-        let noted = guard.context.further(FALSE_AT_THE_END).place();
-        let count = self.resume.past.as_ref()?.count_told(&(noted.path, noted.node));
-        (count > 0).then(|| "the guard was already false when the run stopped".to_owned())
+    fn is_noted(&self, guard: &OpeningGuard, note: &str) -> bool {
+        let teller = (guard.context.path.child(note), guard.context.node().cloned());
+        self.resume
+            .past()
+            .is_some_and(|past| past.count_told(&teller) > 0)
     }
 
     /// The guards of the standard modules describe a cluster at rest. `context` is the next change.

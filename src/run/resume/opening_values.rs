@@ -5,8 +5,9 @@ use std::collections::HashSet;
 use std::rc::Rc;
 
 use crate::evaluate::{Context, Frame, Stop};
-use crate::plan::{Plan, Step, StepId, StepKind};
+use crate::plan::{Plan, Step, StepId, StepKind, steps_within};
 use crate::syntax::{CommandCall, Tree, Variable, Written, find_all};
+use crate::transport::StepPath;
 use crate::value::Value;
 
 /// A `let` before the first change.
@@ -16,6 +17,8 @@ pub(in crate::run) struct OpeningValue {
     pub value: Value,
     pub step: StepId,
     pub frame: Frame,
+    /// The host's block that it opens, unless it opens the run.
+    pub body: Option<StepPath>,
     pub is_replayed: bool,
     pub previous: Option<Rc<OpeningValue>>,
 }
@@ -34,12 +37,13 @@ pub(super) fn find_definitions<'a>(
     plan: &'a Plan,
     last: Option<&'a OpeningValue>,
     test: &'a dyn Tree,
+    counts: impl Fn(&OpeningValue) -> bool,
 ) -> Vec<Definition<'a>> {
     let names_in = |tree: &'a dyn Tree| find_all::<Variable>(tree).into_iter().map(|it| &it.name.node);
     let mut wanted: HashSet<&String> = names_in(test).collect();
     let mut found = Vec::new();
     for value in std::iter::successors(last, |it| it.previous.as_deref()) {
-        if !wanted.remove(&value.name) {
+        if !wanted.remove(&value.name) || !counts(value) {
             continue;
         }
         let step = plan.all_steps().find(|step| step.id == value.step);
@@ -52,15 +56,18 @@ pub(super) fn find_definitions<'a>(
     found
 }
 
-/// The expression of a `let` that changes nothing, here or on a host.
+/// The expression of a `let` that only probes, and that a guard could have evaluated in its place.
 fn repeatable_expression(step: &Step) -> Option<&Written> {
-    let StepKind::Let { value, .. } = &step.kind else {
+    let StepKind::Let { value, source, .. } = &step.kind else {
         return None;
     };
-    let has_file = find_all::<CommandCall>(value)
-        .iter()
-        .any(|it| it.has_local_file());
-    (!step.acts() && !has_file).then_some(value)
+    let is_repeatable = |step: &Step| match &step.kind {
+        StepKind::Command(call) => !call.acts && !call.has_local_file(),
+        kind => matches!(kind, StepKind::On(_) | StepKind::Locally(_) | StepKind::Value(_)),
+    };
+    let has_inline_run = find_all::<CommandCall>(value).iter().any(|it| it.acts);
+    let mut steps = steps_within(source.as_deref().unwrap_or_default());
+    (!has_inline_run && steps.all(is_repeatable)).then_some(value)
 }
 
 /// `frame` with the values that these definitions give now.
@@ -71,11 +78,9 @@ pub(super) fn measure_again(
 ) -> Result<Frame, Stop> {
     let mut changed: Vec<(&OpeningValue, Value)> = Vec::new();
     for Definition(old, written) in definitions {
-        match evaluator.evaluate(&with_changed(&old.frame, &changed), written) {
-            Ok(new) if new != old.value => changed.push((old, new)),
-            Err(needs @ Stop::Need(_)) => return Err(needs),
-            // Only a run can evaluate it, as with a verb.
-            Ok(_) | Err(Stop::Fail(_)) => {}
+        let new = evaluator.evaluate(&with_changed(&old.frame, &changed), written)?;
+        if new != old.value {
+            changed.push((old, new));
         }
     }
     Ok(with_changed(frame, &changed))

@@ -76,15 +76,10 @@ impl<'e> RepeatedBlock<'e, '_> {
         let (Some(past), Some(_)) = (resume.past(), resume.failures_in(&context.path).next()) else {
             return Ok(());
         };
-        // A branch with a `fail` is one to be left out.
-        let fails = |step: &Step| matches!(step.kind, StepKind::Simple(SimpleWord::Fail, _));
-        if other.iter().any(fails) {
+        if fails(other) {
             return Ok(());
         }
-        let has = |steps: &[Step], failed: &StepPath| {
-            let names = resume.names_of(steps);
-            names.iter().any(|name| failed.is_in(&context.path.child(name)))
-        };
+        let has = |steps: &[Step], failed: &StepPath| self.has(context, steps, failed);
         // After an edit, the failed step may be in neither branch.
         let is_edited = taken.iter().any(|step| past.step_names.is_added(step));
         let may_have_had_it = !is_edited && other.iter().any(Step::acts);
@@ -106,14 +101,56 @@ impl<'e> RepeatedBlock<'e, '_> {
 
     /// The same for a `skip` that comes before the failed step.
     pub async fn compare_skip(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
-        let is_left_out = |failed: &StepPath| {
-            let entered = self.0.resume.comparison.entered.borrow();
-            let mut around = std::iter::successors(Some(failed.clone()), |it| Some(it.parent()))
-                .take_while(|it| !context.path.is_in(it));
-            !around.any(|it| entered.contains(&it))
-        };
+        let is_left_out = |failed: &StepPath| !self.has_come_near(context, failed);
         self.ask_if_left_out(context, &context.path.body(), is_left_out, "block")
             .await
+    }
+
+    /// The same for a body that the walk has not gone through: of a `try` that now fails earlier, or the `else` of a
+    /// `wait` that now holds.
+    pub async fn compare_unfinished(
+        &self,
+        context: &ExecutionContext,
+        body: &[Step],
+    ) -> Result<(), Interrupt> {
+        let is_left_out = |failed: &StepPath| {
+            self.has(context, body, failed) && !self.has_come_near(context, failed) && !fails(body)
+        };
+        self.ask_if_left_out(context, &context.path, is_left_out, "block")
+            .await
+    }
+
+    /// The same after a step whose body may not have run.
+    pub async fn compare_ended(&self, context: &ExecutionContext, step: &Step) -> Result<(), Interrupt> {
+        match &step.kind {
+            StepKind::Wait { .. } => {
+                for body in step.kind.bodies() {
+                    self.compare_unfinished(context, body).await?;
+                }
+                Ok(())
+            }
+            StepKind::On(on) if !on.any && self.0.resume.chooses_again(&context.path) => {
+                let is_left_out = |failed: &StepPath| !self.has_come_near(context, failed);
+                self.ask_if_left_out(context, &context.path, is_left_out, "block")
+                    .await
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Whether `failed` lies in one of `steps`, a body of the current step.
+    fn has(&self, context: &ExecutionContext, steps: &[Step], failed: &StepPath) -> bool {
+        let names = self.0.resume.names_of(steps);
+        names.iter().any(|name| failed.is_in(&context.path.child(name)))
+    }
+
+    /// Whether the walk has entered a step around `failed`, other than the current one and those around it. That step
+    /// has then asked for itself.
+    fn has_come_near(&self, context: &ExecutionContext, failed: &StepPath) -> bool {
+        let entered = self.0.resume.comparison.entered.borrow();
+        let around = std::iter::successors(Some(failed.clone()), |it| Some(it.parent()));
+        let mut around = around.take_while(|it| !context.path.is_in(it));
+        around.any(|it| entered.contains(&it))
     }
 
     async fn ask_if_left_out(
@@ -148,7 +185,7 @@ impl<'e> RepeatedBlock<'e, '_> {
         let body = context.path.body();
         let has_gone_on =
             replay.has_changes_left(&body) || self.0.resume.past().is_some_and(|it| it.has_ended_well(&body));
-        if !is_own || has_gone_on || context.is_cleanup || self.0.is_dry_run() {
+        if !is_own || has_gone_on || context.is_cleanup || self.0.has_held_back() {
             return Ok(());
         }
         replay.go_live(&context.path).await;
@@ -164,4 +201,10 @@ impl<'e> RepeatedBlock<'e, '_> {
         let asked = Box::pin(self.0.ask_about(&there, difference)).await;
         self.0.park_at_difference(asked.map(drop))
     }
+}
+
+/// A body with a `fail` is one to be left out.
+fn fails(body: &[Step]) -> bool {
+    let mut kinds = body.iter().map(|step| &step.kind);
+    kinds.any(|kind| matches!(kind, StepKind::Simple(SimpleWord::Fail, _)))
 }

@@ -65,6 +65,8 @@ pub(in crate::run) struct OpeningGuard {
     pub test: Spanned<Test>,
     /// Whether the journal has answered it, or a `let` that it uses, and not the cluster.
     pub is_replayed: bool,
+    /// Whether the run had changed nothing yet, on any host.
+    pub is_before_all_changes: bool,
 }
 
 impl OpeningGuard {

@@ -84,7 +84,7 @@ impl Executor<'_> {
     /// `on NODES MODE, OPTIONS < … >`
     pub(in crate::run) async fn on(&self, context: &ExecutionContext, on: &OnStep) -> StepOutcome {
         let all = match self
-            .measured(&context.keeping_replies(), |evaluator, frame| {
+            .measured(&self.choosing(context), |evaluator, frame| {
                 evaluator.nodes(frame, &on.nodes)
             })
             .await

@@ -22,6 +22,7 @@ impl Executor<'_> {
         let mut inner = context.clone();
         inner.path = context.path.on(node.as_str());
         let there = inner.clone();
+        self.resume.note_progress(&inner.path);
         if let Some(value) = self.take_cached(&mut inner) {
             return (StepResult::Done, Ok(value));
         }

@@ -47,6 +47,11 @@ fn resume_asks_before_it_drops_a_half_done_branch() {
     let mut runbooks = crossed.concat();
     runbooks.push("locally < if not (IS_THERE) < WORK > >".to_owned());
     runbooks.push("if not (locally < IS_THERE >) < on a + b < WORK > >".to_owned());
+    runbooks.push("on a < wait up to 1s until (IS_THERE) else < WORK > >".to_owned());
+    runbooks
+        .push("on a < try < require (not (IS_THERE)); WORK > else < probe \"test -e fine\" > >".to_owned());
+    let nodes = "(probe \"test -e app || echo b\" | lines), or none";
+    runbooks.push(format!("on a < finally < run \"true\" >; on {nodes} < WORK > >"));
     for runbook in runbooks {
         let runbook = runbook
             .replace("IS_THERE", "succeeds \"test -e app\"")
@@ -55,7 +60,7 @@ fn resume_asks_before_it_drops_a_half_done_branch() {
         place.run(&["resume", "--yes"]).ends(9);
         assert_eq!(read(&place, "other"), None, "{runbook}");
         std::fs::remove_file(place.folder.path().join("app")).expect("the failed step made it");
-        place.run(&["resume"]).ends(0);
+        place.run(&["resume", "--yes"]).ends(0);
         assert!(read(&place, "finished").is_some(), "{runbook}");
     }
 }
@@ -97,6 +102,8 @@ fn resume_checks_the_guards_of_a_begun_host_again() {
         place.write("role", "primary\n");
         place.run(&["resume", "--yes"]).ends(9);
         assert_eq!(read(&place, "finished"), None, "{runbook}");
+        std::fs::remove_file(place.folder.path().join("role")).expect("it is there");
+        place.run(&["resume", "--yes"]).ends(9);
         place.write("role", "replica\n");
         place.run(&["resume"]).ends(0);
     }
@@ -109,6 +116,24 @@ fn resume_excuses_a_guard_that_the_run_has_made_false() {
         let place = after_failure("own-guards", &runbook.replace("WORK", work));
         place.run(&["resume"]).ends(0);
     }
+}
+
+#[test]
+fn let_does_not_excuse_the_rest_of_a_guard_of_the_run() {
+    let guard = r#"let want = "replica"; on a < require ((probe "cat role") is $want) >"#;
+    let runbook = format!("{guard}\non a < run \"echo primary > role\"; FAIL >");
+    after_failure("guard-with-let", &runbook)
+        .run(&["resume", "--yes"])
+        .ends(9);
+}
+
+#[test]
+fn later_host_keeps_the_values_from_before_the_first() {
+    let runbook = r#"let old = locally < probe "cat role" >
+        on a + b < require ($old is "replica"); run "true"; run "test $node = a -o -e fine" >"#;
+    let place = after_failure("earlier-values", runbook);
+    place.write("role", "primary\n");
+    place.run(&["resume"]).ends(0);
 }
 
 #[test]
@@ -155,6 +180,27 @@ fn resume_stops_for_a_file_that_differs_from_what_finished_hosts_got() {
 }
 
 #[test]
+fn accepted_edit_does_not_cover_the_next() {
+    let place = after_first_host("second-edit", SENDING[0]);
+    std::fs::remove_file(place.folder.path().join("fine")).expect("it is there");
+    place.write("app.conf", "newer\n");
+    place.run(&["resume", "--accept-changes"]).ends(1);
+    place.run(&["resume"]).ends(1);
+    place.write("app.conf", "newest\n");
+    place.run(&["resume"]).ends(2);
+}
+
+#[test]
+fn file_that_the_runbook_writes_for_each_host_is_no_edit() {
+    let runbook = r#"on a + b <
+        locally < run "date +%N > app.conf" >
+        run "test $node = a -o -e fine"
+        copy "app.conf" to "got-$node"
+    >"#;
+    after_failure("own-file", runbook).run(&["resume"]).ends(0);
+}
+
+#[test]
 fn resume_sends_a_corrected_file_that_no_host_has_kept() {
     for work in [
         r#"copy "app.conf" to "got-$node"; FAIL"#,
@@ -180,6 +226,16 @@ fn yes_does_not_repeat_a_block_whose_cleanup_has_reverted_an_earlier_one() {
             "touch maint",
             r#"finally < run "rm -f maint" >; run "touch maint"; FAIL"#,
             0,
+        ),
+        (
+            "echo begin >> log",
+            r#"finally < run "echo end >> log" >; FAIL"#,
+            0,
+        ),
+        (
+            "touch maint",
+            r#"finally < run "rm maint" >; run "test -e maint"; FAIL"#,
+            8,
         ),
         ("touch other", r#"finally < run "rm -f maint" >; FAIL"#, 0),
     ] {
