@@ -164,6 +164,8 @@ impl ShellLine {
         let (first, rest) = split_word(text);
         let (nodes, command) = split_word(rest);
         let command = match (first, shlex::split(command).as_deref()) {
+            // In `on web - db1 uptime`, the set goes on.
+            ("on", _) if ["-", "+", "&"].contains(&split_word(command).0) => return None,
             ("on", _) => {
                 let modes = ["in parallel", "serially"].iter();
                 let body = modes.fold(command, |body, mode| body.strip_prefix(mode).unwrap_or(body));
