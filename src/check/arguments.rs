@@ -324,14 +324,13 @@ impl Checker<'_, '_> {
             None => Argument::Other,
         };
         self.scope.flow.arguments.push((parameter.span, argument));
-        self.scope.flow.sources.add(parameter.span, value.span);
         let usage = self.scope.origins.get(&parameter.span).copied();
         if usage == Some(Origin::SentAmount) && origin(value, &self.scope) == Some(Origin::ComputedUnit) {
             self.warn_misleading(Misreading::ComputedUnit, value.span);
         }
         judge_argument(self, value, parameter.span);
         super::text_edges::note_passed_edges(self, value, parameter.span);
-        super::truth_texts::note_argument(self, value, parameter);
+        super::traced_values::note_argument(self, value, parameter);
         super::removed_paths::note_argument(self, value, parameter.span);
         if usage == Some(Origin::Looped) {
             super::lost_order::judge_ordered_argument(self, value);

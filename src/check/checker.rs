@@ -158,6 +158,7 @@ pub(super) struct Learned {
     pub(super) typed_variables: BTreeMap<Span, Type>,
     pub(super) word_parameters: Vec<(String, Span, crate::value::Placement)>,
     pub(super) serial_parameters: Vec<(String, Span)>,
+    pub(super) traced_parameters: Vec<(String, super::value_flow::Use, Span)>,
     pub(super) relayed_parameters: Vec<(String, Span)>,
     /// Parameters of type `command` with each place where they run.
     pub(super) command_parameters: Vec<(String, Span, super::command_use::CommandUse)>,

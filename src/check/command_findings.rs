@@ -8,6 +8,7 @@ use super::error::misleading::Misreading;
 use super::error::probes::ProbeWarning;
 use super::error::{CheckError, CommandError, EffectError};
 use super::given::{begins_with_home, lists_unsorted_nodes};
+use super::misleading_filters::misread_text;
 use super::misleading_shell::SHELL_PATTERN;
 use super::misleading_shell::misread_command;
 use super::program::{ParameterDefinition, Program};
@@ -174,7 +175,7 @@ impl Program {
         patterns
     }
 
-    /// Warns of a given list whose items seem to have spaces, or whose order is lost.
+    /// Warns of a given value that its place misreads, and of a list whose items seem to have spaces.
     pub(crate) fn report_given_list(
         &self,
         parameter: &ParameterDefinition,
@@ -189,6 +190,15 @@ impl Program {
             && lists_unsorted_nodes(text, inventory)
         {
             problems.push(Misreading::LostOrder.at(*at));
+        }
+        let items = match parameter.kind.is_list_of_texts() {
+            true => text.split([',', ' ', '\n']).collect(),
+            false => vec![text],
+        };
+        for (_, place, at) in self.traced_parameters.iter().filter(|it| it.0 == parameter.name) {
+            if let Some(misreading) = items.iter().find_map(|it| misread_text(*place, it, inventory)) {
+                problems.push(misreading.at(*at));
+            }
         }
         if parameter.kind.is_list_of_texts() && has_doubtful_item(text) {
             let name = parameter.name.clone();

@@ -18,6 +18,8 @@ use super::passed_command::place_all;
 use super::pasted_escapes::misread_escapes;
 use super::scope::{Provenance, Role};
 use super::shell_variables::{note_shell_variables, report_hidden_value};
+use super::traced_values::note_use;
+use super::value_flow::Use;
 use crate::diagnostic::{Span, Spanned};
 use crate::shell::{CommandText, NODE, Reading, find_unread_variables, read_command};
 use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable};
@@ -98,6 +100,12 @@ impl Checker<'_, '_> {
             .text_at(call.command.span)
             .is_some_and(|it| it.contains("xargs"));
         for (name, value) in &mut named {
+            match name.node.as_str() {
+                "input" => note_use(self, Use::Input, value),
+                "expect" => note_use(self, Use::Pattern, value),
+                "output-file" => note_use(self, Use::OutputFile, value),
+                _ => {}
+            }
             if let ("input", Expression::Group(inner)) = (name.node.as_str(), &value.node)
                 && let Expression::Text(template) = &inner.node
                 && template.parts.len() > 1
@@ -344,7 +352,7 @@ impl Checker<'_, '_> {
         }
         let texts = self.texts_of(variable);
         if let Some(binding) = self.scope.get(&name).filter(|it| it.role == Role::Parameter) {
-            super::truth_texts::note_truth_test(self, binding.span, &placement, text);
+            super::traced_values::note_truth_test(self, binding.span, &placement, text);
         }
         let is_optional = parts_given_to(variable, &self.scope)
             .iter()

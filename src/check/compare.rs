@@ -14,6 +14,8 @@ use super::misleading::{compares_constants, find_absorbed, names_value};
 use super::node_texts::{judge_quoted_node, note_lookup, note_node_text};
 use super::number_origin::Origin;
 use super::numbers::{find_date, warn_of_order, warn_of_product};
+use super::traced_values::note_use;
+use super::value_flow::Use;
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{ArithmeticOperator, CompareOperator, Expression, Literal, Quantifier, Written};
 use crate::value::{Type, read_version};
@@ -198,6 +200,9 @@ impl Checker<'_, '_> {
             }
         }
         let two = self.infer(right);
+        if one == Type::Node && two == Type::String && matches!(operator.node, O::Is | O::IsNot) {
+            note_use(self, Use::NodeName, right);
+        }
         if (is_text(&one) || one == Type::Any)
             && two == Type::Nodes
             && matches!(operator.node, O::Is | O::IsNot)
@@ -212,6 +217,7 @@ impl Checker<'_, '_> {
         }
         if operator.node == O::Matches {
             note_pattern(self, right);
+            note_use(self, Use::Pattern, right);
             super::text_edges::note_pattern_edges(self, right);
         }
         let (mut one, mut two) = (one, two);
@@ -321,6 +327,9 @@ impl Checker<'_, '_> {
             return;
         }
         let two = self.infer(right);
+        if *one == Type::Node && two.is_list_of_texts() {
+            note_use(self, Use::NodeName, right);
+        }
         let fine = match &two {
             Type::Any => true,
             Type::List(inner) => are_alike(one, inner),

@@ -12,6 +12,7 @@ use super::numbers::warn_of_quotient;
 use super::program::{Module, ParameterDefinition, ServiceDefinition};
 use super::scope::{Role, Scope};
 use super::services::find_ring;
+use super::traced_values::{self, note_source};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
 use crate::syntax::{Declaration, Script, Statement, Template};
@@ -64,7 +65,7 @@ pub(super) fn check_bodies(
     }
     super::removed_paths::judge_removed_paths(&mut checker);
     super::input_programs::judge_named_programs(&mut checker);
-    super::truth_texts::judge_passed_truths(&mut checker);
+    traced_values::judge_uses(&mut checker);
     super::shell_variables::judge_shell_variables(&mut checker);
     checker.learned
 }
@@ -81,7 +82,7 @@ impl Checker<'_, '_> {
             self.begin_body(&entry.module, entry.is_built_in, place);
             let kind = self.infer(&entry.item.value);
             let words = self.words_of(&entry.item.value);
-            self.scope.flow.sources.add(entry.span, entry.item.value.span);
+            note_source(self, entry.span, &entry.item.value);
             self.name_value(&entry.name, &kind, entry.span);
             self.learned.constants.push((kind, words));
         }
@@ -104,6 +105,7 @@ impl Checker<'_, '_> {
             self.usage.accepts_no = false;
             if let Some(last) = entry.item.body.last() {
                 self.scope.flow.sources.add(entry.span, last.span);
+                traced_values::note_fact(self, entry.span, &entry.item.body);
             }
             if let Some(Statement::Value(value)) = entry.item.body.last().map(|it| &it.node) {
                 self.findings
@@ -148,7 +150,7 @@ impl Checker<'_, '_> {
             self.usage.accepts_no = self.denied.contains(&entry.name);
             self.block(&entry.item.body);
             self.usage.accepts_no = false;
-            self.judge_holds(&entry.item.body);
+            super::lost_steady::judge_holds(self, &entry.item.body);
             self.close(mark);
         }
     }
@@ -225,7 +227,7 @@ impl Checker<'_, '_> {
     fn defaults(&mut self, parameters: &[ParameterDefinition]) {
         for parameter in parameters {
             if let Some(default) = &parameter.default {
-                self.scope.flow.sources.add(parameter.span, default.span);
+                note_source(self, parameter.span, default);
                 self.expect(
                     default,
                     &parameter.kind,

@@ -4,6 +4,7 @@ use super::checker::Checker;
 use super::input_programs::references_outside_commands;
 use super::number_origin::Origin;
 use super::scope::{Binding, KnownValue, Role};
+use super::value_flow::{Content, ContentKind};
 use crate::diagnostic::Span;
 
 /// Stands for a `sort` on an earlier line, whose order no run has doubted.
@@ -28,6 +29,7 @@ pub(super) fn recall_values(checker: &mut Checker<'_, '_>) {
         };
         scope.origins.extend(known.origin.map(|it| (span, it)));
         scope.read_tables.extend(known.is_table.then_some(span));
+        scope.flow.traces.contents.insert(span, known.contents.clone());
         scope.flow.programs.earlier.insert(span, known.texts.clone());
     }
 }
@@ -43,7 +45,13 @@ pub(super) fn keep_values(checker: &mut Checker<'_, '_>) {
             Some(Origin::Ordered(_)) => Some(Origin::Ordered(EARLIER_SORT)),
             other => other.copied(),
         };
+        let own = Content::new(ContentKind::Declared(binding.span), binding.span);
+        let mut contents = scope.flow.traces.follow(&[own], &references);
+        contents.retain(|it| !matches!(it.kind, ContentKind::Name | ContentKind::Declared(_)));
+        contents.truncate(MOST_TEXTS);
+        contents.iter_mut().for_each(|it| it.at = Span::default());
         let known = KnownValue {
+            contents,
             binding: Binding {
                 template: None,
                 ..binding.clone()

@@ -2,9 +2,6 @@
 
 use super::checker::Checker;
 use super::empty_values::{must_have_text, require_text};
-use super::error::lost::ShellWarning;
-use super::error::misleading::Misreading;
-use super::number_origin::Origin;
 use super::program::EmptyMeaning;
 use super::scope::Provenance;
 use crate::syntax::{Expression, Template, TemplatePart, Variable};
@@ -68,9 +65,7 @@ pub(super) fn judge_input_values(checker: &mut Checker<'_, '_>, template: &Templ
         let TemplatePart::Variable(variable) = &part.node else {
             continue;
         };
-        // A size in a sentence is for people.
         let next = template.parts.get(index + 1).map(|it| &it.node);
-        let is_prose = matches!(next, Some(TemplatePart::Text(it)) if it.starts_with([' ', '.']));
         let (name, at) = (variable.name.node.clone(), part.span);
         let previous = template.parts.get(index.wrapping_sub(1)).map(|it| &it.node);
         let touches_folder = matches!(previous, Some(TemplatePart::Text(it)) if it.ends_with('/'))
@@ -81,15 +76,7 @@ pub(super) fn judge_input_values(checker: &mut Checker<'_, '_>, template: &Templ
         let Some(binding) = checker.scope.get(&name) else {
             continue;
         };
-        if checker.is_list(variable, &binding.kind) {
-            checker
-                .findings
-                .push_overridable(ShellWarning::ListInInput { name, at });
-        } else if binding.kind == Type::Nodes && variable.fields.is_empty() {
-            checker.warn_misleading(Misreading::FoldedSet, at);
-        } else if checker.scope.origins.get(&binding.span) == Some(&Origin::ComputedUnit) && !is_prose {
-            checker.warn_misleading(Misreading::ComputedUnit, at);
-        } else if binding.kind == Type::Any && !splits_input {
+        if binding.kind == Type::Any && !splits_input && !checker.is_list(variable, &binding.kind) {
             // On a line of its own, a list may be meant as a line for each item.
             let is_line = matches!(next, Some(TemplatePart::Text(it)) if it.starts_with('\n'))
                 && previous.is_none_or(|it| matches!(it, TemplatePart::Text(it) if it.ends_with('\n')));

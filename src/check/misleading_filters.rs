@@ -9,7 +9,9 @@ use super::error::misleading::Misreading;
 use super::findings::Findings;
 use super::listed_words::constant_text;
 use super::misleading::uses_row;
+use super::value_flow::Use;
 use crate::diagnostic::{Span, Spanned};
+use crate::inventory::Inventory;
 use crate::syntax::{
     ABSENT, CommandCall, CompareOperator, Expression, FilterCall, FilterForm, On, TemplatePart, Tree,
     find_all,
@@ -146,6 +148,29 @@ pub(super) fn report_patterns(root: &dyn Tree, findings: &mut Findings) {
         let as_text = is_plain.then_some(Misreading::TextAsPattern);
         report(as_text.or(misread_pattern(&text)), written.span);
     }
+}
+
+/// How a place would misread a whole text.
+pub(super) fn misread_text(place: Use, text: &str, inventory: &Inventory) -> Option<Misreading> {
+    match place {
+        Use::Pattern => misread_pattern(text),
+        Use::Separator => misread_separator(text),
+        Use::NodeName => {
+            let is_group = inventory.find(text).is_none() && inventory.group(text).is_some();
+            is_group.then_some(Misreading::GroupInList)
+        }
+        Use::OutputFile => (!text.ends_with('/')).then_some(Misreading::SharedOutputFile),
+        Use::Input | Use::Truth => None,
+    }
+}
+
+fn misread_separator(separator: &str) -> Option<Misreading> {
+    if ["\\t", "\\n"].contains(&separator) {
+        return Some(Misreading::EscapeInSingleQuotes);
+    }
+    PATTERN_SYNTAX
+        .is_match(separator)
+        .then_some(Misreading::PatternAsSeparator)
 }
 
 fn misread_pattern(pattern: &str) -> Option<Misreading> {

@@ -12,7 +12,11 @@ use crate::syntax::{Block, On, SimpleWord, Statement, Tree, Verb, find_all};
 pub(super) fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
     // A verb that skips its own change may be meant to return. One that only looks is a test for its caller.
     let (mut skipping, mut returning) = (HashSet::new(), HashSet::new());
+    let mut failing = HashSet::new();
     for verb in find_all::<Verb>(root) {
+        if always_fails(&verb.body, &failing) {
+            failing.insert(verb.name.node.as_str());
+        }
         let own = own_statements(&verb.body);
         found.extend(find_call_before_change(&own, &returning).map(|it| Misreading::SkipAsReturn.at(it)));
         let Some(skip) = own.iter().position(|it| skips(it, &skipping)) else {
@@ -54,10 +58,7 @@ pub(super) fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
         .into_iter()
         .chain((root as &dyn Any).downcast_ref())
     {
-        let ends_with_failure = matches!(
-            block.last().map(|it| &it.node),
-            Some(Statement::Simple(SimpleWord::Fail, _))
-        );
+        let ends_with_failure = always_fails(block, &failing);
         let last_change = block.iter().rposition(|it| acts(it));
         for statement in &block[..last_change.unwrap_or(0)] {
             if let Statement::On(on) = &statement.node {
@@ -73,6 +74,14 @@ pub(super) fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
                 found.extend(finally.map(|it| Misreading::LateFinally.at(it.span)));
             }
         }
+    }
+}
+
+/// Whether a block ends with a `fail`, or with one of these verbs, which do.
+fn always_fails(block: &Block, failing: &HashSet<&str>) -> bool {
+    match block.last().map(|it| &it.node) {
+        Some(Statement::Verb(call)) => failing.contains(call.name.node.as_str()),
+        other => matches!(other, Some(Statement::Simple(SimpleWord::Fail, _))),
     }
 }
 

@@ -36,6 +36,7 @@ mod hints;
 mod idle;
 mod listed_words;
 mod lost_order;
+mod lost_steady;
 mod misleading;
 mod misleading_filters;
 mod misleading_order;
@@ -71,7 +72,7 @@ mod skipped_lines;
 mod statements;
 mod symbol_table;
 mod text_edges;
-mod truth_texts;
+mod traced_values;
 mod types;
 mod uses;
 mod value_flow;
@@ -354,6 +355,7 @@ fn make_program(
         typed_variables: learned.typed_variables,
         word_parameters: learned.word_parameters,
         serial_parameters: learned.serial_parameters,
+        traced_parameters: learned.traced_parameters,
         relayed_parameters: learned.relayed_parameters,
         command_parameters: learned.command_parameters,
         commands: learned.commands,

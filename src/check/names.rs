@@ -18,8 +18,7 @@ use crate::inventory::OUTSIDE_LIMIT;
 use crate::messages;
 use crate::shell::has_escape;
 use crate::syntax::{
-    Arguments, CommandCall, Expression, GuardCall, Statement, Template, TemplatePart, Tree, Variable,
-    VerbCall, find_all,
+    Arguments, CommandCall, Expression, Template, TemplatePart, Variable, VerbCall, find_all,
 };
 use crate::value::{Column, Echo, Placement, Type, names_several};
 
@@ -218,34 +217,6 @@ impl Checker<'_, '_> {
         fact.kind.clone()
     }
 
-    /// Warns of a `holds` that drops the `steady` values of its guard, where a `holding` may need them.
-    pub(super) fn judge_holds(&mut self, root: &dyn Tree) {
-        for expression in find_all::<Expression>(root) {
-            if let Expression::Holds(call) = expression
-                && self.has_steady(&self.module, &call.name.node, &mut Vec::new())
-            {
-                self.warn_misleading(Misreading::LostSteady, call.name.span);
-            }
-        }
-    }
-
-    fn has_steady(&self, module: &str, guard: &str, seen: &mut Vec<usize>) -> bool {
-        let Found::One(index) = self.declared.guards.find(module, guard) else {
-            return false;
-        };
-        if seen.contains(&index) {
-            return false;
-        }
-        seen.push(index);
-        let guard = &self.declared.guards.entries[index].item;
-        find_all::<Statement>(&guard.body)
-            .iter()
-            .any(|it| matches!(it, Statement::Steady(_)))
-            || find_all::<GuardCall>(&guard.body)
-                .iter()
-                .any(|it| self.has_steady(&guard.module, &it.name.node, seen))
-    }
-
     /// Warns of a condition on rows of JSON whose only names are also those of facts or groups, or that names no column.
     pub(super) fn judge_row_names(&mut self, condition: &Spanned<Expression>) {
         if let Expression::Compare { left, right, .. } = &condition.node
@@ -334,7 +305,7 @@ impl Checker<'_, '_> {
             _ => None,
         };
         let edges = super::text_edges::find_edges(self, &written.node);
-        self.scope.flow.sources.add(name.span, written.span);
+        super::traced_values::note_source(self, name.span, written);
         self.bind_words(name, kind, role, words);
         if let Some(binding) = self.scope.newest() {
             (binding.is_listed, binding.known_texts, binding.turn) = (is_listed, known_texts, turn);

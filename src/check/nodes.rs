@@ -15,7 +15,7 @@ use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeSet};
 use crate::library::{CLUSTERS, Shipped};
 use crate::messages;
-use crate::syntax::{ArithmeticOperator, Expression, Mode, NodeExpression, On, find_all};
+use crate::syntax::{ArithmeticOperator, Expression, Mode, NodeExpression, On, Statement, find_all};
 use crate::value::Type;
 
 impl Checker<'_, '_> {
@@ -83,6 +83,14 @@ impl Checker<'_, '_> {
             return;
         }
         report_on(on, set, self.inventory, self.findings);
+        // A later step of the block may read what an earlier one has saved.
+        let reads_locally = on.body.iter().any(|it| matches!(it.node, Statement::Locally(_)));
+        if let (Some(first), Some(last)) = (on.body.first(), on.body.last())
+            && !(on.any || reads_locally)
+            && set.is_some_and(|it| it.len() > 1)
+        {
+            self.scope.flow.traces.shared.push(first.span.join(last.span));
+        }
         let verbs = &self.declared.verbs;
         let find_verb = |name: &str| {
             let Found::One(index) = verbs.find(&self.module, name) else {

@@ -92,8 +92,10 @@ pub(super) fn may_bring_order(written: &Spanned<Expression>, scope: &Scope) -> b
 }
 
 pub(super) fn remember_fact(name: &str, value: &Spanned<Expression>, scope: &mut Scope) {
-    if origin(value, scope) == Some(Origin::ComputedUnit) {
-        scope.amount_facts.insert(name.to_owned());
+    let is_share = || matches!(ungrouped(value).node, Expression::Arithmetic { .. }) && may_be_share(value);
+    let is_kept = |it: &Origin| *it == Origin::ComputedUnit || (*it == Origin::Quotient && is_share());
+    if let Some(origin) = origin(value, scope).filter(is_kept) {
+        scope.fact_origins.insert(name.to_owned(), origin);
     }
 }
 
@@ -222,9 +224,7 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
         | Expression::Call {
             name: Spanned { node: name, .. },
             ..
-        } if scope.amount_facts.contains(name) => {
-            return Some(Origin::ComputedUnit);
-        }
+        } if scope.fact_origins.contains_key(name) => return scope.fact_origins.get(name).copied(),
         Expression::Name(name) if scope.quotient_columns.contains_key(name) => return Some(Origin::Quotient),
         Expression::Variable(variable)
             if variable

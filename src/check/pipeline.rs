@@ -8,6 +8,8 @@ use super::misleading_filters::{find_cut_version, report_filters};
 use super::number_origin::Origin;
 use super::numbers::{find_order, may_bring_order, origin, warn_of_ranking};
 use super::scope::Provenance;
+use super::traced_values::note_use;
+use super::value_flow::Use;
 use crate::diagnostic::Spanned;
 use crate::library::{FilterArguments, ParameterKind, filter_names, find_filter};
 use crate::syntax::{Arguments, CommandCall, Expression, FilterCall, FilterForm, On, TemplatePart, find_all};
@@ -44,6 +46,21 @@ impl Checker<'_, '_> {
             return;
         }
         report_filters(filters, self.findings);
+        for filter in filters {
+            let (FilterForm::Plain(arguments), name) = (&filter.node.form, filter.node.name.node.as_str())
+            else {
+                continue;
+            };
+            let place = match name {
+                "join" | "split" | "pairs" => Use::Separator,
+                "section" => Use::Pattern,
+                _ => continue,
+            };
+            arguments
+                .positional
+                .iter()
+                .for_each(|it| note_use(self, place, it));
+        }
         let is_path = !find_all::<TemplatePart>(source).iter().any(
             |it| matches!(it, TemplatePart::Text(text) if text.contains(char::is_whitespace) || text.contains("://")),
         );

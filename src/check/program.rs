@@ -93,6 +93,8 @@ pub struct Program {
     pub(super) word_parameters: Vec<(String, Span, Placement)>,
     /// The parameters whose nodes an `on` takes one after another.
     pub(super) serial_parameters: Vec<(String, Span)>,
+    /// The places that would misread some values of a parameter.
+    pub(super) traced_parameters: Vec<(String, super::value_flow::Use, Span)>,
     /// Where a parameter of type `command` is read by two shells.
     pub(super) relayed_parameters: Vec<(String, Span)>,
     /// Parameters of type `command` with each place where they run.

@@ -4,7 +4,7 @@ use super::checker::Checker;
 use super::error::misleading::Misreading;
 use super::misleading_shell::misread_value;
 use super::scope::Provenance;
-use super::truth_texts::note_truth_test;
+use super::traced_values::note_truth_test;
 use super::value_flow::{ProgramText, ProgramValue};
 use crate::diagnostic::Span;
 use crate::shell::place_values;

@@ -1,15 +1,17 @@
 //! Finds probes that are written as several measurements, and sent only once.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::sync::LazyLock;
 
 use regex::Regex;
 
 use super::error::misleading::{Misleading, Misreading};
 use super::hints::Hints;
-use crate::diagnostic::Spanned;
+use super::value_source::MOST_NAMES;
+use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{
-    Arguments, Block, CommandCall, Expression, Fact, Guard, On, Statement, Tree, Variable, VerbCall, find_all,
+    Arguments, Block, CommandCall, Expression, Fact, Guard, GuardCall, Literal, On, Statement, Tree,
+    Variable, VerbCall, find_all,
 };
 
 /// One evaluation sends equal probes once: in a fact, in a guard, and in an expression.
@@ -20,11 +22,12 @@ pub(super) fn find_repeated_probes(root: &dyn Tree, hints: &Hints, found: &mut V
     for expression in find_all::<Expression>(root) {
         if matches!(
             expression,
-            Expression::Group(_) | Expression::And(..) | Expression::Or(..)
+            Expression::Group(_) | Expression::And(..) | Expression::Or(..) | Expression::Compare { .. }
         ) {
             wholes.push(expression);
         }
     }
+    let callees = Callees::of(root);
     let mut evaluations: Vec<Vec<&Spanned<Expression>>> = Vec::new();
     for body in bodies {
         let values = body.iter().filter_map(|it| match &it.node {
@@ -33,10 +36,10 @@ pub(super) fn find_repeated_probes(root: &dyn Tree, hints: &Hints, found: &mut V
         });
         evaluations.push(values.collect());
         find_repeated_facts(body, hints, found);
-        find_in_loops(body, found);
+        find_in_loops(body, &callees, found);
     }
     for fact in find_all::<Fact>(root) {
-        find_random_probes(fact, hints, found);
+        find_random_probes(fact, &callees, hints, found);
     }
     for expression in find_all::<Expression>(root) {
         match expression {
@@ -58,9 +61,10 @@ pub(super) fn find_repeated_probes(root: &dyn Tree, hints: &Hints, found: &mut V
     }
     for values in evaluations {
         let mut seen = HashSet::new();
-        let measured = values
-            .into_iter()
-            .filter(|it| !find_all::<CommandCall>(*it).is_empty());
+        let measured = values.into_iter().filter(|it| {
+            let is_random = |(_, command): &(Span, &Spanned<Expression>)| is_random(command, hints);
+            !find_all::<CommandCall>(*it).is_empty() || callees.commands_of(*it).iter().any(is_random)
+        });
         for value in measured {
             if hints.text_at(value.span).is_some_and(|text| !seen.insert(text)) {
                 found.push(Misreading::RepeatedProbe.at(value.span));
@@ -68,12 +72,17 @@ pub(super) fn find_repeated_probes(root: &dyn Tree, hints: &Hints, found: &mut V
         }
     }
     for whole in wholes {
-        find_around_sleep(whole, hints, found);
+        find_around_sleep(whole, &callees, hints, found);
     }
 }
 
 /// Any measurement that stands both before and after a `sleep`.
-fn find_around_sleep(whole: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
+fn find_around_sleep<'t>(
+    whole: &'t dyn Tree,
+    callees: &Callees<'t>,
+    hints: &Hints,
+    found: &mut Vec<Misleading>,
+) {
     static SLEEP: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\bsleep [0-9.$]").expect("it is tested"));
     let (mut recent, mut earlier) = (Vec::new(), HashSet::new());
     let calls = find_all::<CommandCall>(whole)
@@ -85,10 +94,18 @@ fn find_around_sleep(whole: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading
             Expression::Succeeds(_) | Expression::Name(_) | Expression::Call { .. }
         )
     });
-    let mut measurements = Vec::from_iter(calls.chain(others.map(|it| it.span)));
-    measurements.sort();
-    for at in measurements {
-        let Some(text) = hints.text_at(at) else { continue };
+    let mut measurements = Vec::from_iter(calls.chain(others.map(|it| it.span)).map(|it| (it, it)));
+    // A command with values may be another one in each call.
+    let mut called = callees.commands_of(whole);
+    called.retain(|(_, command)| {
+        is_constant(command) || hints.text_at(command.span).is_some_and(|it| SLEEP.is_match(it))
+    });
+    measurements.extend(called.into_iter().map(|(at, command)| (at, command.span)));
+    measurements.sort_by_key(|(at, _)| *at);
+    for (at, written) in measurements {
+        let Some(text) = hints.text_at(written) else {
+            continue;
+        };
         if SLEEP.is_match(text) {
             earlier.extend(recent.drain(..));
         } else if earlier.contains(text) {
@@ -104,21 +121,101 @@ fn find_around_sleep(whole: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading
     }
 }
 
-/// A probe that makes something new each time, and is the same for all arguments of its fact.
-fn find_random_probes(fact: &Fact, hints: &Hints, found: &mut Vec<Misleading>) {
+fn is_constant(command: &Spanned<Expression>) -> bool {
+    find_all::<Variable>(command).is_empty()
+}
+
+/// Whether a probe makes something new each time, and has no value that tells one call from another.
+fn is_random(command: &Spanned<Expression>, hints: &Hints) -> bool {
     static RANDOM: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r"/dev/u?random|RANDOM|\b(rand|uuid(gen|4)|random/uuid|mktemp|pwgen|shuf|genkey)\b")
             .expect("it is tested")
     });
-    for call in find_all::<CommandCall>(&fact.body) {
-        let at = call.command.span;
-        if !fact.parameters.is_empty()
-            && find_all::<Variable>(call).is_empty()
-            && hints.text_at(at).is_some_and(|it| RANDOM.is_match(it))
-        {
-            found.push(Misreading::RandomInFact.at(at));
+    is_constant(command) && hints.text_at(command.span).is_some_and(|it| RANDOM.is_match(it))
+}
+
+/// Such a probe is the same for all arguments of its fact.
+fn find_random_probes<'t>(fact: &'t Fact, callees: &Callees<'t>, hints: &Hints, found: &mut Vec<Misleading>) {
+    if fact.parameters.is_empty() {
+        return;
+    }
+    let own = find_all::<CommandCall>(&fact.body).into_iter();
+    let own = own.filter(|call| find_all::<Variable>(*call).is_empty());
+    let mut commands = Vec::from_iter(own.map(|call| (call.command.span, &*call.command)));
+    commands.extend(callees.commands_of(&fact.body));
+    for (at, _) in commands.into_iter().filter(|(_, it)| is_random(it, hints)) {
+        found.push(Misreading::RandomInFact.at(at));
+    }
+}
+
+/// The bodies of a file's facts and guards, by name.
+struct Callees<'t>(HashMap<&'t str, &'t Block>);
+
+impl<'t> Callees<'t> {
+    fn of(root: &'t dyn Tree) -> Self {
+        let facts = find_all::<Fact>(root).into_iter().map(|it| (&it.name, &it.body));
+        let guards = find_all::<Guard>(root).into_iter().map(|it| (&it.name, &it.body));
+        let all = facts.chain(guards).map(|(name, body)| (name.node.as_str(), body));
+        Callees(all.collect())
+    }
+
+    fn calls_in(&self, tree: &'t dyn Tree) -> Vec<(Span, &'t Block)> {
+        let mut names = Vec::from_iter(
+            find_all::<GuardCall>(tree)
+                .into_iter()
+                .map(|it| (it.name.span, &it.name.node)),
+        );
+        for expression in find_all::<Spanned<Expression>>(tree) {
+            match &expression.node {
+                Expression::Name(name) => names.push((expression.span, name)),
+                Expression::Call { name, .. } => names.push((expression.span, &name.node)),
+                _ => {}
+            }
+        }
+        let calls = names
+            .into_iter()
+            .filter_map(|(at, name)| Some((at, *self.0.get(name.as_str())?)));
+        calls.collect()
+    }
+
+    /// The commands behind the calls in `tree`, each with the place of its call there. Those of one call are in order.
+    fn commands_of(&self, tree: &'t dyn Tree) -> Vec<(Span, &'t Spanned<Expression>)> {
+        let mut found = Vec::new();
+        for (at, body) in self.calls_in(tree) {
+            let mut commands = Vec::new();
+            self.collect(body, &mut HashSet::new(), &mut commands);
+            found.extend(commands.into_iter().map(|it| (at, it)));
+        }
+        found
+    }
+
+    fn collect(
+        &self,
+        body: &'t Block,
+        seen: &mut HashSet<*const Block>,
+        found: &mut Vec<&'t Spanned<Expression>>,
+    ) {
+        // Another node gives another answer.
+        if seen.len() >= MOST_NAMES || !seen.insert(body) || !find_all::<On>(body).is_empty() {
+            return;
+        }
+        for statement in body {
+            for (_, inner) in self.calls_in(statement) {
+                self.collect(inner, seen, found);
+            }
+            found.extend(commands_in(statement));
         }
     }
+}
+
+fn commands_in(tree: &dyn Tree) -> Vec<&Spanned<Expression>> {
+    let mut commands = Vec::from_iter(find_all::<CommandCall>(tree).into_iter().map(|it| &*it.command));
+    for expression in find_all::<Expression>(tree) {
+        if let Expression::Succeeds(test) = expression {
+            commands.extend(test.positional.first());
+        }
+    }
+    commands
 }
 
 /// A fact that is read again after a command, such as a `sleep`. Without one, nobody expects a new answer.
@@ -147,9 +244,9 @@ fn is_fact(written: &Expression) -> bool {
 }
 
 /// A loop in a fact or guard whose commands are the same in every turn.
-fn find_in_loops(body: &Block, found: &mut Vec<Misleading>) {
+fn find_in_loops<'t>(body: &'t Block, callees: &Callees<'t>, found: &mut Vec<Misleading>) {
     for statement in find_all::<Spanned<Statement>>(body) {
-        let Statement::For { body, .. } = &statement.node else {
+        let Statement::For { body, list, .. } = &statement.node else {
             continue;
         };
         let mut commands = Vec::<&dyn Tree>::new();
@@ -162,6 +259,19 @@ fn find_in_loops(body: &Block, found: &mut Vec<Misleading>) {
             .into_iter()
             .filter(|it| matches!(it, Expression::Succeeds(_)));
         commands.extend(tests.map(|it| it as &dyn Tree));
+        // A loop over other items may well look them up in one measurement.
+        let is_number = |it: &Spanned<Expression>| match &it.node {
+            Expression::Word(word) => word.parse::<u32>().is_ok(),
+            other => matches!(other, Expression::Literal(Literal::Int(_))),
+        };
+        if matches!(&list.node, Expression::List(items) if items.len() > 1 && items.iter().all(is_number)) {
+            commands.extend(
+                callees
+                    .commands_of(body)
+                    .into_iter()
+                    .map(|(_, it)| it as &dyn Tree),
+            );
+        }
         let is_constant = |it: &&dyn Tree| find_all::<Variable>(*it).is_empty();
         if !commands.is_empty() && commands.iter().all(is_constant) && find_all::<On>(body).is_empty() {
             found.push(Misreading::RepeatedProbe.at(statement.span));

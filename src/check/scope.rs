@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use super::argument_flow::ArgumentFlow;
 use super::number_origin::{Edge, EdgeValue, Origin};
-use super::value_flow::ProgramText;
+use super::value_flow::{Content, ProgramText};
 use crate::diagnostic::Span;
 use crate::syntax::{Expression, Template, TemplatePart, Variable};
 use crate::value::Type;
@@ -71,6 +71,7 @@ pub(crate) struct KnownValue {
     pub(super) origin: Option<Origin>,
     pub(super) is_table: bool,
     pub(super) texts: Vec<ProgramText>,
+    pub(super) contents: Vec<Content>,
 }
 
 impl KnownValue {
@@ -149,8 +150,8 @@ pub(super) struct Scope {
     pub(super) origins: HashMap<Span, Origin>,
     /// The columns of a `row` that hold a division without its remainder, and whether it may be a share below 1.
     pub(super) quotient_columns: HashMap<String, bool>,
-    /// The facts whose value is a size or duration with a unit of quorate's choice.
-    pub(super) amount_facts: HashSet<String>,
+    /// The facts whose value is a rounded share, or a size or duration with a unit of quorate's choice.
+    pub(super) fact_origins: HashMap<String, Origin>,
     /// The lists that the runbook has counted, and so may know to be empty.
     pub(super) counted: HashSet<String>,
     /// The values and facts that the runbook has compared with a set or a written word.
@@ -169,7 +170,7 @@ impl Scope {
     pub(super) fn clear(&mut self) {
         *self = Scope {
             origins: std::mem::take(&mut self.origins),
-            amount_facts: std::mem::take(&mut self.amount_facts),
+            fact_origins: std::mem::take(&mut self.fact_origins),
             flow: std::mem::take(&mut self.flow),
             ..Scope::default()
         };

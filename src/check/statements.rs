@@ -170,7 +170,7 @@ impl Checker<'_, '_> {
                 self.duration(Some(limit), "the time limit after `wait up to`");
                 self.test(test);
                 if holding.is_some() {
-                    self.judge_holds(test);
+                    super::lost_steady::judge_holds(self, test);
                 }
                 as_long_as.iter().for_each(|test| self.test(test));
                 self.duration(holding.as_ref(), "`holding`");

@@ -530,6 +530,7 @@ impl Checker<'_, '_> {
                     let kind = self.infer(value);
                     self.place_in_path(&value.node);
                     self.pass_on_order(value);
+                    super::traced_values::note_source(self, value.span, value);
                     kind
                 }
                 Statement::Command(call) if is_last => {

@@ -156,13 +156,99 @@ impl ProgramText {
     }
 }
 
-/// What it takes to judge a `bool` that is passed as a text.
+/// The way of each value that stays as it is, or becomes a part of a text.
 #[derive(Debug, Default)]
-pub(super) struct TruthFlow {
-    /// The declarations of the names that a command would misread as `yes` or `no`.
-    pub(super) tested: HashSet<Span>,
-    /// Each text parameter that gets a `bool`, with that argument.
-    pub(super) passed: Vec<(Span, Span)>,
+pub(super) struct Traces {
+    /// What each declaration may hold.
+    pub(super) contents: HashMap<Span, Vec<Content>>,
+    pub(super) uses: Vec<(Use, Span, Vec<Content>)>,
+    /// The blocks that run on several nodes.
+    pub(super) shared: Vec<Span>,
+}
+
+/// A place that misreads certain values.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Use {
+    Input,
+    Pattern,
+    Separator,
+    /// It is compared with a node.
+    NodeName,
+    OutputFile,
+    /// The command expects `true` or `false`.
+    Truth,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct Content {
+    pub(super) kind: ContentKind,
+    pub(super) at: Span,
+    /// Whether it is only a part of a text, and whether a sentence goes on after it.
+    pub(super) is_part: bool,
+    pub(super) is_prose: bool,
+    /// Whether several nodes go this way.
+    pub(super) is_shared: bool,
+}
+
+#[derive(Debug, Clone)]
+pub(super) enum ContentKind {
+    /// Whatever the name at this place holds.
+    Name,
+    Declared(Span),
+    Literal(String),
+    /// A list with this name.
+    List(String),
+    Nodes,
+    ComputedUnit,
+    /// A `bool` that is passed as a text.
+    Truth,
+}
+
+impl Content {
+    pub(super) fn new(kind: ContentKind, at: Span) -> Content {
+        Content {
+            kind,
+            at,
+            is_part: false,
+            is_prose: false,
+            is_shared: false,
+        }
+    }
+}
+
+impl Traces {
+    /// All that these contents lead to, with the declarations on the way.
+    pub(super) fn follow(&self, contents: &[Content], references: &BTreeMap<Span, Span>) -> Vec<Content> {
+        let (mut pending, mut found, mut seen) = (contents.to_vec(), Vec::new(), HashSet::new());
+        while let Some(mut content) = pending.pop() {
+            let at = content.at;
+            content.is_shared |= self.shared.iter().any(|it| inside(*it).contains(&at));
+            if let (ContentKind::Name, Some((_, declared))) =
+                (&content.kind, references.range(inside(at)).next())
+            {
+                content.kind = ContentKind::Declared(*declared);
+            }
+            if let ContentKind::Declared(declared) = content.kind {
+                if !seen.insert((declared, content.is_part, content.is_prose, content.is_shared)) {
+                    continue;
+                }
+                for inner in self.contents.get(&declared).into_iter().flatten() {
+                    pending.push(Content {
+                        is_part: inner.is_part || content.is_part,
+                        is_prose: if inner.is_part {
+                            inner.is_prose
+                        } else {
+                            content.is_prose
+                        },
+                        is_shared: content.is_shared,
+                        ..inner.clone()
+                    });
+                }
+            }
+            found.push(content);
+        }
+        found
+    }
 }
 
 /// The variables of the shell in all commands.

@@ -61,7 +61,7 @@ impl<'t> Definitions<'t> {
     }
 }
 
-fn value_of(body: &[Spanned<Statement>]) -> Option<&Spanned<Expression>> {
+pub(super) fn value_of(body: &[Spanned<Statement>]) -> Option<&Spanned<Expression>> {
     match &body.last()?.node {
         Statement::Value(value) => Some(value),
         Statement::On(on) => value_of(&on.body),

@@ -5011,12 +5011,36 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"guard answers(n: int) < check (succeeds "./hc") else "$n" >; guard serves < for i in [1 2] < require answers $i > >; on a < require serves >"#,
+        r#"guard answers(n: int) < check (succeeds "./hc $n") else "no" >; guard serves < for i in [1 2] < require answers $i > >; on a < require serves >"#,
+    ),
+    (
+        r#"fact bytes: int < probe "wc -c <f" >; fact later: int < probe "sleep 1"; bytes >; on a < require (bytes is later) >"#,
+        r#"fact bytes: int < probe "wc -c <f" >; fact later: int < probe "sleep 1 && wc -c <f" >; on a < require (bytes is later) >"#,
+    ),
+    (
+        r#"fact key: string < probe "uuidgen" >; verb set(x: string, y: string) < run "save $x $y" >; on a < set (key) (key) >"#,
+        r#"fact key: string < probe "hostname" >; verb set(x: string, y: string) < run "save $x $y" >; on a < set (key) (key) >"#,
+    ),
+    (
+        r#"guard up < steady (probe "cat pid"); check (succeeds "true") else "x" >; fact fine: bool < holds up >; on a < wait up to 5s until (fine) holding 2s >"#,
+        r#"guard up < steady (probe "cat pid"); check (succeeds "true") else "x" >; on a < wait up to 5s until up holding 2s >"#,
+    ),
+    (
+        r#"verb abort() < fail "back" >; on a < try < run "false" > else < copy "it.runbook" to "t"; abort > >"#,
+        r#"verb tell() < note "back" >; on a < try < run "false" > else < copy "it.runbook" to "t"; tell > >"#,
+    ),
+    (
+        r#"param spare: string... = [web]; on a < if $node in $spare < skip "spared" >; run "save" >"#,
+        r#"param spare: string... = [b]; on a < if $node in $spare < skip "spared" >; run "save" >"#,
+    ),
+    (
         r#"on a + b < if (succeeds "test -e new") < skip "current" > >; on a + b < run "upgrade" >"#,
         r#"on a + b < if (succeeds "test -e new") < skip "current" >; probe "test -e ready" >; on a + b < run "upgrade" >"#,
     ),
     (
         r#"on a < on b < if (succeeds "test -e busy") < skip "busy" > >; run "upgrade" >"#,
-        r#"on a < if (on any b < succeeds "test -e busy" >) < skip "busy" >; run "upgrade" >"#,
+        r#"on a < if some of (on b < succeeds "test -e busy" >) have value < skip "busy" >; run "upgrade" >"#,
     ),
     (
         r#"for h in [a b] < on $h < run "echo $h.role" > >"#,
@@ -5576,5 +5600,91 @@ fn plain_value_in_a_program_for_a_shell_is_judged_by_its_place() {
     for (command, expected) in [("sh", &["escaped_value"][..]), ("env v=$v sh", &[])] {
         let runbook = format!(r#"param v: int; on a < note "$v"; run "{command}" input="rm d/\$v\n" >"#);
         assert_eq!(host.findings_of_whole(&runbook), expected, "{runbook}");
+    }
+}
+
+#[test]
+fn value_keeps_its_warning_on_every_way_to_its_place() {
+    let host = Host::new("dash", Way::Run);
+    let ways = [
+        "on a + b < BEFORE; let v = VALUE; STEP >",
+        "on a + b < BEFORE; let u = VALUE; let v = \"$u\"; STEP >",
+        "verb use-it(v: string) < STEP >; on a + b < BEFORE; use-it VALUE >",
+        "verb inner(v: string) < STEP >; verb outer(u: string) < inner $u >; on a + b < BEFORE; outer VALUE >",
+        "fact made: string < BEFORE; VALUE >; on a + b < let v = made; STEP >",
+        "fact same(u: string): string < $u >; on a + b < BEFORE; let v = same(VALUE); STEP >",
+    ];
+    let (write, search) = (
+        r#"run "tee o" input="$v\n""#,
+        r#"require ((probe "id") matches $v)"#,
+    );
+    let traps = [
+        (
+            "let l = [x y]",
+            write,
+            [r#""$l""#, r#"($l | join "\n")"#],
+            "joined_list",
+        ),
+        (
+            "let d = 45s * 2",
+            write,
+            [r#""wait $d""#, r#""wait $d at most""#],
+            "misleading",
+        ),
+        (
+            "let s = a + b",
+            write,
+            [r#""peers $s""#, r#"($s | join ",")"#],
+            "misleading",
+        ),
+        (
+            "let n = 1",
+            search,
+            [r"'ERROR\|FATAL'", "'ERROR|FATAL'"],
+            "misleading",
+        ),
+        (
+            "let n = 1",
+            "note ([x y] | join $v)",
+            [r"'\n'", r#""\n""#],
+            "misleading",
+        ),
+        (
+            "let n = 1",
+            r#"run "id" output-file=$v"#,
+            ["\"out\"", "\"out/\""],
+            "misleading",
+        ),
+    ];
+    for way in ways {
+        for (before, step, values, code) in traps {
+            for (value, warns) in values.into_iter().zip([true, false]) {
+                let runbook = way.replace("BEFORE", before).replace("STEP", step);
+                let runbook = runbook.replace("VALUE", value);
+                let mut found = host.findings_of_whole(&runbook);
+                found.retain(|it| it != "unused_name");
+                assert_eq!(found, Vec::from_iter(warns.then_some(code)), "{runbook}");
+            }
+        }
+    }
+}
+
+#[test]
+fn given_value_gets_the_warning_of_its_place() {
+    let host = Host::new("dash", Way::Run);
+    for (step, wrong, right) in [
+        (r#"require (not ("x" matches $v))"#, r"v=A\|B", "v=A|B"),
+        ("note ([x y] | join $v)", r"v=\n", "v=,"),
+        (r#"probe "id" output-file=$v"#, "v=out", "v=out/"),
+    ] {
+        for (setting, warns) in [(wrong, true), (right, false)] {
+            let ran = host.run_whole(&format!("param v: string; on a + b < {step} >"), &[setting]);
+            assert_eq!(
+                told(&ran).contains("check::misleading"),
+                warns,
+                "{step}: {}",
+                told(&ran)
+            );
+        }
     }
 }

@@ -216,7 +216,7 @@ impl Misreading {
             ),
             Self::SkipOfNothing => (
                 "`skip` ends only its own `on` block, so the steps after that block still run",
-                "move the test into the block that it is to end, as in `if (on any db1 < … >) < skip \"why\" >`",
+                "move the `skip` into the block that it is to end; to ask other nodes there, write `some of (on NODES < succeeds … >) have value`",
             ),
             Self::QuotedNode => (
                 "in quotes, the node is only a text, which differs from its address and from its name with a domain",
