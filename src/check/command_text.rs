@@ -94,13 +94,13 @@ impl Checker<'_, '_> {
             .partition(|(name, _)| call.acts && name.node == "preview");
         // The text of `input=` is never shown, so a secret may be a part of it.
         let mut named = named;
-        let splits_input = self
-            .declared
-            .hints
-            .text_at(call.command.span)
-            .is_some_and(|it| it.contains("xargs"));
+        let command = self.declared.hints.text_at(call.command.span).unwrap_or_default();
+        let splits_input = command.contains("xargs");
+        let mut words = command.split(|it: char| !it.is_alphanumeric());
+        let is_message = words.any(|it| ["mail", "mailx", "sendmail", "wall", "logger"].contains(&it));
         for (name, value) in &mut named {
             match name.node.as_str() {
+                "input" if is_message => note_use(self, Use::Message, value),
                 "input" => note_use(self, Use::Input, value),
                 "expect" => note_use(self, Use::Pattern, value),
                 "output-file" => note_use(self, Use::OutputFile, value),

@@ -46,7 +46,10 @@ pub(super) fn keep_values(checker: &mut Checker<'_, '_>) {
             other => other.copied(),
         };
         let own = Content::new(ContentKind::Declared(binding.span), binding.span);
-        let mut contents = scope.flow.traces.follow(&[own], &references);
+        let mut contents = scope
+            .flow
+            .traces
+            .follow(own, &references, &mut Default::default());
         contents.retain(|it| !matches!(it.kind, ContentKind::Name | ContentKind::Declared(_)));
         contents.truncate(MOST_TEXTS);
         contents.iter_mut().for_each(|it| it.at = Span::default());

@@ -85,18 +85,18 @@ fn always_fails(block: &Block, failing: &HashSet<&str>) -> bool {
     }
 }
 
-/// The `skip` of a block that changes nothing, and has nothing after it to leave out.
+/// The last statement of a block that only decides whether to skip.
 fn find_idle_skip(body: &Block) -> Option<Span> {
-    let mut own = own_statements(body);
-    own.retain(|it| !matches!(it.node, Statement::Simple(SimpleWord::Note, _)));
-    let skip = own
-        .last()
-        .filter(|it| matches!(it.node, Statement::Simple(SimpleWord::Skip, _)))?;
-    let goes_on = own.iter().any(|it| matches!(it.node, Statement::For { .. }))
-        || find_all::<On>(body)
-            .iter()
-            .any(|it| it.body.iter().any(|it| it.span.start > skip.span.start));
-    (!goes_on && !acts(body)).then_some(skip.span)
+    let all = find_all::<Spanned<Statement>>(body);
+    let only_decides = all.iter().all(|it| {
+        matches!(
+            it.node,
+            Statement::If { .. } | Statement::Let { .. } | Statement::Simple(SimpleWord::Skip, _)
+        )
+    });
+    let last = all.into_iter().max_by_key(|it| it.span.start)?;
+    (only_decides && !acts(body) && matches!(last.node, Statement::Simple(SimpleWord::Skip, _)))
+        .then_some(last.span)
 }
 
 /// Outside of any `on`, a `skip` ends the runbook, and not only its loop or its `locally`.

@@ -96,11 +96,22 @@ fn find_around_sleep<'t>(
     });
     let mut measurements = Vec::from_iter(calls.chain(others.map(|it| it.span)).map(|it| (it, it)));
     // A command with values may be another one in each call.
-    let mut called = callees.commands_of(whole);
-    called.retain(|(_, command)| {
-        is_constant(command) || hints.text_at(command.span).is_some_and(|it| SLEEP.is_match(it))
-    });
-    measurements.extend(called.into_iter().map(|(at, command)| (at, command.span)));
+    let called = callees.commands_of(whole);
+    let text_of = |it: &Spanned<Expression>| hints.text_at(it.span).unwrap_or_default();
+    let mut asked = HashMap::new();
+    for call in called.chunk_by(|one, other| one.0 == other.0) {
+        let (at, name) = (call[0].0, hints.text_at(call[0].0));
+        let sleep = call.iter().position(|(_, it)| SLEEP.is_match(text_of(it)));
+        // A fact that waits measures for itself. It only misleads if it then repeats what another one has measured.
+        for (index, (_, command)) in call.iter().enumerate().filter(|(_, it)| is_constant(it.1)) {
+            let first = *asked.entry(text_of(command)).or_insert(name);
+            if sleep.is_none() {
+                measurements.push((at, command.span));
+            } else if sleep < Some(index) && first != name && found.iter().all(|it| it.at != at) {
+                return found.push(Misreading::RepeatedProbe.at(at));
+            }
+        }
+    }
     measurements.sort_by_key(|(at, _)| *at);
     for (at, written) in measurements {
         let Some(text) = hints.text_at(written) else {
@@ -172,6 +183,7 @@ impl<'t> Callees<'t> {
                 _ => {}
             }
         }
+        names.sort();
         let calls = names
             .into_iter()
             .filter_map(|(at, name)| Some((at, *self.0.get(name.as_str())?)));
@@ -259,12 +271,17 @@ fn find_in_loops<'t>(body: &'t Block, callees: &Callees<'t>, found: &mut Vec<Mis
             .into_iter()
             .filter(|it| matches!(it, Expression::Succeeds(_)));
         commands.extend(tests.map(|it| it as &dyn Tree));
-        // A loop over other items may well look them up in one measurement.
+        // A loop over other items, or over a probe's output, may well look them up in one measurement.
+        let only_tests = |(_, body): &(Span, &'t Block)| {
+            find_all::<CommandCall>(*body).is_empty() && callees.calls_in(*body).is_empty()
+        };
         let is_number = |it: &Spanned<Expression>| match &it.node {
             Expression::Word(word) => word.parse::<u32>().is_ok(),
             other => matches!(other, Expression::Literal(Literal::Int(_))),
         };
-        if matches!(&list.node, Expression::List(items) if items.len() > 1 && items.iter().all(is_number)) {
+        if matches!(&list.node, Expression::List(items) if items.len() > 1 && items.iter().all(is_number))
+            && callees.calls_in(body).iter().all(only_tests)
+        {
             commands.extend(
                 callees
                     .commands_of(body)

@@ -1,5 +1,7 @@
 //! Gives a value the warnings of the place where it ends up, whichever names, calls and texts lie on its way.
 
+use std::collections::{HashMap, HashSet};
+
 use super::checker::Checker;
 use super::empty_values::{is_bool, known_texts};
 use super::error::lost::ShellWarning;
@@ -87,7 +89,9 @@ fn kind_of_part(checker: &Checker<'_, '_>, variable: &Variable) -> Option<Conten
 pub(super) fn note_source(checker: &mut Checker<'_, '_>, declared: Span, written: &Spanned<Expression>) {
     checker.scope.flow.sources.add(declared, written.span);
     if !checker.is_built_in {
-        let contents = contents_of(checker, written);
+        let mut contents = contents_of(checker, written);
+        // `let word = "$nodes"` asks for the one word.
+        contents.retain(|it| it.is_part || !matches!(it.kind, ContentKind::Nodes));
         let traces = &mut checker.scope.flow.traces;
         traces.contents.entry(declared).or_default().extend(contents);
     }
@@ -146,54 +150,63 @@ pub(super) fn note_truth_test(
 }
 
 pub(super) fn judge_uses(checker: &mut Checker<'_, '_>) {
-    let (uses, references) = (
-        std::mem::take(&mut checker.scope.flow.traces.uses),
-        checker.references(),
-    );
-    let mut reported = std::collections::HashSet::new();
+    let uses = std::mem::take(&mut checker.scope.flow.traces.uses);
+    let (references, mut seen, mut reported) = (checker.references(), HashMap::new(), HashSet::new());
     for (place, used_at, contents) in uses {
         for first in contents {
-            let at = if first.is_part { first.at } else { used_at };
-            for content in checker.scope.flow.traces.follow(&[first], &references) {
-                let is_whole = !content.is_part && (content.is_shared || place != Use::OutputFile);
-                let (misreading, at) = match (place, content.kind) {
-                    (Use::Input, ContentKind::List(name)) => {
-                        if reported.insert(at) {
-                            checker
-                                .findings
-                                .push_overridable(ShellWarning::ListInInput { name, at });
-                        }
-                        continue;
-                    }
-                    (Use::Input, ContentKind::Nodes) => (Some(Misreading::FoldedSet), at),
-                    (Use::Input, ContentKind::ComputedUnit) if !content.is_prose => {
-                        (Some(Misreading::ComputedUnit), at)
-                    }
-                    (Use::Truth, ContentKind::Truth) if is_whole => (Some(Misreading::BoolAsYes), content.at),
-                    (_, ContentKind::Literal(text)) if is_whole || place == Use::Pattern => {
-                        (misread_text(place, &text, checker.inventory), at)
-                    }
-                    (_, ContentKind::Declared(declared)) if is_whole || place == Use::Pattern => {
-                        let mut parameters = checker.declared.parameters.iter();
-                        if let Some(parameter) = parameters.find(|it| it.span == declared) {
-                            checker
-                                .learned
-                                .traced_parameters
-                                .push((parameter.name.clone(), place, at));
-                        }
-                        continue;
-                    }
-                    _ => continue,
+            let used_at = if first.is_part { first.at } else { used_at };
+            let is_direct = !matches!(first.kind, ContentKind::Name | ContentKind::Declared(_));
+            let seen = seen.entry(place).or_default();
+            for content in checker.scope.flow.traces.follow(first, &references, seen) {
+                // A text that is put together elsewhere is often a sentence.
+                if !is_direct && (place == Use::Message || (place == Use::Input && content.is_prose)) {
+                    continue;
+                }
+                // What an earlier line of a session has written has no place in this one.
+                let at = if content.at == Span::default() {
+                    used_at
+                } else {
+                    content.at
                 };
-                if let Some(misreading) = misreading.filter(|_| reported.insert(at)) {
-                    checker.findings.push_overridable(misreading.at(at));
+                if !reported.contains(&at) && judge_content(checker, place, content, at) {
+                    reported.insert(at);
                 }
             }
         }
     }
-    // A given value must not repeat the warning of its default.
-    checker
-        .learned
-        .traced_parameters
-        .retain(|(.., at)| !reported.contains(at));
+}
+
+/// Returns whether it has warned.
+fn judge_content(checker: &mut Checker<'_, '_>, place: Use, content: Content, at: Span) -> bool {
+    let is_whole = !content.is_part && (content.is_shared || place != Use::OutputFile);
+    let misreading = match (place, content.kind) {
+        (Use::Input | Use::Message, ContentKind::List(name)) => {
+            checker
+                .findings
+                .push_overridable(ShellWarning::ListInInput { name, at });
+            return true;
+        }
+        (Use::Input | Use::Message, ContentKind::Nodes) => Some(Misreading::FoldedSet),
+        (Use::Input | Use::Message, ContentKind::ComputedUnit) if !content.is_prose => {
+            Some(Misreading::ComputedUnit)
+        }
+        (Use::Truth, ContentKind::Truth) if is_whole => Some(Misreading::BoolAsYes),
+        (_, ContentKind::Literal(text)) => {
+            // `[:digit:]` may be a part of a class.
+            let counts = |it: &Misreading| is_whole || matches!(it, Misreading::GrepAlternative);
+            misread_text(place, &text, checker.inventory).filter(counts)
+        }
+        (_, ContentKind::Declared(declared)) if is_whole => {
+            let parameter = checker.declared.parameters.iter().find(|it| it.span == declared);
+            let traced = parameter.map(|it| (it.name.clone(), place, at));
+            checker.learned.traced_parameters.extend(traced);
+            None
+        }
+        _ => None,
+    };
+    let Some(misreading) = misreading else {
+        return false;
+    };
+    checker.findings.push_overridable(misreading.at(at));
+    true
 }

@@ -167,9 +167,11 @@ pub(super) struct Traces {
 }
 
 /// A place that misreads certain values.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Use {
     Input,
+    /// The input of a command that sends it to people.
+    Message,
     Pattern,
     Separator,
     /// It is compared with a node.
@@ -217,9 +219,14 @@ impl Content {
 }
 
 impl Traces {
-    /// All that these contents lead to, with the declarations on the way.
-    pub(super) fn follow(&self, contents: &[Content], references: &BTreeMap<Span, Span>) -> Vec<Content> {
-        let (mut pending, mut found, mut seen) = (contents.to_vec(), Vec::new(), HashSet::new());
+    /// All that this content leads to, with the declarations on the way, unless an earlier search has `seen` them.
+    pub(super) fn follow(
+        &self,
+        first: Content,
+        references: &BTreeMap<Span, Span>,
+        seen: &mut HashSet<(Span, [bool; 3])>,
+    ) -> Vec<Content> {
+        let (mut pending, mut found) = (vec![first], Vec::new());
         while let Some(mut content) = pending.pop() {
             let at = content.at;
             content.is_shared |= self.shared.iter().any(|it| inside(*it).contains(&at));
@@ -229,7 +236,7 @@ impl Traces {
                 content.kind = ContentKind::Declared(*declared);
             }
             if let ContentKind::Declared(declared) = content.kind {
-                if !seen.insert((declared, content.is_part, content.is_prose, content.is_shared)) {
+                if !seen.insert((declared, [content.is_part, content.is_prose, content.is_shared])) {
                     continue;
                 }
                 for inner in self.contents.get(&declared).into_iter().flatten() {

@@ -5011,6 +5011,22 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"let s = web; let set = "to=$s"; on a < run "cat >f" input="$set\n" >"#,
+        r#"let s = web; let set = "$s"; on a < run "cat >f" input="to=$set\n" >"#,
+    ),
+    (
+        r#"let l = web; let m = "got: $l"; on a < run "tee f" input="$m\n" >"#,
+        r#"let l = web; let m = "got: $l"; on a < run "mail ops" input="$m\n" >"#,
+    ),
+    (
+        r#"on a < if (succeeds "test -e x") < skip "current" > >; on a < run "save" >"#,
+        r#"on a < if (succeeds "test -e x") < skip "current" >; note "due" >; on a < run "save" >"#,
+    ),
+    (
+        r#"fact n: int < probe "nproc" >; fact rate: int < probe "sleep 1"; n >; on a < require (n more than 1 and rate less than 9) >"#,
+        r#"fact n: int < probe "nproc" >; fact rate: int < probe "sleep 1 && echo 5" >; on a < require (n more than 1 and rate more than 1 and rate less than n) >"#,
+    ),
+    (
         r#"guard answers(n: int) < check (succeeds "./hc") else "$n" >; guard serves < for i in [1 2] < require answers $i > >; on a < require serves >"#,
         r#"guard answers(n: int) < check (succeeds "./hc $n") else "no" >; guard serves < for i in [1 2] < require answers $i > >; on a < require serves >"#,
     ),
