@@ -98,7 +98,7 @@ fn changes_without_cleanups(steps: &[Step]) -> Vec<&Step> {
     found
 }
 
-/// How many of their words two commands share, in percent. Options do not count, and the same program is not enough.
+/// How many of their words two commands share, in percent. Options do not count, and the same program or node is not enough.
 fn likeness(one: &str, other: &str) -> usize {
     let words_of = |text| -> Vec<&str> {
         let words = str::split(text, |it: char| it.is_whitespace() || "\"'<>|&;=".contains(it));
@@ -107,7 +107,12 @@ fn likeness(one: &str, other: &str) -> usize {
         Vec::from_iter(words.filter(|word| !word.is_empty() && !word.starts_with('-')))
     };
     let (one, other) = (words_of(one), words_of(other));
-    if !one.iter().skip(1).any(|word| other.contains(word)) {
+    let is_telling = |word: &&str| *word != "$node" || one.first() == other.first();
+    if !one
+        .iter()
+        .skip(1)
+        .any(|word| other.contains(word) && is_telling(word))
+    {
         return 0;
     }
     let [one, other] = [one, other].map(HashSet::<&str>::from_iter);

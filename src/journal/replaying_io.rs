@@ -469,7 +469,7 @@ impl Transport for ReplayingIo<'_> {
         self.owes_sync.set(self.owes_sync.get() || acts);
         self.replay.note_answered(&key.path);
         self.write_reply(key, request, &replied);
-        if request.node.is_none() && acts {
+        if (request.node.is_none() && acts) || request.output_file.is_some() {
             let renewed = self.sent_files.borrow_mut().renew(self.now_ms());
             renewed.into_iter().for_each(|entry| self.push(entry));
         }

@@ -198,6 +198,9 @@ fn file_that_the_runbook_writes_for_each_host_is_no_edit() {
         copy "app.conf" to "got-$node"
     >"#;
     after_failure("own-file", runbook).run(&["resume"]).ends(0);
+    let runbook =
+        r#"on a < run "cat" input-file="app.conf" >; on b < probe "id" output-file="app.conf"; FAIL >"#;
+    after_failure("own-file", runbook).run(&["resume"]).ends(0);
 }
 
 #[test]
@@ -237,6 +240,7 @@ fn yes_does_not_repeat_a_block_whose_cleanup_has_reverted_an_earlier_one() {
             r#"finally < run "rm maint" >; run "test -e maint"; FAIL"#,
             8,
         ),
+        ("touch $node", r#"undo < run "echo failed on $node" >; FAIL"#, 0),
         ("touch other", r#"finally < run "rm -f maint" >; FAIL"#, 0),
     ] {
         let runbook = format!("on a < run \"{first}\" >\non a < {block} >");
