@@ -16,6 +16,7 @@ use super::arithmetic::arithmetic_checks;
 use super::bash::{in_bash, needs_bash, options_of_sh};
 use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
 use super::fate::{Fate, LossKind, Site};
+use super::hoisting::hoistable;
 use super::interpreter::{interpreter_test, may_be_own_script, script_test};
 use super::outcome::{
     compares_numbers, is_bash_test, looks_for_program, may_fail, may_fail_in_pipe, may_misprint, opened_file,
@@ -27,8 +28,7 @@ use super::read::parse_strictly;
 use super::removal::removed_expansions;
 use super::status::follow_statuses;
 use super::tree::{
-    WordRole, all_statements, assignments, here_documents, nested_backticks, program_name, range,
-    substitutions, words,
+    WordRole, all_statements, assignments, here_documents, nested_backticks, program_name, range, words,
 };
 use super::{WARNING_MARK, is_mark};
 use crate::value::{CommandLine, Echo, StatusChecks, quote};
@@ -299,7 +299,7 @@ impl Rewriter<'_> {
         let hoisted = if site.fate == Fate::Ignored {
             Vec::new()
         } else {
-            self.hoistable(statement, name.as_deref())
+            hoistable(site, text)
         };
         if !is_watched && hoisted.is_empty() {
             return Some(());
@@ -438,33 +438,6 @@ impl Rewriter<'_> {
             before: format!("{{ {}", String::from_iter(tests)),
             after: "; }".to_owned(),
         });
-    }
-
-    /// The substitutions of a simple command that may fail, if running them first changes nothing.
-    fn hoistable(&self, statement: &Stmt, name: Option<&str>) -> Vec<Range<usize>> {
-        let all = substitutions(statement);
-        let can_fail = all.iter().any(|(_, it)| {
-            it.body
-                .iter()
-                .any(|it| !matches!(it.command, Command::Simple(_)) || may_fail(it, self.text))
-        });
-        let is_command = matches!(statement.command, Command::Simple(_)) && name != Some("");
-        if !can_fail
-            || !is_command
-            || assignments(statement).len() > 1
-            || statement.span.slice(self.text).contains("$?")
-            || reads_last_argument(statement.span.slice(self.text))
-        {
-            return Vec::new();
-        }
-        let is_movable = |written: &str| {
-            (written.starts_with("$(") && written.ends_with(')') && !written.contains("<<"))
-                || (written.starts_with('`') && written.ends_with('`') && !written.contains('\\'))
-        };
-        let eager = all.into_iter().filter(|(_, it)| it.is_eager).map(|(_, it)| it.at);
-        eager
-            .filter(|at| self.text.get(at.clone()).is_some_and(is_movable))
-            .collect()
     }
 
     /// In the order of the text. Of two wrappings at one place, the longer one is outside, and then the earlier one.

@@ -4,6 +4,7 @@ use shuck_ast::Command;
 
 use super::WARNING_MARK;
 use super::fate::{Fate, Site};
+use super::outcome::names_status;
 use super::pipefail::reads_last_argument;
 
 /// Defines `_qh FILE`, which warns of such a script.
@@ -36,8 +37,7 @@ pub(super) fn script_test(start: usize, site: &Site<'_>, source: &str) -> Option
     // Braces would put a shell between the program and `$!` or `time`. In the background, it would keep the output open.
     let is_job = site.in_subshell && matches!(site.fate, Fate::Ignored | Fate::Dropped | Fate::Lost(..));
     let must_stay_bare = is_job || source.contains("$!") || start != statement.span.start.offset();
-    let reads_earlier = ["$?", "${?", "PIPESTATUS"].iter().any(|it| written.contains(it));
-    if must_stay_bare || reads_earlier || reads_last_argument(written) || written.contains("<<") {
+    if must_stay_bare || names_status(written) || reads_last_argument(written) || written.contains("<<") {
         return None;
     }
     // bash replaces itself with its last program, which then finds no second process of its name.

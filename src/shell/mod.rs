@@ -17,6 +17,7 @@ mod ended;
 mod escapes;
 mod fate;
 mod harmless;
+mod hoisting;
 mod instrument;
 mod interpreter;
 mod letters;

@@ -337,10 +337,21 @@ pub(super) fn reads_status(statement: &Stmt, source: &str) -> bool {
     let text = match &first.command {
         Command::Function(_) => return false,
         Command::Compound(CompoundCommand::Case(case)) => case.word.span.slice(source),
+        Command::Compound(CompoundCommand::For(each)) => {
+            return each
+                .words
+                .iter()
+                .flatten()
+                .any(|it| names_status(it.span.slice(source)));
+        }
         _ if is_block(first) => return false,
         _ => first.span.slice(source),
     };
-    ["$?", "${?}", "PIPESTATUS"].iter().any(|it| text.contains(it))
+    names_status(text)
+}
+
+pub(super) fn names_status(text: &str) -> bool {
+    ["$?", "${?", "PIPESTATUS"].iter().any(|it| text.contains(it))
 }
 
 /// Whether a part of a pipe may fail, also before its last statement: by `exit 1`, `${name:?}` or `set -e`.
