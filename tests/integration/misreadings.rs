@@ -1169,6 +1169,27 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"run "set -e; fails | cat >/dev/null; save \${PIPESTATUS[0]} \$(cat none 2>/dev/null || echo x)""#,
+        Some("[3][x]"),
+    ),
+    (
+        r#"run "fails || save \${?} \$(cat none 2>/dev/null || echo x)""#,
+        Some("[3][x]"),
+    ),
+    (
+        r#"run "fails || xargs save <<E\n\$? \$(cat none 2>/dev/null || echo x)\nE""#,
+        Some("[3][x]"),
+    ),
+    (
+        r#"run "n=0 && save \$((n+=1)) \$(expr \$n + 1 || true)""#,
+        Some("[1][2]"),
+    ),
+    (r#"run "save \${d:=5} \$(expr \$d + 1 || true)""#, Some("[5][6]")),
+    (
+        r#"run "set -e; fails | cat >/dev/null; for s in \"\${PIPESTATUS[@]}\"; do save \$s; done""#,
+        Some("[3][0]"),
+    ),
+    (
         r#"on a < run 'x=$(for f in a b; do [ $f = a ] && echo $f; done | sort) || x=none && save $x' >"#,
         Some("[a]"),
     ),
@@ -5010,6 +5031,14 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"on a < let s = probe "cut -d, -f2 f" | lines; require (($s | where it is not "ok" | count) is 0) >"#,
+        r#"on a < let s = probe "cut -d, -f2 f" | split "\n"; require (($s | where it is not "ok" | count) is 0) >"#,
+    ),
+    (
+        r#"on a < require ((probe "awk -F: '{print \$2}' f" | lines | same) is "ok") >"#,
+        r#"on a < require ((probe "cut -d, -f2 f" | lines | where it is "bad" | count) is 0) >"#,
+    ),
     (
         r#"let s = web; let set = "to=$s"; on a < run "cat >f" input="$set\n" >"#,
         r#"let s = web; let set = "$s"; on a < run "cat >f" input="to=$set\n" >"#,

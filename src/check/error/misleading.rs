@@ -108,6 +108,7 @@ pub(in crate::check) enum Misreading {
     TightSlash,
     OrderOfSet,
     SkippedPairs,
+    LostEmptyLine,
     EmptyGuard,
     ReachesSecondShell,
     UnquotedArgument,
