@@ -155,7 +155,7 @@ fn return_to_folder(interrupted: &Interrupted, plan: &Plan) {
     let files = interrupted.local_files().files_from_elsewhere().join(", ");
     if !files.is_empty() {
         say(&format!(
-            "warning: finished steps used {files} on another machine; make sure that this machine has the same content\n"
+            "warning: finished steps used {files} before the run was moved; make sure that this machine has the same content\n"
         ));
     }
 }
