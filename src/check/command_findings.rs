@@ -13,6 +13,7 @@ use super::misleading_shell::SHELL_PATTERN;
 use super::misleading_shell::misread_command;
 use super::program::{ParameterDefinition, Program};
 use super::several_words::misread_words;
+use super::value_flow::Use;
 use crate::diagnostic::{Problems, Span};
 use crate::inventory::Inventory;
 use crate::shell::{
@@ -159,6 +160,14 @@ impl Program {
         }
         if self.file_parameters.iter().any(|(name, _)| name == parameter) {
             patterns.push(r"*[*?]* | *\[[0-9A-Za-z]*\]* | *\{*,*\}* | *\{*..*\}* | /*\ /* | *.[a-z]*\ *.[a-z]* | [a-z]*[0-9]\ [a-z]*[0-9]");
+        }
+        for (_, place, _) in self.traced_parameters.iter().filter(|it| it.0 == parameter) {
+            match place {
+                Use::Pattern => patterns.push(r"*[A-Za-z][A-Za-z]\\\|[A-Za-z][A-Za-z]*"),
+                Use::Separator => patterns.push(r"\\n | \\t"),
+                Use::OutputFile => patterns.push("*[!/]"),
+                _ => {}
+            }
         }
         // A sample stands for each kind of text.
         for (sample, pattern) in [

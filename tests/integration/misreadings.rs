@@ -5718,7 +5718,11 @@ fn value_keeps_its_warning_on_every_way_to_its_place() {
 fn given_value_gets_the_warning_of_its_place() {
     let host = Host::new("dash", Way::Run);
     for (step, wrong, right) in [
-        (r#"require (not ("x" matches $v))"#, r"v=A\|B", "v=A|B"),
+        (
+            r#"require (not ("x" matches $v))"#,
+            r"v=ERROR\|FATAL",
+            "v=ERROR|FATAL",
+        ),
         ("note ([x y] | join $v)", r"v=\n", "v=,"),
         (r#"probe "id" output-file=$v"#, "v=out", "v=out/"),
     ] {

@@ -190,9 +190,9 @@ warn_of_spaced_item() {
     if printf '%s\n' "$2" | grep -q -E "$3=[^,]*,[A-Za-z0-9][^,=]*(,|\$)|.[[][^]:]*[]]|^[[][^] ,]*::[^] ,]*[]]\$"; then say "warning: @spaced_item($1)" >&2; fi
 }
 
-# Warns that the parameter NAME is empty in a path, or has a sign that no shell will expand.
+# Warns that the parameter NAME has a value that its place will misread.
 warn_of_path() {
-    say "warning: $1= is empty, or has a ~ or * that stays a plain character; a command may then mean other files" >&2
+    say "warning: $1= is empty, names one output file for all nodes, or has a ~, * or backslash that stays a plain character; a step may then mean something else" >&2
 }
 
 # Reads a secret into $secret. Arguments: its name followed by `=`, its file, and the script argument that names the
