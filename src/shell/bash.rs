@@ -11,7 +11,7 @@ use shuck_ast::{
     ParameterOp, Redirect, RedirectKind, Stmt, StmtSeq, Word, WordPart, WordPartNode,
 };
 
-use super::echo::has_doubtful_echo;
+use super::echo::{has_doubtful_echo, is_option};
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::tree::{
@@ -380,7 +380,12 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
         return true;
     }
     match name {
-        "echo" => letters.contains(['e', 'E']) || letters.matches('n').count() > 1,
+        "echo" => {
+            let first = arguments.first().map_or("", |it| it.trim_matches(['\'', '"']));
+            letters.contains(['e', 'E'])
+                || letters.matches('n').count() > 1
+                || (is_option(first) && first != "-n")
+        }
         // dash looks up only the first name, and takes any file with a path for a program.
         "command" if letters.contains(['v', 'V']) => {
             operands.len() > 1

@@ -7,6 +7,7 @@ use shuck_ast::{Stmt, StmtSeq};
 
 use super::is_mark;
 use super::read::parse_strictly;
+use super::text::CommandText;
 use super::tree::{
     all_statements, assignments, program_name, runs_computed_code, runs_unseen_code, written_arguments,
 };
@@ -16,7 +17,8 @@ pub(super) const PLAIN_ECHO: &str = "echo() ( { set +x; } 2>/dev/null; IFS=' '; 
 
 /// An `echo` with the options of bash, for dash. A function such as `log() { echo "$@"; }` may pass them on.
 pub(super) const BASH_ECHO: &str = "[ -n \"${BASH-}\" ] || echo() ( { set +x; } 2>/dev/null; IFS=' '; \
-    _qf='%s\\n'; case ${1-} in -n) _qf=%s; shift ;; -e) _qf='%b\\n'; shift ;; -ne | -en) _qf=%b; shift ;; esac; \
+    _qf='%s\\n'; case ${1-} in -n) _qf=%s; shift ;; -e) _qf='%b\\n'; shift ;; -ne | -en) _qf=%b; shift ;; \
+    -E) shift ;; -nE | -En) _qf=%s; shift ;; esac; \
     printf \"$_qf\" \"$*\" ); ";
 
 fn echoes<'t>(body: &'t StmtSeq, source: &'t str) -> impl Iterator<Item = &'t Stmt> {
@@ -24,10 +26,22 @@ fn echoes<'t>(body: &'t StmtSeq, source: &'t str) -> impl Iterator<Item = &'t St
     statements.filter(move |it| program_name(it, source).as_deref() == Some("echo"))
 }
 
+/// Whether the `echo` of bash takes this word for options.
+pub(super) fn is_option(word: &str) -> bool {
+    let letters = word.strip_prefix('-').unwrap_or_default();
+    !letters.is_empty() && letters.chars().all(|it| "neE".contains(it))
+}
+
 /// Whether an `echo` may be given an option or an escape, so that the author relies on the shell's own.
-pub(super) fn relies_on_echo(body: &StmtSeq, source: &str) -> bool {
+pub(super) fn relies_on_echo(body: &StmtSeq, text: &CommandText) -> bool {
+    let source = text.text();
     static OPTION: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r#"[ ='"]-[neE]+\b"#).expect("it is tested"));
+    // The runbook itself has given the name this value, in a `let` or as a default.
+    let is_written_option = |mark: char| {
+        let mut words = text.value(mark).into_iter().flatten();
+        words.any(|it| is_option(it))
+    };
     let runs_other_code = |statement: &Stmt| {
         let name = program_name(statement, source).unwrap_or_default();
         let is_code = matches!(name.as_str(), "eval" | "trap")
@@ -41,6 +55,7 @@ pub(super) fn relies_on_echo(body: &StmtSeq, source: &str) -> bool {
             .map_or("", |it| it.trim_start_matches(['\'', '"']));
         first.starts_with('-')
             || (first.starts_with('$') && OPTION.is_match(source))
+            || first.chars().next().is_some_and(is_written_option)
             || has_escape(&arguments.concat())
     };
     all_statements(body).iter().any(|(it, _)| runs_other_code(it)) || echoes(body, source).any(has_option)

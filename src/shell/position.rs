@@ -58,7 +58,7 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
     let statements = all_statements(&body);
     let globs = statements.iter().flat_map(|(it, _)| patterns(it));
     let globs = String::from_iter(globs.map(|it| it.span.slice(source)));
-    let relies_on_echo = relies_on_echo(&body, source);
+    let relies_on_echo = relies_on_echo(&body, text);
     // A value also reaches `echo` through a variable of the shell.
     let other_echo = if has_sure_echo(&body, source) {
         Echo::Bash

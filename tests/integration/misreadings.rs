@@ -1169,6 +1169,16 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"let o = "-n"; let t = probe "echo a"; run "echo $o $t >saved""#,
+        Some("a"),
+    ),
+    (
+        r#"let o = "-e"; let t = probe "printf %s 'a\\tb'"; run "echo $o $t >saved""#,
+        Some("a\tb\n"),
+    ),
+    (r#"run "echo '-e' b >saved""#, Some("b\n")),
+    (r#"run "o=-E && echo \$o a >saved""#, Some("a\n")),
+    (
         r#"run "set -e; fails | cat >/dev/null; save \${PIPESTATUS[0]} \$(cat none 2>/dev/null || echo x)""#,
         Some("[3][x]"),
     ),
