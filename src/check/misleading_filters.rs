@@ -74,9 +74,8 @@ pub(super) fn report_filters(filters: &[Spanned<FilterCall>], findings: &mut Fin
     for filter in filters {
         if let FilterForm::Plain(arguments) = &filter.node.form {
             let named = arguments.named.iter().map(|(_, value)| value);
-            let is_escape = |it: &&Spanned<Expression>| {
-                constant_text(&it.node).is_some_and(|it| ["\\t", "\\n"].contains(&&*it))
-            };
+            let is_escape =
+                |it: &&Spanned<Expression>| constant_text(&it.node).is_some_and(|it| is_unread_escape(&it));
             if let Some(separator) = arguments.positional.iter().chain(named).find(is_escape) {
                 findings.push_overridable(Misreading::EscapeInSingleQuotes.at(separator.span));
             }
@@ -164,8 +163,12 @@ pub(super) fn misread_text(place: Use, text: &str, inventory: &Inventory) -> Opt
     }
 }
 
+fn is_unread_escape(separator: &str) -> bool {
+    ["\\t", "\\n"].contains(&separator)
+}
+
 fn misread_separator(separator: &str) -> Option<Misreading> {
-    if ["\\t", "\\n"].contains(&separator) {
+    if is_unread_escape(separator) {
         return Some(Misreading::EscapeInSingleQuotes);
     }
     PATTERN_SYNTAX

@@ -19,7 +19,7 @@ pub(super) fn current_folder() -> Option<WorkingFolder> {
 /// A local file that finished steps have used.
 #[derive(Default)]
 struct SentFile<'e> {
-    /// The latest, since a runbook may write the file anew for each host.
+    /// The latest one, because a runbook may rewrite the file for each host.
     stamp: &'e str,
     is_from_here: bool,
     steps: Vec<StepPath>,
@@ -98,8 +98,8 @@ impl LocalFiles<'_> {
             match entry {
                 Entry::Resumed(resumption) => is_here = resumption.host == machine,
                 Entry::Opened(opening) => is_here = opening.host == machine,
-                Entry::BegunAnew(anew) => {
-                    let block = StepPath::read(&anew.path);
+                Entry::BegunAnew(restart) => {
+                    let block = StepPath::read(&restart.path);
                     for file in files.values_mut() {
                         file.steps.retain(|step| !step.is_in(&block));
                     }

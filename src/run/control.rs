@@ -5,13 +5,13 @@ use std::time::Duration;
 use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
-use super::resume::repeated::RepeatedBlock;
+use super::resume::repeated::{RepeatedBlock, fails};
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
 use crate::journal::{CaughtBy, EventKind, RunFailureKind};
 use crate::messages;
-use crate::plan::{PathParts, Step, StepKind};
-use crate::syntax::{Expression, SimpleWord, Written, find_all};
+use crate::plan::{PathParts, Step};
+use crate::syntax::{Expression, Written, find_all};
 use crate::value::{Truth, Value};
 
 const OTHER_STATUSES: &str =
@@ -63,10 +63,6 @@ impl Executor<'_> {
         if !inner.is_assumed() {
             return truth;
         }
-        let fails = |steps: &[Step]| {
-            let mut kinds = steps.iter().map(|step| &step.kind);
-            kinds.any(|kind| matches!(kind, StepKind::Simple(SimpleWord::Fail, _)))
-        };
         let measured = truth.ok().and_then(|truth| truth.known());
         let taken = !fails(body) && (fails(otherwise) || measured.unwrap_or(true));
         if measured != Some(taken) {

@@ -203,8 +203,8 @@ impl<'e> RepeatedBlock<'e, '_> {
     }
 }
 
-/// A body with a `fail` is one to be left out.
-fn fails(body: &[Step]) -> bool {
+/// Whether a body has a `fail` of its own, so that a good run does not take it.
+pub(in crate::run) fn fails(body: &[Step]) -> bool {
     let mut kinds = body.iter().map(|step| &step.kind);
     kinds.any(|kind| matches!(kind, StepKind::Simple(SimpleWord::Fail, _)))
 }
