@@ -1169,34 +1169,37 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
-        r#"let o = "-n"; let t = probe "echo a"; run "echo $o $t >saved""#,
+        r#"on a < let o = "-n"; let t = probe "echo a"; run "echo $o $t >saved" >"#,
         Some("a"),
     ),
     (
-        r#"let o = "-e"; let t = probe "printf %s 'a\\tb'"; run "echo $o $t >saved""#,
+        r#"on a < let o = "-e"; let t = probe "printf %s 'a\\tb'"; run "echo $o $t >saved" >"#,
         Some("a\tb\n"),
     ),
-    (r#"run "echo '-e' b >saved""#, Some("b\n")),
-    (r#"run "o=-E && echo \$o a >saved""#, Some("a\n")),
+    (r#"on a < run "echo '-e' b >saved" >"#, Some("b\n")),
+    (r#"on a < run "o=-E && echo \$o a >saved" >"#, Some("a\n")),
     (
-        r#"run "set -e; fails | cat >/dev/null; save \${PIPESTATUS[0]} \$(cat none 2>/dev/null || echo x)""#,
+        r#"on a < run "set -e; fails | cat >/dev/null; save \${PIPESTATUS[0]} \$(cat none 2>/dev/null || echo x)" >"#,
         Some("[3][x]"),
     ),
     (
-        r#"run "fails || save \${?} \$(cat none 2>/dev/null || echo x)""#,
+        r#"on a < run "fails || save \${?} \$(cat none 2>/dev/null || echo x)" >"#,
         Some("[3][x]"),
     ),
     (
-        r#"run "fails || xargs save <<E\n\$? \$(cat none 2>/dev/null || echo x)\nE""#,
+        r#"on a < run "fails || xargs save <<E\n\$? \$(cat none 2>/dev/null || echo x)\nE" >"#,
         Some("[3][x]"),
     ),
     (
-        r#"run "n=0 && save \$((n+=1)) \$(expr \$n + 1 || true)""#,
+        r#"on a < run "n=0 && save \$((n+=1)) \$(expr \$n + 1 || true)" >"#,
         Some("[1][2]"),
     ),
-    (r#"run "save \${d:=5} \$(expr \$d + 1 || true)""#, Some("[5][6]")),
     (
-        r#"run "set -e; fails | cat >/dev/null; for s in \"\${PIPESTATUS[@]}\"; do save \$s; done""#,
+        r#"on a < run "save \${d:=5} \$(expr \$d + 1 || true)" >"#,
+        Some("[5][6]"),
+    ),
+    (
+        r#"on a < run "set -e; fails | cat >/dev/null; for s in \"\${PIPESTATUS[@]}\"; do save \$s; done" >"#,
         Some("[3][0]"),
     ),
     (
