@@ -1,5 +1,7 @@
 //! What a resume asks before it takes the lock.
 
+use std::collections::HashSet;
+
 use super::exit::Stop;
 use super::streams::say;
 use crate::driver::{ConnectionOptions, Interrupted, ask_person};
@@ -155,12 +157,23 @@ impl Confirmations<'_> {
         };
         let mut anew = interrupted.taken_back().bodies;
         anew.retain(|body| !body.node().is_some_and(is_left_out));
+        let mut warned = HashSet::new();
         for (number, block) in (1..).zip(&anew) {
-            let (kind, text) = match interrupted.reverted_outside(block, plan, names) {
-                Some([cleanup, step]) => (
+            let reverted = interrupted.reverted_outside(block, plan, names);
+            if let Some(reverted) = reverted.as_ref().filter(|it| !it.is_likely)
+                && warned.insert(reverted.cleanup.clone())
+            {
+                say(&neutralise_text(&format!(
+                    "warning: the cleanup `{}` has run; if it has reverted a step of an earlier block, the resume does not repeat that step\n",
+                    reverted.cleanup
+                )));
+            }
+            let (kind, text) = match reverted.filter(|it| it.is_likely) {
+                Some(reverted) => (
                     QuestionKind::Irreversible,
                     format!(
-                        "`{block}` failed, and its cleanup `{cleanup}` may have reverted the earlier step `{step}`. The resume does not repeat that step, so do it by hand if the block needs it. Repeat the block from its first step?"
+                        "`{block}` failed, and its cleanup `{}` may have reverted an earlier step, such as `{}`. The resume does not repeat that step, so do it by hand if the block needs it. Repeat the block from its first step?",
+                        reverted.cleanup, reverted.step
                     ),
                 ),
                 None => (

@@ -14,6 +14,13 @@ pub(crate) struct Reverted {
     pub set_up: Vec<(StepPath, String)>,
 }
 
+/// A cleanup that has run, and the finished step of an earlier block that it may have reverted.
+pub(crate) struct RevertedOutside {
+    pub cleanup: String,
+    pub step: String,
+    pub is_likely: bool,
+}
+
 impl Interrupted {
     pub(crate) fn reverted_steps(&self, plan: &Plan, names: &StepNames) -> Vec<Reverted> {
         let found = self.reverted.iter().filter_map(|path| {
@@ -38,16 +45,16 @@ impl Interrupted {
         found.collect()
     }
 
-    /// A cleanup of `body`, and the finished step outside that block which it seems to have reverted. Repeating the
-    /// block does not repeat that step.
+    /// What the cleanups of `body` may have reverted outside that block. Repeating the block does not repeat that step.
     ///
-    /// Nothing says what a command reverts. But `rm /run/maint` is more like `touch /run/maint` than like the work.
+    /// Nothing says what a command reverts. But `rm /run/maint` is more like `touch /run/maint` than like the work. And a
+    /// `finally` also runs after a success, so it reverts a set-up: if its block shows none, an earlier block has it.
     pub(crate) fn reverted_outside(
         &self,
         body: &StepPath,
         plan: &Plan,
         names: &StepNames,
-    ) -> Option<[String; 2]> {
+    ) -> Option<RevertedOutside> {
         let find = |path: &StepPath| {
             let (steps, index) = locate(&plan.steps, &Vec::from_iter(path.parts()), names)?;
             Some(&steps[index])
@@ -70,20 +77,41 @@ impl Interrupted {
         let earlier = earlier.filter_map(find).filter(is_own_command);
         let mut earlier = Vec::from_iter(earlier.map(|step| describe_step(&step.kind)));
         earlier.retain(|step| !work.contains(step));
+        let leading = leading_finally_steps(find(&body.parent())?);
+        let mut found = Vec::new();
         for cleanup in cleanups.filter_map(|(path, _)| find(path)).filter(is_own_command) {
+            let lacks_set_up = leading.iter().any(|step| step.id == cleanup.id);
             let cleanup = describe_step(&cleanup.kind);
             // A line for a log reverts nothing.
             if cleanup.contains(">>") {
                 continue;
             }
-            let own = work.iter().map(|step| likeness(&cleanup, step)).max();
-            let best = earlier.iter().map(|step| (likeness(&cleanup, step), step)).max();
-            if let Some((_, step)) = best.filter(|(likeness, _)| *likeness >= own.unwrap_or(0).max(1)) {
-                return Some([cleanup, step.clone()]);
-            }
+            let own = work
+                .iter()
+                .map(|step| likeness(&cleanup, step))
+                .max()
+                .unwrap_or(0);
+            let likenesses = earlier.iter().map(|step| (likeness(&cleanup, step), step));
+            let (best, step) = likenesses.max_by_key(|(likeness, _)| *likeness)?;
+            found.push(RevertedOutside {
+                cleanup,
+                step: step.clone(),
+                is_likely: best >= own && (best > 0 || lacks_set_up),
+            });
         }
-        None
+        found.into_iter().max_by_key(|it| it.is_likely)
     }
+}
+
+/// The steps in each `finally` that comes before the first change of a block.
+fn leading_finally_steps(block: &Step) -> Vec<&Step> {
+    let block = std::slice::from_ref(block);
+    let first = changes_without_cleanups(block).first().map(|step| step.id);
+    let before = steps_within(block).take_while(|step| Some(step.id) != first);
+    let finallys = before.filter(|step| matches!(step.kind, StepKind::Finally(_)));
+    finallys
+        .flat_map(|step| steps_within(std::slice::from_ref(step)))
+        .collect()
 }
 
 fn changes_without_cleanups(steps: &[Step]) -> Vec<&Step> {

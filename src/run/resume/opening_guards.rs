@@ -90,7 +90,7 @@ impl Executor<'_> {
     /// The `let` statements that are measured again for a guard. Those of the whole run say how things were before the
     /// first host, so a later host's guard keeps their values.
     fn definitions_of<'a>(&'a self, guard: &'a OpeningGuard) -> Vec<Definition<'a>> {
-        if self.is_noted(guard, VALUES_CHANGED_AT_THE_END) {
+        if self.is_noted(guard, VALUES_CHANGED_AT_THE_END) && !self.options.asks_on_failure {
             return Vec::new();
         }
         let counts =
@@ -146,7 +146,9 @@ impl Executor<'_> {
             postponed
                 .borrow_mut()
                 .extend(down.as_ref().map(|_| guard.context.path.clone()));
-            let is_noted = is_first && self.is_noted(&guard, FALSE_AT_THE_END);
+            // Whatever has failed the step may have broken the host's guard, too. Only a person can tell.
+            let asks = guard.body().is_some() && self.options.asks_on_failure;
+            let is_noted = is_first && !asks && self.is_noted(&guard, FALSE_AT_THE_END);
             let noted = || is_noted.then(|| "the guard was already false when the run stopped".to_owned());
             if let Some(why) = down
                 .or_else(noted)
@@ -236,7 +238,7 @@ impl Executor<'_> {
             self.record(EventKind::Note {
                 place: guard.context.further(note).place(),
                 text: format!(
-                    "`{what}` no longer holds; if you resume, quorate will assume that this run's own changes are the cause"
+                    "`{what}` no longer holds; a resume may assume that this run's own changes are the cause"
                 ),
             });
         }

@@ -1,6 +1,7 @@
 //! What a resume does when the failed step, the operator or somebody else has changed what the run relied on.
 
 use super::*;
+use crate::pty::Terminal;
 
 /// Makes `app`, as a failed `tar` would, and fails until the file `fine` exists.
 const UNPACK: &str = r#"run "touch app && test -e fine""#;
@@ -115,6 +116,20 @@ fn resume_excuses_a_guard_that_the_run_has_made_false() {
         let work = r#"run "echo primary > role"; FAIL; FINISH"#;
         let place = after_failure("own-guards", &runbook.replace("WORK", work));
         place.run(&["resume"]).ends(0);
+    }
+}
+
+#[test]
+fn resume_at_a_terminal_asks_who_has_made_a_guard_false() {
+    for runbook in GUARDED {
+        let work = r#"run "echo primary > role"; FAIL; FINISH"#;
+        let place = after_failure("asked-guards", &runbook.replace("WORK", work));
+        for (answer, code) in [("own-work=no", 9), ("own-work=yes", 0)] {
+            let words = ["resume", "--answer", answer];
+            let (ended, screen) = Terminal::start((40, 120), place.folder.path(), &words, &[]).end();
+            assert_eq!(ended, Some(code), "{runbook}\n{screen}");
+            assert_eq!(read(&place, "finished").is_some(), code == 0);
+        }
     }
 }
 
@@ -241,7 +256,13 @@ fn yes_does_not_repeat_a_block_whose_cleanup_has_reverted_an_earlier_one() {
             8,
         ),
         ("touch $node", r#"undo < run "echo failed on $node" >; FAIL"#, 0),
-        ("touch other", r#"finally < run "rm -f maint" >; FAIL"#, 0),
+        ("touch other", r#"finally < run "rm -f maint" >; FAIL"#, 8),
+        ("touch other", r#"undo < run "rm -f maint" >; FAIL"#, 0),
+        (
+            "touch other",
+            r#"run "true"; finally < run "rm -f maint" >; FAIL"#,
+            0,
+        ),
     ] {
         let runbook = format!("on a < run \"{first}\" >\non a < {block} >");
         after_failure("earlier-setup", &runbook)
