@@ -25,6 +25,7 @@ mod input_programs;
 mod inventory_types;
 mod late_findings;
 pub(crate) use impact::{Effect, Impact};
+mod blank_lines;
 mod blank_rows;
 mod earlier;
 mod empty_values;
@@ -290,6 +291,8 @@ fn note_doubts(root: &dyn crate::syntax::Tree, learned: &mut checker::Learned, f
     let verdicts = verdicts::find_verdicts(root, &definitions);
     learned.refusals.extend(verdicts::find_refusals(&verdicts));
     node_texts::report_node_texts(root, &learned.node_texts, &verdicts, findings);
+    let judged_lines = blank_lines::find_judged_lines(root, &definitions, &verdicts);
+    learned.doubts_rows.extend(judged_lines);
     let inline = misleading::find_inline(root);
     learned.doubts_rows.extend(blank_rows::find_uses_of_blank_rows(
         root,

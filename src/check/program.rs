@@ -75,7 +75,7 @@ pub struct Program {
     pub(crate) rowless: BTreeSet<Span>,
     /// The measured texts that name a file, and so are unknown if they have several lines.
     pub(crate) one_line: BTreeSet<Span>,
-    /// The filters for which a row of unknown cells may be no row.
+    /// The filters for which a row of unknown cells, or an empty last line, may or may not be a record.
     pub(crate) doubts_rows: BTreeSet<Span>,
     /// The operators of the comparisons that fail the run unless their sides differ.
     pub(crate) refusals: BTreeSet<Span>,

@@ -2,9 +2,6 @@
 
 use std::cell::Cell;
 use std::collections::HashSet;
-use std::sync::LazyLock;
-
-use regex::Regex;
 
 use super::denied::acts;
 use super::error::misleading::{Misleading, Misreading};
@@ -143,7 +140,6 @@ impl Definitions<'_> {
             }
             Expression::Pipeline { source, filters } if constant_text(&source.node).is_none() => {
                 let (mut needs_all, mut is_counted, mut is_narrowed) = (needs_all, false, false);
-                let mut drops_blanks = false;
                 let is_sorted = filters.iter().any(|it| it.node.name.node == "sort");
                 for filter in filters.iter().rev() {
                     match filter.node.name.node.as_str() {
@@ -154,16 +150,12 @@ impl Definitions<'_> {
                             return Some((Misreading::SkippedPairs, filter.span));
                         }
                         "match" | "pairs" => return None,
-                        "lines" if needs_all && !drops_blanks && self.prints_one_field(source, names) => {
-                            return Some((Misreading::LostEmptyLine, filter.span));
-                        }
                         "columns" | "csv" if filter.node.or_none && is_counted && !is_narrowed => {
                             return Some((Misreading::LoneHeader, filter.span));
                         }
                         "where" => {
                             needs_all |= is_counted;
                             is_narrowed = true;
-                            drops_blanks |= !keeps_blanks(&filter.node);
                         }
                         "count" => is_counted = true,
                         "max" | "min" | "same" | "sum" => needs_all = true,
@@ -181,30 +173,10 @@ impl Definitions<'_> {
                 }
                 let found = self.find_template(source, needs_all, names);
                 // A `where` picks the keys that matter.
-                found.filter(|(kind, _)| match kind {
-                    Misreading::SkippedPairs => !is_narrowed,
-                    Misreading::LostEmptyLine => !drops_blanks,
-                    _ => true,
-                })
+                found.filter(|(kind, _)| !(is_narrowed && matches!(kind, Misreading::SkippedPairs)))
             }
             _ => self.find_template(self.behind(value, names)?, needs_all, names),
         }
-    }
-
-    /// Whether a value is the output of a command that ends by printing one field of each record, which may be empty.
-    fn prints_one_field(&self, value: &Spanned<Expression>, names: &Cell<usize>) -> bool {
-        static ONE_FIELD: LazyLock<Regex> = LazyLock::new(|| {
-            Regex::new(
-                r"\b(cut( -d ?\S+)? -f ?\d+( -d ?\S+)?|awk -F ?\S+ '[^']*\{ ?print \$\w+ ?\}')( [^|;&]*)?$",
-            )
-            .expect("it is tested")
-        });
-        let Expression::Command(call) = &value.node else {
-            return self
-                .behind(value, names)
-                .is_some_and(|it| self.prints_one_field(it, names));
-        };
-        matches!(&call.command.node, Expression::Text(it) if ONE_FIELD.is_match(&it.with_placeholder("x")))
     }
 
     /// The `columns or none` or `csv or none` that a name stands for.
@@ -215,19 +187,6 @@ impl Definitions<'_> {
         let last = filters.last().filter(|_| constant_text(&source.node).is_none())?;
         (last.node.or_none && ["columns", "csv"].contains(&last.node.name.node.as_str())).then_some(last.span)
     }
-}
-
-/// Whether a `where` keeps all that is not something, and so an empty line too.
-fn keeps_blanks(filter: &FilterCall) -> bool {
-    let all = find_all::<Expression>(filter);
-    let denies = all.iter().any(|it| match it {
-        Expression::Compare { operator, .. } => {
-            matches!(operator.node, CompareOperator::IsNot | CompareOperator::NotIn)
-        }
-        other => matches!(other, Expression::Not(_)),
-    });
-    let names_blank = all.iter().any(|it| constant_text(it).as_deref() == Some(""));
-    denies != names_blank
 }
 
 /// The template of a `match` without `strict=`, if a line may not fit it. A lone word fits any line.

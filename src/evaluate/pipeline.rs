@@ -198,9 +198,7 @@ impl Context<'_> {
     ) -> Result<Value, Stop> {
         let mut kept = crate::inventory::NodeSet::default();
         for node in nodes.iter() {
-            let mut inner = frame.with("it", Value::Node(node.clone()));
-            inner.subject = Some(node.clone());
-            match self.truth(&inner, condition)? {
+            match self.truth(&frame.judging(&Value::Node(node.clone())), condition)? {
                 Truth::Yes => kept.insert(node.clone()),
                 Truth::No => {}
                 Truth::Unknown(why) => {
@@ -262,8 +260,12 @@ impl Context<'_> {
     }
 }
 
-/// Leaves it open whether the rows of which only the node is known belong to the table.
+/// Leaves it open whether the rows of which only the node is known belong to the table, and whether an empty last line
+/// belongs to an output.
 fn sure_rows(value: Value) -> Value {
+    if matches!(&value, Value::Text(text) if text.ends_with('\n')) {
+        return Value::unknown(messages::empty_last_line());
+    }
     let Value::Table(table) = value else {
         return value;
     };

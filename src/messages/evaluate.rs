@@ -23,6 +23,7 @@ messages! {
     masked_value(name) = "`{name}` has `***` where the host may have printed a secret, so it would not arrive unchanged; edit the text on the host, or pass the secret itself";
     through_login_shell(name) = "`sudo -i` and `sudo -s` would change `{name}`, because it has a `$` or a line break; leave out that option, or pass it as `input=`";
     comment_hides_rest(name) = "`{name}` ends with a comment, which would hide the rest of this line; remove the comment";
+    empty_last_line() = "the output ends with an empty line, which may be a record without a value; to drop it, write `trim | lines`; to keep it, use `split`";
     compares_mask() = "the answer depends on a secret that the host has printed, and quorate sees only `***`; compare on the host";
     header_lacks_column(name) = "the output has one line, and `{name}` is none of its words, so it may be a message and no header";
     bare_path() = "a path, because of its line end; remove that with `| trim`";

@@ -24,6 +24,7 @@ mod installation;
 mod interruptions;
 mod inventories;
 mod journal;
+mod judged_lists;
 mod layers;
 mod limit;
 mod listing;

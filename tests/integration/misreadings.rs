@@ -5045,14 +5045,6 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
-        r#"on a < let s = probe "cut -d, -f2 f" | lines; require (($s | where it is not "ok" | count) is 0) >"#,
-        r#"on a < let s = probe "cut -d, -f2 f" | split "\n"; require (($s | where it is not "ok" | count) is 0) >"#,
-    ),
-    (
-        r#"on a < require ((probe "awk -F: '{print \$2}' f" | lines | same) is "ok") >"#,
-        r#"on a < require ((probe "cut -d, -f2 f" | lines | where it is "bad" | count) is 0) >"#,
-    ),
-    (
         r#"let s = web; let set = "to=$s"; on a < run "cat >f" input="$set\n" >"#,
         r#"let s = web; let set = "$s"; on a < run "cat >f" input="to=$set\n" >"#,
     ),

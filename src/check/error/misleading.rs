@@ -108,7 +108,6 @@ pub(in crate::check) enum Misreading {
     TightSlash,
     OrderOfSet,
     SkippedPairs,
-    LostEmptyLine,
     EmptyGuard,
     ReachesSecondShell,
     UnquotedArgument,

@@ -110,10 +110,6 @@ impl Misreading {
                 "a guard judges all of these rows, but `pairs` skips a line without the separator",
                 "write `match \"{key}: {value: string}\" strict=yes`; to skip such lines, write `strict=no`",
             ),
-            Self::LostEmptyLine => (
-                "a guard judges all of these lines, but `lines` drops the last one of an output if it is empty",
-                "write `split \"\\n\"`, which keeps it; to drop empty lines, add `| where it is not \"\"`",
-            ),
             Self::EmptyGuard => (
                 "if this list is empty, the guard holds without having checked anything",
                 "add `check ($list | count) more than 0`; if it may be empty, put the loop into an `if` with that condition",

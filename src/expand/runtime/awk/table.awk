@@ -147,8 +147,10 @@ function table_or_more(table, why) {
     return "T" (is_chosen(table) ? "w" : "") esc(why) substr(table, index(table, "\036"))
 }
 
-# Leaves it open whether the rows of which only the node is known belong to the table. It is called like a filter.
+# Leaves it open whether the rows of which only the node is known belong to the table, and whether an empty last line
+# belongs to an output. It is called like a filter.
 function filter_sure_rows(value, or_none,    found, columns, width, count, at, row, place, found_cell, why) {
+    if (value ~ /^t/ && substr(value, length(value)) == "\n") return "?" @empty_last_line()
     if (value !~ /^T/) return value
     found = table_under(header_of(value))
     if (or_more(value) != "") found = table_or_more(found, or_more(value))

@@ -1,0 +1,96 @@
+//! Conditions on all items of a list, in a run and in a script.
+
+use crate::local_host::{Host, Way, told};
+
+/// Ways to demand that each of `LIST` is `ok`.
+const DEMANDS: [&str; 7] = [
+    r#"require ((LIST | where it is not "ok" | count) is 0)"#,
+    r#"let all = LIST; let bad = $all | trim | where not (it matches /^ok/); if ($bad | count) more than 0 < fail "x" >"#,
+    r#"require ((LIST | same) is "ok")"#,
+    r#"require ((LIST | unique | count) is 1)"#,
+    r#"for state in (LIST) < require ($state is "ok") >"#,
+    r#"require (all of (LIST) have it is "ok")"#,
+    r#"require (none of (LIST) have it not in [ok])"#,
+];
+
+fn hosts() -> [Host; 2] {
+    [Way::Run, Way::Script].map(|way| Host::new("dash", way))
+}
+
+fn assert_passes(host: &Host, guard: &str, passes: bool) {
+    let ran = host.run(&format!("{guard}\nrun \"save x\""));
+    let codes: &[i32] = if passes { &[0] } else { &[1, 4] };
+    let is_right = host.take("saved").is_some() == passes && codes.contains(&ran.status.code().unwrap_or(-1));
+    assert!(is_right, "{:?} {guard}: {}", host.way, told(&ran));
+}
+
+#[test]
+fn empty_record_passes_no_guard_wherever_it_stands() {
+    for host in hosts() {
+        for output in ["ok\nok\n", "\nok\n", "ok\n\nok\n", "ok\n\n"] {
+            host.write("states", output);
+            for demand in DEMANDS {
+                let guard = demand.replace("LIST", r#"probe "cat states" | lines"#);
+                assert_passes(&host, &guard, output.lines().all(|it| it == "ok"));
+            }
+        }
+    }
+}
+
+#[test]
+fn empty_last_line_stops_nothing_that_it_cannot_change() {
+    for host in hosts() {
+        host.write("states", "ok\n\n");
+        for list in [r#"probe "cat states" | trim | lines"#, r#""ok\n" | lines"#] {
+            for demand in DEMANDS {
+                assert_passes(&host, &demand.replace("LIST", list), true);
+            }
+        }
+        for guard in [
+            r#"require ((LIST | where it is "bad" | count) is 0)"#,
+            r#"require ((LIST | where it is not "bad" | count) at least 1)"#,
+            r#"require ((LIST | where it is not "" | where it is not "ok" | count) is 0)"#,
+            r#"for name in (LIST) < require ($name is not "bad") >"#,
+        ] {
+            assert_passes(
+                &host,
+                &guard.replace("LIST", r#"probe "cat states" | lines"#),
+                true,
+            );
+        }
+    }
+}
+
+#[test]
+fn quantifiers_count_items_and_nodes() {
+    let sources = [(r#"(probe "seq 3" | lines)"#, "it"), ("web", "wave")];
+    for host in hosts() {
+        for (list, item) in sources {
+            for limit in [0, 2, 3] {
+                let count = (1..=3).filter(|it| *it <= limit).count();
+                for (words, holds) in [
+                    ("all", count == 3),
+                    ("none", count == 0),
+                    ("exactly 2", count == 2),
+                ] {
+                    let guard = format!("require ({words} of {list} have {item} at most {limit})");
+                    assert_passes(&host, &guard, holds);
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn empty_json_array_is_a_table_without_rows() {
+    for host in hosts() {
+        for (guard, holds) in [
+            ("($jobs | get name | count) is 0", true),
+            (r#"none of $jobs have state is "bad" or none"#, true),
+            (r#"all of $jobs have state is "ok""#, false),
+        ] {
+            let guard = format!("let jobs = probe \"echo '[]'\" | json\nrequire ({guard})");
+            assert_passes(&host, &guard, holds);
+        }
+    }
+}
