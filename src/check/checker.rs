@@ -145,6 +145,7 @@ pub(super) struct Learned {
     pub(super) passed_sorts: BTreeSet<Span>,
     pub(super) picks_from_any_sort: bool,
     pub(super) named_values: super::scope::KnownValues,
+    pub(super) item_fields: BTreeMap<Span, Vec<String>>,
     pub(super) rowless: BTreeSet<Span>,
     pub(super) one_line: BTreeSet<Span>,
     pub(super) doubts_rows: BTreeSet<Span>,

@@ -381,6 +381,7 @@ impl Checker<'_, '_> {
             Quantifier::All | Quantifier::None | Quantifier::Some => {}
         }
         let kind = self.infer(table);
+        super::item_fields::note_item_fields(self, &kind, table.span, &**condition);
         let mark = self.scope.mark();
         let has_rows = self.enter_rows(&kind, table.span);
         if !has_rows {

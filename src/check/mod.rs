@@ -23,6 +23,7 @@ mod implied;
 mod input;
 mod input_programs;
 mod inventory_types;
+mod item_fields;
 mod late_findings;
 pub(crate) use impact::{Effect, Impact};
 mod blank_lines;
@@ -347,6 +348,7 @@ fn make_program(
         placed_parameters: learned.placed_parameters,
         picking_sorts,
         named_values: learned.named_values,
+        item_fields: learned.item_fields,
         rowless: learned.rowless,
         one_line: learned.one_line,
         doubts_rows: learned.doubts_rows,

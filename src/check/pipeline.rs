@@ -175,6 +175,7 @@ impl Checker<'_, '_> {
                 kind
             }
             FilterForm::Each(value) => {
+                super::item_fields::note_item_fields(self, &kind, name.span, &**value);
                 let mark = self.scope.mark();
                 if !self.enter_rows(&kind, name.span) {
                     self.wrong_filter(

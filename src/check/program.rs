@@ -71,6 +71,8 @@ pub struct Program {
     pub(crate) picking_sorts: BTreeSet<(Span, bool)>,
     /// The values that a line of a session names.
     pub(crate) named_values: super::scope::KnownValues,
+    /// The lists that may turn out to be one JSON object, each with the fields that are read from its items.
+    pub(crate) item_fields: BTreeMap<Span, Vec<String>>,
     /// The values in texts that may not be a whole row, which would be written as `name value`.
     pub(crate) rowless: BTreeSet<Span>,
     /// The measured texts that name a file, and so are unknown if they have several lines.

@@ -308,6 +308,7 @@ impl Checker<'_, '_> {
 
     fn for_loop(&mut self, name: &Spanned<String>, list: &Written, body: &Block, at: Span) {
         let kind = self.infer(list);
+        super::item_fields::note_item_fields(self, &kind, list.span, body);
         let words = self.words_of(list);
         if words.as_ref().is_some_and(|words| words.is_empty()) {
             self.findings.push(EffectError::EmptyList { at: list.span });

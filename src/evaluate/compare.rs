@@ -242,6 +242,9 @@ impl Context<'_> {
                 (Value::Table(table), Value::List(items)) if items.is_empty() => {
                     return Truth::from(table.rows.is_empty());
                 }
+                (Value::Row(_), Value::Text(text)) if text.starts_with('{') => {
+                    return Truth::Unknown(messages::object_beside_json().into());
+                }
                 (Value::Row(row), _)
                     if is_single(other)
                         && text_of(other).is_none_or(|it| !it.is_empty())

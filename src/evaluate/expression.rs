@@ -14,6 +14,22 @@ impl Context<'_> {
     ///
     /// [`Stop::Need`] when probes must be answered first; [`Stop::Fail`] when it has no value.
     pub fn evaluate(&self, frame: &Frame, written: &Spanned<Expression>) -> Result<Value, Stop> {
+        let value = self.evaluate_form(frame, written)?;
+        Ok(self.unless_map(value, written.span))
+    }
+
+    /// The value, or unknown if a list is expected here, and it is an object without any field that an item must have.
+    pub(super) fn unless_map(&self, value: Value, at: Span) -> Value {
+        if let Value::Row(row) = &value
+            && let Some(fields) = self.program.item_fields.get(&at)
+            && fields.iter().all(|it| row.find(it).is_none())
+        {
+            return Value::unknown(messages::object_as_list());
+        }
+        value
+    }
+
+    fn evaluate_form(&self, frame: &Frame, written: &Spanned<Expression>) -> Result<Value, Stop> {
         let at = written.span;
         Ok(match &written.node {
             Expression::Literal(literal) => literal.value(),

@@ -144,10 +144,6 @@ impl Context<'_> {
                     .map(|row| Value::Row(std::sync::Arc::new(row.clone())))
                     .collect()
             }
-            Value::Row(row) if row.cells.is_empty() => {
-                let why = messages::empty_object_as_list().to_owned();
-                return Err(EvaluateError::Said { why, at }.into());
-            }
             single => vec![single],
         })
     }

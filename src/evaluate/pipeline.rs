@@ -36,7 +36,10 @@ impl Context<'_> {
         }
         match &filter.node.form {
             FilterForm::Where(condition) => self.keep_where(frame, value, condition, filter.span),
-            FilterForm::Each(expression) => self.each(frame, value, expression, filter.span),
+            FilterForm::Each(expression) => {
+                let list = self.unless_map(value, filter.node.name.span);
+                self.each(frame, list, expression, filter.span)
+            }
             FilterForm::SortBy(keys) => {
                 let picking_keys = self.program.picking_keys(filter.span, keys);
                 let keys = keys
@@ -263,7 +266,7 @@ impl Context<'_> {
 /// Leaves it open whether the rows of which only the node is known belong to the table, and whether an empty last line
 /// belongs to an output.
 fn sure_rows(value: Value) -> Value {
-    if matches!(&value, Value::Text(text) if text.ends_with('\n')) {
+    if matches!(&value, Value::Text(text) if text.ends_with('\n') || text.ends_with("\n\r")) {
         return Value::unknown(messages::empty_last_line());
     }
     let Value::Table(table) = value else {

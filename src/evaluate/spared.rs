@@ -18,13 +18,18 @@ pub(super) fn unless_among_lines(spared: Value, item: &Value) -> Value {
     spared
 }
 
-/// The files that a loop spares, or unknown if the item may be one of them in another spelling.
+/// The files that a loop spares, or unknown if they are missing, or the item may be one of them in another spelling.
 pub(super) fn unless_same_file(spared: Value, item: &Value) -> Value {
     let is_short = matches!(&spared, Value::List(values) if values.len() <= MOST_SPARED);
     if !(is_short || text_of(&spared).is_some()) || spared.unsure().is_some() || item.unsure().is_some() {
         return spared;
     }
     let (paths, item) = (spared.flat_texts(), item.to_string());
+    if let [word] = &paths[..]
+        && ["null", "None"].contains(&word.as_str())
+    {
+        return Value::unknown(messages::spared_null(word));
+    }
     match paths.iter().find(|it| may_be_same_file(it, &item)) {
         Some(path) if !paths.contains(&item) => {
             Value::unknown(messages::spared_path(&show_line(&item), &show_line(path)))

@@ -83,7 +83,7 @@ pub(super) fn is_exponent(before: &str) -> bool {
 /// `2.0.0-rc1` is older than 2.0.0. `5.14.0-427` is a build of 5.14.0.
 pub(super) fn is_prerelease(after: &str) -> bool {
     static MARK: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"^((?i)(-0(\.[0-9]+)*)?[-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+($|[^0-9a-z])))")
+        Regex::new(r"^((?i)(-0(\.[0-9]+)*)?[-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|unstable|experimental|testing|((a|b|m|cr)[0-9]+|(ea|edge)[0-9]*)($|[^0-9a-z])))")
             .expect("it is tested")
     });
     MARK.is_match(after)

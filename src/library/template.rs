@@ -12,7 +12,7 @@ use super::boundaries::{
     is_next_key, is_numbered, is_prerelease, precedes_smaller_unit,
 };
 use super::error::{accept_none, keep_lines_first, show_line};
-use super::template_pattern::{field_pattern, foreign_pattern, push_text};
+use super::template_pattern::{field_pattern, foreign_pattern, push_text, respell_amounts};
 use super::{
     Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
 };
@@ -164,8 +164,16 @@ fn search(template: &Template, regex: &Regex, written: &str, text: &str) -> Vec<
         key.starts_with(|it: char| it.is_ascii_alphabetic()) && key.trim_end().ends_with(['=', ':']);
     let tail = written.rsplit('}').next().unwrap_or_default();
     let (mut rows, mut dotted, mut numbered, mut has_whole_key) = (Vec::new(), Vec::new(), Vec::new(), false);
+    let (mut searched, mut matches) = (0, 0);
     for found in regex.captures_iter(text) {
         let all = found.get_match();
+        let whole_lines = text[searched..all.start()]
+            .rsplit_once('\n')
+            .unwrap_or_default()
+            .0;
+        rows.extend(missed_rows(template, regex, whole_lines, searched > 0));
+        searched = all.end();
+        matches += 1;
         let before = &text[..all.start()];
         if begins_with_key && follows_dotted_word(before) {
             dotted.push((rows.len(), all.as_str()));
@@ -176,7 +184,10 @@ fn search(template: &Template, regex: &Regex, written: &str, text: &str) -> Vec<
         has_whole_key |= before.is_empty() || before.ends_with([' ', '\t', '\n']);
         rows.push(read_match(template, &found, text));
     }
-    if numbered.len() < rows.len() {
+    if searched > 0 {
+        rows.extend(missed_rows(template, regex, &text[searched..], true));
+    }
+    if numbered.len() < matches {
         for (index, matched) in numbered {
             rows[index] = unknown_row(template, messages::inside_word(&show_line(matched)));
         }
@@ -185,6 +196,23 @@ fn search(template: &Template, regex: &Regex, written: &str, text: &str) -> Vec<
         for (index, matched) in dotted {
             let why = messages::end_of_key(&show_line(matched));
             rows[index] = unknown_row(template, messages::ambiguous(&why));
+        }
+    }
+    rows
+}
+
+/// An unknown row for each line between two matches that would fit, if its amount were spelled in another way.
+fn missed_rows(template: &Template, regex: &Regex, gap: &str, follows_match: bool) -> Vec<Row> {
+    let mut rows = Vec::new();
+    for line in gap.split('\n').skip(usize::from(follows_match)) {
+        let mut respelled = line.to_owned();
+        for kind in [Type::Duration, Type::Size] {
+            if template.columns.iter().any(|it| it.kind == kind) {
+                respelled = respell_amounts(&respelled, &kind).into_owned();
+            }
+        }
+        if respelled != line && regex.is_match(&respelled) {
+            rows.push(unknown_row(template, messages::unexpected_line(&show_line(line))));
         }
     }
     rows
@@ -492,90 +520,4 @@ fn read_kind(written: &str) -> Result<Type, String> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn rows(text: &str, template: &str) -> Vec<String> {
-        let arguments = FilterArguments {
-            positional: vec![Value::text(template)],
-            ..FilterArguments::default()
-        };
-        match find_matches(Value::text(text), &arguments) {
-            Ok(Value::Table(table)) => table
-                .rows
-                .iter()
-                .map(|row| {
-                    let cells = row.cells.iter().map(|cell| match cell {
-                        Value::Unknown(_) => "?".to_owned(),
-                        cell => cell.to_string(),
-                    });
-                    cells.collect::<Vec<_>>().join("|")
-                })
-                .collect(),
-            other => vec![format!("{other:?}")],
-        }
-    }
-
-    #[test]
-    fn templates_are_found() {
-        let cases = [
-            ("a:   3 of 5, b", "a: {up: int} of {all: int}, b", vec!["3|5"]),
-            (
-                "up 3 of 5\nup 4 of 6",
-                "up {a: int} of {b: int}",
-                vec!["3|5", "4|6"],
-            ),
-            ("x 13.5", "x {n: int}", vec!["?"]),
-            ("x 13%", "x {n: int}", vec!["?"]),
-            ("x 2.13 y", "{n: int} y", vec!["?"]),
-            (
-                "Cluster 'pcs1': SMART warning",
-                "'{name}': {health: string}",
-                vec!["pcs1|SMART warning"],
-            ),
-            (
-                "free 1.5TB of 3TB",
-                "free {a: size} of {b: size}",
-                vec!["1.5TB|3TB"],
-            ),
-            (
-                "uptime: 19d 23h, version",
-                "uptime: {t: duration}, version",
-                vec!["19d 23h"],
-            ),
-            ("one,\n   two", "one, {x}", vec!["two"]),
-            ("one,\ntwo", "one,\n{x}", vec!["two"]),
-            ("is upgrading", "is {x: [up upgrading]}", vec!["upgrading"]),
-            ("{a}", "{{{x}}}", vec!["a"]),
-            ("a.b", "a.{x}", vec!["b"]),
-        ];
-        for (text, template, wanted) in cases {
-            assert_eq!(rows(text, template), wanted, "{template}");
-        }
-    }
-
-    #[test]
-    fn odd_templates_are_refused() {
-        let cases = [
-            ("abc", "needs a field in its template, such as {up: int}"),
-            (
-                "{a}{b}",
-                "needs some literal text between the field `a` and the next field",
-            ),
-            ("{a} {a}", "has two fields called `a` in its template"),
-            (
-                "{a",
-                "has a `{` without `}` in its template; write {{ for a brace",
-            ),
-            (
-                "a}",
-                "has a `}` without `{` in its template; write }} for a brace",
-            ),
-            ("{}", "has an invalid name in the field `{}`"),
-            ("{a: itn}", "has no field type `itn`; did you mean `int`?"),
-        ];
-        for (template, why) in cases {
-            assert_eq!(read_template(template).err().as_deref(), Some(why), "{template}");
-        }
-    }
-}
+mod tests;

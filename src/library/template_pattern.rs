@@ -1,5 +1,10 @@
 //! The regular expressions for the parts of a template of `match`.
 
+use std::borrow::Cow;
+use std::sync::LazyLock;
+
+use regex::Regex;
+
 use crate::value::Type;
 
 /// Text as written, but any blanks match any others, and a line may continue on an indented one.
@@ -65,4 +70,20 @@ pub(super) fn field_pattern(kind: Option<&Type>, is_last: bool) -> String {
         Some(_) => r"[^\r\n]+?",
     };
     pattern.to_owned()
+}
+
+/// The line with each size or duration, however it is spelled, replaced by one that a field of this type takes.
+pub(super) fn respell_amounts<'l>(line: &'l str, kind: &Type) -> Cow<'l, str> {
+    fn amount(units: &str) -> Regex {
+        Regex::new(&format!(r"(?i-u)\b[0-9]+([.,][0-9]+)*({units})\b")).expect("it is tested")
+    }
+    static SIZE: LazyLock<Regex> = LazyLock::new(|| amount("[kmgtp](i?b|i)?|b| [kmgtp]i?b| b| ?bytes?"));
+    static DURATION: LazyLock<Regex> = LazyLock::new(|| {
+        amount("[shdwy]|mo| ?([mun]s|([mun]?sec|second|min|minute|hr|hour|day|week|month|year)s?)| s")
+    });
+    match kind {
+        Type::Size => SIZE.replace_all(line, "1B"),
+        Type::Duration => DURATION.replace_all(line, "1s"),
+        _ => Cow::Borrowed(line),
+    }
 }

@@ -26,18 +26,9 @@ pub(super) static LINES: Filter = Filter {
     apply: Apply::Pure(|value, _| match as_text(value) {
         Value::Text(text) => {
             // A probe has lost its final newline, but not the carriage return before it.
-            let ended = if text.ends_with('\r') {
-                format!("{text}\n").into()
-            } else {
-                text
-            };
-            Ok(Value::list(
-                ended
-                    .trim_start_matches('\u{feff}')
-                    .lines()
-                    .map(Value::text)
-                    .collect(),
-            ))
+            let text = text.strip_suffix('\r').unwrap_or(&text);
+            let lines = text.trim_start_matches('\u{feff}').lines();
+            Ok(Value::list(lines.map(Value::text).collect()))
         }
         other => refuse("lines", "text", other),
     }),

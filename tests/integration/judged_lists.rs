@@ -27,7 +27,7 @@ fn assert_passes(host: &Host, guard: &str, passes: bool) {
 #[test]
 fn empty_record_passes_no_guard_wherever_it_stands() {
     for host in hosts() {
-        for output in ["ok\nok\n", "\nok\n", "ok\n\nok\n", "ok\n\n"] {
+        for output in ["ok\nok\n", "\nok\n", "ok\n\nok\n", "ok\n\n", "ok\r\n\r\n"] {
             host.write("states", output);
             for demand in DEMANDS {
                 let guard = demand.replace("LIST", r#"probe "cat states" | lines"#);
@@ -91,6 +91,73 @@ fn empty_json_array_is_a_table_without_rows() {
         ] {
             let guard = format!("let jobs = probe \"echo '[]'\" | json\nrequire ({guard})");
             assert_passes(&host, &guard, holds);
+        }
+    }
+}
+
+#[test]
+fn json_object_is_one_item_only_if_it_has_the_fields_of_one() {
+    let guards = [
+        r#"for n in $j.nodes < require (($n | get error or "no") is "no") >"#,
+        r#"for n in $j.nodes < if ($n | get "error" or "no") is not "no" < fail "${n.name}" > >"#,
+        r#"require (all of $j.nodes have ($it | get error or "no") is "no")"#,
+        r#"require (($j.nodes | each ($it | get error or "no") | same) is "no")"#,
+        r#"for n in $j.nodes < require ("${n.error}" is "no") >"#,
+    ];
+    for host in hosts() {
+        for (nodes, is_well) in [
+            (r#"{"n1": {}, "n2": {"error": "full"}}"#, false),
+            ("{}", false),
+            (r#"{"error": "no"}"#, true),
+            (r#"[{"error": "no"}]"#, true),
+        ] {
+            host.write("health", &format!(r#"{{"nodes": {nodes}}}"#));
+            for guard in guards {
+                assert_passes(
+                    &host,
+                    &format!("let j = probe \"cat health\" | json\n{guard}"),
+                    is_well,
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn amount_in_another_spelling_is_not_left_out_of_a_maximum() {
+    let amounts = [
+        ("size", "5MB", ["9GiB", "4g", "1,5 gb", "3 items"]),
+        ("duration", "3d", ["2w", "5D", "9 Days", "3 items"]),
+    ];
+    for host in hosts() {
+        for (kind, small, others) in amounts {
+            for (other, before) in others.iter().flat_map(|it| [(it, ""), (it, "x ")]) {
+                for [one, two] in [[small, other], [other, small]] {
+                    host.write("amounts", &format!("x {one}\nx {two}\n"));
+                    let all = format!(r#"probe "cat amounts" | match "{before}{{n: {kind}}}" | get n"#);
+                    assert_passes(
+                        &host,
+                        &format!("require (({all} | max) is {small})"),
+                        *other == "3 items",
+                    );
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn loop_removes_nothing_if_the_file_to_keep_is_null() {
+    for host in hosts() {
+        for (kept, goes_on) in [("null", false), ("None", false), ("r2", true)] {
+            host.write("r1", "");
+            let removal = r#"for r in (probe "ls r1" | lines) < if $r is not $kept < run "rm $r" > >"#;
+            assert_passes(
+                &host,
+                &format!("let kept = probe \"echo {kept}\"\n{removal}"),
+                goes_on,
+            );
+            assert_eq!(host.take("r1").is_none(), goes_on);
         }
     }
 }

@@ -106,6 +106,23 @@ impl Expander<'_> {
         {
             return Ok(awk_string(&encode_value(&value)));
         }
+        let code = self.expression_form(function, scope, written)?;
+        Ok(self.unless_map(code, written.span))
+    }
+
+    pub(super) fn unless_map(&self, code: String, at: Span) -> String {
+        match self.plan.program.item_fields.get(&at) {
+            Some(fields) => format!("unless_map({code}, {})", awk_string(&fields.join("\u{1f}"))),
+            None => code,
+        }
+    }
+
+    fn expression_form(
+        &mut self,
+        function: &mut Function,
+        scope: &Scope,
+        written: &Spanned<Expression>,
+    ) -> Code {
         let at = written.span;
         match &written.node {
             Expression::Literal(_) | Expression::Word(_) | Expression::Folded(_) => match &written.node {

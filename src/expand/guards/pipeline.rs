@@ -30,7 +30,10 @@ impl Expander<'_> {
                 }
                 match &filter.node.form {
                     FilterForm::Where(condition) => code = self.where_call(scope, &code, condition)?,
-                    FilterForm::Each(expression) => code = self.each_call(scope, &code, expression)?,
+                    FilterForm::Each(expression) => {
+                        let list = self.unless_map(code, filter.node.name.span);
+                        code = self.each_call(scope, &list, expression)?;
+                    }
                     FilterForm::SortBy(keys) => {
                         let picking_keys = self.plan.program.picking_keys(filter.span, keys);
                         let keys: Vec<String> = keys

@@ -18,12 +18,14 @@ function filter_match(value, template, strict, or_none,    why, table) {
 
 # One row for each match, wherever it begins. Where the text has both "port=" and "jmx.port=", or both sda and sda1, the
 # second may be something else.
-function rows_of_matches(text, written,    at, end, count, found, dotted, numbered, numbers, has_whole_key, rows) {
+function rows_of_matches(text, written,    at, end, count, found, dotted, numbered, numbers, has_whole_key, rows, searched, gap) {
     match_text = text
     for (at = 1; (at = next_start(at)) > 0; at = end > at ? end : at + 1) {
         end = match_pieces(1, at)
         if (!end) continue
         found[++count] = matched_row(in_word(at, end))
+        gap[count] = substr(text, searched + 1, at - searched - 1)
+        searched = end - 1
         if (written ~ /[^A-Za-z}][A-Za-z]+$/ && substr(match_text, end, 1) ~ /[0-9]/ && ++numbers)
             numbered[count] = matched_row("?" @inside_word(show_line(substr(match_text, at, end - at))))
         if (written !~ /^[A-Za-z][^{]*[=:][ \t]*([{]|$)/) continue
@@ -31,8 +33,31 @@ function rows_of_matches(text, written,    at, end, count, found, dotted, number
         if (letters_before(at, 2) ~ /[A-Za-z0-9][.]$/) dotted[count] = matched_row(as_ambiguous(@end_of_key(show_line(substr(match_text, at, end - at)))))
     }
     for (at = 1; at <= count; at++)
-        rows = rows "\036" (has_whole_key && at in dotted ? dotted[at] : numbers < count && at in numbered ? numbered[at] : found[at])
+        rows = rows missed_rows(gap[at], at > 1) "\036" (has_whole_key && at in dotted ? dotted[at] : numbers < count && at in numbered ? numbered[at] : found[at])
+    return count ? rows missed_rows(substr(text, searched + 1) "\n", 1) : ""
+}
+
+# An unknown row for each line between two matches that would fit, if its amount were spelled in another way.
+function missed_rows(gap, follows_match,    lines, count, line, at, rows) {
+    count = split(gap, lines, "\n")
+    for (line = follows_match + 1; line < count; line++) {
+        match_text = lines[line]
+        if (index(template_header "\037", ":d\037")) match_text = respell_amounts(match_text, "[shdwy]|mo| ?([mun]s|([mun]?sec|second|min|minute|hr|hour|day|week|month|year)s?)| s", "1s")
+        if (index(template_header "\037", ":s\037")) match_text = respell_amounts(match_text, "[kmgtp](i?b|i)?|b| [kmgtp]i?b| b| ?bytes?", "1B")
+        if (match_text "" == lines[line] "") continue
+        for (at = 1; (at = next_start(at)) > 0 && !match_pieces(1, at); at++);
+        if (at) rows = rows "\036" matched_row("?" @unexpected_line(show_line(lines[line])))
+    }
     return rows
+}
+
+# The line with each amount in these units replaced by a plain one.
+function respell_amounts(line, units, spelling,    done) {
+    while (match(" " tolower(line) " ", "[^a-z0-9_][0-9]+([.,][0-9]+)*(" units ")[^a-z0-9_]")) {
+        done = done substr(line, 1, RSTART - 1) spelling
+        line = substr(line, RSTART + RLENGTH - 2)
+    }
+    return done line
 }
 
 # Unknown if the text at either end of the template is only a part of a longer word or number.
@@ -105,7 +130,7 @@ function read_field_value(piece,    text, v) {
         return "?" @part_of_longer(show_line(text))
     if (piece == 1 && index("ifds%rv", field_kind[piece]) && letters_before(field_start[piece], 3) ~ /[0-9][eE][-+]$/)
         return "?" @part_of_longer(show_line(text))
-    if (piece == piece_count && field_kind[piece] == "v" && tolower(substr(match_text, field_end[piece], 40)) " " ~ /^((-0([.][0-9]+)*)?[-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|(a|b|m|cr)[0-9]+[^0-9a-z]))/)
+    if (piece == piece_count && field_kind[piece] == "v" && tolower(substr(match_text, field_end[piece], 40)) " " ~ /^((-0([.][0-9]+)*)?[-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|unstable|experimental|testing|((a|b|m|cr)[0-9]+|(ea|edge)[0-9]*)[^0-9a-z]))/)
         return "?" @part_of_longer(show_line(text))
     # The first comma in "0,52," may be a decimal comma, even if the template ends with a comma.
     if (piece == piece_count - 1 && piece_text[piece_count] == "," && field_kind[piece] == "f" && text !~ /[.]/ && substr(match_text, field_end[piece], 2) ~ /^,[0-9]/)

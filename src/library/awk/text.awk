@@ -6,7 +6,8 @@ function filter_lines(value, or_none,    lines, count, at, list) {
     list = "L"
     while (substr(value, 2, 3) == "\357\273\277") value = "t" substr(value, 5)
     # A probe has lost its final newline, but not the carriage return before it.
-    count = text_lines(substr(value, 2) (value ~ /\r$/ ? "\n" : ""), lines)
+    sub(/\r$/, "", value)
+    count = text_lines(substr(value, 2), lines)
     for (at = 1; at <= count; at++) list = list_add(list, "t" lines[at])
     return list
 }

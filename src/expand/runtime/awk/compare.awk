@@ -106,10 +106,11 @@ function unless_among_lines(spared, v,    line) {
     return "?" @spared_lines(show_line(line))
 }
 
-# The files that a loop spares, or unknown if the item may be one of them in another spelling.
+# The files that a loop spares, or unknown if they are missing, or the item may be one of them in another spelling.
 function unless_same_file(spared, v,    found) {
     if (spared !~ /^[tpSL]/ || failed(v) || is_unknown(v) || unsure(spared) != "") return spared
     if (spared ~ /^L/ && item_count(spared) > 100) return spared
+    if (show(spared) ~ /^(null|None)$/) return "?" @spared_null(show(spared))
     found = find_same_file(spared, show(v))
     return found ~ /^t/ ? "?" @spared_path(show_line(show(v)), show_line(substr(found, 2))) : spared
 }
@@ -353,6 +354,7 @@ function equal(a, b,    tag, other, count, at, found) {
     if (tag == "b" && is_foreign_truth(b, a)) return "?" @foreign_truth(trim(show(b)))
     if (other == "b" && is_foreign_truth(a, b)) return "?" @foreign_truth(trim(show(a)))
     if ((tag == "T" && b == "L") || (other == "T" && a == "L")) return yes_or_no(!row_count(tag == "T" ? a : b))
+    if ((tag == "R" && b ~ /^t[{]/) || (other == "R" && a ~ /^t[{]/)) return "?" @object_beside_json()
     if (tag == "R" && is_field_of(a, b)) return "?" @row_for_cell(show(b))
     if (other == "R" && is_field_of(b, a)) return "?" @row_for_cell(show(a))
     if (index("LT", tag) && (index("tpSn", other) || is_amount(b))) return "?" @several_for_one(show_line(show(a)))

@@ -86,6 +86,13 @@ function cell(row, name,    place) {
     return cell_at(row, place)
 }
 
+# A value that stands for a list, or unknown if it is an object without any of these fields of an item.
+function unless_map(v, fields,    names, at) {
+    if (v !~ /^R/) return v
+    for (at = split(fields, names, "\037"); at > 0; at--) if (find_column(header_of(v), names[at])) return v
+    return "?" @object_as_list()
+}
+
 # Whether a row has a column.
 function has_cell(row, name) {
     return column_place(header_of(row), name) > 0
@@ -150,7 +157,7 @@ function table_or_more(table, why) {
 # Leaves it open whether the rows of which only the node is known belong to the table, and whether an empty last line
 # belongs to an output. It is called like a filter.
 function filter_sure_rows(value, or_none,    found, columns, width, count, at, row, place, found_cell, why) {
-    if (value ~ /^t/ && substr(value, length(value)) == "\n") return "?" @empty_last_line()
+    if (value ~ /^t/ && value ~ /\n\r?$/) return "?" @empty_last_line()
     if (value !~ /^T/) return value
     found = table_under(header_of(value))
     if (or_more(value) != "") found = table_or_more(found, or_more(value))
@@ -215,7 +222,6 @@ function items(v,    tag, list, count, at, names) {
         for (at = 1; at <= count; at++) list = list "\036n" names[at]
         return list
     }
-    if (tag == "R" && header_of(v) == "") return "!f" @empty_object_as_list()
     if (tag != "T") return list_add(list, v)
     if (or_more(v) != "") return "!f" @not_measured(@number_of_rows(), substr(or_more(v), 2))
     return list_rows(v)
