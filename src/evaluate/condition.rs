@@ -8,7 +8,7 @@ use crate::diagnostic::Spanned;
 use crate::guard::Verdict;
 use crate::messages;
 use crate::syntax::{Arguments, Expression, Quantifier, Test, compared_with, is_written_text};
-use crate::value::{Truth, Type, Value};
+use crate::value::{Table, Truth, Type, Value};
 
 /// How many rows that break a rule are shown.
 const ROWS_SHOWN: usize = 5;
@@ -260,14 +260,13 @@ impl Context<'_> {
         condition: &Spanned<Expression>,
         polarity: Polarity,
     ) -> Result<Counted, Stop> {
-        let mut or_more = None;
-        let items = match self.evaluate(frame, table)? {
-            Value::Table(table) => {
-                or_more = self.missing_rows(frame, &table, condition);
-                Vec::from_iter(table.rows.iter().map(|row| Value::Row(Arc::new(row.clone()))))
-            }
-            row @ Value::Row(_) => vec![row],
-            list @ (Value::List(_) | Value::Nodes(_)) => self.items(list, table.span)?,
+        let rows = match self.evaluate(frame, table)? {
+            Value::Table(table) => table,
+            Value::Row(row) => Arc::new(Table {
+                columns: row.columns.clone(),
+                rows: vec![(*row).clone()],
+                ..Table::default()
+            }),
             Value::Unknown(why) => {
                 return Ok(Counted {
                     unknown: Some(why),
@@ -285,23 +284,25 @@ impl Context<'_> {
             }
         };
         let mut counted = Counted {
-            total: items.len(),
-            or_more,
+            total: rows.rows.len(),
+            or_more: self.missing_rows(frame, &rows, condition),
             ..Counted::default()
         };
         let sieve = Sieve::of(self, frame, condition, polarity);
-        let truths = self.for_all(items, |item| {
-            if let (Some(sieve), Value::Row(row)) = (&sieve, &item)
-                && sieve.rules_out(self, row)
-            {
-                return Ok((Truth::No, item));
+        let truths = self.for_all(&rows.rows, |row| {
+            let row = Arc::new(row.clone());
+            if sieve.as_ref().is_some_and(|it| it.rules_out(self, &row)) {
+                return Ok((Truth::No, row));
             }
-            Ok((self.truth_at(&frame.judging(&item), condition, polarity)?, item))
+            Ok((
+                self.truth_at(&frame.looking_at(Arc::clone(&row)), condition, polarity)?,
+                row,
+            ))
         })?;
-        for (truth, item) in truths {
+        for (truth, row) in truths {
             match truth {
-                Truth::Yes => counted.yes.push(item),
-                Truth::No => counted.no.push(item),
+                Truth::Yes => counted.yes.push(Value::Row(row)),
+                Truth::No => counted.no.push(Value::Row(row)),
                 Truth::Unknown(why) => {
                     counted.unsure += 1;
                     counted.unknown.get_or_insert(why);

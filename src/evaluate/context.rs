@@ -158,17 +158,6 @@ impl Frame {
         frame.row = Some(row);
         frame
     }
-
-    /// The frame in which a condition judges one item. A row lends its columns, and a node its variables.
-    pub(super) fn judging(&self, item: &Value) -> Frame {
-        let mut frame = self.with("it", item.clone());
-        match item {
-            Value::Row(row) => frame.row = Some(Arc::clone(row)),
-            Value::Node(node) => frame.subject = Some(node.clone()),
-            _ => {}
-        }
-        frame
-    }
 }
 
 /// The variables of a place, newest first; cheap to clone, and a clone keeps what it has.

@@ -91,10 +91,6 @@ fn get_column(value: Value, arguments: &FilterArguments) -> Result<Value, Filter
     if let Some(unknown) = arguments.unknown() {
         return Ok(unknown);
     }
-    // JSON does not say whether `[]` is a list or a table.
-    if matches!(&value, Value::List(items) if items.is_empty()) {
-        return Ok(value);
-    }
     let name = arguments.text(0).unwrap_or_default();
     if let Some(absent) = arguments.named(ABSENT) {
         return get_or(value, name, absent);

@@ -219,11 +219,10 @@ impl Expander<'_> {
         self.doubt_header(&mut helper, scope, condition);
         helper.line(format!("{counted} = counted_start(table)"));
         helper.line(format!("if (failed({counted})) return {counted}"));
-        helper.line("table = counted_items(table)");
         helper.line(format!(
-            "for ({index} = 1; {index} <= item_count(table); {index}++) {{"
+            "for ({index} = 1; {index} <= row_count(table); {index}++) {{"
         ));
-        helper.line(format!("{it} = {row} = item(table, {index})"));
+        helper.line(format!("{it} = {row} = table_row(table, {index})"));
         let code = self.truth_at(&mut helper, &inner, condition, polarity)?;
         helper.line(format!("{truth} = {code}"));
         helper.line(format!("if (failed({truth})) return {truth}"));

@@ -217,17 +217,13 @@ fn quantifiers_give_the_same() {
     check_cases(cases);
 }
 
-/// The awk expression that counts the rows of a table, or the nodes of a set.
+/// The awk expression that counts the rows of a table.
 fn count(value: &Value) -> String {
     let start = format!("counted_start({})", encode(value));
-    let length = match value {
-        Value::Table(table) => table.rows.len(),
-        Value::Nodes(nodes) => nodes.len(),
-        _ => 0,
-    };
-    (1..=length).fold(start, |counted, at| {
-        let row = format!("item(counted_items({}), {at})", encode(value));
-        format!("counted_add({counted}, {row}, truth(in_row({row}, \"well\")))")
+    let Value::Table(table) = value else { return start };
+    table.rows.iter().fold(start, |counted, row| {
+        let row = encode(&Value::Row(Arc::new(row.clone())));
+        format!("counted_add({counted}, {row}, truth(cell({row}, \"well\")))")
     })
 }
 

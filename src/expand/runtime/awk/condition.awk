@@ -1,17 +1,11 @@
 # Quantifiers over table rows, and guard verdicts.
 
-# What a quantifier counts, as a list.
-function counted_items(v) {
-    if (is_unknown(v)) return "L"
-    return v ~ /^R/ ? list_add("L", v) : choices(v)
-}
-
-# Starts counting the rows of a table, the items of a list or set, a single row or an unknown value.
+# Starts counting the rows of a table, a single row or an unknown value.
 function counted_start(table,    tag) {
     tag = substr(table, 1, 1)
     if (tag == "!") return table
-    if (!index("TRLN?", tag)) return "!f" @is_not(show(table), "a table")
-    return "K" item_count(counted_items(table)) "\036" 0 "\036" 0 "\036" 0 "\036" (tag == "?" ? esc(table) : "") "\036" esc(or_more(table)) "\036\036"
+    if (!index("TR?", tag)) return "!f" @is_not(show(table), "a table")
+    return "K" row_count(table) "\036" 0 "\036" 0 "\036" 0 "\036" (tag == "?" ? esc(table) : "") "\036" esc(or_more(table)) "\036\036"
 }
 
 # Counts a row as yes, no or unknown, according to its condition.
