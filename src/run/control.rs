@@ -229,6 +229,10 @@ impl Executor<'_> {
         let paths = Vec::from_iter(names.map(|it| context.path.child(&parts.name(it))));
         RepeatedBlock(self).compare_turns(context, &paths).await?;
         for (item, path) in turns.into_iter().zip(paths) {
+            // A runbook may repeat a guard in order to take several samples.
+            if !self.plan.program.origin(context.span).is_standard() {
+                self.reading.end();
+            }
             self.record(EventKind::Branch {
                 place: context.place(),
                 what: describe_turn(&item),

@@ -17,7 +17,7 @@ use crate::journal::{EventKind, RunFailureKind};
 use crate::messages;
 use crate::plan::{Step, StepKind, describe_test};
 use crate::preview::condition_comment;
-use crate::syntax::Written;
+use crate::syntax::{Test, Written};
 use crate::value::{Truth, Value};
 
 /// How often a wait looks, unless told: during its first minute, and from its fifth on or while its condition holds.
@@ -57,6 +57,17 @@ impl Executor<'_> {
         self.compare_before_check(context).await?;
         if self.awaits_stop_in_vain(context) {
             return Ok(Value::text(""));
+        }
+        // A runbook's own check may take seconds, and the next step must not rely on what was measured before it.
+        let program = &self.plan.program;
+        let written = match &test.node {
+            Test::Guard(call) => program
+                .guard(&context.frame.module, &call.name.node)
+                .map(|it| it.span),
+            Test::Condition(_) => Some(test.span),
+        };
+        if !context.is_hook && written.is_some_and(|it| !program.origin(it).is_standard()) {
+            self.reading.end();
         }
         let mut began = self.now();
         let mut window = self

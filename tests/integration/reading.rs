@@ -95,6 +95,8 @@ fn guards_share_a_reading_until_something_may_have_changed() {
         ("on n2 < let a = probe \"true\"; note $a >", 2),
         ("pause 1s \"why not\"", 2),
         ("confirm \"Go on?\"", 2),
+        ("for turn in [1 2] < note $turn; require up a >", 3),
+        ("on n2 < wait up to 9s until (succeeds \"true\") >", 2),
         ("try < fail \"no\" >", 2),
         ("show state(\"a\"); show state(\"a\")", 4),
     ];
