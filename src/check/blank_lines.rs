@@ -8,14 +8,15 @@ use super::value_flow::inside;
 use super::value_source::{Definitions, MOST_NAMES};
 use super::verdicts::Verdict;
 use crate::diagnostic::{Span, Spanned};
-use crate::syntax::{CompareOperator, Expression, Quantifier, Statement, Tree, find_all};
+use crate::library::read_regex;
+use crate::syntax::{CompareOperator, Expression, FilterForm, Statement, Tree, find_all};
 
 pub(super) fn find_judged_lines(
     root: &dyn Tree,
     definitions: &Definitions<'_>,
     verdicts: &[Verdict<'_>],
 ) -> Vec<Span> {
-    use CompareOperator::{AtLeast, AtMost, LessThan, MoreThan};
+    use CompareOperator::{AtLeast, AtMost, In, LessThan, MoreThan, NotIn};
     // Each value, with whether an empty item of it would be a fault.
     let mut values = Vec::new();
     let mut demanded = BTreeSet::new();
@@ -27,7 +28,9 @@ pub(super) fn find_judged_lines(
         if !is_minimum {
             values.push((verdict.left, false));
         }
-        values.push((verdict.right, false));
+        if !matches!(verdict.operator.node, In | NotIn) {
+            values.push((verdict.right, false));
+        }
         if let Expression::Variable(variable) = &verdict.left.node
             && verdict.refuses
             && !verdict.wants_difference()
@@ -42,21 +45,9 @@ pub(super) fn find_judged_lines(
                 let mut uses = demanded.range((&name.node, it.start)..(&name.node, it.end));
                 uses.next().is_some()
             });
-            if is_demanded {
+            if is_demanded && !tests_for_blank(body) {
                 values.push((list, true));
             }
-        }
-    }
-    for expression in find_all::<Expression>(root) {
-        if let Expression::Quantified {
-            quantifier,
-            table,
-            condition,
-            ..
-        } = expression
-            && (quantifier.node == Quantifier::All) != holds_for_blank(&**condition)
-        {
-            values.push((table, true));
         }
     }
     let find = |(value, is_fault)| definitions.lines_behind(value, is_fault, &Cell::new(MOST_NAMES));
@@ -74,9 +65,14 @@ impl Definitions<'_> {
             return self.lines_behind(self.behind(value, names)?, is_fault, names);
         };
         for filter in filters.iter().rev() {
+            if let FilterForm::Where(condition) = &filter.node.form
+                && holds_for_blank(&condition.node)
+            {
+                is_fault = true;
+                continue;
+            }
             match filter.node.name.node.as_str() {
                 "lines" if is_fault && self.is_output(source, names) => return Some(filter.span),
-                "where" if holds_for_blank(&filter.node) => is_fault = true,
                 "same" | "unique" | "min" | "max" => is_fault = true,
                 "count" | "reverse" | "sort" | "trim" => {}
                 _ => return None,
@@ -99,15 +95,31 @@ impl Definitions<'_> {
     }
 }
 
-/// Whether a condition holds for all that is not something, and so for an empty line too.
-fn holds_for_blank(condition: &dyn Tree) -> bool {
-    let all = find_all::<Expression>(condition);
-    let denies = all.iter().any(|it| match it {
-        Expression::Compare { operator, .. } => {
-            matches!(operator.node, CompareOperator::IsNot | CompareOperator::NotIn)
+fn tests_for_blank(body: &dyn Tree) -> bool {
+    let is_test =
+        |it: &Expression| matches!(it, Expression::Compare { right, .. } if fits_blank(&right.node));
+    find_all::<Expression>(body).into_iter().any(is_test)
+}
+
+/// Whether a condition holds for an empty item. No value that only a run knows counts as empty.
+fn holds_for_blank(condition: &Expression) -> bool {
+    match condition {
+        Expression::Group(inner) => holds_for_blank(&inner.node),
+        Expression::Not(inner) => !holds_for_blank(&inner.node),
+        Expression::And(one, two) => holds_for_blank(&one.node) && holds_for_blank(&two.node),
+        Expression::Or(one, two) => holds_for_blank(&one.node) || holds_for_blank(&two.node),
+        Expression::Compare { operator, right, .. } => {
+            fits_blank(&right.node)
+                != matches!(operator.node, CompareOperator::IsNot | CompareOperator::NotIn)
         }
-        other => matches!(other, Expression::Not(_)),
-    });
-    let names_blank = all.iter().any(|it| constant_text(it).as_deref() == Some(""));
-    denies != names_blank
+        _ => false,
+    }
+}
+
+fn fits_blank(written: &Expression) -> bool {
+    match written {
+        Expression::Regex(pattern) => read_regex(pattern).is_ok_and(|it| it.is_match("")),
+        Expression::List(items) => items.iter().any(|it| fits_blank(&it.node)),
+        other => constant_text(other).as_deref() == Some(""),
+    }
 }

@@ -104,7 +104,7 @@ impl Checker<'_, '_> {
             _ => None,
         };
         if result == Some(Type::Nodes) {
-            super::lost_order::note_set_operation(self, left, (operator, sign), right);
+            super::lost_order::note_set_operation(self, (left, &one), (operator, sign), right);
         }
         let has_unit = |kind: &Type| matches!(kind, Type::Size | Type::Duration);
         if result.as_ref().is_some_and(has_unit)
@@ -389,6 +389,7 @@ impl Checker<'_, '_> {
         }
         self.condition(condition);
         self.judge_row_names(condition);
+        self.judge_node_filter(&kind, condition);
         if let Some(at) = find_absorbed(&quantifier.node, condition, &|name| self.is_column(name)) {
             self.warn_misleading(Misreading::AbsorbedCondition, at);
         }

@@ -24,6 +24,10 @@ pub(super) fn note_item_fields(checker: &mut Checker<'_, '_>, kind: &Type, list:
     }
     for filter in find_all::<FilterCall>(body) {
         if filter.name.node == "get" {
+            // Only a run knows this field.
+            if !find_all::<Variable>(filter).is_empty() && find_all::<Expression>(filter).len() == 1 {
+                return;
+            }
             fields.extend(
                 find_all::<Expression>(filter)
                     .first()

@@ -7,6 +7,7 @@ use super::numbers::origin;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::NodeName;
 use crate::syntax::{ArithmeticOperator, Expression};
+use crate::value::Type;
 
 type Written = Spanned<Expression>;
 
@@ -28,16 +29,19 @@ pub(super) fn judge_ordered_argument(checker: &mut Checker<'_, '_>, list: &Writt
 /// Notes a `+`, `-` or `&` that gives a set, if the order seems to be meant.
 pub(super) fn note_set_operation(
     checker: &mut Checker<'_, '_>,
-    left: &Written,
+    (left, left_kind): (&Written, &Type),
     (operator, sign): (ArithmeticOperator, Span),
     right: &Written,
 ) {
     let moves_node = operator == ArithmeticOperator::Add
         && (takes_out(checker, left, right) || takes_out(checker, right, left));
     let summed = [left, right].map(|it| summed_nodes(checker, it));
-    let is_listed = operator == ArithmeticOperator::Add
-        && matches!(&summed, [Some(one), Some(two)] if !one.iter().chain(two).is_sorted());
-    if moves_node || is_listed || has_own_order(checker, left) {
+    let is_listed = match &summed {
+        [Some(one), Some(two)] => !one.iter().chain(two).is_sorted(),
+        // `[canary] + web` reads as "the canary first".
+        _ => matches!(left_kind, Type::Node | Type::List(_)) || matches!(right.node, Expression::List(_)),
+    };
+    if moves_node || (is_listed && operator == ArithmeticOperator::Add) || has_own_order(checker, left) {
         checker.scope.origins.insert(sign, Origin::Reordered);
     }
 }

@@ -69,7 +69,7 @@ impl Checker<'_, '_> {
                 self.rows.push(RowNames::Node);
                 self.lend("it", Type::Node, at);
                 self.condition(condition);
-                self.judge_node_filter(condition);
+                self.judge_node_filter(&Type::Nodes, condition);
                 self.rows.pop();
                 self.scope.close(mark);
                 None
@@ -163,21 +163,24 @@ impl Checker<'_, '_> {
         }
     }
 
-    /// Warns of a `where` on nodes that asks the current node, and not each of them.
-    pub(super) fn judge_node_filter(&mut self, condition: &Spanned<Expression>) {
-        let asks = |it: &&Expression| match it {
-            Expression::Variable(variable) => variable.name.node == "node",
-            other => matches!(
-                other,
-                Expression::Call { .. }
-                    | Expression::Command(_)
-                    | Expression::Name(_)
-                    | Expression::Succeeds(_)
-            ),
+    /// Warns of a `where`, `have` or `each` that asks the current node, and uses nothing of its item.
+    pub(super) fn judge_node_filter(&mut self, items: &Type, condition: &Spanned<Expression>) {
+        use Expression::{Call, Command, Name, Pipeline, Quantified, Succeeds};
+        // An inner filter may name a column of the outer row.
+        let is_nested = |it: &&Expression| matches!(it, Pipeline { .. } | Quantified { .. });
+        if *items != Type::Nodes && find_all::<Expression>(condition).iter().any(is_nested) {
+            return;
+        }
+        let measures = |it: &&Expression| match it {
+            // A fact that may hide a key of JSON has a warning of its own.
+            Name(_) => *items != Type::Any,
+            other => matches!(other, Call { .. } | Command(_) | Succeeds(_)),
         };
-        if !uses_row(condition, &|name| self.is_column(name))
-            && find_all::<Expression>(condition).iter().any(asks)
-        {
+        let asks = find_all::<Expression>(condition).iter().any(measures)
+            || find_all::<crate::syntax::Variable>(condition)
+                .iter()
+                .any(|it| it.name.node == "node");
+        if asks && !uses_row(condition, &|name| self.is_column(name)) {
             self.warn_misleading(Misreading::FilterAsksOuterNode, condition.span);
         }
     }

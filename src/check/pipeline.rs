@@ -167,9 +167,7 @@ impl Checker<'_, '_> {
                 }
                 self.condition(condition);
                 self.judge_row_names(condition);
-                if kind == Type::Nodes {
-                    self.judge_node_filter(condition);
-                }
+                self.judge_node_filter(&kind, condition);
                 self.rows.pop();
                 self.scope.close(mark);
                 kind
@@ -185,6 +183,9 @@ impl Checker<'_, '_> {
                 }
                 let item = self.infer(value);
                 self.judge_shared_facts(value);
+                if matches!(value.node, Expression::Text(_)) {
+                    self.judge_node_filter(&kind, value);
+                }
                 self.place_in_path(&value.node);
                 self.rows.pop();
                 self.scope.close(mark);

@@ -127,7 +127,8 @@ impl Checker<'_, '_> {
         let kind = self.infer(written);
         if !matches!(kind, Type::Truth | Type::Bool | Type::Any) {
             let help = match &kind {
-                Type::Table(_) | Type::List(_) => Some(
+                Type::List(_) => Some("count its items with `… | where CONDITION | count`".to_owned()),
+                Type::Table(_) => Some(
                     "test its items with `some of … have CONDITION`, or count them with `… | count`"
                         .to_owned(),
                 ),

@@ -201,7 +201,9 @@ impl Context<'_> {
     ) -> Result<Value, Stop> {
         let mut kept = crate::inventory::NodeSet::default();
         for node in nodes.iter() {
-            match self.truth(&frame.judging(&Value::Node(node.clone())), condition)? {
+            let mut inner = frame.with("it", Value::Node(node.clone()));
+            inner.subject = Some(node.clone());
+            match self.truth(&inner, condition)? {
                 Truth::Yes => kept.insert(node.clone()),
                 Truth::No => {}
                 Truth::Unknown(why) => {

@@ -12,7 +12,7 @@ use super::boundaries::{
     is_next_key, is_numbered, is_prerelease, precedes_smaller_unit,
 };
 use super::error::{accept_none, keep_lines_first, show_line};
-use super::template_pattern::{field_pattern, foreign_pattern, push_text, respell_amounts};
+use super::template_pattern::{field_pattern, foreign_pattern, push_text, respell_amounts, without_minutes};
 use super::{
     Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
 };
@@ -93,6 +93,7 @@ struct Template {
     /// beginning of a longer one: the 13 of `13.5`.
     has_open_start: bool,
     has_open_end: bool,
+    is_lone_size: bool,
     /// Whether a space follows the first field.
     has_word_after_start: bool,
     /// The `,` or `:` that alone stands between the first field, and the last one, and its neighbour. More of the
@@ -167,11 +168,12 @@ fn search(template: &Template, regex: &Regex, written: &str, text: &str) -> Vec<
     let (mut searched, mut matches) = (0, 0);
     for found in regex.captures_iter(text) {
         let all = found.get_match();
-        let whole_lines = text[searched..all.start()]
-            .rsplit_once('\n')
-            .unwrap_or_default()
-            .0;
-        rows.extend(missed_rows(template, regex, whole_lines, searched > 0));
+        rows.extend(missed_rows(
+            template,
+            regex,
+            &text[searched..all.start()],
+            searched > 0,
+        ));
         searched = all.end();
         matches += 1;
         let before = &text[..all.start()];
@@ -185,7 +187,12 @@ fn search(template: &Template, regex: &Regex, written: &str, text: &str) -> Vec<
         rows.push(read_match(template, &found, text));
     }
     if searched > 0 {
-        rows.extend(missed_rows(template, regex, &text[searched..], true));
+        rows.extend(missed_rows(
+            template,
+            regex,
+            &format!("{}\n", &text[searched..]),
+            true,
+        ));
     }
     if numbered.len() < matches {
         for (index, matched) in numbered {
@@ -201,17 +208,34 @@ fn search(template: &Template, regex: &Regex, written: &str, text: &str) -> Vec<
     rows
 }
 
+/// A longer line is a document, and a script would need quadratic time for it.
+const LONGEST_RECORD: usize = 4096;
+
 /// An unknown row for each line between two matches that would fit, if its amount were spelled in another way.
 fn missed_rows(template: &Template, regex: &Regex, gap: &str, follows_match: bool) -> Vec<Row> {
     let mut rows = Vec::new();
-    for line in gap.split('\n').skip(usize::from(follows_match)) {
-        let mut respelled = line.to_owned();
+    let mut lines = Vec::from_iter(gap.split('\n'));
+    // What a match leaves of its line is no record, unless the template asks for every size.
+    if !template.is_lone_size {
+        lines.pop();
+    }
+    let lines = lines
+        .into_iter()
+        .skip(usize::from(follows_match && !template.is_lone_size));
+    for line in lines.filter(|it| it.len() <= LONGEST_RECORD) {
+        // Without a key, `5m` is more likely a duration.
+        let given = if template.is_lone_size {
+            without_minutes(line)
+        } else {
+            line.into()
+        };
+        let mut respelled = given.to_string();
         for kind in [Type::Duration, Type::Size] {
             if template.columns.iter().any(|it| it.kind == kind) {
                 respelled = respell_amounts(&respelled, &kind).into_owned();
             }
         }
-        if respelled != line && regex.is_match(&respelled) {
+        if respelled != given && regex.is_match(&respelled) {
             rows.push(unknown_row(template, messages::unexpected_line(&show_line(line))));
         }
     }
@@ -443,6 +467,7 @@ fn compile_template(written: &str) -> Result<Template, String> {
     let template = Template {
         separators: [separator(Some(1)), separator(parts.len().checked_sub(2))],
         has_word_after_start: matches!(parts.get(1), Some(Part::Text(it)) if it.starts_with(' ')),
+        is_lone_size: parts.len() == 1 && columns[0].kind == Type::Size,
         has_open_start: is_number(parts.first()),
         has_open_end: is_number(parts.last()),
         pattern,

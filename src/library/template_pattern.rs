@@ -75,15 +75,23 @@ pub(super) fn field_pattern(kind: Option<&Type>, is_last: bool) -> String {
 /// The line with each size or duration, however it is spelled, replaced by one that a field of this type takes.
 pub(super) fn respell_amounts<'l>(line: &'l str, kind: &Type) -> Cow<'l, str> {
     fn amount(units: &str) -> Regex {
-        Regex::new(&format!(r"(?i-u)\b[0-9]+([.,][0-9]+)*({units})\b")).expect("it is tested")
+        Regex::new(&format!(
+            r"(?i-u)\b[0-9]+([.,][0-9]+)*({units})(?<next>(?u:[^-0-9a-z_])|$)"
+        ))
+        .expect("it is tested")
     }
-    static SIZE: LazyLock<Regex> = LazyLock::new(|| amount("[kmgtp](i?b|i)?|b| [kmgtp]i?b| b| ?bytes?"));
+    static SIZE: LazyLock<Regex> = LazyLock::new(|| amount("[kmgtp](i?b|i)?| [kmgtp]i?b| b| ?bytes?"));
     static DURATION: LazyLock<Regex> = LazyLock::new(|| {
         amount("[shdwy]|mo| ?([mun]s|([mun]?sec|second|min|minute|hr|hour|day|week|month|year)s?)| s")
     });
     match kind {
-        Type::Size => SIZE.replace_all(line, "1B"),
-        Type::Duration => DURATION.replace_all(line, "1s"),
+        Type::Size => SIZE.replace_all(line, "1B$next"),
+        Type::Duration => DURATION.replace_all(line, "1s$next"),
         _ => Cow::Borrowed(line),
     }
+}
+
+pub(super) fn without_minutes(line: &str) -> Cow<'_, str> {
+    static MINUTES: LazyLock<Regex> = LazyLock::new(|| Regex::new("[0-9]m([^biB]|$)").expect("it is tested"));
+    MINUTES.replace_all(line, "x ")
 }

@@ -17,7 +17,7 @@ messages! {
     differs_in_wrapping(text) = "only quotes, blanks or line ends around `{text}` make the difference; remove them with `| trim` or `match`";
     matches_a_line(pattern) = "/{pattern}/ matches one line of the text, but `^` and `$` mean the ends of all of it; to test each line, write `| lines | where it matches …`, and for the whole text `\\A` and `\\z`";
     not_unicode(name) = "`${name}` was read from output that is not UTF-8 or has a NUL, so it would not arrive unchanged; use the output within one command";
-    object_as_list() = "this is one JSON object, not a list; to get its values as a list, pipe the command through `jq '[.[]]'`";
+    object_as_list() = "this is one JSON object, not a list; pipe the command through `jq '[.[]]'` for a list of its values, or `jq '[.]'` for one of itself";
     spared_null(word) = "the file to keep is `{word}`, which is how a program prints a missing value";
     not_words(name) = "`${name}` is a row or a table, and no text; name one of its fields inside the braces";
     object_beside_json() = "one side is JSON text, and the other has been parsed; apply `| json` to both, or to neither";

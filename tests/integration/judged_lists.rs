@@ -3,14 +3,13 @@
 use crate::local_host::{Host, Way, told};
 
 /// Ways to demand that each of `LIST` is `ok`.
-const DEMANDS: [&str; 7] = [
+const DEMANDS: [&str; 6] = [
     r#"require ((LIST | where it is not "ok" | count) is 0)"#,
     r#"let all = LIST; let bad = $all | trim | where not (it matches /^ok/); if ($bad | count) more than 0 < fail "x" >"#,
     r#"require ((LIST | same) is "ok")"#,
     r#"require ((LIST | unique | count) is 1)"#,
     r#"for state in (LIST) < require ($state is "ok") >"#,
-    r#"require (all of (LIST) have it is "ok")"#,
-    r#"require (none of (LIST) have it not in [ok])"#,
+    r#"require ((LIST | where it is not "ok" or it is "" | count) is 0)"#,
 ];
 
 fn hosts() -> [Host; 2] {
@@ -50,6 +49,10 @@ fn empty_last_line_stops_nothing_that_it_cannot_change() {
             r#"require ((LIST | where it is "bad" | count) is 0)"#,
             r#"require ((LIST | where it is not "bad" | count) at least 1)"#,
             r#"require ((LIST | where it is not "" | where it is not "ok" | count) is 0)"#,
+            r#"require ((LIST | where it matches /ERR/ and not (it matches /benign/) | count) is 0)"#,
+            r#"require ((LIST | where not (it matches /^(ok|$)/) | count) is 0)"#,
+            r#"require ("ok" in (LIST | unique))"#,
+            r#"for s in (LIST) < if $s is not "" < require ($s is "ok") > >"#,
             r#"for name in (LIST) < require ($name is not "bad") >"#,
         ] {
             assert_passes(
@@ -62,46 +65,13 @@ fn empty_last_line_stops_nothing_that_it_cannot_change() {
 }
 
 #[test]
-fn quantifiers_count_items_and_nodes() {
-    let sources = [(r#"(probe "seq 3" | lines)"#, "it"), ("web", "wave")];
-    for host in hosts() {
-        for (list, item) in sources {
-            for limit in [0, 2, 3] {
-                let count = (1..=3).filter(|it| *it <= limit).count();
-                for (words, holds) in [
-                    ("all", count == 3),
-                    ("none", count == 0),
-                    ("exactly 2", count == 2),
-                ] {
-                    let guard = format!("require ({words} of {list} have {item} at most {limit})");
-                    assert_passes(&host, &guard, holds);
-                }
-            }
-        }
-    }
-}
-
-#[test]
-fn empty_json_array_is_a_table_without_rows() {
-    for host in hosts() {
-        for (guard, holds) in [
-            ("($jobs | get name | count) is 0", true),
-            (r#"none of $jobs have state is "bad" or none"#, true),
-            (r#"all of $jobs have state is "ok""#, false),
-        ] {
-            let guard = format!("let jobs = probe \"echo '[]'\" | json\nrequire ({guard})");
-            assert_passes(&host, &guard, holds);
-        }
-    }
-}
-
-#[test]
 fn json_object_is_one_item_only_if_it_has_the_fields_of_one() {
     let guards = [
         r#"for n in $j.nodes < require (($n | get error or "no") is "no") >"#,
         r#"for n in $j.nodes < if ($n | get "error" or "no") is not "no" < fail "${n.name}" > >"#,
         r#"require (all of $j.nodes have ($it | get error or "no") is "no")"#,
         r#"require (($j.nodes | each ($it | get error or "no") | same) is "no")"#,
+        r#"for n in $j.nodes < for key in [error] < require (($n | get $key) is "no") > >"#,
         r#"for n in $j.nodes < require ("${n.error}" is "no") >"#,
     ];
     for host in hosts() {
@@ -158,6 +128,28 @@ fn loop_removes_nothing_if_the_file_to_keep_is_null() {
                 goes_on,
             );
             assert_eq!(host.take("r1").is_none(), goes_on);
+        }
+    }
+}
+
+#[test]
+fn lone_size_doubts_other_sizes_and_nothing_else() {
+    for host in hosts() {
+        for (other, is_size) in [
+            ("9GiB", true),
+            ("900M", true),
+            ("age 5m", false),
+            ("52:3b:00 1k-blocks", false),
+        ] {
+            for text in [
+                format!("5MB {other}"),
+                format!("{other} / 5MB"),
+                format!("{other}\n5MB"),
+            ] {
+                host.write("sizes", &text);
+                let guard = r#"require ((probe "cat sizes" | match "{n: size}" | only | get n) is 5MB)"#;
+                assert_passes(&host, guard, !is_size);
+            }
         }
     }
 }

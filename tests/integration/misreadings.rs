@@ -1172,6 +1172,10 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < run "echo file >f"; run "cat >saved" input="x" input-file=f >"#,
+        Some("file\n"),
+    ),
+    (
         r#"on a < let o = "-n"; let t = probe "echo a"; run "echo $o $t >saved" >"#,
         Some("a"),
     ),
@@ -5290,6 +5294,26 @@ const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
         r#"let order = [c b a]; for h in ($order - db) < note $h >"#,
         r#"let order = [c b a]; for h in ($order | where it not in db) < note $h >"#,
+    ),
+    (
+        r#"on a < show (web | each "$node:80") >"#,
+        r#"on a < show (web | each "$node:$it") >"#,
+    ),
+    (
+        r#"on a < show ([a b] | where (succeeds "test -e $node")) >"#,
+        r#"on a < show ([a b] | where (succeeds "test -e $it")) >"#,
+    ),
+    (
+        r#"let t = on web < probe "id" >; on a < require (all of $t have (succeeds "test -e up")) >"#,
+        r#"let t = on web < probe "id" >; on a < require (all of $t have (succeeds "test -e ${it.value}")) >"#,
+    ),
+    (
+        "for h in ([c] + web) < note $h >",
+        "on ([c] + web) < note $node >",
+    ),
+    (
+        "let all = c + web; for h in $all < note $h >",
+        "for h in (web + c) < note $h >",
     ),
     (
         r#"for h in ((web - db) + db) < note $h >"#,

@@ -247,8 +247,8 @@ impl Misreading {
                 "write `${node.NAME}` for the node's; if the cluster's is meant, give one of them another name",
             ),
             Self::FilterAsksOuterNode => (
-                "this asks the current node, not each node of the set, so it keeps all of them or none",
-                "name a variable without `$node`, as in `where rack is \"r1\"`; to ask each node, use `if` inside the block",
+                "this asks the current node, not each item, so all items get the same result",
+                "write `$it`, or a bare variable as in `where rack is \"r1\"`; to ask each node, use `if` inside the block",
             ),
             Self::GroupAsText => (
                 "without quotes this is a group of nodes, not the text of its name",

@@ -217,6 +217,8 @@ impl Expander<'_> {
                         single(&pattern)
                     ));
                 }
+                // As in a run, the file wins.
+                "input" if call.named.iter().any(|(name, _)| name.node == "input-file") => {}
                 "input" => settings.push(self.input(context, written, before)?),
                 "input-file" => {
                     let word = self.path_word(context, written)?;

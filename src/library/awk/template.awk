@@ -38,13 +38,18 @@ function rows_of_matches(text, written,    at, end, count, found, dotted, number
 }
 
 # An unknown row for each line between two matches that would fit, if its amount were spelled in another way.
-function missed_rows(gap, follows_match,    lines, count, line, at, rows) {
-    count = split(gap, lines, "\n")
-    for (line = follows_match + 1; line < count; line++) {
-        match_text = lines[line]
+function missed_rows(gap, follows_match,    lines, count, line, at, rows, is_lone_size, given) {
+    # What a match leaves of its line is no record, unless the template asks for every size.
+    is_lone_size = piece_count == 1 && field_kind[1] == "s"
+    count = split(gap, lines, "\n") + is_lone_size
+    for (line = is_lone_size ? 1 : follows_match + 1; line < count; line++) {
+        if (length(given = lines[line]) > 4096) continue
+        # Without a key, 5m is more likely a duration.
+        if (is_lone_size) gsub(/[0-9]m([^biB]|$)/, "x ", given)
+        match_text = given
         if (index(template_header "\037", ":d\037")) match_text = respell_amounts(match_text, "[shdwy]|mo| ?([mun]s|([mun]?sec|second|min|minute|hr|hour|day|week|month|year)s?)| s", "1s")
-        if (index(template_header "\037", ":s\037")) match_text = respell_amounts(match_text, "[kmgtp](i?b|i)?|b| [kmgtp]i?b| b| ?bytes?", "1B")
-        if (match_text "" == lines[line] "") continue
+        if (index(template_header "\037", ":s\037")) match_text = respell_amounts(match_text, "[kmgtp](i?b|i)?| [kmgtp]i?b| b| ?bytes?", "1B")
+        if (match_text "" == given "") continue
         for (at = 1; (at = next_start(at)) > 0 && !match_pieces(1, at); at++);
         if (at) rows = rows "\036" matched_row("?" @unexpected_line(show_line(lines[line])))
     }
@@ -53,7 +58,7 @@ function missed_rows(gap, follows_match,    lines, count, line, at, rows) {
 
 # The line with each amount in these units replaced by a plain one.
 function respell_amounts(line, units, spelling,    done) {
-    while (match(" " tolower(line) " ", "[^a-z0-9_][0-9]+([.,][0-9]+)*(" units ")[^a-z0-9_]")) {
+    while (match(" " tolower(line) " ", "[^a-z0-9_][0-9]+([.,][0-9]+)*(" units ")[^-a-z0-9_]")) {
         done = done substr(line, 1, RSTART - 1) spelling
         line = substr(line, RSTART + RLENGTH - 2)
     }
