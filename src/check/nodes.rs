@@ -166,17 +166,17 @@ impl Checker<'_, '_> {
     /// Warns of a `where`, `have` or `each` that asks the current node, and uses nothing of its item.
     pub(super) fn judge_node_filter(&mut self, items: &Type, condition: &Spanned<Expression>) {
         use Expression::{Call, Command, Name, Pipeline, Quantified, Succeeds};
-        // An inner filter may name a column of the outer row.
-        let is_nested = |it: &&Expression| matches!(it, Pipeline { .. } | Quantified { .. });
-        if *items != Type::Nodes && find_all::<Expression>(condition).iter().any(is_nested) {
+        let parts = find_all::<Expression>(condition);
+        // Among other items, a fact or `$node` may be meant for all, and an inner filter may name an outer column.
+        let is_nested = parts
+            .iter()
+            .any(|it| matches!(it, Pipeline { .. } | Quantified { .. }));
+        let has_command = parts.iter().any(|it| matches!(it, Command(_) | Succeeds(_)));
+        if *items != Type::Nodes && (is_nested || !has_command) {
             return;
         }
-        let measures = |it: &&Expression| match it {
-            // A fact that may hide a key of JSON has a warning of its own.
-            Name(_) => *items != Type::Any,
-            other => matches!(other, Call { .. } | Command(_) | Succeeds(_)),
-        };
-        let asks = find_all::<Expression>(condition).iter().any(measures)
+        let asks = has_command
+            || parts.iter().any(|it| matches!(it, Call { .. } | Name(_)))
             || find_all::<crate::syntax::Variable>(condition)
                 .iter()
                 .any(|it| it.name.node == "node");
