@@ -289,10 +289,12 @@ fn script_broken_off() -> Result<(), Failed> {
 
 /// A run sleeps; one that takes its lock over is interrupted in its wait, and another one killed.
 fn broken_off(yard: &Yard, taker: &dyn Fn() -> Command) -> Result<(), Failed> {
+    // Expanding a script takes time, and the sleeper's lease must not run out meanwhile.
+    let mut taker = taker();
     let first = yard.start_long(&[]);
     first.send("STOP");
-    let begin = || -> Result<Child, Failed> {
-        let mut child = taker().stdout(Stdio::null()).stderr(Stdio::piped()).spawn()?;
+    let mut begin = || -> Result<Child, Failed> {
+        let mut child = taker.stdout(Stdio::null()).stderr(Stdio::piped()).spawn()?;
         let told = child.stderr.take().expect("it is piped");
         let mut lines = BufReader::new(told).lines().map_while(Result::ok);
         assert!(
