@@ -19,6 +19,10 @@ pub(super) struct CommandUse {
     pub is_braced: bool,
     /// Whether it follows a wrapper such as `sudo`.
     pub is_wrapped: bool,
+    /// Whether it is an argument of any other program, such as `docker exec`.
+    pub is_argument: bool,
+    /// Whether it is only printed or assigned, so that no part of it is meant to run.
+    pub is_shown: bool,
     /// Whether it follows a `NAME=value` for its environment.
     pub follows_assignment: bool,
     /// Whether `sudo -i` or `sudo -s` hands it to a shell.
@@ -40,6 +44,10 @@ impl CommandUse {
             return None;
         }
         let command = command.replace(is_mark, "x");
+        let is_split = comes_apart(&command, false) || is_pipe(&command);
+        if ((self.is_argument || self.is_shown) && is_split) || (self.is_shown && command.contains('>')) {
+            return Some(Misreading::CommandAsArgument);
+        }
         // One simple command can only start a second shell.
         let is_simple = !command.contains(['|', '&', ';', '\n', '$', '`']);
         if is_simple && self.texts.is_empty() {
@@ -50,7 +58,6 @@ impl CommandUse {
                 .then_some(Misreading::UncheckedInputPipe);
         }
         let sign = self.before.trim_end();
-        let is_split = comes_apart(&command, false) || is_pipe(&command);
         if self.follows_assignment && is_split {
             return Some(Misreading::SplitCommand);
         }

@@ -63,6 +63,8 @@ pub(super) fn place_all(
             usage: checker.usage,
             is_braced: placement.is_statement,
             is_wrapped: placement.is_wrapped,
+            is_argument: !placement.is_statement && !placement.may_become_syntax && !placement.is_wrapped,
+            is_shown: placement.is_assigned || placement.echo == Echo::Plain,
             meets_login_shell: placement.meets_login_shell,
             is_one_word: *kind != Type::Command,
             is_unchecked_input: false,

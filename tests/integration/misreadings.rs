@@ -5769,3 +5769,24 @@ fn given_value_gets_the_warning_of_its_place() {
         }
     }
 }
+
+#[test]
+fn command_of_several_parts_is_no_argument_in_silence() {
+    let host = Host::new("dash", Way::Run);
+    for (place, is_shown) in [
+        ("docker exec app $c", false),
+        ("./own $c", false),
+        ("echo done: $c >>log", true),
+    ] {
+        for (command, warns) in [
+            ("a && b", true),
+            ("a | b", true),
+            ("a 'x && y'", false),
+            ("a > f", is_shown),
+        ] {
+            let runbook = format!("verb v(c: command) < run \"{place}\" >; on a < v \"{command}\" >");
+            let findings = host.findings_of_whole(&runbook);
+            assert_eq!(findings.contains(&"misleading".to_owned()), warns, "{runbook}");
+        }
+    }
+}

@@ -86,6 +86,10 @@ impl Misreading {
                 "where this command runs, a failure inside it is lost, or passes for an answer",
                 "give it one program or a chain of `&&`: `set -e` has no effect before `&&`, and `ok=` or `not` covers every part",
             ),
+            Self::CommandAsArgument => (
+                "this command becomes an argument, but the host's own shell acts on its `&&`, `||`, `|`, `;` or `>`",
+                "pass it as `input=`, to `docker exec -i NAME sh` or to `cat >>FILE`",
+            ),
             Self::WrappedPipe => (
                 "this command is a pipe, and a wrapper such as `sudo` or `timeout` gets only its first part",
                 "give the whole of it to a shell, as in `run \"sudo sh\" input=\"$code\"`",
