@@ -153,3 +153,10 @@ fn lone_size_doubts_other_sizes_and_nothing_else() {
         }
     }
 }
+
+#[test]
+fn parsed_object_does_not_pass_for_different_from_its_text() {
+    for host in hosts() {
+        assert_passes(&host, r#"require ((probe "echo {}" | json) is not "{}")"#, false);
+    }
+}

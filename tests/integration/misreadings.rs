@@ -1025,7 +1025,6 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
     ),
     ("app 2.0.0.dev3", r#"$v | match "app {v: version}" | get v"#, None),
     ("app 22.0.0-ea", r#"$v | match "app {v: version}" | get v"#, None),
-    ("{}", r#"($v | json) is "{}""#, None),
     ("a\r\n\r\n", "$v | lines", Some("[a]")),
     ("app 2.0.0-M1", r#"$v | match "app {v: version}" | get v"#, None),
     (
