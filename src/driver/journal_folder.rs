@@ -2,6 +2,7 @@ use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use etcetera::BaseStrategy;
@@ -135,8 +136,12 @@ pub fn name_run(title: &str) -> String {
         .take(LONGEST_TITLE)
         .collect();
     let title = if title.is_empty() { "run" } else { &title };
-    let salt = (now.subsec_nanosecond() as u32 >> 4) ^ std::process::id().wrapping_mul(0x9e37_79b1);
-    format!("{stamp}-{title}-{:04x}", salt & 0xffff)
+    // Random letters would clash now and then among the runs of one second. The millisecond tells apart those that
+    // follow each other, and the process those that start together.
+    static NAMED: AtomicU32 = AtomicU32::new(0);
+    let process = std::process::id().wrapping_add(NAMED.fetch_add(1, Ordering::Relaxed));
+    let letters = now.subsec_millisecond().unsigned_abs() * 64 + process % 64;
+    format!("{stamp}-{title}-{letters:04x}")
 }
 
 /// The file that asks a run to park. A signal would not reach the run of a colleague who shares the journal.
