@@ -29,10 +29,10 @@ pub(super) fn begins_inside_word(before: &str, head: &str) -> bool {
 }
 
 /// The same after its last field. Letters that touch the field are its unit. After a number, a single word may be a unit in
-/// short, as in `5 sec`, and any word may have an ending such as `s`.
-pub(super) fn ends_inside_word(tail: &str, after: &str, follows_text: bool) -> bool {
+/// short, as in `5 sec`, and any word may have an ending such as `s`. The number in a name, such as `osd.5`, has no unit.
+pub(super) fn ends_inside_word(before: &str, tail: &str, after: &str, follows_text: bool) -> bool {
     /// The end of a template, and what would carry it on.
-    static CONTINUATIONS: LazyLock<[[Regex; 2]; 6]> = LazyLock::new(|| {
+    static CONTINUATIONS: LazyLock<[[Regex; 2]; 7]> = LazyLock::new(|| {
         [
             // node1 and node11
             [r"[0-9]$", r"^[A-Za-z0-9]"],
@@ -42,8 +42,13 @@ pub(super) fn ends_inside_word(tail: &str, after: &str, follows_text: bool) -> b
             [r"[ \t=][0-9]+$", r"^[,:][0-9]"],
             // db and db-2, but not 5.14.0 and its build
             [r"([^A-Za-z][A-Za-z]+|[^.0-9][0-9]+)$", r"^[-_][A-Za-z0-9]"],
-            // /var and /var/log
-            [r"[ \t]/[^ \t]*[A-Za-z0-9]$", r"^/[A-Za-z0-9]"],
+            // /var and /var/log, /var.old or /various
+            [
+                r"([ \t=:]|/[^ \t]*)/[^ \t]*[A-Za-z0-9]$",
+                r"^([./][A-Za-z0-9]|[A-Za-z~])",
+            ],
+            // .conf and .conf.old or .config
+            [r"[.][A-Za-z][A-Za-z0-9]*$", r"^([.][A-Za-z0-9]|[A-Za-z~])"],
             // `on web` and `on webcache`
             [
                 r"[A-Za-z0-9].*[ \t=:][A-Za-z]+$",
@@ -57,9 +62,17 @@ pub(super) fn ends_inside_word(tail: &str, after: &str, follows_text: bool) -> b
     }
     let [others @ .., [phrase, beyond_plural]] = &*CONTINUATIONS;
     let stem = tail.trim_end_matches(|it: char| it.is_ascii_alphabetic());
-    if stem.len() < tail.len() && after.starts_with(|it: char| it.is_ascii_alphabetic()) {
-        return (follows_text && stem.ends_with([' ', '\t', '=', ':']))
-            || (phrase.is_match(tail) && beyond_plural.is_match(after));
+    let word = &tail[stem.len()..];
+    let stands_alone = !word.is_empty() && stem.ends_with([' ', '\t', '=', ':']);
+    let follows_name = before
+        .strip_suffix(['.', '-', '_'])
+        .unwrap_or(before)
+        .ends_with(|it: char| it.is_ascii_alphabetic());
+    if stands_alone && after.starts_with(|it: char| it.is_ascii_alphabetic()) {
+        return follows_text || ((follows_name || phrase.is_match(tail)) && beyond_plural.is_match(after));
+    }
+    if stands_alone && (follows_text || follows_name) && after.starts_with(',') {
+        return goes_on_after_sign(word, after);
     }
     others
         .iter()

@@ -358,7 +358,12 @@ fn is_in_word(template: &Template, found: &Captures<'_>, text: &str) -> bool {
     let all = found.get_match();
     let follows_text = template.columns.last().is_some_and(|it| it.kind == Type::String);
     begins_inside_word(&text[..all.start()], &text[all.start()..first.start()])
-        || ends_inside_word(&text[last.end()..all.end()], &text[all.end()..], follows_text)
+        || ends_inside_word(
+            &text[..last.start()],
+            &text[last.end()..all.end()],
+            &text[all.end()..],
+            follows_text,
+        )
 }
 
 /// A part of a written template.

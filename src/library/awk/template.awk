@@ -69,7 +69,7 @@ function respell_amounts(line, units, spelling,    done) {
 function in_word(at, end,    first, last) {
     for (first = 1; !(first in field_name); first++);
     for (last = piece_count; !(last in field_name); last--);
-    if (!begins_inside_word(at, substr(match_text, at, field_start[first] - at)) && !ends_inside_word(substr(match_text, field_end[last], end - field_end[last]), substr(match_text, end, 4), field_kind[last] == "t"))
+    if (!begins_inside_word(at, substr(match_text, at, field_start[first] - at)) && !ends_inside_word(last, end))
         return ""
     return "?" @inside_word(show_line(substr(match_text, at, end - at)))
 }
@@ -82,14 +82,22 @@ function begins_inside_word(at, head) {
 }
 
 # The same after the last field. After a number, a single word may be a unit in short, and any word may have an ending.
-function ends_inside_word(tail, after, follows_text) {
-    if (tail ~ /[A-Za-z]$/ && after ~ /^[A-Za-z]/)
-        return (follows_text && tail ~ /[ \t=:][A-Za-z]+$/) || (tail ~ /[A-Za-z0-9].*[ \t=:][A-Za-z]+$/ && after ~ /^([^eds]|e[^ds]|e?[ds][A-Za-z])/)
+function ends_inside_word(last, end,    tail, after, follows_text, follows_name) {
+    tail = substr(match_text, field_end[last], end - field_end[last])
+    after = substr(match_text, end, 4)
+    follows_text = field_kind[last] == "t"
+    follows_name = letters_before(field_start[last], 2) ~ /[A-Za-z][-._]?$/
+    if (match(tail, /[ \t=:][A-Za-z]+$/)) {
+        if (after ~ /^[A-Za-z]/)
+            return follows_text || ((follows_name || tail ~ /[A-Za-z0-9].*[ \t=:][A-Za-z]+$/) && after ~ /^([^eds]|e[^ds]|e?[ds][A-Za-z])/)
+        if ((follows_text || follows_name) && after ~ /^,/) return goes_on_after_sign(substr(tail, RSTART + 1), end)
+    }
     if (tail ~ /[0-9]$/ && after ~ /^[A-Za-z0-9]/) return 1
     if (" " tail ~ /[^.0-9][0-9]+$/ && after ~ /^[.][0-9]/) return 1
     if (tail ~ /[ \t=][0-9]+$/ && after ~ /^[,:][0-9]/) return 1
     if (tail ~ /([^A-Za-z][A-Za-z]+|[^.0-9][0-9]+)$/ && after ~ /^[-_][A-Za-z0-9]/) return 1
-    return tail ~ /[ \t]\/[^ \t]*[A-Za-z0-9]$/ && after ~ /^\/[A-Za-z0-9]/
+    if (tail ~ /[.][A-Za-z][A-Za-z0-9]*$/ && after ~ /^([.][A-Za-z0-9]|[A-Za-z~])/) return 1
+    return tail ~ /([ \t=:]|\/[^ \t]*)\/[^ \t]*[A-Za-z0-9]$/ && after ~ /^(([.]|\/)[A-Za-z0-9]|[A-Za-z~])/
 }
 
 # At most so many letters before a position.
