@@ -16,13 +16,29 @@ pub(super) enum Argument {
     Other,
 }
 
+/// What a name may hold, read as a command.
+#[derive(Debug)]
+pub(super) enum CommandSource {
+    Text {
+        command: String,
+        /// Whether one of its values may need quotes.
+        has_text: bool,
+        /// Whether a change in it is an error already.
+        is_read_only: bool,
+    },
+    /// The name that is declared at this place, alone or as a part of a command.
+    Name(Span),
+    Part(Span),
+}
+
 /// Parameters are identified by the span of their declaration.
 #[derive(Debug, Default)]
 pub(super) struct ArgumentFlow {
     /// Each parameter, with a place where it stands in a command or a path, or spares an item.
     pub(super) uses: Vec<(Span, Span)>,
-    /// Each parameter of type `command`, with a place where it runs.
-    pub(super) commands: Vec<(Span, CommandUse)>,
+    /// Each name that holds a command, with where it is used and how it runs there.
+    pub(super) commands: Vec<(Span, Span, CommandUse)>,
+    pub(super) command_sources: HashMap<Span, Vec<(Span, CommandSource)>>,
     pub(super) arguments: Vec<(Span, Argument)>,
     /// The pairs of parameters whose difference lets their verb or guard go on, with where the second is compared.
     pub(super) differences: HashMap<(Span, Span), Span>,

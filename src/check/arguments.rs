@@ -15,7 +15,6 @@ use super::listed_words::listed_words;
 use super::misleading::{find_table, uses_row};
 use super::number_origin::Origin;
 use super::numbers::origin;
-use super::passed_command::judge_argument;
 use super::program::ParameterDefinition;
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned, nearest};
@@ -328,7 +327,6 @@ impl Checker<'_, '_> {
         if usage == Some(Origin::SentAmount) && origin(value, &self.scope) == Some(Origin::ComputedUnit) {
             self.warn_misleading(Misreading::ComputedUnit, value.span);
         }
-        judge_argument(self, value, parameter.span);
         super::text_edges::note_passed_edges(self, value, parameter.span);
         super::traced_values::note_argument(self, value, parameter);
         super::removed_paths::note_argument(self, value, parameter.span);

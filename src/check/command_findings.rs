@@ -90,7 +90,7 @@ impl Program {
             .iter()
             .filter(|(name, ..)| name == parameter)
         {
-            if let Some(misreading) = place.misread(text) {
+            if let Some(misreading) = place.misread(text, &self.bypasses.programs) {
                 problems.push(misreading.at(*at));
             }
         }

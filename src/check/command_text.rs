@@ -4,6 +4,7 @@ use super::bypass::Standpoint;
 use super::checker::{Body, Checker, NodeInHand};
 use super::collect::Found;
 use super::command_findings::{Judged, Purpose, judge, judge_change};
+use super::command_use::CommandUse;
 use super::empty_values::note_inner_values;
 use super::error::CommandError;
 use super::error::lost::{ShellWarning, Usage};
@@ -14,7 +15,7 @@ use super::input::judge_input_values;
 use super::input_programs::judge_program;
 use super::listed_words::constant_text;
 use super::misleading_shell::{misread_command, misread_value};
-use super::passed_command::place_all;
+use super::passed_command::{judge_use, place_all};
 use super::pasted_escapes::misread_escapes;
 use super::scope::{Provenance, Role};
 use super::shell_variables::{note_shell_variables, report_hidden_value};
@@ -150,7 +151,7 @@ impl Checker<'_, '_> {
             _ => {
                 let kind = self.infer(written);
                 if let (Expression::Variable(variable), Purpose::Look(place)) = (&written.node, purpose) {
-                    self.looking_parameter(&variable.name.node, place);
+                    self.looking_parameter(variable, place);
                 }
                 if matches!(kind, Type::Command | Type::Any | Type::Secret) {
                     return;
@@ -172,11 +173,11 @@ impl Checker<'_, '_> {
     }
 
     /// A parameter of the script is carried out where one only looks: so must be what it is given.
-    fn looking_parameter(&mut self, name: &str, place: &'static str) {
-        let declared = self.declared;
+    fn looking_parameter(&mut self, variable: &Variable, place: &'static str) {
+        let (declared, name) = (self.declared, variable.name.node.as_str());
         let parameter = declared.parameters.iter().find(|known| known.name == name);
         let (Body::Script, Some(parameter)) = (self.place.body, parameter) else {
-            return;
+            return judge_use(self, variable, &CommandUse::question(), variable.name.span);
         };
         let is_new = self.learned.looking.insert(name.to_owned(), place).is_none();
         if let Some(default) = &parameter.default
@@ -227,7 +228,7 @@ impl Checker<'_, '_> {
         let text = self.shell_text(template);
         let is_standard = self.is_built_in || self.declared.hints.is_copy_of(&self.module, at);
         if !is_standard {
-            let placements = place_all(self, &text, &values);
+            let placements = place_all(self, &text, &values, matches!(purpose, Purpose::Look(_)));
             note_inner_values(self, template);
             super::text_edges::note_command_edges(self, template, &placements);
             super::removed_paths::note_command(self, template, &placements);
@@ -249,6 +250,12 @@ impl Checker<'_, '_> {
                     placement.touches_value = template.values_beside(at) != [None, None];
                     self.judge_source(variable, &kind, &mut placement, (at, purpose == Purpose::Act));
                     self.place_value((variable, &kind, at), placement, text.text());
+                }
+            }
+        } else if matches!(purpose, Purpose::Look(_)) {
+            for (variable, _, at) in values.iter().filter(|it| it.1 == Type::Command) {
+                if self.scope.get(&variable.name.node).is_some() {
+                    judge_use(self, variable, &CommandUse::question(), *at);
                 }
             }
         }

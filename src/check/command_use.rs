@@ -3,11 +3,12 @@
 use super::error::lost::Usage;
 use super::error::misleading::Misreading;
 use crate::shell::{
-    CommandText, LossKind, comes_apart, find_losses, has_lossy_pipe, is_mark, is_pipe, read_command,
+    ClientRule, CommandText, LossKind, comes_apart, find_change, find_losses, has_lossy_pipe, is_mark,
+    is_pipe, needs_bash, read_command,
 };
 use crate::value::quote;
 
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub(super) struct CommandUse {
     /// The command around the value, with a mark for each other value.
     pub before: String,
@@ -23,6 +24,7 @@ pub(super) struct CommandUse {
     pub is_argument: bool,
     /// Whether it is only printed or assigned, so that no part of it is meant to run.
     pub is_shown: bool,
+    pub is_assigned: bool,
     /// Whether it follows a `NAME=value` for its environment.
     pub follows_assignment: bool,
     /// Whether `sudo -i` or `sudo -s` hands it to a shell.
@@ -31,15 +33,42 @@ pub(super) struct CommandUse {
     pub is_one_word: bool,
     /// Whether it is in the input of a shell, where the checks of its pipes do not fit.
     pub is_unchecked_input: bool,
+    /// Whether it is in the input of `sh`, which may be dash.
+    pub is_input_of_sh: bool,
+    /// Whether a dry run runs it too.
+    pub is_question: bool,
 }
 
 impl CommandUse {
+    /// The whole command of a `probe`, `succeeds` or `preview`.
+    pub(super) fn question() -> CommandUse {
+        CommandUse {
+            is_question: true,
+            ..CommandUse::default()
+        }
+    }
+
     pub(super) fn is_whole(&self) -> bool {
         !self.is_unchecked_input && self.before.trim().is_empty() && self.after.trim().is_empty()
     }
 
     /// What only shows once the command stands in its place. Each of the two has been judged alone.
-    pub(super) fn misread(&self, command: &str) -> Option<Misreading> {
+    pub(super) fn misread(&self, command: &str, clients: &[ClientRule]) -> Option<Misreading> {
+        let changes = |command: &str| {
+            let text = format!("{}{command}{}", self.before, self.after);
+            find_change(&read_command(&CommandText::given(&text, 0)), clients).is_some()
+        };
+        if self.is_question
+            && (!self.is_one_word || quote(command) == command)
+            && changes(command)
+            && !changes("x")
+        {
+            return Some(Misreading::ChangeInQuestion);
+        }
+        self.misread_syntax(command)
+    }
+
+    pub(super) fn misread_syntax(&self, command: &str) -> Option<Misreading> {
         if self.is_one_word && quote(command) != command {
             return None;
         }
@@ -47,6 +76,12 @@ impl CommandUse {
         let is_split = comes_apart(&command, false) || is_pipe(&command);
         if ((self.is_argument || self.is_shown) && is_split) || (self.is_shown && command.contains('>')) {
             return Some(Misreading::CommandAsArgument);
+        }
+        if self.is_assigned && command.contains(' ') {
+            return Some(Misreading::AssignedCommand);
+        }
+        if self.is_input_of_sh && needs_bash(&command) {
+            return Some(Misreading::BashForSh);
         }
         // One simple command can only start a second shell.
         let is_simple = !command.contains(['|', '&', ';', '\n', '$', '`']);

@@ -65,6 +65,7 @@ pub(super) fn check_bodies(
     }
     super::removed_paths::judge_removed_paths(&mut checker);
     super::input_programs::judge_named_programs(&mut checker);
+    super::command_flow::judge_passed_commands(&mut checker);
     traced_values::judge_uses(&mut checker);
     super::shell_variables::judge_shell_variables(&mut checker);
     checker.learned

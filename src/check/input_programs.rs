@@ -6,12 +6,15 @@ use super::checker::Checker;
 use super::command_findings::lost_in_second_shell;
 use super::command_use::CommandUse;
 use super::error::lost::ShellWarning;
+use super::error::misleading::Misreading;
 use super::passed_command::judge_use;
 use super::program_values::{judge_plain_values, read_program};
 use super::shell_variables::find_hidden_value;
 use super::value_flow::inside;
 use crate::diagnostic::Span;
-use crate::shell::{LossKind, find_script_files, is_script, place_values, reads_program};
+use crate::shell::{
+    LossKind, find_script_files, is_script, needs_bash, place_values, reads_program, sh_reads_program,
+};
 use crate::syntax::{CommandCall, Expression, Template, TemplatePart, Variable};
 use crate::value::{Hazard, Type};
 
@@ -66,6 +69,13 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
     warnings.extend(hidden.map(|name| ShellWarning::EscapedValue { name, at: input.span }));
     judge_plain_values(checker, &read);
     let has_pipefail = text.text().contains("pipefail") || read.text.text().contains("pipefail");
+    let is_input_of_sh = sh_reads_program(&text);
+    if is_input_of_sh
+        && needs_bash(read.text.text())
+        && !read.values.iter().any(|it| it.kind == Type::Command)
+    {
+        checker.warn_misleading(Misreading::BashForSh, input.span);
+    }
     // The checks fit only around a whole statement, and not into a document or quotes.
     let text_at = |index: usize| match program.parts.get(index).map(|it| &it.node) {
         Some(TemplatePart::Text(text)) => text.as_str(),
@@ -79,22 +89,20 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
         let before = String::from_iter((0..index).map(text_at));
         let is_statement = (index == 0 || before.ends_with('\n'))
             && text_at(index + 1).starts_with('\n')
-            && !before.contains("<<")
             && ['"', '\''].iter().all(|it| before.matches(*it).count() % 2 == 0);
-        if is_command(checker, variable) && is_statement {
-            checker
-                .learned
-                .placements
-                .entry(part.span)
-                .or_default()
-                .is_input_program = true;
-        } else if is_command(checker, variable) && !before.contains("<<") && !has_pipefail {
-            let place = CommandUse {
-                is_unchecked_input: true,
-                ..CommandUse::default()
-            };
-            judge_use(checker, variable, &place, part.span);
+        if !is_command(checker, variable) || before.contains("<<") {
+            continue;
         }
+        if is_statement {
+            let placement = checker.learned.placements.entry(part.span).or_default();
+            placement.is_input_program = true;
+        }
+        let place = CommandUse {
+            is_unchecked_input: !is_statement && !has_pipefail,
+            is_input_of_sh,
+            ..CommandUse::default()
+        };
+        judge_use(checker, variable, &place, part.span);
     }
     warnings
         .into_iter()

@@ -10,6 +10,7 @@ mod bypass;
 mod checker;
 mod collect;
 mod command_findings;
+mod command_flow;
 mod command_text;
 mod command_use;
 mod compare;

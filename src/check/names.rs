@@ -243,6 +243,24 @@ impl Checker<'_, '_> {
         }
     }
 
+    /// Warns of a key in `each` that names nodes in a row of JSON which lacks it.
+    pub(super) fn judge_key_names(&mut self, value: &Spanned<Expression>) {
+        if !matches!(self.rows.last(), Some(RowNames::Open)) {
+            return;
+        }
+        match &value.node {
+            Expression::Group(inner) => self.judge_key_names(inner),
+            Expression::List(items) => items.iter().for_each(|it| self.judge_key_names(it)),
+            Expression::Row(cells) => cells.iter().for_each(|(_, it)| self.judge_key_names(it)),
+            Expression::Name(name)
+                if self.inventory.group(name).is_some() || self.inventory.find(name).is_some() =>
+            {
+                self.warn_misleading(Misreading::FactAsColumn, value.span);
+            }
+            _ => {}
+        }
+    }
+
     /// Whether a pattern or several names in a value would be meant for the shell. `misread_value` judges what it can see.
     pub(super) fn may_name_several(
         &self,

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use super::checker::{Body, Checker};
+use super::checker::Checker;
 use super::command_use::CommandUse;
 use super::error::misleading::Misreading;
 use super::program::FactDefinition;
@@ -16,13 +16,14 @@ use crate::value::{Echo, Placement, Type, quote};
 type Values<'t> = [(&'t Variable, Type, Span)];
 
 /// Most places of one command text that are judged, and most commands at each.
-const MOST_PLACES: usize = 8;
+pub(super) const MOST_PLACES: usize = 8;
 
 /// The placement of each value. A value that is a command, or names the program, is also judged at its place.
 pub(super) fn place_all(
     checker: &mut Checker<'_, '_>,
     text: &CommandText,
     values: &Values<'_>,
+    is_question: bool,
 ) -> Vec<(Span, Placement)> {
     let mut placements = place_values(text);
     let by_place =
@@ -67,7 +68,9 @@ pub(super) fn place_all(
             is_shown: placement.is_assigned || placement.echo == Echo::Plain,
             meets_login_shell: placement.meets_login_shell,
             is_one_word: *kind != Type::Command,
-            is_unchecked_input: false,
+            is_question,
+            is_assigned: placement.is_assigned && text.text()[..*offset].ends_with('='),
+            ..CommandUse::default()
         };
         judge_use(checker, variable, &place, *at);
         placement.is_whole_command = *kind == Type::Command && place.is_whole();
@@ -75,14 +78,17 @@ pub(super) fn place_all(
     placements
 }
 
-fn may_need_quotes(checker: &Checker<'_, '_>, variable: &Variable, kind: &Type) -> bool {
+pub(super) fn may_need_quotes(checker: &Checker<'_, '_>, variable: &Variable, kind: &Type) -> bool {
     matches!(kind, Type::String | Type::Path | Type::Any | Type::List(_))
         && variable.name.node != "node"
         && checker.provenance(variable) != Provenance::Written
 }
 
 /// The values of a text that have a name in the scope, each with its type and its place.
-fn bound_values<'t>(checker: &Checker<'_, '_>, template: &'t Template) -> Vec<(&'t Variable, Type, Span)> {
+pub(super) fn bound_values<'t>(
+    checker: &Checker<'_, '_>,
+    template: &'t Template,
+) -> Vec<(&'t Variable, Type, Span)> {
     let mut values = Vec::new();
     for part in &template.parts {
         if let TemplatePart::Variable(variable) = &part.node {
@@ -118,60 +124,29 @@ pub(super) fn keep_unquoted(checker: &mut Checker<'_, '_>, argument: &Spanned<Ex
     }
 }
 
-/// For a parameter, the caller gets the warning.
+/// Judges what the value is known to be. The rest waits until all its callers are known.
 pub(super) fn judge_use(checker: &mut Checker<'_, '_>, variable: &Variable, place: &CommandUse, at: Span) {
     let known = checker.known_words(variable).unwrap_or_default();
-    if let Some(misreading) = known.iter().take(MOST_PLACES).find_map(|it| place.misread(it)) {
+    let clients = &checker.declared.bypasses.programs;
+    if let Some(misreading) = known
+        .iter()
+        .take(MOST_PLACES)
+        .find_map(|it| place.misread(it, clients))
+    {
         checker.warn_misleading(misreading, at);
     }
-    let binding = checker.scope.get(&variable.name.node);
-    let Some(parameter) = binding.filter(|it| it.role == Role::Parameter).map(|it| it.span) else {
-        return;
-    };
-    let uses = &mut checker.scope.flow.commands;
-    if uses.iter().filter(|(it, _)| *it == parameter).count() >= MOST_USES {
-        return;
-    }
-    uses.push((parameter, place.clone()));
-    if checker.place.body == Body::Script {
-        let name = variable.name.node.clone();
-        checker.learned.command_parameters.push((name, at, place.clone()));
+    if let Some(declared) = open_name(checker, variable) {
+        checker.scope.flow.commands.push((declared, at, place.clone()));
     }
 }
 
-/// Most places that are judged for one parameter. Verbs that pass it on would multiply them.
-const MOST_USES: usize = 20;
-
-/// Judges an argument at each place where its parameter runs.
-pub(super) fn judge_argument(checker: &mut Checker<'_, '_>, value: &Spanned<Expression>, parameter: Span) {
-    let uses = checker
-        .scope
-        .flow
-        .commands
-        .iter()
-        .filter(|(it, _)| *it == parameter);
-    let places = Vec::from_iter(uses.map(|(_, place)| place.clone()));
-    match &value.node {
-        Expression::Group(inner) => judge_argument(checker, inner, parameter),
-        Expression::Variable(variable) => {
-            places
-                .iter()
-                .for_each(|it| judge_use(checker, variable, it, value.span));
-        }
-        Expression::Text(template) if !places.is_empty() => {
-            let command = checker.shell_text(template);
-            let values = bound_values(checker, template);
-            let has_text = values
-                .iter()
-                .any(|(variable, kind, _)| may_need_quotes(checker, variable, kind));
-            if has_text && places.iter().any(|it| it.meets_login_shell) {
-                checker.warn_misleading(Misreading::ValueInLoginShell, value.span);
-            } else if let Some(misreading) = places.iter().find_map(|it| it.misread(command.text())) {
-                checker.warn_misleading(misreading, value.span);
-            }
-        }
-        _ => {}
-    }
+/// The declaration of a name that may hold more than its known words.
+pub(super) fn open_name(checker: &Checker<'_, '_>, variable: &Variable) -> Option<Span> {
+    let binding = checker.scope.get(&variable.name.node)?;
+    let is_open = binding.role == Role::Parameter
+        || !binding.given.is_empty()
+        || checker.known_words(variable).is_none();
+    is_open.then_some(binding.span)
 }
 
 /// A fact makes its text a command only at the end, when its values can no longer be quoted.

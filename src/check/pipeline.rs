@@ -183,6 +183,7 @@ impl Checker<'_, '_> {
                 }
                 let item = self.infer(value);
                 self.judge_shared_facts(value);
+                self.judge_key_names(value);
                 if matches!(value.node, Expression::Text(_)) {
                     self.judge_node_filter(&kind, value);
                 }

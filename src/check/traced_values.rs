@@ -88,6 +88,7 @@ fn kind_of_part(checker: &Checker<'_, '_>, variable: &Variable) -> Option<Conten
 /// Notes that the name or block value at this place may hold `written`.
 pub(super) fn note_source(checker: &mut Checker<'_, '_>, declared: Span, written: &Spanned<Expression>) {
     checker.scope.flow.sources.add(declared, written.span);
+    super::command_flow::note_command_source(checker, declared, written);
     if !checker.is_built_in {
         let mut contents = contents_of(checker, written);
         // `let word = "$nodes"` asks for the one word.

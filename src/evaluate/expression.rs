@@ -394,7 +394,8 @@ impl Context<'_> {
             Expression::Group(inner) => self.command(frame, inner),
             _ => match self.evaluate(frame, written)? {
                 given @ Value::Command(_) => {
-                    let command = self.own_command(&given.to_string());
+                    let mut command = self.own_command(&given.to_string());
+                    command.has_given_command = true;
                     Ok(command.with_privilege(self.privilege(frame, written.span, None)))
                 }
                 Value::Unknown(why) => {

@@ -218,6 +218,7 @@ impl Context<'_> {
             true => CommandLine::from_quoted(trimmed),
             false => self.own_command(trimmed),
         };
+        command.has_given_command = has_given_command;
         command.checks_pipes |= has_given_pipe;
         if !self.inventory.is_simulated {
             command.echo = echo;

@@ -225,6 +225,7 @@ impl Executor<'_> {
             act.settles = CompletionCheck::Guard(test.clone());
         }
         if !call.acts {
+            self.keep_dry(context, &act.command)?;
             act.purpose = Purpose::Probe;
             act.limit = Some(PROBE_LIMIT);
         }
@@ -260,7 +261,7 @@ impl Executor<'_> {
             let preview = self.measured(context, |evaluator, frame| {
                 evaluator.apply_as_root(frame, evaluator.command(frame, preview)?, &call.named)
             });
-            act.preview = Some(preview.await?);
+            self.keep_dry(context, act.preview.insert(preview.await?))?;
         }
         act.ok = self
             .measured(context, |evaluator, frame| evaluator.accepted(frame, &call.named))

@@ -45,7 +45,11 @@ impl Executor<'_> {
                     self.remember(&measured);
                     return Ok(value);
                 }
-                Err(Stop::Need(asks)) => replies = self.ask_all(context, asks).await,
+                Err(Stop::Need(asks)) => {
+                    asks.iter()
+                        .try_for_each(|it| self.keep_dry(context, &it.command))?;
+                    replies = self.ask_all(context, asks).await;
+                }
                 Err(Stop::Fail(error)) => return Err(Interrupt::RunFailure(Box::new(tell(*error, context)))),
             }
         }
@@ -79,9 +83,32 @@ impl Executor<'_> {
             });
             match Result::clone(&found) {
                 Ok(value) => return Ok(value),
-                Err(Stop::Need(asks)) => replies = self.ask_all(context, asks).await,
+                Err(Stop::Need(asks)) => {
+                    asks.iter()
+                        .try_for_each(|it| self.keep_dry(context, &it.command))?;
+                    replies = self.ask_all(context, asks).await;
+                }
                 Err(Stop::Fail(error)) => return Err(Interrupt::RunFailure(Box::new(tell(*error, context)))),
             }
+        }
+    }
+
+    /// A dry run asks its questions for real, so it refuses one that a passed command turns into a change.
+    pub(super) fn keep_dry(
+        &self,
+        context: &ExecutionContext,
+        question: &crate::value::CommandLine,
+    ) -> Result<(), Interrupt> {
+        if !self.is_dry_run() || !question.has_given_command || !question.is_own {
+            return Ok(());
+        }
+        match self
+            .plan
+            .program
+            .judge_values(question.as_str(), false, &self.plan.inventory)
+        {
+            Some(found) => self.refuse(context, &found.code, found.message, found.help),
+            None => Ok(()),
         }
     }
 

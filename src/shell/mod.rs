@@ -61,7 +61,7 @@ pub(crate) use letters::LookAlike;
 pub(crate) use looking::{is_complete, is_known_program, only_looks};
 pub(crate) use losses::{comes_apart, find_losses, is_pipe, take_warnings};
 pub(crate) use pipefail::has_lossy_pipe;
-pub(crate) use position::{has_misleading_quotes, place_values, reads_program};
+pub(crate) use position::{has_misleading_quotes, place_values, reads_program, sh_reads_program};
 pub use power::find_power_command;
 pub(crate) use power::{is_elsewhere, reboots_now, takes_down};
 pub(crate) use programs::{ProgramCall, find_program_calls};

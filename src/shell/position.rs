@@ -183,6 +183,14 @@ pub(crate) fn reads_program(text: &CommandText) -> bool {
     })
 }
 
+/// Whether that shell is `sh`.
+pub(crate) fn sh_reads_program(text: &CommandText) -> bool {
+    let commands = read_command(text).commands;
+    commands
+        .iter()
+        .any(|it| matches!(behind(&it.words)[..], [WrappedCommand::Input(super::Dialect::Sh)]))
+}
+
 fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> {
     let mut found = Vec::new();
     let is_cd = matches!(program_name(statement, source).as_deref(), Some("cd" | "pushd"));

@@ -67,6 +67,8 @@ pub struct CommandLine {
     pub(crate) echo: Echo,
     /// Whether the user wrote it, and not a standard module.
     pub(crate) is_own: bool,
+    /// Whether a value of type `command` is a part of it.
+    pub(crate) has_given_command: bool,
     /// Whether it is a `run` inside an expression, which a dry run must not take for a probe.
     pub(crate) is_inline_run: bool,
 }
@@ -151,6 +153,7 @@ impl CommandLine {
             may_need_bash: false,
             echo: Echo::Own,
             is_own: false,
+            has_given_command: false,
             is_inline_run: false,
         }
     }

@@ -3195,26 +3195,71 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
 
 #[test]
 fn what_is_read_is_right_or_stops_the_step() {
-    let mut wrong = Vec::new();
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        let values = VALUES.iter().map(|&(output, value, saved)| {
-            let name = if value.contains("let w") { "w0" } else { "w" };
-            let block = format!("let v = probe \"cat value\"\nlet {name} = {value}\nrun \"save $w\"");
-            (output, format!("locally <\n{block}\n>"), saved)
-        });
-        let runbooks = RUNBOOKS
-            .iter()
-            .map(|&(runbook, saved)| ("", runbook.to_owned(), saved));
-        for (output, runbook, saved) in values.chain(runbooks) {
+    let values = VALUES.iter().map(|&(output, value, saved)| {
+        let name = if value.contains("let w") { "w0" } else { "w" };
+        let block = format!("let v = probe \"cat value\"\nlet {name} = {value}\nrun \"save $w\"");
+        (output, format!("locally <\n{block}\n>"), saved)
+    });
+    assert_saves(&Vec::from_iter(values));
+}
+
+#[test]
+fn what_a_runbook_saves_is_right_or_it_stops() {
+    let runbooks = RUNBOOKS
+        .iter()
+        .map(|&(runbook, saved)| ("", runbook.to_owned(), saved));
+    assert_saves(&Vec::from_iter(runbooks));
+}
+
+/// Each row has what the file `value` holds, a runbook, and what that saves unless it must stop.
+fn assert_saves(rows: &[(&str, String, Option<&str>)]) {
+    let try_all = |way| {
+        let (host, mut wrong) = (Host::new("dash", way), Vec::new());
+        for (output, runbook, saved) in rows {
             host.write("value", output);
-            let ran = host.run_whole(&runbook, &[]);
+            let ran = host.run_whole(runbook, &[]);
             let codes: &[i32] = if saved.is_some() { &[0] } else { &[1, 4] };
-            if host.take("saved").as_deref() != saved || !codes.contains(&ran.status.code().unwrap_or(-1)) {
-                wrong.push(format!("{:?} {runbook}: {}", host.way, told(&ran)));
+            if host.take("saved").as_deref() != *saved || !codes.contains(&ran.status.code().unwrap_or(-1)) {
+                wrong.push(format!("{way:?} {output} {runbook}: {}", told(&ran)));
             }
         }
+        assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    };
+    std::thread::scope(|scope| {
+        scope.spawn(|| try_all(Way::Run));
+        try_all(Way::Script);
+    });
+}
+
+#[test]
+fn template_takes_no_start_of_a_longer_name() {
+    let mut rows = Vec::new();
+    for (template, text, longer) in [
+        (
+            "db{n: int}.sql",
+            "db2.sql",
+            &[".part", ".1", "ite", "~", "-old"][..],
+        ),
+        ("{n}.conf", "2.conf", &[".disabled", "ig", "s"]),
+        ("{n: int} /srv/app", "2 /srv/app", &[".old", "le", "/a"]),
+        ("{n: int} shop.com", "2 shop.com", &[".au", "pany"]),
+        ("{n} Ready", "2 Ready", &[",SchedulingDisabled"]),
+        ("osd.{n: int} up", "osd.2 up", &["grading", ",laggy"]),
+    ] {
+        let runbook =
+            format!(r#"locally < let w = probe "cat value" | match "{template}" | get n; run "save $w" >"#);
+        for end in longer.iter().chain(&["", ".", ", x"]) {
+            rows.push((
+                format!("{text}{end}"),
+                runbook.clone(),
+                (!longer.contains(end)).then_some("[2]"),
+            ));
+        }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert_saves(&Vec::from_iter(
+        rows.iter()
+            .map(|(text, runbook, saved)| (text.as_str(), runbook.clone(), *saved)),
+    ));
 }
 
 #[test]
@@ -5051,6 +5096,22 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"verb v(c: command) < run "sh" input="$c" >; on a < v "fine &>log" >"#,
+        r#"verb v(c: command) < run "bash" input="$c" >; on a < v "fine &>log" >"#,
+    ),
+    (
+        r#"on a < run "sudo sh" input="mkdir {x,y}" >"#,
+        r#"on a < run "sudo bash" input="mkdir {x,y}" >"#,
+    ),
+    (
+        r#"verb v(c: command) < run "X=$c fine" >; on a < v "ls x" >"#,
+        r#"verb v(c: string) < run "X=$c fine" >; on a < v "ls x" >"#,
+    ),
+    (
+        r#"on a < show (probe "id" | json | each (a)) >"#,
+        r#"on a < show (probe "id" | json | each $it.a) >"#,
+    ),
+    (
         r#"let s = web; let set = "to=$s"; on a < run "cat >f" input="$set\n" >"#,
         r#"let s = web; let set = "$s"; on a < run "cat >f" input="to=$set\n" >"#,
     ),
@@ -5786,6 +5847,37 @@ fn command_of_several_parts_is_no_argument_in_silence() {
             let runbook = format!("verb v(c: command) < run \"{place}\" >; on a < v \"{command}\" >");
             let findings = host.findings_of_whole(&runbook);
             assert_eq!(findings.contains(&"misleading".to_owned()), warns, "{runbook}");
+        }
+    }
+}
+
+#[test]
+fn passed_command_makes_no_change_in_a_dry_run() {
+    let host = Host::new("dash", Way::Run);
+    for question in [
+        r#"run "true" preview="$c""#,
+        r#"run "true" preview=$c"#,
+        r#"if (succeeds "cd . && $c") < note "yes" >"#,
+        r#"let d = $c; show (probe $d | lines)"#,
+        "probe $c",
+    ] {
+        for way in [
+            "verb v(c: command) < ASK >; on a < v CODE >",
+            "verb v(c: command = CODE) < ASK >; on a < v >",
+            "verb u(e: command) < v $e >; verb v(c: command) < ASK >; on a < u CODE >",
+            r#"verb v(c: command) < ASK >; verb w(e: command) < v "nice $e" >; on a < w CODE >"#,
+            "verb v(all: command...) < for c in $all < ASK > >; on a < v [CODE] >",
+            "param p: command = CODE; verb v(c: command) < ASK >; on a < v $p >",
+        ] {
+            for (code, changes) in [(r#""rm kept""#, true), (r#""ls kept""#, false)] {
+                let runbook = way.replace("ASK", question).replace("CODE", code);
+                assert_eq!(!host.findings_of_whole(&runbook).is_empty(), changes, "{runbook}");
+                host.write("kept", "");
+                host.write("it.runbook", &runbook);
+                let ran = host.finish(crate::support::program(), &["run", "it.runbook", "--dry-run"]);
+                assert!(host.file("kept").exists(), "{runbook}");
+                assert_eq!(ran.status.success(), !changes, "{runbook}: {}", told(&ran));
+            }
         }
     }
 }

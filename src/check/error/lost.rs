@@ -7,7 +7,7 @@ use crate::diagnostic::Span;
 use crate::shell::LossKind;
 
 /// How a command is used, which decides which lost statuses matter.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub(in crate::check) struct Usage {
     /// Whether the runbook goes on if the command says no: under `not`, or with `ok=`.
     pub accepts_no: bool,

@@ -90,6 +90,18 @@ impl Misreading {
                 "this command becomes an argument, but the host's own shell acts on its `&&`, `||`, `|`, `;` or `>`",
                 "pass it as `input=`, to `docker exec -i NAME sh` or to `cat >>FILE`",
             ),
+            Self::ChangeInQuestion => (
+                "this command makes changes, but it ends up in a `probe`, `succeeds` or `preview`, which must only read",
+                "give it only to `run`, and ask with a second command",
+            ),
+            Self::AssignedCommand => (
+                "this command follows `NAME=`, so the shell assigns its first word and runs the rest",
+                "give it the type `string`; for its output, write `NAME=\\$($code)`",
+            ),
+            Self::BashForSh => (
+                "this command is written for bash, but it becomes the input of `sh`, which may be dash",
+                "send it to `bash`, as in `run \"bash\" input=\"$code\"`",
+            ),
             Self::WrappedPipe => (
                 "this command is a pipe, and a wrapper such as `sudo` or `timeout` gets only its first part",
                 "give the whole of it to a shell, as in `run \"sudo sh\" input=\"$code\"`",
@@ -323,7 +335,7 @@ impl Misreading {
                 "add `| lines`, or declare the fact without `...`",
             ),
             Self::FactAsColumn => (
-                "if no row has this key, the name means the fact or group, and every row gets the same answer",
+                "if no row has this key, the name means the fact, group or node, and every row gets the same answer",
                 "write the key as `$it.NAME`",
             ),
             Self::ExpandedTooEarly => (
