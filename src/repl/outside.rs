@@ -11,6 +11,8 @@ use super::words::split_words;
 use crate::driver::write_now;
 use crate::project::read_limit;
 use crate::shell::expands_outer;
+use crate::shell::text_for_shell;
+use crate::value::CommandLine;
 
 impl Conversation {
     /// Runs a runbook as `quorate run` does. On real nodes it has a journal of its own, so that it can be resumed.
@@ -133,7 +135,14 @@ impl Conversation {
             return Err("write `!COMMAND` to run a command on this machine".to_owned());
         }
         self.refuse_values(text)?;
-        let ended = Command::new("sh").args(["-c", text]).status();
+        if text.split(' ').next() == Some("cd") && !text.contains([';', '&']) {
+            return Err("each `!` starts a new shell; write `!cd FOLDER && COMMAND`".to_owned());
+        }
+        let mut command = CommandLine::from_quoted(text);
+        command.may_need_bash = true;
+        let ended = Command::new("sh")
+            .args(["-c", &text_for_shell(&command)])
+            .status();
         match ended.map_err(|error| format!("cannot start a shell: {error}"))? {
             status if status.success() => {}
             status => say!("{status}"),

@@ -589,6 +589,15 @@ fn a_terminal_that_is_gone_ends_the_session_in_good_order() {
 }
 
 #[test]
+fn local_command_with_bash_syntax_runs_in_bash() {
+    let folder = TempDir::new().expect("a folder");
+    let mut terminal = start_on_local_node(folder.path());
+    type_lines(&mut terminal, ["!touch {x,y}", ":quit"].into_iter());
+    terminal.end();
+    assert!(folder.path().join("y").exists());
+}
+
+#[test]
 fn a_value_of_an_earlier_line_is_doubted_as_in_a_runbook() {
     let folder = TempDir::new().expect("a folder");
     let mut terminal = start_on_local_node(folder.path());
