@@ -19,7 +19,7 @@ use super::fate::{Fate, LossKind, Site};
 use super::hoisting::hoistable;
 use super::interpreter::{interpreter_test, may_be_own_script, script_test};
 use super::outcome::{
-    compares_numbers, is_bash_test, looks_for_program, may_fail, may_fail_in_pipe, may_misprint, opened_file,
+    is_bash_test, is_strict_test, looks_for_program, may_fail, may_fail_in_pipe, may_misprint, opened_file,
     tells_trouble_from_no,
 };
 use super::pipefail::{Wrapping, doubts_answer, is_one_command, pipe_checks, reads_last_argument};
@@ -349,7 +349,7 @@ impl Rewriter<'_> {
         let mut after = match (is_watched, runs_more && !statement.negated) {
             (false, _) => "; }".to_owned(),
             _ if is_cd => format!(" || _q 126 {what}; }}"),
-            _ if compares_numbers(statement, text)
+            _ if is_strict_test(statement, text)
                 || (site.is_denied && tells_trouble_from_no(statement, text)) =>
             {
                 format!(" || _q $(($? > 1 ? 126 : 1)) {what}{lost}; }}")

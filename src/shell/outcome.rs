@@ -46,14 +46,19 @@ const TESTS: [&str; 15] = [
 
 const NUMERIC_TESTS: [&str; 6] = ["-eq", "-ne", "-gt", "-ge", "-lt", "-le"];
 
-/// Whether this is a `[` that compares numbers, and so ends with 2 for anything else. With a redirection, the author
-/// expects that.
-pub(super) fn compares_numbers(statement: &Stmt, source: &str) -> bool {
-    matches!(program_name(statement, source).as_deref(), Some("[" | "test"))
-        && statement.redirects.is_empty()
-        && written_arguments(statement, source)
-            .iter()
-            .any(|it| NUMERIC_TESTS.contains(it))
+/// Whether this is a `[` whose status 2 is never meant as a no: it has compared what is no number, or has got several
+/// files for one. With a redirection, the author expects that.
+pub(super) fn is_strict_test(statement: &Stmt, source: &str) -> bool {
+    const OF_ONE_WORD: [&str; 9] = ["-d", "-e", "-f", "-L", "-n", "-r", "-s", "-w", "-x"];
+    if !matches!(program_name(statement, source).as_deref(), Some("[" | "test"))
+        || !statement.redirects.is_empty()
+    {
+        return false;
+    }
+    let arguments = written_arguments(statement, source);
+    let has = |operators: &[&str]| arguments.iter().any(|it| operators.contains(it));
+    // `[ -n "$a" -a $a = b ]` relies on the error.
+    has(&NUMERIC_TESTS) || (has(&OF_ONE_WORD) && !has(&["-a", "-o", "=", "==", "!="]))
 }
 
 /// Whether a program says no with 1, and reports trouble with anything higher. With `-s` or a redirection of its

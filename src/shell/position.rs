@@ -305,10 +305,12 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             placement.needs_one_line |= (is_file && role == WordRole::Argument)
                 || (role == WordRole::Target && !source.contains("<<<"));
             // The format is meant for each line, as in `printf 'server %s;\n'`.
-            placement.needs_one_line |= program == "printf"
+            let is_line = program == "printf"
                 && role == WordRole::Argument
                 && arguments.first().is_some_and(|it| LINE_FORMAT.is_match(it))
                 && is_saved(statement, source);
+            placement.needs_one_line |= is_line;
+            placement.needs_item |= is_line && !arguments[0].contains("=%s\\n");
             if is_echo && role == WordRole::Argument {
                 placement.echo = Echo::Plain;
             }

@@ -7,7 +7,7 @@ use shuck_ast::{Command, Stmt};
 
 use super::is_mark;
 use super::outcome::wrapped_program;
-use super::tree::{assignments, has_option, is_pipe, program_name, written_arguments};
+use super::tree::{assignments, has_option, is_pipe, program_name, with_inner, written_arguments};
 
 /// A variable that is all of the last name in a path. Expanding it once more changes nothing.
 static LAST_NAME: LazyLock<Regex> = LazyLock::new(|| {
@@ -18,6 +18,14 @@ static LAST_NAME: LazyLock<Regex> = LazyLock::new(|| {
 /// A variable, and a substitution that is empty if its argument is.
 static EXPANSION: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\$\((?:basename|echo) (\p{Co})\)|\$\{(\w+)\}").expect("it is tested"));
+
+/// A format whose last name is all one field.
+static LAST_FIELD: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r#"/%s/?(\\+[n0]| )?['"]?$"#).expect("it is tested"));
+
+/// A folder that `sed` or `awk` puts before each line.
+static ADDED_FOLDER: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r#"s\W\^\W.*/[|#,@:!/]|/&|/" *\$|/%s"#).expect("it is tested"));
 
 pub(super) fn removes_folders(statement: &Stmt, source: &str) -> bool {
     let arguments = written_arguments(statement, source);
@@ -66,15 +74,8 @@ pub(super) fn find_removed_values(statements: &[(&Stmt, bool)], source: &str) ->
                 names.extend(path.split('/').filter(|it| it.chars().all(is_mark)));
             }
         }
-        if let (Some("printf"), [format, .., last]) =
-            (program_name(statement, source).as_deref(), &arguments[..])
-            && format
-                .trim_end_matches(['\'', '"'])
-                .trim_end_matches("\\n")
-                .ends_with("/%s")
-            && source[..statement.span.start.offset()].ends_with("$(")
-        {
-            names.extend(last.chars().filter(|_| last.chars().all(is_mark)));
+        if source[..statement.span.start.offset()].ends_with("$(") {
+            names.push_str(printed_after_folder(statement, source));
         }
         for added in assignments(statement) {
             let (name, value) = added.span.slice(source).split_once("+=").unwrap_or_default();
@@ -82,18 +83,47 @@ pub(super) fn find_removed_values(statements: &[(&Stmt, bool)], source: &str) ->
                 names.push_str(value);
             }
         }
-        // Without `-0`, `xargs` skips an empty name.
         if let Command::Binary(pipe) = &statement.command
             && is_pipe(pipe.op)
-            && program_name(&pipe.left, source).as_deref() == Some("printf")
-            && removes_folders(&pipe.right, source)
-            && written_arguments(&pipe.right, source).contains(&"-0")
-            && pipe.right.span.slice(source).contains('/')
+            && with_inner(&pipe.right)
+                .iter()
+                .any(|it| removes_folders(it, source))
         {
-            names.push_str(pipe.left.span.slice(source));
+            names += &piped_names(&pipe.left, &pipe.right, source);
         }
     }
     names.chars().filter(|it| is_mark(*it)).collect()
+}
+
+/// The value in `printf 'old/%s' VALUE`.
+fn printed_after_folder<'s>(statement: &Stmt, source: &'s str) -> &'s str {
+    match (
+        program_name(statement, source).as_deref(),
+        &written_arguments(statement, source)[..],
+    ) {
+        (Some("printf"), [format, .., last]) if LAST_FIELD.is_match(format) && last.chars().all(is_mark) => {
+            last
+        }
+        _ => "",
+    }
+}
+
+/// The printed values that get a folder before them on their way through a pipe.
+fn piped_names(producer: &Stmt, remover: &Stmt, source: &str) -> String {
+    // Without `-0`, `xargs` skips an empty name.
+    let mut gets_folder =
+        written_arguments(remover, source).contains(&"-0") && remover.span.slice(source).contains('/');
+    let (mut names, mut printed) = (String::new(), String::new());
+    for part in with_inner(producer) {
+        let arguments = written_arguments(part, source).concat();
+        match program_name(part, source).as_deref() {
+            Some("echo" | "printf") => printed += &arguments,
+            Some("sed" | "awk") => gets_folder |= ADDED_FOLDER.is_match(&arguments),
+            _ => {}
+        }
+        names += printed_after_folder(part, source);
+    }
+    if gets_folder { printed } else { names }
 }
 
 /// Whether the text gives a variable a value that ends with a slash.

@@ -12,8 +12,10 @@ use super::variables::loop_variables;
 
 /// A variable and a value on the two sides of `=` or `!=`, in a test without its double quotes.
 static COMPARISON: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"^(?:\[+|test) x?(?:\$\S+ [=!]?= x?\p{Co}|\p{Co} [=!]?= x?\$\S+)(?: |$)")
-        .expect("it is tested")
+    Regex::new(
+        r"^(?:\[+|test) x?(?:\$(?:\([^)]*\)|\S+) [=!]?= x?\p{Co}|\p{Co} [=!]?= x?\$(?:\([^)]*\)|\S+))(?: |$)",
+    )
+    .expect("it is tested")
 });
 
 /// With such a test, the author expects an empty value.
