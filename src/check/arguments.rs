@@ -324,9 +324,6 @@ impl Checker<'_, '_> {
         };
         self.scope.flow.arguments.push((parameter.span, argument));
         let usage = self.scope.origins.get(&parameter.span).copied();
-        if usage == Some(Origin::SentAmount) && origin(value, &self.scope) == Some(Origin::ComputedUnit) {
-            self.warn_misleading(Misreading::ComputedUnit, value.span);
-        }
         super::text_edges::note_passed_edges(self, value, parameter.span);
         super::traced_values::note_argument(self, value, parameter);
         super::removed_paths::note_argument(self, value, parameter.span);

@@ -237,7 +237,9 @@ impl Checker<'_, '_> {
             .any(|it| matches!(it, Expression::Name(_)));
         if matches!(self.rows.last(), Some(RowNames::Open))
             && has_name
-            && !uses_row(condition, &|name| self.is_column(name))
+            && !uses_row(condition, &|name| {
+                self.is_column(name) && self.inventory.find(name).is_none()
+            })
         {
             self.warn_misleading(Misreading::FactAsColumn, condition.span);
         }
@@ -470,15 +472,15 @@ impl Checker<'_, '_> {
         let Some(binding) = self.scope.get(&variable.name.node) else {
             return;
         };
-        let (role, provenance, declared) = (binding.role, binding.provenance, binding.span);
+        let (provenance, declared) = (binding.provenance, binding.span);
         placement.refuses_mask = provenance == Provenance::Measured
             && matches!(kind, Type::String | Type::Path | Type::Any | Type::List(_))
             && self.masks_output();
         if placement.may_lose_unit {
-            if role == Role::Parameter && matches!(kind, Type::Size | Type::Duration) {
-                self.scope.origins.insert(declared, Origin::SentAmount);
-            } else if self.scope.origins.get(&declared) == Some(&Origin::ComputedUnit) {
+            if self.scope.origins.get(&declared) == Some(&Origin::ComputedUnit) {
                 self.warn_misleading(Misreading::ComputedUnit, at);
+            } else if variable.fields.is_empty() || matches!(kind, Type::Size | Type::Duration) {
+                super::traced_values::note_name_use(self, super::value_flow::Use::Amount, declared);
             }
         }
         // The run stops for one measured name, and `misread_value` sees those that are written out.

@@ -28,8 +28,6 @@ pub(super) enum Origin {
     Trimmed,
     /// A size or duration whose unit quorate chooses.
     ComputedUnit,
-    /// A size or duration that is a parameter, and that a program gets.
-    SentAmount,
     /// A list parameter that, if empty, may make a command apply to everything.
     MayWiden,
     /// A parameter of type `nodes` that a `for` goes through.

@@ -30,6 +30,12 @@ fn contents_of(checker: &Checker<'_, '_>, written: &Spanned<Expression>) -> Vec<
         Expression::Group(inner) => contents_of(checker, inner),
         Expression::List(items) => items.iter().flat_map(|it| contents_of(checker, it)).collect(),
         Expression::Variable(variable) if variable.fields.is_empty() => one(ContentKind::Name, written.span),
+        Expression::Row(cells) => {
+            let contents = cells.iter().flat_map(|(_, it)| contents_of(checker, it));
+            contents
+                .filter(|it| matches!(it.kind, ContentKind::ComputedUnit))
+                .collect()
+        }
         Expression::Name(_) => one(ContentKind::Name, written.span),
         Expression::Call { name, .. } => one(ContentKind::Name, name.span),
         Expression::Locally(body) => contents_of_block(body),
@@ -140,14 +146,18 @@ pub(super) fn note_truth_test(
 ) {
     let misreading = misread_value(placement, (&Type::Bool, true, false), &[], command);
     if matches!(misreading, Some(Misreading::BoolAsYes)) {
-        let content = Content::new(ContentKind::Declared(declared), declared);
-        checker
-            .scope
-            .flow
-            .traces
-            .uses
-            .push((Use::Truth, declared, vec![content]));
+        note_name_use(checker, Use::Truth, declared);
     }
+}
+
+pub(super) fn note_name_use(checker: &mut Checker<'_, '_>, place: Use, declared: Span) {
+    let content = Content::new(ContentKind::Declared(declared), declared);
+    checker
+        .scope
+        .flow
+        .traces
+        .uses
+        .push((place, declared, vec![content]));
 }
 
 pub(super) fn judge_uses(checker: &mut Checker<'_, '_>) {
@@ -191,6 +201,8 @@ fn judge_content(checker: &mut Checker<'_, '_>, place: Use, content: Content, at
         (Use::Input | Use::Message, ContentKind::ComputedUnit) if !content.is_prose => {
             Some(Misreading::ComputedUnit)
         }
+        (Use::Amount, ContentKind::ComputedUnit) if is_whole => Some(Misreading::ComputedUnit),
+        (Use::Amount, _) => None,
         (Use::Truth, ContentKind::Truth) if is_whole => Some(Misreading::BoolAsYes),
         (_, ContentKind::Literal(text)) => {
             // `[:digit:]` may be a part of a class.

@@ -252,6 +252,11 @@ impl Checker<'_, '_> {
                     self.report_unknown_node(text, at);
                 }
             }
+            Type::List(inner) if **inner == Type::Command => self.findings.push(CommandError::NotCommand {
+                given: format!("`{text}`"),
+                at,
+                help: format!("pass the commands as one list: [\"{text}\" …]"),
+            }),
             Type::List(inner) => self.read_constant(text, inner, what, at),
             Type::Command => self.findings.push(CommandError::NotCommand {
                 given: format!("`{text}`"),

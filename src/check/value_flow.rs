@@ -177,6 +177,8 @@ pub(super) enum Use {
     /// It is compared with a node.
     NodeName,
     OutputFile,
+    /// A program gets it, and reads its unit in its own way.
+    Amount,
     /// The command expects `true` or `false`.
     Truth,
 }
