@@ -1,7 +1,5 @@
 use std::cmp::Ordering;
-use std::sync::{Arc, LazyLock};
-
-use regex::Regex;
+use std::sync::Arc;
 
 use super::foreign_amount::may_be_amount;
 use super::text_index::unpadded;
@@ -13,12 +11,10 @@ use crate::messages;
 use crate::syntax::CompareOperator;
 use crate::value::{
     Reading, Truth, Type, Value, bare_text, has_mask, is_local_date, readings, text_of, two_readings,
-    unmasked_forms,
+    unmasked_forms, visible_text,
 };
 
 use CompareOperator::{AtLeast, AtMost, In, Is, IsNot, LessThan, Matches, MoreThan, NotIn};
-
-static COLOUR: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\x1b\[[0-9;]*m").expect("it is tested"));
 
 impl Context<'_> {
     /// Compares two values; what is unknown on either side makes the answer unknown.
@@ -124,8 +120,7 @@ impl Context<'_> {
         }
         let node = self.inventory.find(text);
         for word in words.iter().filter(|it| !it.is_empty()) {
-            if COLOUR
-                .replace_all(text, "")
+            if visible_text(text)
                 .split('\n')
                 .any(|line| line.trim().eq_ignore_ascii_case(word))
             {
@@ -216,9 +211,9 @@ impl Context<'_> {
             if let Some(bare) = text_of(text)
                 .map(|it| bare_text(it))
                 .filter(|it| *it != text.to_string())
-                && self.equal(&Value::text(bare), other) != Truth::No
+                && self.equal(&Value::text(&*bare), other) != Truth::No
             {
-                return Truth::Unknown(messages::differs_in_wrapping(&show_line(bare)).into());
+                return Truth::Unknown(messages::differs_in_wrapping(&show_line(&bare)).into());
             }
             // JSON has numbers without their units.
             let lacks_unit = matches!(text.kind(), Type::Int | Type::Number)
@@ -293,7 +288,7 @@ impl Context<'_> {
 
     fn contained(&self, left: &Value, right: &Value, at: Span) -> Result<Truth, Stop> {
         if let (Value::Text(text), Value::List(values)) = (left, right)
-            && bare_text(text) == &**text
+            && bare_text(text) == **text
             && truth_of(text).is_none()
             && !text.contains(char::REPLACEMENT_CHARACTER)
             && !has_mask(text)
@@ -346,7 +341,7 @@ fn equal_texts(left: &str, right: &str) -> Truth {
         && !is_return(left, right)
         && !is_return(right, left)
     {
-        return Truth::Unknown(messages::differs_in_wrapping(&show_line(bare_text(left))).into());
+        return Truth::Unknown(messages::differs_in_wrapping(&show_line(&bare_text(left))).into());
     }
     let hides = |one: &str, two: &str| {
         unmasked_forms(one)
@@ -530,6 +525,16 @@ fn matches_expression(left: &Value, right: &Value, doubts_anchors: bool, at: Spa
         .map(|line| line.strip_suffix('\r').unwrap_or(line));
     if doubts_anchors && !is_explicit && lines.any(|line| !line.is_empty() && compiled.is_match(line)) {
         return Ok(Truth::Unknown(messages::matches_a_line(expression).into()));
+    }
+    let shown = visible_text(&text);
+    if doubts_anchors
+        && !is_explicit
+        && shown != text
+        && shown
+            .lines()
+            .any(|line| !line.is_empty() && compiled.is_match(line))
+    {
+        return Ok(Truth::Unknown(messages::matches_on_screen(expression).into()));
     }
     Ok(Truth::No)
 }

@@ -146,7 +146,7 @@ pub enum EvaluateError {
     #[error("{}", messages::needs_node(what))]
     #[diagnostic(
         code(evaluate::needs_node),
-        help("put it inside `on NODES < … >` or `locally < … >`")
+        help("put it inside `on NODES < … >`; a plain command may also run in `locally < … >`")
     )]
     NeedsNode {
         /// What needs one.

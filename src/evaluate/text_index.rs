@@ -29,7 +29,7 @@ impl TextIndexes {
         let at = indexes.iter().position(|(known, ..)| Arc::ptr_eq(known, list));
         if at.is_none() {
             let texts = list.iter().map(|value| match value {
-                Value::Text(text) if bare_text(text) == &**text && !has_mask(text) => Some(text.clone()),
+                Value::Text(text) if bare_text(text) == **text && !has_mask(text) => Some(text.clone()),
                 _ => None,
             });
             indexes.truncate(MOST_KEPT - 1);

@@ -14,7 +14,11 @@ pub(super) fn is_joined(mut outwards: impl Iterator<Item = char>) -> bool {
 pub(super) fn begins_inside_word(before: &str, head: &str) -> bool {
     let is_joined = is_joined(before.chars().rev());
     if head.starts_with(|it: char| it.is_ascii_alphabetic()) {
-        return is_joined || before.ends_with(|it: char| it.is_ascii_alphabetic());
+        return is_joined
+            || before
+                .strip_suffix('+')
+                .unwrap_or(before)
+                .ends_with(|it: char| it.is_ascii_alphabetic());
     }
     if head.starts_with(|it: char| it.is_ascii_digit()) {
         return is_joined || goes_on_before(before);
@@ -32,8 +36,12 @@ pub(super) fn begins_inside_word(before: &str, head: &str) -> bool {
 /// short, as in `5 sec`, and any word may have an ending such as `s`. The number in a name, such as `osd.5`, has no unit.
 pub(super) fn ends_inside_word(before: &str, tail: &str, after: &str, follows_text: bool) -> bool {
     /// The end of a template, and what would carry it on.
-    static CONTINUATIONS: LazyLock<[[Regex; 2]; 7]> = LazyLock::new(|| {
+    static CONTINUATIONS: LazyLock<[[Regex; 2]; 9]> = LazyLock::new(|| {
         [
+            // Minutes, and milliseconds or months
+            [r"^ ?m$", r"^(s|o|illi|icro)"],
+            // active+clean and active+clean+inconsistent
+            [r"[A-Za-z]$", r"^[+][A-Za-z]"],
             // node1 and node11
             [r"[0-9]$", r"^[A-Za-z0-9]"],
             // 0 and 0.75, but not the start of a version or an address
@@ -49,9 +57,9 @@ pub(super) fn ends_inside_word(before: &str, tail: &str, after: &str, follows_te
             ],
             // .conf and .conf.old or .config
             [r"[.][A-Za-z][A-Za-z0-9]*$", r"^([.][A-Za-z0-9]|[A-Za-z~])"],
-            // `on web` and `on webcache`
+            // `on web` and `on webcache`, or a word that begins other words, as in `inactive`
             [
-                r"[A-Za-z0-9].*[ \t=:][A-Za-z]+$",
+                r"([A-Za-z0-9].*[ \t=:][A-Za-z]+| (in|out|up|down|on|no))$",
                 r"^([^eds]|e[^ds]|e?[ds][A-Za-z])",
             ],
         ]
@@ -61,6 +69,12 @@ pub(super) fn ends_inside_word(before: &str, tail: &str, after: &str, follows_te
         return false;
     }
     let [others @ .., [phrase, beyond_plural]] = &*CONTINUATIONS;
+    if others
+        .iter()
+        .any(|[end, more]| end.is_match(tail) && more.is_match(after))
+    {
+        return true;
+    }
     let stem = tail.trim_end_matches(|it: char| it.is_ascii_alphabetic());
     let word = &tail[stem.len()..];
     let stands_alone = !word.is_empty() && stem.ends_with([' ', '\t', '=', ':']);
@@ -71,18 +85,23 @@ pub(super) fn ends_inside_word(before: &str, tail: &str, after: &str, follows_te
     if stands_alone && after.starts_with(|it: char| it.is_ascii_alphabetic()) {
         return follows_text || ((follows_name || phrase.is_match(tail)) && beyond_plural.is_match(after));
     }
-    if stands_alone && (follows_text || follows_name) && after.starts_with(',') {
-        return goes_on_after_sign(word, after);
-    }
-    others
-        .iter()
-        .any(|[end, more]| end.is_match(tail) && more.is_match(after))
+    let is_qualified = match after.strip_prefix([':', '/']) {
+        Some(rest) => rest.starts_with(|it: char| it.is_ascii_alphabetic()),
+        None => after.starts_with(',') && goes_on_after_sign(word, after),
+    };
+    stands_alone && (follows_text || follows_name) && is_qualified
 }
 
-/// Whether a template ends with a word that has a number in the text. `eth` is meant for `eth0`, but `sda` not for `sda1`.
+/// Whether a template ends with a word that has a number or one more letter in the text. `eth` is meant for `eth0`, but
+/// `sda` not for `sda1` or `sdaa`.
 pub(super) fn is_numbered(tail: &str, after: &str) -> bool {
     let stem = tail.trim_end_matches(|it: char| it.is_ascii_alphabetic());
-    !stem.is_empty() && stem.len() < tail.len() && after.starts_with(|it: char| it.is_ascii_digit())
+    let has_suffix = match after.as_bytes() {
+        [b'0'..=b'9', ..] => true,
+        [b'a'..=b'r' | b't'..=b'z', rest @ ..] => !rest.first().is_some_and(u8::is_ascii_alphabetic),
+        _ => false,
+    };
+    !stem.is_empty() && stem.len() < tail.len() && has_suffix
 }
 
 /// awk writes `3.5e+09`.

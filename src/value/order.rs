@@ -2,6 +2,7 @@
 //!
 //! `runtime/awk/order.awk` does the same in an expanded script.
 
+use std::borrow::Cow;
 use std::cmp::Ordering;
 use std::sync::{Arc, LazyLock};
 
@@ -137,7 +138,31 @@ pub(crate) fn text_of(value: &Value) -> Option<&Arc<str>> {
 }
 
 /// A text without the blanks, line ends and quotes around it, which should not decide a comparison.
-pub(crate) fn bare_text(text: &str) -> &str {
+pub(crate) fn bare_text(text: &str) -> Cow<'_, str> {
+    match visible_text(text) {
+        Cow::Borrowed(text) => unwrapped(text).into(),
+        Cow::Owned(text) => unwrapped(&text).to_owned().into(),
+    }
+}
+
+/// What a terminal shows: no colour codes, no byte order mark, and nothing that a later part of its line overwrites.
+pub(crate) fn visible_text(text: &str) -> Cow<'_, str> {
+    static CODES: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"\x1b(\[[0-9;:?]*[A-Za-z]|\(B)|\x0f|\x{feff}").expect("it is tested"));
+    if !text.contains(['\x1b', '\r', '\u{feff}']) {
+        return text.into();
+    }
+    let text = CODES.replace_all(text, "");
+    let lines = text
+        .split('\n')
+        .map(|line| match line.trim_end_matches('\r').rfind('\r') {
+            Some(at) => &line[at + 1..],
+            None => line,
+        });
+    Vec::from_iter(lines).join("\n").into()
+}
+
+fn unwrapped(text: &str) -> &str {
     let mut text = text.trim_end_matches(['\r', '\n']);
     // A blank line still differs from an empty one.
     if !text.trim_ascii().is_empty() {
@@ -153,7 +178,11 @@ fn key(value: &Value, scale: Scale) -> Option<Key> {
             Scale::Letters => return Some(Key::Letters(text.clone())),
             Scale::Node => return None,
             // The WAL file `0000000100000000000000E9` has no exponent.
-            Scale::Number if text.starts_with("00") && text.contains(['e', 'E']) => return None,
+            Scale::Number
+                if matches!(text.as_bytes(), [b'0', b'0'..=b'9', ..]) && text.contains(['e', 'E']) =>
+            {
+                return None;
+            }
             Scale::Number => Type::Number,
             Scale::Version => Type::Version,
             Scale::Percent => Type::Percent,

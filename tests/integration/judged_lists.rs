@@ -160,3 +160,68 @@ fn parsed_object_does_not_pass_for_different_from_its_text() {
         assert_passes(&host, r#"require ((probe "echo {}" | json) is not "{}")"#, false);
     }
 }
+
+#[test]
+fn invisible_characters_hide_no_word_from_a_guard() {
+    for host in hosts() {
+        // As from `grep --color`, `tput` for xterm and for screen, a Windows editor and a progress line.
+        for form in [
+            "\x1b[01;31m\x1b[KWORD\x1b[m\x1b[K",
+            "\x1b[31mWORD\x1b(B\x1b[m",
+            "\x1b[1mWORD\x1b[m\x0f",
+            "\u{feff}WORD",
+            "checking\rWORD",
+        ] {
+            for word in ["failed", "ok"] {
+                host.write("states", &form.replace("WORD", word));
+                for guard in [
+                    r#"$t is not "failed""#,
+                    r#"($t | lines | where it in [failed] | count) is 0"#,
+                    "not ($t matches /^failed$/)",
+                ] {
+                    assert_passes(
+                        &host,
+                        &format!("let t = probe \"cat states\"; require ({guard})"),
+                        word == "ok",
+                    );
+                }
+            }
+        }
+        host.write("states", "lag 1\nlag \x1b[31m500\x1b[0m\n");
+        assert_passes(
+            &host,
+            r#"require ((probe "cat states" | match "lag {n: int}" | get n | max) is 1)"#,
+            false,
+        );
+    }
+}
+
+#[test]
+fn test_of_several_files_is_no_answer() {
+    for (_, host) in Host::all() {
+        for passes in [true, false] {
+            assert_passes(&host, r#"require (succeeds "! [ -e *.lock ]")"#, passes);
+            assert_passes(&host, r#"run "if test -f *.lock; then false; fi""#, passes);
+            host.write("1.lock", "");
+            host.write("2.lock", "");
+        }
+    }
+}
+
+#[test]
+fn empty_list_is_not_printed_as_an_item() {
+    for host in hosts() {
+        for step in [
+            r"printf './old/%s\\n' $l | xargs -r rm -rf",
+            r"printf './old/%s\\0' $t | xargs -0 rm -rf",
+            r"echo $t | sed 's|^|./old/|' | xargs -r rm -rf",
+            r"for f in ./old/*; do [ \$(basename \$f) = $t ] || rm -rf \$f || exit; done",
+            r"printf 'server %s;\\n' $l >log",
+        ] {
+            for name in ["", "x"] {
+                let block = format!("let t = probe \"echo {name}\"; let l = $t | lines; run \"{step}\"");
+                assert_passes(&host, &block, !name.is_empty());
+            }
+        }
+    }
+}

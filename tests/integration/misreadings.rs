@@ -3243,7 +3243,15 @@ fn template_takes_no_start_of_a_longer_name() {
         ("{n}.conf", "2.conf", &[".disabled", "ig", "s"]),
         ("{n: int} /srv/app", "2 /srv/app", &[".old", "le", "/a"]),
         ("{n: int} shop.com", "2 shop.com", &[".au", "pany"]),
-        ("{n} Ready", "2 Ready", &[",SchedulingDisabled"]),
+        (
+            "{n} Ready",
+            "2 Ready",
+            &[",SchedulingDisabled", ":replay", "/down"],
+        ),
+        ("{n: int} active+clean", "2 active+clean", &["+inconsistent"]),
+        ("{n: int}m", "2m", &["s", "onths"]),
+        ("{n: int} in", "2 in", &["active"]),
+        ("{n: int} sda", "2 sda", &["\n3 sdaa"]),
         ("osd.{n: int} up", "osd.2 up", &["grading", ",laggy"]),
     ] {
         let runbook =
@@ -5095,6 +5103,18 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"verb v(x: string) < run "truncate -s $x f" >; on a < let d = 512KB * 2; v "$d" >"#,
+        r#"verb v(x: string) < run "truncate -s $x f" >; on a < v "1M" >"#,
+    ),
+    (
+        r#"on a < let r = row s=(512KB * 2); run "truncate -s ${r.s} f" >"#,
+        r#"on a < let r = row s=512KB; run "truncate -s ${r.s} f" >"#,
+    ),
+    (
+        r#"on a < let d = 512KB * 2; for s in [$d] < run "truncate -s $s f" > >"#,
+        r#"on a < let d = 512KB; for s in [$d] < run "truncate -s $s f" > >"#,
+    ),
     (
         r#"verb v(c: command) < run "sh" input="$c" >; on a < v "fine &>log" >"#,
         r#"verb v(c: command) < run "bash" input="$c" >; on a < v "fine &>log" >"#,

@@ -26,7 +26,7 @@ function rows_of_matches(text, written,    at, end, count, found, dotted, number
         found[++count] = matched_row(in_word(at, end))
         gap[count] = substr(text, searched + 1, at - searched - 1)
         searched = end - 1
-        if (written ~ /[^A-Za-z}][A-Za-z]+$/ && substr(match_text, end, 1) ~ /[0-9]/ && ++numbers)
+        if (written ~ /[^A-Za-z}][A-Za-z]+$/ && substr(match_text, end, 2) " " ~ /^([0-9]|[a-rt-z][^A-Za-z])/ && ++numbers)
             numbered[count] = matched_row("?" @inside_word(show_line(substr(match_text, at, end - at))))
         if (written !~ /^[A-Za-z][^{]*[=:][ \t]*([{]|$)/) continue
         if (letters_before(at, 1) ~ /^[ \t\n]?$/) has_whole_key = 1
@@ -37,7 +37,7 @@ function rows_of_matches(text, written,    at, end, count, found, dotted, number
     return count ? rows missed_rows(substr(text, searched + 1) "\n", 1) : ""
 }
 
-# An unknown row for each line between two matches that would fit, if its amount were spelled in another way.
+# An unknown row for each line between two matches that would fit, if it had no colour, or its amount another spelling.
 function missed_rows(gap, follows_match,    lines, count, line, at, rows, is_lone_size, given) {
     # What a match leaves of its line is no record, unless the template asks for every size.
     is_lone_size = piece_count == 1 && field_kind[1] == "s"
@@ -46,7 +46,7 @@ function missed_rows(gap, follows_match,    lines, count, line, at, rows, is_lon
         if (length(given = lines[line]) > 4096) continue
         # Without a key, 5m is more likely a duration.
         if (is_lone_size) gsub(/[0-9]m([^biB]|$)/, "x ", given)
-        match_text = given
+        match_text = visible_text(given)
         if (index(template_header "\037", ":d\037")) match_text = respell_amounts(match_text, "[shdwy]|mo| ?([mun]s|([mun]?sec|second|min|minute|hr|hour|day|week|month|year)s?)| s", "1s")
         if (index(template_header "\037", ":s\037")) match_text = respell_amounts(match_text, "[kmgtp](i?b|i)?| [kmgtp]i?b| b| ?bytes?", "1B")
         if (match_text "" == given "") continue
@@ -76,7 +76,7 @@ function in_word(at, end,    first, last) {
 
 # Whether the text before the first field goes on to the left: unhealthy, max_lag, the 0% of 100%, the /var of /mnt/var.
 function begins_inside_word(at, head) {
-    if (head ~ /^[A-Za-z]/) return letters_before(at, 2) ~ /([A-Za-z]|[A-Za-z0-9][-_])$/
+    if (head ~ /^[A-Za-z]/) return letters_before(at, 2) ~ /([A-Za-z][+]?|[A-Za-z0-9][-_])$/
     if (head ~ /^[0-9]/) return letters_before(at, 2) ~ /[A-Za-z0-9][-_]$/ || goes_on_before(at)
     return head ~ /^\/[A-Za-z].*[ \t]/ && " " letters_before(at, 200) ~ /[ \t\n]\/[^ \t\n]*[A-Za-z0-9]$/
 }
@@ -87,9 +87,12 @@ function ends_inside_word(last, end,    tail, after, follows_text, follows_name)
     after = substr(match_text, end, 4)
     follows_text = field_kind[last] == "t"
     follows_name = letters_before(field_start[last], 2) ~ /[A-Za-z][-._]?$/
+    if (tail ~ /^ ?m$/ && after ~ /^(s|o|illi|icro)/) return 1
+    if (tail ~ /[A-Za-z]$/ && after ~ /^[+][A-Za-z]/) return 1
     if (match(tail, /[ \t=:][A-Za-z]+$/)) {
         if (after ~ /^[A-Za-z]/)
-            return follows_text || ((follows_name || tail ~ /[A-Za-z0-9].*[ \t=:][A-Za-z]+$/) && after ~ /^([^eds]|e[^ds]|e?[ds][A-Za-z])/)
+            return follows_text || ((follows_name || tail ~ /([A-Za-z0-9].*[ \t=:][A-Za-z]+| (in|out|up|down|on|no))$/) && after ~ /^([^eds]|e[^ds]|e?[ds][A-Za-z])/)
+        if ((follows_text || follows_name) && after ~ /^(:|\/)[A-Za-z]/) return 1
         if ((follows_text || follows_name) && after ~ /^,/) return goes_on_after_sign(substr(tail, RSTART + 1), end)
     }
     if (tail ~ /[0-9]$/ && after ~ /^[A-Za-z0-9]/) return 1

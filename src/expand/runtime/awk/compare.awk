@@ -84,9 +84,7 @@ function doubted(same, a, others,    count, at, b) {
 function unless_nearly(v, written,    text, lines, count, at, place, word) {
     if (v !~ /^[tpS]/ || failed(written) || is_unknown(written)) return v
     text = trim(substr(v, 2))
-    word = text
-    gsub(/\033\[[0-9;]*m/, "", word)
-    count = split(word, lines, "\n")
+    count = split(visible_text(text), lines, "\n")
     if (written !~ /^L/) written = list_add("L", written)
     for (place = 1; place <= item_count(written); place++) if (show(item(written, place)) "" == text "") return v
     for (place = 1; place <= item_count(written); place++) {
@@ -260,7 +258,7 @@ function matches(a, b,    word, forms, at) {
 }
 
 # a matches b in a user's text. An operator who knows grep may mean each line by ^; unknown if that matters.
-function surely_matches(a, b,    found, lines, count, at, is_inside) {
+function surely_matches(a, b,    found, lines, count, at, is_inside, shown) {
     is_inside = b ~ /^t[^^]/ && index(show(a), substr(b, 2))
     found = matches(a, b = as_pattern(b))
     if (found == "bno" && is_inside) return "?" @literal_match(written_pattern(b))
@@ -270,6 +268,8 @@ function surely_matches(a, b,    found, lines, count, at, is_inside) {
     for (at = 1; at <= count; at++) {
         sub(/\r$/, "", lines[at])
         if (lines[at] != "" && is_match(lines[at], b)) return "?" @matches_a_line(written_pattern(b))
+        shown = visible_text(lines[at])
+        if (shown "" != lines[at] "" && shown != "" && is_match(shown, b)) return "?" @matches_on_screen(written_pattern(b))
     }
     return found
 }
@@ -443,6 +443,7 @@ function item_lines(list,    at, text) {
 
 # A text without the blanks, line ends and quotes around it. A blank line still differs from an empty one.
 function bare_text(text) {
+    text = visible_text(text)
     sub(/[\r\n]+$/, "", text)
     if (text ~ /[^ \t\r\n\f]/) gsub(/^[ \t\r\n\f]+|[ \t\r\n\f]+$/, "", text)
     if (length(text) > 1 && (text ~ /^".*"$/ || text ~ /^\047.*\047$/)) return substr(text, 2, length(text) - 2) ""

@@ -46,7 +46,7 @@ function scale_key(v, scale,    tag) {
         if (scale == "t") return "t" substr(v, 2)
         if (scale == "n") return ""
         # The WAL file 0000000100000000000000E9 has no exponent.
-        if (scale == "f" && v ~ /^.00.*[eE]/) return ""
+        if (scale == "f" && v ~ /^.0[0-9].*[eE]/) return ""
         # Programs pad their numbers.
         v = read_amount(trim(substr(v, 2)), scale == ":" ? "r" : scale)
         if (v == "" || failed(v)) return ""

@@ -129,7 +129,9 @@ run_here() {
         send_input | (
             set -- "$outer_locale" "$limit" "$command"
             command eval "$outer_variables" 2>/dev/null
-            LC_ALL=$1 exec timeout -k 1 "$2" sh -c "$3"
+            LC_ALL=$1
+            [ -n "$1" ] || unset LC_ALL
+            exec timeout -k 1 "$2" sh -c "$3"
         ) >"$answer.1" 2>"$answer.2" 4<&-
         outcome=$?
         unsaved=$(timeout 1 cat <&4)
