@@ -26,9 +26,9 @@ pub(super) enum CommandSource {
         /// Whether a change in it is an error already.
         is_read_only: bool,
     },
-    /// The name that is declared at this place, alone or as a part of a command.
+    /// The name that is declared at this place, alone or between two parts of a command.
     Name(Span),
-    Part(Span),
+    Part(Span, String, String),
 }
 
 /// Parameters are identified by the span of their declaration.

@@ -45,13 +45,16 @@ fn sources_of(checker: &Checker<'_, '_>, written: &Spanned<Expression>) -> Vec<(
             let has_text = values
                 .iter()
                 .any(|(it, kind, _)| may_need_quotes(checker, it, kind));
-            sources.push(text(checker.shell_text(template).text(), has_text));
-            let inner = values.iter().filter(|(_, kind, _)| *kind == Type::Command);
-            sources.extend(
-                inner
-                    .filter_map(|(it, ..)| open_name(checker, it))
-                    .map(CommandSource::Part),
-            );
+            let command = checker.shell_text(template);
+            sources.push(text(command.text(), has_text));
+            for (variable, _, at) in values.iter().filter(|it| it.1 == Type::Command).take(MOST_PLACES) {
+                if let Some(inner) = open_name(checker, variable)
+                    && let Some((mark, ..)) = command.marks().iter().find(|it| it.2 == *at)
+                    && let Some((before, after)) = command.text().split_once(*mark)
+                {
+                    sources.push(CommandSource::Part(inner, before.to_owned(), after.to_owned()));
+                }
+            }
         }
         _ => {}
     }
@@ -86,10 +89,15 @@ pub(super) fn judge_passed_commands(checker: &mut Checker<'_, '_>) {
         {
             match source {
                 CommandSource::Name(inner) => pending.push((*inner, *at, place.clone())),
-                CommandSource::Part(inner) if place.is_question && !place.is_shown => {
-                    pending.push((*inner, *at, CommandUse::question()))
+                CommandSource::Part(inner, before, after) if place.is_question => {
+                    let around = CommandUse {
+                        before: format!("{}{before}", place.before),
+                        after: format!("{after}{}", place.after),
+                        ..CommandUse::question()
+                    };
+                    pending.push((*inner, *at, around));
                 }
-                CommandSource::Part(_) => {}
+                CommandSource::Part(..) => {}
                 CommandSource::Text {
                     command,
                     has_text,

@@ -131,6 +131,8 @@ impl Checker<'_, '_> {
                 Some(format!("read each text as a number: `(… | {READ_NUMBER})`"))
             } else if is_text(&one) || is_text(&two) {
                 Some("join strings by interpolation: \"$one$two\"".to_owned())
+            } else if matches!((&one, &two), (Type::List(_), Type::List(_))) && operator == O::Subtract {
+                Some("remove items with `$all | where it not in $others`".to_owned())
             } else if matches!(one, Type::Table(_) | Type::List(_))
                 || matches!(two, Type::Table(_) | Type::List(_))
             {

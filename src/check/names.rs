@@ -480,7 +480,7 @@ impl Checker<'_, '_> {
             if self.scope.origins.get(&declared) == Some(&Origin::ComputedUnit) {
                 self.warn_misleading(Misreading::ComputedUnit, at);
             } else if variable.fields.is_empty() || matches!(kind, Type::Size | Type::Duration) {
-                super::traced_values::note_name_use(self, super::value_flow::Use::Amount, declared);
+                super::traced_values::note_name_use(self, super::value_flow::Use::Amount, declared, at);
             }
         }
         // The run stops for one measured name, and `misread_value` sees those that are written out.

@@ -319,7 +319,7 @@ impl Checker<'_, '_> {
             Type::Nodes => Type::Node,
             Type::Any => Type::Any,
             other => {
-                let help = Some("write a list: `for x in [a b]`".to_owned());
+                let help = Some("write a list: `for x in [a b]`, or `for x in ($text | lines)`".to_owned());
                 self.wrong_type(
                     "the value that `for` loops over",
                     "a list",

@@ -30,7 +30,8 @@ fn contents_of(checker: &Checker<'_, '_>, written: &Spanned<Expression>) -> Vec<
         Expression::Group(inner) => contents_of(checker, inner),
         Expression::List(items) => items.iter().flat_map(|it| contents_of(checker, it)).collect(),
         Expression::Variable(variable) if variable.fields.is_empty() => one(ContentKind::Name, written.span),
-        Expression::Row(cells) => {
+        // A use does not say which cell it takes.
+        Expression::Row(cells) if cells.iter().all(|(_, it)| it.node.plain_literal().is_none()) => {
             let contents = cells.iter().flat_map(|(_, it)| contents_of(checker, it));
             contents
                 .filter(|it| matches!(it.kind, ContentKind::ComputedUnit))
@@ -146,18 +147,18 @@ pub(super) fn note_truth_test(
 ) {
     let misreading = misread_value(placement, (&Type::Bool, true, false), &[], command);
     if matches!(misreading, Some(Misreading::BoolAsYes)) {
-        note_name_use(checker, Use::Truth, declared);
+        note_name_use(checker, Use::Truth, declared, declared);
     }
 }
 
-pub(super) fn note_name_use(checker: &mut Checker<'_, '_>, place: Use, declared: Span) {
+pub(super) fn note_name_use(checker: &mut Checker<'_, '_>, place: Use, declared: Span, at: Span) {
     let content = Content::new(ContentKind::Declared(declared), declared);
     checker
         .scope
         .flow
         .traces
         .uses
-        .push((place, declared, vec![content]));
+        .push((place, at, vec![content]));
 }
 
 pub(super) fn judge_uses(checker: &mut Checker<'_, '_>) {

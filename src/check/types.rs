@@ -572,6 +572,9 @@ fn help_for(given: &Type, wanted: &Type) -> Option<String> {
             Some("select the column that holds the node: `$row.host`".to_owned())
         }
         (Type::Table(_) | Type::List(_), Type::Int) => Some("count it: `… | count`".to_owned()),
+        (Type::List(_), Type::Secret) => {
+            Some(r#"make one text of it: `(… | each "$it\n" | join "")`"#.to_owned())
+        }
         (Type::List(_), _) => {
             Some("select one item with `… | only`, or loop over the list: `for x in …`".to_owned())
         }

@@ -11,7 +11,7 @@ use crate::messages;
 use crate::syntax::CompareOperator;
 use crate::value::{
     Reading, Truth, Type, Value, bare_text, has_mask, is_local_date, readings, text_of, two_readings,
-    unmasked_forms, visible_text,
+    unmasked_forms, visible_line,
 };
 
 use CompareOperator::{AtLeast, AtMost, In, Is, IsNot, LessThan, Matches, MoreThan, NotIn};
@@ -120,9 +120,9 @@ impl Context<'_> {
         }
         let node = self.inventory.find(text);
         for word in words.iter().filter(|it| !it.is_empty()) {
-            if visible_text(text)
+            if text
                 .split('\n')
-                .any(|line| line.trim().eq_ignore_ascii_case(word))
+                .any(|line| visible_line(line).trim().eq_ignore_ascii_case(word))
             {
                 return Value::unknown(messages::nearly_written(&show_line(word)));
             }
@@ -520,21 +520,21 @@ fn matches_expression(left: &Value, right: &Value, doubts_anchors: bool, at: Spa
     } else {
         text
     };
-    let mut lines = text
-        .split('\n')
-        .map(|line| line.strip_suffix('\r').unwrap_or(line));
-    if doubts_anchors && !is_explicit && lines.any(|line| !line.is_empty() && compiled.is_match(line)) {
-        return Ok(Truth::Unknown(messages::matches_a_line(expression).into()));
+    if !doubts_anchors || is_explicit {
+        return Ok(Truth::No);
     }
-    let shown = visible_text(&text);
-    if doubts_anchors
-        && !is_explicit
-        && shown != text
-        && shown
-            .lines()
-            .any(|line| !line.is_empty() && compiled.is_match(line))
-    {
-        return Ok(Truth::Unknown(messages::matches_on_screen(expression).into()));
+    let fits = |line: &str| {
+        let line = line.strip_suffix('\r').unwrap_or(line);
+        !line.is_empty() && compiled.is_match(line)
+    };
+    for line in text.split('\n') {
+        if fits(line) {
+            return Ok(Truth::Unknown(messages::matches_a_line(expression).into()));
+        }
+        let shown = visible_line(line);
+        if shown != line && fits(&shown) {
+            return Ok(Truth::Unknown(messages::matches_on_screen(expression).into()));
+        }
     }
     Ok(Truth::No)
 }

@@ -14,11 +14,9 @@ pub(super) fn is_joined(mut outwards: impl Iterator<Item = char>) -> bool {
 pub(super) fn begins_inside_word(before: &str, head: &str) -> bool {
     let is_joined = is_joined(before.chars().rev());
     if head.starts_with(|it: char| it.is_ascii_alphabetic()) {
-        return is_joined
-            || before
-                .strip_suffix('+')
-                .unwrap_or(before)
-                .ends_with(|it: char| it.is_ascii_alphabetic());
+        // `+` joins the states of Ceph, but also the parts of a version.
+        let before = before.strip_suffix('+').filter(|_| head.contains(['+', ' '])).unwrap_or(before);
+        return is_joined || before.ends_with(|it: char| it.is_ascii_alphabetic());
     }
     if head.starts_with(|it: char| it.is_ascii_digit()) {
         return is_joined || goes_on_before(before);
@@ -36,12 +34,14 @@ pub(super) fn begins_inside_word(before: &str, head: &str) -> bool {
 /// short, as in `5 sec`, and any word may have an ending such as `s`. The number in a name, such as `osd.5`, has no unit.
 pub(super) fn ends_inside_word(before: &str, tail: &str, after: &str, follows_text: bool) -> bool {
     /// The end of a template, and what would carry it on.
-    static CONTINUATIONS: LazyLock<[[Regex; 2]; 9]> = LazyLock::new(|| {
+    static CONTINUATIONS: LazyLock<[[Regex; 2]; 10]> = LazyLock::new(|| {
         [
             // Minutes, and milliseconds or months
             [r"^ ?m$", r"^(s|o|illi|icro)"],
             // active+clean and active+clean+inconsistent
             [r"[A-Za-z]$", r"^[+][A-Za-z]"],
+            // up and up:replay
+            [r" (up|down)$", r"^[:/][A-Za-z]"],
             // node1 and node11
             [r"[0-9]$", r"^[A-Za-z0-9]"],
             // 0 and 0.75, but not the start of a version or an address
@@ -65,7 +65,13 @@ pub(super) fn ends_inside_word(before: &str, tail: &str, after: &str, follows_te
         ]
         .map(|pair| pair.map(|it| Regex::new(it).expect("it is tested")))
     });
-    if !tail.ends_with(|it: char| it.is_ascii_alphanumeric()) {
+    /// Ends that are written to stand for a whole family, with what follows them after a line break.
+    static FAMILY: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"[.]tar\n[.](gz|xz|bz2|zst)[.]?($|[^.A-Za-z0-9])|[.](el|fc)[0-9]+\n[.]|[.]svc\n[.]|/dev/(s|v|xv)d\n").expect("it is tested")
+    });
+    if !tail.ends_with(|it: char| it.is_ascii_alphanumeric())
+        || FAMILY.is_match(&format!("{tail}\n{}", &after[..after.floor_char_boundary(6)]))
+    {
         return false;
     }
     let [others @ .., [phrase, beyond_plural]] = &*CONTINUATIONS;
@@ -85,11 +91,7 @@ pub(super) fn ends_inside_word(before: &str, tail: &str, after: &str, follows_te
     if stands_alone && after.starts_with(|it: char| it.is_ascii_alphabetic()) {
         return follows_text || ((follows_name || phrase.is_match(tail)) && beyond_plural.is_match(after));
     }
-    let is_qualified = match after.strip_prefix([':', '/']) {
-        Some(rest) => rest.starts_with(|it: char| it.is_ascii_alphabetic()),
-        None => after.starts_with(',') && goes_on_after_sign(word, after),
-    };
-    stands_alone && (follows_text || follows_name) && is_qualified
+    stands_alone && (follows_text || follows_name) && after.starts_with(',') && goes_on_after_sign(word, after)
 }
 
 /// Whether a template ends with a word that has a number or one more letter in the text. `eth` is meant for `eth0`, but

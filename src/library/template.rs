@@ -229,7 +229,7 @@ fn missed_rows(template: &Template, regex: &Regex, gap: &str, follows_match: boo
         } else {
             line.into()
         };
-        let mut respelled = crate::value::visible_text(&given).into_owned();
+        let mut respelled = crate::value::visible_line(&given).into_owned();
         for kind in [Type::Duration, Type::Size] {
             if template.columns.iter().any(|it| it.kind == kind) {
                 respelled = respell_amounts(&respelled, &kind).into_owned();

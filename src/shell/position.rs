@@ -310,7 +310,7 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
                 && arguments.first().is_some_and(|it| LINE_FORMAT.is_match(it))
                 && is_saved(statement, source);
             placement.needs_one_line |= is_line;
-            placement.needs_item |= is_line && !arguments[0].contains("=%s\\n");
+            placement.needs_item |= is_line && !arguments[0].replace(' ', "").contains("=%s\\n");
             if is_echo && role == WordRole::Argument {
                 placement.echo = Echo::Plain;
             }

@@ -21,7 +21,7 @@ pub(crate) use masking::{masked_facts, unmasked_value};
 pub use order::compare_values;
 pub(crate) use order::{
     Reading, Unordered, bare_text, is_ambiguous, is_local_date, is_time_of_day, readings, sort_readings,
-    text_of, two_readings, visible_text,
+    text_of, two_readings, visible_line,
 };
 pub(crate) use placement::{Hazard, Placement, names_several};
 pub(crate) use quote::{CommandKind, Echo, Privilege, StatusChecks, Transfer, name_command};

@@ -139,27 +139,23 @@ pub(crate) fn text_of(value: &Value) -> Option<&Arc<str>> {
 
 /// A text without the blanks, line ends and quotes around it, which should not decide a comparison.
 pub(crate) fn bare_text(text: &str) -> Cow<'_, str> {
-    match visible_text(text) {
-        Cow::Borrowed(text) => unwrapped(text).into(),
-        Cow::Owned(text) => unwrapped(&text).to_owned().into(),
+    let bare = unwrapped(text);
+    match visible_line(bare) {
+        Cow::Owned(shown) if !bare.contains('\n') && !shown.trim_ascii().is_empty() => unwrapped(&shown).to_owned().into(),
+        _ => bare.into(),
     }
 }
 
 /// What a terminal shows: no colour codes, no byte order mark, and nothing that a later part of its line overwrites.
-pub(crate) fn visible_text(text: &str) -> Cow<'_, str> {
+pub(crate) fn visible_line(text: &str) -> Cow<'_, str> {
     static CODES: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"\x1b(\[[0-9;:?]*[A-Za-z]|\(B)|\x0f|\x{feff}").expect("it is tested"));
-    if !text.contains(['\x1b', '\r', '\u{feff}']) {
+    if !text.contains(['\x1b', '\x0f', '\r', '\u{feff}']) {
         return text.into();
     }
-    let text = CODES.replace_all(text, "");
-    let lines = text
-        .split('\n')
-        .map(|line| match line.trim_end_matches('\r').rfind('\r') {
-            Some(at) => &line[at + 1..],
-            None => line,
-        });
-    Vec::from_iter(lines).join("\n").into()
+    let line = CODES.replace_all(text, "");
+    let start = line.trim_end_matches('\r').rfind('\r').map_or(0, |at| at + 1);
+    line[start..].to_owned().into()
 }
 
 fn unwrapped(text: &str) -> &str {

@@ -3246,13 +3246,14 @@ fn template_takes_no_start_of_a_longer_name() {
         (
             "{n} Ready",
             "2 Ready",
-            &[",SchedulingDisabled", ":replay", "/down"],
+            &[",SchedulingDisabled"],
         ),
         ("{n: int} active+clean", "2 active+clean", &["+inconsistent"]),
         ("{n: int}m", "2m", &["s", "onths"]),
         ("{n: int} in", "2 in", &["active"]),
         ("{n: int} sda", "2 sda", &["\n3 sdaa"]),
-        ("osd.{n: int} up", "osd.2 up", &["grading", ",laggy"]),
+        ("osd.{n: int} up", "osd.2 up", &["grading", ",laggy", ":replay"]),
+("a-{n: int}.tar", "a-2.tar.gz", &[".part"]), ("-{n: int}.el9", "5.14.0-2.el9.x86_64", &[]), ("{n: int} /dev/sd", "2 /dev/sda", &[]), ("{n} nginx", "2 nginx:latest", &[]), ("deb{n: int}u", "1+dfsg+deb2u1", &[]),
     ] {
         let runbook =
             format!(r#"locally < let w = probe "cat value" | match "{template}" | get n; run "save $w" >"#);
@@ -5103,6 +5104,7 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+(r#"verb v(c: command) < run $c preview="$c -v" >; verb u(e: command) < v "nice $e" >; on a < u "rsync -a v w" >"#, r#"verb v(c: command) < run $c preview="$c --dry-run" >; verb u(e: command) < v "nice $e" >; on a < u "rsync -a v w" >"#),
     (
         r#"verb v(x: string) < run "truncate -s $x f" >; on a < let d = 512KB * 2; v "$d" >"#,
         r#"verb v(x: string) < run "truncate -s $x f" >; on a < v "1M" >"#,

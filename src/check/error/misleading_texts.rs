@@ -91,7 +91,7 @@ impl Misreading {
                 "pass it as `input=`, to `docker exec -i NAME sh` or to `cat >>FILE`",
             ),
             Self::ChangeInQuestion => (
-                "this command makes changes, but it ends up in a `probe`, `succeeds` or `preview`, which must only read",
+                "this command makes changes, but it may reach a `probe`, `succeeds` or `preview`, which must only read",
                 "give it only to `run`, and ask with a second command",
             ),
             Self::AssignedCommand => (

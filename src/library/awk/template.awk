@@ -46,7 +46,7 @@ function missed_rows(gap, follows_match,    lines, count, line, at, rows, is_lon
         if (length(given = lines[line]) > 4096) continue
         # Without a key, 5m is more likely a duration.
         if (is_lone_size) gsub(/[0-9]m([^biB]|$)/, "x ", given)
-        match_text = visible_text(given)
+        match_text = visible_line(given)
         if (index(template_header "\037", ":d\037")) match_text = respell_amounts(match_text, "[shdwy]|mo| ?([mun]s|([mun]?sec|second|min|minute|hr|hour|day|week|month|year)s?)| s", "1s")
         if (index(template_header "\037", ":s\037")) match_text = respell_amounts(match_text, "[kmgtp](i?b|i)?| [kmgtp]i?b| b| ?bytes?", "1B")
         if (match_text "" == given "") continue
@@ -76,7 +76,7 @@ function in_word(at, end,    first, last) {
 
 # Whether the text before the first field goes on to the left: unhealthy, max_lag, the 0% of 100%, the /var of /mnt/var.
 function begins_inside_word(at, head) {
-    if (head ~ /^[A-Za-z]/) return letters_before(at, 2) ~ /([A-Za-z][+]?|[A-Za-z0-9][-_])$/
+    if (head ~ /^[A-Za-z]/) return letters_before(at, 2) ~ /([A-Za-z]|[A-Za-z0-9][-_])$/ || (head ~ /[+ ]/ && letters_before(at, 2) ~ /[A-Za-z][+]$/)
     if (head ~ /^[0-9]/) return letters_before(at, 2) ~ /[A-Za-z0-9][-_]$/ || goes_on_before(at)
     return head ~ /^\/[A-Za-z].*[ \t]/ && " " letters_before(at, 200) ~ /[ \t\n]\/[^ \t\n]*[A-Za-z0-9]$/
 }
@@ -84,7 +84,8 @@ function begins_inside_word(at, head) {
 # The same after the last field. After a number, a single word may be a unit in short, and any word may have an ending.
 function ends_inside_word(last, end,    tail, after, follows_text, follows_name) {
     tail = substr(match_text, field_end[last], end - field_end[last])
-    after = substr(match_text, end, 4)
+    after = substr(match_text, end, 6)
+    if ((tail "\n" after " ") ~ /[.]tar\n[.](gz|xz|bz2|zst)[.]?[^.A-Za-z0-9]|[.](el|fc)[0-9]+\n[.]|[.]svc\n[.]|\/dev\/(s|v|xv)d\n/) return 0
     follows_text = field_kind[last] == "t"
     follows_name = letters_before(field_start[last], 2) ~ /[A-Za-z][-._]?$/
     if (tail ~ /^ ?m$/ && after ~ /^(s|o|illi|icro)/) return 1
@@ -92,7 +93,7 @@ function ends_inside_word(last, end,    tail, after, follows_text, follows_name)
     if (match(tail, /[ \t=:][A-Za-z]+$/)) {
         if (after ~ /^[A-Za-z]/)
             return follows_text || ((follows_name || tail ~ /([A-Za-z0-9].*[ \t=:][A-Za-z]+| (in|out|up|down|on|no))$/) && after ~ /^([^eds]|e[^ds]|e?[ds][A-Za-z])/)
-        if ((follows_text || follows_name) && after ~ /^(:|\/)[A-Za-z]/) return 1
+        if (tail ~ / (up|down)$/ && after ~ /^(:|\/)[A-Za-z]/) return 1
         if ((follows_text || follows_name) && after ~ /^,/) return goes_on_after_sign(substr(tail, RSTART + 1), end)
     }
     if (tail ~ /[0-9]$/ && after ~ /^[A-Za-z0-9]/) return 1

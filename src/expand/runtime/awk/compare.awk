@@ -84,13 +84,13 @@ function doubted(same, a, others,    count, at, b) {
 function unless_nearly(v, written,    text, lines, count, at, place, word) {
     if (v !~ /^[tpS]/ || failed(written) || is_unknown(written)) return v
     text = trim(substr(v, 2))
-    count = split(visible_text(text), lines, "\n")
+    count = split(text, lines, "\n")
     if (written !~ /^L/) written = list_add("L", written)
     for (place = 1; place <= item_count(written); place++) if (show(item(written, place)) "" == text "") return v
     for (place = 1; place <= item_count(written); place++) {
         word = show(item(written, place))
         if (word == "") continue
-        for (at = 1; at <= count; at++) if (tolower(trim(lines[at])) "" == tolower(word) "") return "?" @nearly_written(show_line(word))
+        for (at = 1; at <= count; at++) if (tolower(trim(visible_line(lines[at]))) "" == tolower(word) "") return "?" @nearly_written(show_line(word))
         if (find_node(text) "" == word "") return "?" @same_node(show_line(text), word)
     }
     return v
@@ -268,7 +268,8 @@ function surely_matches(a, b,    found, lines, count, at, is_inside, shown) {
     for (at = 1; at <= count; at++) {
         sub(/\r$/, "", lines[at])
         if (lines[at] != "" && is_match(lines[at], b)) return "?" @matches_a_line(written_pattern(b))
-        shown = visible_text(lines[at])
+        shown = visible_line(lines[at])
+        sub(/\r$/, "", shown)
         if (shown "" != lines[at] "" && shown != "" && is_match(shown, b)) return "?" @matches_on_screen(written_pattern(b))
     }
     return found
@@ -442,8 +443,15 @@ function item_lines(list,    at, text) {
 }
 
 # A text without the blanks, line ends and quotes around it. A blank line still differs from an empty one.
-function bare_text(text) {
-    text = visible_text(text)
+function bare_text(text,    shown) {
+    text = unwrapped(text)
+    if (index(text, "\n")) return text
+    shown = visible_line(text)
+    return shown != text && shown ~ /[^ \t\r\f]/ ? unwrapped(shown) : text
+}
+
+# A text without the blanks, line ends and quotes around it.
+function unwrapped(text) {
     sub(/[\r\n]+$/, "", text)
     if (text ~ /[^ \t\r\n\f]/) gsub(/^[ \t\r\n\f]+|[ \t\r\n\f]+$/, "", text)
     if (length(text) > 1 && (text ~ /^".*"$/ || text ~ /^\047.*\047$/)) return substr(text, 2, length(text) - 2) ""

@@ -281,13 +281,8 @@ function command_of(v,    forms) {
 }
 
 # What a terminal shows: no colour codes, no byte order mark, and nothing that a later part of its line overwrites.
-function visible_text(text,    lines, count, at) {
-    if (text !~ /[\033\r]/ && !index(text, "\357\273\277")) return text
+function visible_line(text) {
+    if (text !~ /[\033\017\r]/ && !index(text, "\357\273\277")) return text
     gsub("\033([[][0-9;:?]*[A-Za-z]|[(]B)|\017|\357\273\277", "", text)
-    if (text !~ /\r[^\r\n]/) return text
-    count = split(text, lines, "\n")
-    text = ""
-    for (at = 1; at <= count; at++)
-        text = text (at > 1 ? "\n" : "") (match(lines[at], /^.*\r[^\r]/) ? substr(lines[at], RLENGTH) : lines[at])
-    return text
+    return match(text, /^.*\r[^\r]/) ? substr(text, RLENGTH) : text
 }
