@@ -156,8 +156,9 @@ pub(super) fn forget(items: Vec<PreviewItem>, node: &NodeName) -> Vec<PreviewIte
     })
 }
 
+/// Names the node in all but commands, where `$node` belongs to the shell.
 pub(super) fn name(items: Vec<PreviewItem>, node: &NodeName) -> Vec<PreviewItem> {
-    change(items, Depth::SameNode, &|text| name_node(text, node.as_str()))
+    change(items, Depth::Words, &|text| name_node(text, node.as_str()))
 }
 
 /// How far a change goes.
@@ -166,6 +167,8 @@ enum Depth {
     Whole,
     /// Not into blocks for other nodes: there `$node` is another one.
     SameNode,
+    /// The same without commands.
+    Words,
 }
 
 /// The same with other commands and remarks.
@@ -173,6 +176,7 @@ fn change(items: Vec<PreviewItem>, depth: Depth, text_of: &dyn Fn(&str) -> Strin
     let changed = items.into_iter().map(|mut item| {
         match &mut item {
             PreviewItem::Heading { .. } => {}
+            PreviewItem::Command { .. } if depth == Depth::Words => {}
             PreviewItem::Command { command, as_root, .. } => {
                 *command = text_of(command);
                 *as_root = as_root.as_deref().map(text_of);
@@ -189,7 +193,8 @@ fn change(items: Vec<PreviewItem>, depth: Depth, text_of: &dyn Fn(&str) -> Strin
                 nodes,
                 measured_nodes,
                 ..
-            } if depth == Depth::SameNode && (nodes.is_some() || measured_nodes.is_some()) => {}
+            } if matches!(depth, Depth::SameNode | Depth::Words)
+                && (nodes.is_some() || measured_nodes.is_some()) => {}
             PreviewItem::Block { title, items, .. } => {
                 *title = text_of(title);
                 *items = change(std::mem::take(items), depth, text_of);

@@ -50,6 +50,7 @@ impl<'p> PreviewBuilder<'p> {
         };
         let explained = self.explained.borrow().clone();
         let mut groups: Vec<(NodeSet, Vec<PreviewItem>)> = Vec::new();
+        let mut as_sent = std::collections::HashMap::new();
         for part in bodies {
             let Part::Body(_, inner, body) = part else {
                 continue;
@@ -57,10 +58,14 @@ impl<'p> PreviewBuilder<'p> {
             let Some(node) = inner.node() else { continue };
             // All nodes are described in the same way, so that equal ones can be found.
             self.explained.borrow_mut().clone_from(&explained);
-            let items = forget(self.steps(body), node);
+            let own = self.steps(body);
+            let items = forget(own.clone(), node);
             match groups.iter_mut().find(|(_, known)| *known == items) {
                 Some((alike, _)) => alike.insert(node.clone()),
-                None => groups.push((std::iter::once(node.clone()).collect(), items)),
+                None => {
+                    groups.push((std::iter::once(node.clone()).collect(), items));
+                    as_sent.insert(node, own);
+                }
             }
         }
         groups.retain(|(_, items)| !items.is_empty());
@@ -71,7 +76,7 @@ impl<'p> PreviewBuilder<'p> {
         let groups_differ = groups.len() > 1;
         let block_of = |alike: &NodeSet, items: &[PreviewItem]| {
             let items = match alike.first() {
-                Some(node) if alike.len() == 1 => name(items.to_vec(), node),
+                Some(node) if alike.len() == 1 => name(as_sent[node].clone(), node),
                 _ => items.to_vec(),
             };
             let title = match (on.any, nodes.len()) {

@@ -215,7 +215,10 @@ pub(super) fn join_command(
     command: Option<String>,
 ) -> (String, Option<String>) {
     match (command, what.split_once(' ')) {
-        (Some(command), Some((verb, _))) if place.path.is_command() => (format!("{verb} {command}"), None),
+        // The report would take the shell's own `$node` for its placeholder.
+        (Some(command), Some((verb, _))) if place.path.is_command() => {
+            (format!("{verb} {}", name_node(&command, "${node}")), None)
+        }
         (command, _) => (what.to_owned(), command),
     }
 }
