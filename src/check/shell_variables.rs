@@ -4,7 +4,7 @@ use super::checker::Checker;
 use super::error::lost::ShellWarning;
 use super::error::misleading::Misreading;
 use crate::diagnostic::Span;
-use crate::shell::{expands_outer, find_assigned_variables, find_outer_variables};
+use crate::shell::{expands_outer, find_assigned_variables, find_outer_variables, reads_unseen_code};
 
 /// Every login has these, whatever a step has assigned to them.
 const ENVIRONMENT: [&str; 9] = [
@@ -24,14 +24,8 @@ pub(super) fn find_hidden_value(
             .any(|it| text.contains(&format!("{it} {name} ")))
     };
     let is_value = |name: &String| (name == "node" || checker.scope.get(name).is_some()) && !is_passed(name);
-    // A file that the command reads may set the variable.
-    let is_sourced = text
-        .split_whitespace()
-        .any(|it| [".", "source", "eval"].contains(&it));
-    if is_sourced && !is_single_quoted {
-        return None;
-    }
-    find_outer_variables(text).into_iter().find(is_value)
+    let name = find_outer_variables(text).into_iter().find(is_value)?;
+    (is_single_quoted || !reads_unseen_code(text)).then_some(name)
 }
 
 /// Warns of such a variable, and says whether there is one.
@@ -54,12 +48,16 @@ pub(super) fn report_hidden_value(
     true
 }
 
-/// A name in lower case that the command does not set has its own warning.
+/// A `$name` in lower case that the command does not set has its own warning.
 pub(super) fn note_shell_variables(checker: &mut Checker<'_, '_>, text: &str, at: Span) {
     let variables = &mut checker.scope.flow.shell_variables;
     variables.assigned.extend(find_assigned_variables(text));
     for name in find_outer_variables(text) {
-        if name.starts_with(char::is_uppercase) && !name.ends_with("PATH") && expands_outer(text, &name) {
+        if (name.starts_with(char::is_uppercase)
+            || !text.contains(&format!("${name}")) && !text.contains(&format!("${{{name}")))
+            && !name.ends_with("PATH")
+            && expands_outer(text, &name)
+        {
             variables.inherited.entry(name).or_insert(at);
         }
     }

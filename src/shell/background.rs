@@ -1,11 +1,11 @@
 //! Jobs that a command leaves running.
 
-use shuck_ast::{Command, Stmt, StmtTerminator};
+use shuck_ast::{Command, CompoundCommand, Stmt, StmtTerminator};
 
 use super::outcome::may_fail_in_pipe;
 use super::read::parse_strictly;
 use super::status::follow_statuses;
-use super::tree::{all_statements, is_pipe, program_name, range};
+use super::tree::{all_statements, is_pipe, program_name, range, with_inner};
 
 /// Whether a background job prints to the command's own output, and nothing waits for it.
 pub(crate) fn has_unawaited_output(text: &str) -> bool {
@@ -47,4 +47,28 @@ pub(crate) fn kills_checked_pipe(text: &str) -> bool {
             && matches!(&it.command, Command::Binary(pipe) if is_pipe(pipe.op))
             && checked.range(range(it.span)).next().is_some()
     })
+}
+
+/// dash gives a job no input, even if the block around it has some, and ends one at a signal without its `EXIT` trap.
+pub(super) fn has_job_for_bash(statement: &Stmt, source: &str) -> bool {
+    let is_job = |it: &&Stmt| matches!(it.terminator, Some(StmtTerminator::Background(_)));
+    let may_feed = match &statement.command {
+        Command::Function(_) => source.contains(" | ") || source.contains('<'),
+        Command::Binary(list) => is_pipe(list.op),
+        Command::Compound(CompoundCommand::BraceGroup(_) | CompoundCommand::Subshell(_)) => {
+            !statement.redirects.is_empty() && source.contains('<')
+        }
+        _ => false,
+    };
+    // In a loop over lines, a job with input would take them away.
+    let feeds_job = may_feed
+        && !source.contains("read ")
+        && source.contains("wait")
+        && with_inner(statement).iter().skip(1).any(is_job);
+    let kills_trap = is_job(&statement)
+        && source.contains("kill ")
+        && with_inner(statement)
+            .iter()
+            .any(|it| program_name(it, source).as_deref() == Some("trap"));
+    feeds_job || kills_trap
 }

@@ -11,6 +11,7 @@ use shuck_ast::{
     ParameterOp, Redirect, RedirectKind, Stmt, StmtSeq, Word, WordPart, WordPartNode,
 };
 
+use super::background::has_job_for_bash;
 use super::echo::{has_doubtful_echo, is_option};
 use super::plain::plain_words;
 use super::read::parse_strictly;
@@ -241,6 +242,9 @@ fn may_differ_in_dash(statement: &Stmt, source: &str) -> bool {
             .iter()
             .any(|it| it.span.slice(source).contains("$@"));
     runs_computed_code(statement, source)
+        || has_job_for_bash(statement, source)
+        || (name == "trap" && arguments.is_empty())
+        || (["[", "test"].contains(&name.as_str()) && matches!(arguments[..], ["-o", ..] | ["!", "-o", ..]))
         || has_computed_operator
         || captures_timing(statement, source)
         || may_enter_other_folder

@@ -60,7 +60,7 @@ pub(crate) use instrument::{as_typed, checked_text, in_its_shell, runs_in_bash, 
 pub(crate) use letters::LookAlike;
 pub(crate) use looking::{is_complete, is_known_program, only_looks};
 pub(crate) use losses::{comes_apart, find_losses, is_pipe, take_warnings};
-pub(crate) use pipefail::has_lossy_pipe;
+pub(crate) use pipefail::{has_lossy_pipe, may_read_check};
 pub(crate) use position::{has_misleading_quotes, place_values, reads_program, sh_reads_program};
 pub use power::find_power_command;
 pub(crate) use power::{is_elsewhere, reboots_now, takes_down};
@@ -71,6 +71,7 @@ pub(crate) use services::{killed, managed};
 pub(crate) use text::{CommandText, NODE, UNKNOWN, is_mark};
 pub(crate) use variables::{
     expands_outer, expands_unset, find_assigned_variables, find_outer_variables, find_unread_variables,
+    reads_unseen_code,
 };
 
 use std::collections::BTreeMap;

@@ -5,9 +5,12 @@
 
 use std::ops::Range;
 
+use shuck_ast::Command;
+
 use super::fate::{Fate, LossyPipeline};
 use super::read::parse_strictly;
 use super::status::follow_statuses;
+use super::tree::{all_statements, program_name};
 use crate::value::StatusChecks;
 
 /// The status of a program that SIGPIPE has ended.
@@ -27,6 +30,34 @@ pub(super) struct Wrapping {
 pub(crate) fn has_lossy_pipe(text: &str) -> bool {
     text.contains('|')
         && parse_strictly(text).is_ok_and(|body| !follow_statuses(&body, text).pipelines.is_empty())
+}
+
+/// Whether a function or a trap reads what bash knows of the last command, which may be one of the checks.
+pub(crate) fn may_read_check(text: &str) -> bool {
+    let has_name = text.contains("PIPESTATUS") || text.contains("BASH_COMMAND");
+    let Some(body) = has_name.then(|| parse_strictly(text).ok()).flatten() else {
+        return false;
+    };
+    let is_read_later = |name: &str| {
+        all_statements(&body).iter().any(|(it, _)| {
+            let runs_later = matches!(it.command, Command::Function(_))
+                || program_name(it, text).as_deref() == Some("trap");
+            // A pipe of its own before the name is what it asks about.
+            runs_later
+                && it
+                    .span
+                    .slice(text)
+                    .split_once(name)
+                    .is_some_and(|(before, _)| !before.contains(" | "))
+        })
+    };
+    let statuses = follow_statuses(&body, text);
+    let goes_on = statuses
+        .sites
+        .values()
+        .any(|it| matches!(it.fate, Fate::Dropped | Fate::Lost(..)));
+    (is_read_later("PIPESTATUS") && !statuses.pipelines.is_empty())
+        || (is_read_later("BASH_COMMAND") && goes_on && text.contains("set +e"))
 }
 
 /// Whether a text may read bash's `$_`, which every command of a check would change.

@@ -119,7 +119,11 @@ fn piped_names(producer: &Stmt, remover: &Stmt, source: &str) -> String {
         match program_name(part, source).as_deref() {
             Some("echo" | "printf") => printed += &arguments,
             // These drop the empty line, unless it has its folder already.
-            Some("sed" | "awk") if ["/^$/d", "NF{", "NF {"].iter().any(|it| arguments.contains(it)) && !gets_folder => return names,
+            Some("sed" | "awk")
+                if ["/^$/d", "NF{", "NF {"].iter().any(|it| arguments.contains(it)) && !gets_folder =>
+            {
+                return names;
+            }
             Some("grep") if !gets_folder && !arguments.contains("-v") => return names,
             Some("sed" | "awk") => gets_folder |= ADDED_FOLDER.is_match(&arguments),
             _ => {}

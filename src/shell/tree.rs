@@ -427,7 +427,9 @@ pub(super) fn arithmetic_text(statement: &Stmt, source: &str) -> String {
     fn collect(parts: &[WordPartNode], source: &str, text: &mut String) {
         for part in parts {
             match &part.kind {
-                WordPart::ArithmeticExpansion { expression, .. } => text.push_str(expression.slice(source)),
+                WordPart::ArithmeticExpansion { expression, .. } => {
+                    text.extend([";", expression.slice(source)])
+                }
                 WordPart::DoubleQuoted { parts, .. } => collect(parts, source, text),
                 _ => {}
             }

@@ -7,13 +7,13 @@ use regex::Regex;
 use shuck_ast::{Command, CompoundCommand, Stmt};
 
 use super::behind::{WrappedCommand, behind, logs_in};
-use super::is_mark;
-use super::outcome::wrapped_program;
+use super::outcome::{numeric_operands, wrapped_program};
 use super::read::parse_strictly;
 use super::tree::{
     WordRole, all_statements, arithmetic_text, assignments, expanded_names, here_documents, program_name,
     range, with_inner, words, written_arguments,
 };
+use super::{CommandText, is_mark, read_command};
 
 /// The variables that a text sets in a loop, by `read`, or to something other than a value, and never expands.
 pub(crate) fn find_unread_variables(text: &str) -> Vec<String> {
@@ -66,23 +66,17 @@ pub(super) fn loop_variables<'s>(statement: &Stmt, source: &'s str) -> Vec<&'s s
 pub(crate) fn find_outer_variables(text: &str) -> Vec<String> {
     static USE: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"\$\{?([A-Za-z_][\w-]*\w|[A-Za-z_])").expect("it is tested"));
-    if !text.contains('$') && !text.contains("((") {
+    if !text.contains('$') && !text.contains("((") && !text.contains("[[") {
         return Vec::new();
     }
     let Ok(body) = parse_strictly(text) else {
         return Vec::new();
     };
-    let (mut used, mut set) = (Vec::new(), Vec::new());
+    let (mut used, mut set, mut computed) = (Vec::new(), Vec::new(), Vec::new());
     for (statement, _) in all_statements(&body) {
-        // Arithmetic needs no `$` before a name, and may set one.
-        let arithmetic = arithmetic_text(statement, text);
-        let names = arithmetic.split(|it: char| !it.is_ascii_alphanumeric() && it != '_');
-        let is_set = |name: &str| text.contains(&format!("{name}=")) || text.contains(&format!("{name} = "));
-        used.extend(
-            names
-                .filter(|it| it.starts_with(char::is_alphabetic) && !is_set(it))
-                .map(str::to_owned),
-        );
+        for (name, is_assigned) in arithmetic_names(statement, text) {
+            if is_assigned { &mut computed } else { &mut used }.push(name);
+        }
         set.extend(assignments(statement).iter().map(|it| it.target.name.as_str()));
         set.extend(loop_variables(statement, text));
         let documents = here_documents(statement).map(|it| it.body.span);
@@ -94,8 +88,57 @@ pub(crate) fn find_outer_variables(text: &str) -> Vec<String> {
             used.extend(USE.captures_iter(span.slice(text)).map(|it| it[1].to_owned()));
         }
     }
-    used.retain(|name| !set.contains(&name.as_str()));
+    used.retain(|name| !set.contains(&name.as_str()) && !computed.contains(name));
     used
+}
+
+/// The names in a statement's arithmetic, which need no `$`, each with whether it is assigned there.
+fn arithmetic_names(statement: &Stmt, source: &str) -> Vec<(String, bool)> {
+    /// A name outside of substitutions, and the sign after it.
+    static NAME: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"\$\([^()]*\)|\$\{[^}]*\}|\b([A-Za-z]\w*) *(==|=)?").expect("it is tested")
+    });
+    /// The offset and length of a slice.
+    static SLICE: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"\$\{\w+(?:\[[@*]\])?:([\w( ][^}]*)\}").expect("it is tested"));
+    static EXPANSION: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"(?:^|[^\\])\$\(\((.*?)\)\)").expect("it is tested"));
+    let own = arithmetic_text(statement, source);
+    let mut texts = vec![own.as_str()];
+    if let Command::Compound(CompoundCommand::Conditional(test)) = &statement.command {
+        let operands = numeric_operands(&test.expression, source);
+        texts.extend(operands.into_iter().filter_map(|at| source.get(at)));
+    }
+    if program_name(statement, source).as_deref() == Some("let") {
+        texts.extend(written_arguments(statement, source));
+    }
+    let slices = words(statement)
+        .into_iter()
+        .map(|(_, it)| it.span.slice(source))
+        .filter(|it| !it.starts_with('\''))
+        .map(|it| (&SLICE, it));
+    let documents = here_documents(statement)
+        .filter(|it| !it.delimiter.quoted)
+        .map(|it| (&EXPANSION, it.body.span.slice(source)));
+    for (pattern, text) in slices.chain(documents) {
+        texts.extend(pattern.captures_iter(text).map(|it| it.extract::<1>().1[0]));
+    }
+    let found = texts.into_iter().flat_map(|it| NAME.captures_iter(it));
+    found
+        .filter_map(|it| {
+            Some((
+                it.get(1)?.as_str().to_owned(),
+                it.get(2).is_some_and(|sign| sign.len() == 1),
+            ))
+        })
+        .collect()
+}
+
+/// Whether a text runs a file or a computed text in its own shell, which may set any variable.
+pub(crate) fn reads_unseen_code(text: &str) -> bool {
+    let commands = read_command(&CommandText::given(text, 0)).commands;
+    let mut programs = commands.iter().filter_map(|it| it.words.first()?.first());
+    programs.any(|it| [".", "source", "eval"].contains(&it.as_str()))
 }
 
 /// Whether a text expands this variable, outside of single quotes and without setting it.
@@ -109,9 +152,10 @@ pub(crate) fn expands_outer(text: &str, name: &str) -> bool {
     let statements = all_statements(&body);
     find_outer_variables(text).iter().any(is_named)
         && !statements.iter().any(|(it, _)| may_set_any(it, text))
-        && statements
-            .iter()
-            .any(|(it, _)| expanded_names(it).contains(&stem))
+        && statements.iter().any(|(it, _)| {
+            expanded_names(it).contains(&stem)
+                || arithmetic_names(it, text).iter().any(|(used, _)| used == stem)
+        })
 }
 
 fn may_set_any(statement: &Stmt, source: &str) -> bool {

@@ -102,6 +102,10 @@ impl Misreading {
                 "this command is written for bash, but it becomes the input of `sh`, which may be dash",
                 "send it to `bash`, as in `run \"bash\" input=\"$code\"`",
             ),
+            Self::ReadsCheck => (
+                "in a function or a trap, `PIPESTATUS` and `BASH_COMMAND` may describe a check that quorate has added",
+                "begin with `set -eo pipefail`, and bash does the checking itself",
+            ),
             Self::WrappedPipe => (
                 "this command is a pipe, and a wrapper such as `sudo` or `timeout` gets only its first part",
                 "give the whole of it to a shell, as in `run \"sudo sh\" input=\"$code\"`",

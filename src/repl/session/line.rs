@@ -358,12 +358,15 @@ impl Background {
             line.written.insert_str(at, "require ");
         }
         let read = find_all::<Variable>(&main.script.statements);
-        // `check` warns where the shell gets a `$name` that is meant for a value.
+        // `check` warns where the shell gets a name that is meant for a value. Arithmetic needs no `$`.
+        let has_arithmetic = ["((", "[[", "${"].iter().any(|it| line.written.contains(it));
         let is_read = |name: &str| {
+            let mut words = line.written.split(|it: char| !it.is_alphanumeric() && it != '_');
             read.iter().any(|it| it.name.node == name)
                 || ["$", "${"]
                     .iter()
                     .any(|sign| line.written.contains(&format!("{sign}{name}")))
+                || (has_arithmetic && words.any(|it| it == name))
         };
         let named = self.named.iter().filter(|(name, _)| is_read(name));
         let named: Vec<(String, Type)> = named.cloned().collect();
