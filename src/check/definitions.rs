@@ -58,8 +58,7 @@ pub(super) fn check_bodies(
     // A literal empty string is intentional.
     for at in checker.scope.flow.written_uses() {
         if let Some(placement) = checker.learned.placements.get_mut(&at) {
-            (placement.needs_text, placement.touches_value) = (false, false);
-            (placement.refuses_assignments, placement.refuses_options) = (false, false);
+            placement.trust_written_value();
         }
         checker.learned.nonempty.remove(&at);
     }

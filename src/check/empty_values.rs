@@ -426,3 +426,36 @@ pub(super) fn is_bool(checker: &Checker<'_, '_>, variable: &Variable) -> bool {
     let binding = checker.scope.get(&variable.name.node);
     binding.is_some_and(|it| it.kind == Type::Bool)
 }
+
+/// A measured value in a template of `match` is data. If the name that begins it were empty, every line would fit.
+pub(super) fn note_template_values(checker: &mut Checker<'_, '_>, template: &Template) {
+    // Without a field of its own, the template is meant to come from the value.
+    if checker.is_built_in || !template.with_placeholder("").contains('{') {
+        return;
+    }
+    for (index, part) in template.parts.iter().enumerate() {
+        let TemplatePart::Variable(variable) = &part.node else {
+            continue;
+        };
+        if checker.provenance(variable) != Provenance::Measured {
+            continue;
+        }
+        checker
+            .learned
+            .placements
+            .entry(part.span)
+            .or_default()
+            .refuses_brace = true;
+        let next = template.parts.get(1).map(|it| &it.node);
+        let is_key = index == 0
+            && matches!(next, Some(TemplatePart::Text(it)) if it.starts_with([' ', '\t', '=', ':']));
+        if is_key && must_have_text(checker, variable) {
+            require_text(checker, variable, EmptyMeaning::WidensText);
+        }
+        // A caller may write a part of the template out.
+        if let Some(binding) = checker.scope.get(&variable.name.node) {
+            let uses = [part.span, variable.name.span].map(|at| (binding.span, at));
+            checker.scope.flow.uses.extend(uses);
+        }
+    }
+}

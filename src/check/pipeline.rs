@@ -295,6 +295,9 @@ impl Checker<'_, '_> {
             }
             let value = self.filter_argument(word, &parameter.kind, parameter.name);
             arguments.positional.push(value);
+            if let ("match", Expression::Text(template)) = (name.node.as_str(), &word.node) {
+                super::empty_values::note_template_values(self, template);
+            }
         }
         if let Some(missing) = places.find(|parameter| parameter.required) {
             self.wrong_filter(name, &format!("needs the argument `{}`", missing.name));

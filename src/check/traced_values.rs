@@ -153,12 +153,7 @@ pub(super) fn note_truth_test(
 
 pub(super) fn note_name_use(checker: &mut Checker<'_, '_>, place: Use, declared: Span, at: Span) {
     let content = Content::new(ContentKind::Declared(declared), declared);
-    checker
-        .scope
-        .flow
-        .traces
-        .uses
-        .push((place, at, vec![content]));
+    checker.scope.flow.traces.uses.push((place, at, vec![content]));
 }
 
 pub(super) fn judge_uses(checker: &mut Checker<'_, '_>) {

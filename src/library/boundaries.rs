@@ -15,7 +15,10 @@ pub(super) fn begins_inside_word(before: &str, head: &str) -> bool {
     let is_joined = is_joined(before.chars().rev());
     if head.starts_with(|it: char| it.is_ascii_alphabetic()) {
         // `+` joins the states of Ceph, but also the parts of a version.
-        let before = before.strip_suffix('+').filter(|_| head.contains(['+', ' '])).unwrap_or(before);
+        let before = before
+            .strip_suffix('+')
+            .filter(|_| head.contains(['+', ' ']))
+            .unwrap_or(before);
         return is_joined || before.ends_with(|it: char| it.is_ascii_alphabetic());
     }
     if head.starts_with(|it: char| it.is_ascii_digit()) {
@@ -91,7 +94,10 @@ pub(super) fn ends_inside_word(before: &str, tail: &str, after: &str, follows_te
     if stands_alone && after.starts_with(|it: char| it.is_ascii_alphabetic()) {
         return follows_text || ((follows_name || phrase.is_match(tail)) && beyond_plural.is_match(after));
     }
-    stands_alone && (follows_text || follows_name) && after.starts_with(',') && goes_on_after_sign(word, after)
+    stands_alone
+        && (follows_text || follows_name)
+        && after.starts_with(',')
+        && goes_on_after_sign(word, after)
 }
 
 /// Whether a template ends with a word that has a number or one more letter in the text. `eth` is meant for `eth0`, but

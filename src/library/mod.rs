@@ -18,6 +18,7 @@ mod lock;
 mod number;
 mod observer;
 mod pattern;
+mod record;
 mod shipped;
 mod stdlib;
 mod table;

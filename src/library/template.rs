@@ -12,7 +12,10 @@ use super::boundaries::{
     is_next_key, is_numbered, is_prerelease, precedes_smaller_unit,
 };
 use super::error::{accept_none, keep_lines_first, show_line};
-use super::template_pattern::{field_pattern, foreign_pattern, push_text, respell_amounts, without_minutes};
+use super::record::{TextField, find_text_fields};
+use super::template_pattern::{
+    Field, Part, field_pattern, foreign_pattern, push_text, respell_amounts, without_minutes,
+};
 use super::{
     Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
 };
@@ -94,6 +97,7 @@ struct Template {
     has_open_start: bool,
     has_open_end: bool,
     is_lone_size: bool,
+    text_fields: Vec<TextField>,
     /// Whether a space follows the first field.
     has_word_after_start: bool,
     /// The `,` or `:` that alone stands between the first field, and the last one, and its neighbour. More of the
@@ -267,6 +271,14 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
             messages::inside_word(&show_line(found.get_match().as_str())),
         );
     }
+    for field in &template.text_fields {
+        if let Some(cell) = found.get(field.group)
+            && field.is_overrun(cell.as_str(), &text[cell.end()..])
+        {
+            let why = messages::overrun_column(&show_line(cell.as_str()));
+            return unknown_row(template, messages::ambiguous(&why));
+        }
+    }
     let cells = template.columns.iter().zip(1..).map(|(column, index)| {
         let Some(part) = found.get(index) else {
             return Value::unknown(format!("there is no `{}` in the match", column.name));
@@ -366,18 +378,6 @@ fn is_in_word(template: &Template, found: &Captures<'_>, text: &str) -> bool {
         )
 }
 
-/// A part of a written template.
-enum Part<'a> {
-    Text(&'a str),
-    Field(Field),
-}
-
-struct Field {
-    name: String,
-    /// `None` when nothing is said: one word.
-    kind: Option<Type>,
-}
-
 /// Types that a field can have, as they are written.
 const KINDS: [(&str, Type); 11] = [
     ("string", Type::String),
@@ -473,6 +473,7 @@ fn compile_template(written: &str) -> Result<Template, String> {
         separators: [separator(Some(1)), separator(parts.len().checked_sub(2))],
         has_word_after_start: matches!(parts.get(1), Some(Part::Text(it)) if it.starts_with(' ')),
         is_lone_size: parts.len() == 1 && columns[0].kind == Type::Size,
+        text_fields: find_text_fields(&parts),
         has_open_start: is_number(parts.first()),
         has_open_end: is_number(parts.last()),
         pattern,

@@ -7,6 +7,18 @@ use regex::Regex;
 
 use crate::value::Type;
 
+/// A part of a written template.
+pub(super) enum Part<'a> {
+    Text(&'a str),
+    Field(Field),
+}
+
+pub(super) struct Field {
+    pub(super) name: String,
+    /// `None` when nothing is said: one word.
+    pub(super) kind: Option<Type>,
+}
+
 /// Text as written, but any blanks match any others, and a line may continue on an indented one.
 pub(super) fn push_text(pattern: &mut String, text: &str) {
     let mut rest = text;

@@ -141,7 +141,9 @@ pub(crate) fn text_of(value: &Value) -> Option<&Arc<str>> {
 pub(crate) fn bare_text(text: &str) -> Cow<'_, str> {
     let bare = unwrapped(text);
     match visible_line(bare) {
-        Cow::Owned(shown) if !bare.contains('\n') && !shown.trim_ascii().is_empty() => unwrapped(&shown).to_owned().into(),
+        Cow::Owned(shown) if !bare.contains('\n') && !shown.trim_ascii().is_empty() => {
+            unwrapped(&shown).to_owned().into()
+        }
         _ => bare.into(),
     }
 }

@@ -85,6 +85,8 @@ pub(crate) struct Placement {
     pub refuses_mask: bool,
     /// Whether `echo` prints it in a value of type `command`, which may run where `echo` reads backslashes.
     pub refuses_backslash: bool,
+    /// Whether it is data in a template of `match`.
+    pub refuses_brace: bool,
     /// Whether it follows `=~`, where quotes turn a regular expression into plain text.
     pub is_pattern: bool,
     /// Whether it is a pattern of `case`, `[[ ]]` or `${name%…}`, where quotes turn a `*` into plain text.
@@ -185,6 +187,12 @@ impl Placement {
         }
     }
 
+    /// Drops the rules that only a measured value needs.
+    pub(crate) fn trust_written_value(&mut self) {
+        (self.needs_text, self.touches_value, self.refuses_brace) = (false, false, false);
+        (self.refuses_assignments, self.refuses_options) = (false, false);
+    }
+
     /// Whether a program would take further assignments or options in a text for the value of the first.
     fn swallows_words(&self, text: &str) -> bool {
         static ASSIGNMENTS: LazyLock<Regex> = LazyLock::new(|| {
@@ -232,6 +240,9 @@ impl Placement {
             }
             other => vec![other.to_string()],
         };
+        if self.refuses_brace && items.iter().any(|it| it.contains(['{', '}'])) {
+            return Err(messages::brace_in_template(&name));
+        }
         if self.refuses_mask && items.iter().any(|it| has_mask(it)) {
             return Err(messages::masked_value(&name));
         }

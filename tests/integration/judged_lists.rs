@@ -170,7 +170,8 @@ fn invisible_characters_hide_no_word_from_a_guard() {
             "\x1b[31mWORD\x1b(B\x1b[m",
             "\x1b[1mWORD\x1b[m\x0f",
             "\u{feff}WORD",
-            "checking\rWORD", "\x1b[31mWORD\x1b[0m\r\n",
+            "checking\rWORD",
+            "\x1b[31mWORD\x1b[0m\r\n",
         ] {
             for word in ["failed", "ok"] {
                 host.write("states", &form.replace("WORD", word));

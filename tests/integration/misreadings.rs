@@ -3243,17 +3243,17 @@ fn template_takes_no_start_of_a_longer_name() {
         ("{n}.conf", "2.conf", &[".disabled", "ig", "s"]),
         ("{n: int} /srv/app", "2 /srv/app", &[".old", "le", "/a"]),
         ("{n: int} shop.com", "2 shop.com", &[".au", "pany"]),
-        (
-            "{n} Ready",
-            "2 Ready",
-            &[",SchedulingDisabled"],
-        ),
+        ("{n} Ready", "2 Ready", &[",SchedulingDisabled"]),
         ("{n: int} active+clean", "2 active+clean", &["+inconsistent"]),
         ("{n: int}m", "2m", &["s", "onths"]),
         ("{n: int} in", "2 in", &["active"]),
         ("{n: int} sda", "2 sda", &["\n3 sdaa"]),
         ("osd.{n: int} up", "osd.2 up", &["grading", ",laggy", ":replay"]),
-("a-{n: int}.tar", "a-2.tar.gz", &[".part"]), ("-{n: int}.el9", "5.14.0-2.el9.x86_64", &[]), ("{n: int} /dev/sd", "2 /dev/sda", &[]), ("{n} nginx", "2 nginx:latest", &[]), ("deb{n: int}u", "1+dfsg+deb2u1", &[]),
+        ("a-{n: int}.tar", "a-2.tar.gz", &[".part"]),
+        ("-{n: int}.el9", "5.14.0-2.el9.x86_64", &[]),
+        ("{n: int} /dev/sd", "2 /dev/sda", &[]),
+        ("{n} nginx", "2 nginx:latest", &[]),
+        ("deb{n: int}u", "1+dfsg+deb2u1", &[]),
     ] {
         let runbook =
             format!(r#"locally < let w = probe "cat value" | match "{template}" | get n; run "save $w" >"#);
@@ -3670,6 +3670,16 @@ fn value_behind_an_escaped_dollar_is_reported() {
     for (command, is_reported) in [
         (r"save \$((days * 24))", true),
         (r"save \${days%0}", true),
+        (r"find . -mmin +\$((days*1440))", true),
+        (r"save source --days=\$((days*2))", true),
+        (r"if ((days==1)); then fine; fi", true),
+        (r"[[ days -eq 1 ]]", true),
+        (r"a=(1 2) && save \${a[@]:days}", true),
+        (r"cat <<E\n\$((days+1))\nE", true),
+        (r"save \$((1)) \$((days))", true),
+        (r". ./env && save \$days", false),
+        (r"((days = 2)) && save \$days", false),
+        (r"let days=2 && save \$((days))", false),
         (r"save \$days", true),
         (r"jq -n --arg days $days '\$days'", false),
         (r"days=$days && save \$((days * 24))", false),
@@ -5104,7 +5114,18 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
-(r#"verb v(c: command) < run $c preview="$c -v" >; verb u(e: command) < v "nice $e" >; on a < u "rsync -a v w" >"#, r#"verb v(c: command) < run $c preview="$c --dry-run" >; verb u(e: command) < v "nice $e" >; on a < u "rsync -a v w" >"#),
+    (
+        r#"on a < run "n=5 && save \$n"; run "save \$((n+1))" >"#,
+        r#"on a < run "n=5 && save \$((n+1))" >"#,
+    ),
+    (
+        r#"on a < run "set +e\nf() { exit \${PIPESTATUS[1]}; }\nfine | fails\nf" >"#,
+        r#"on a < run "set -eo pipefail\nf() { exit \${PIPESTATUS[1]}; }\nfine | fails\nf" >"#,
+    ),
+    (
+        r#"verb v(c: command) < run $c preview="$c -v" >; verb u(e: command) < v "nice $e" >; on a < u "rsync -a v w" >"#,
+        r#"verb v(c: command) < run $c preview="$c --dry-run" >; verb u(e: command) < v "nice $e" >; on a < u "rsync -a v w" >"#,
+    ),
     (
         r#"verb v(x: string) < run "truncate -s $x f" >; on a < let d = 512KB * 2; v "$d" >"#,
         r#"verb v(x: string) < run "truncate -s $x f" >; on a < v "1M" >"#,
@@ -5901,5 +5922,63 @@ fn passed_command_makes_no_change_in_a_dry_run() {
                 assert_eq!(ran.status.success(), !changes, "{runbook}: {}", told(&ran));
             }
         }
+    }
+}
+
+#[test]
+fn field_reads_its_own_column_or_stops() {
+    let read = |template: &str| {
+        format!(
+            r#"locally < let k = probe "sed -n 3p value"; note $k; let w = probe "head -2 value" | match "{template}" | get n | first; run "save $w" >"#
+        )
+    };
+    let mut rows = vec![
+        ("pg2|500|0", read("{a}|{n: int}"), None),
+        ("pg2|500|0", read("{a: string}|{n: int}"), Some("[500]")),
+        ("games:x:5:60:g:/usr", read("{a}:{b}:{n: int}:{c: string}"), None),
+        ("= 1.0/20.0/90.0/3.0", read("= {a}/{n: number}/"), None),
+        (r#"M="" F="ext4""#, read(r#"M=\"{n: string}\""#), None),
+        ("bob::19000:0", read("{a: string}:{n: string}:"), None),
+        ("backup 2\t5", read(r"{a: string}\t{n: int}"), None),
+        ("a 1\n{b} 2\n{b}", read("$k {n: int}"), None),
+        ("a 1\nb 2\n", read("$k {n: int}"), None),
+        ("a 1\nb 2\nb", read("$k {n: int}"), Some("[2]")),
+        ("/srv/a/7", read("{a}/{n: int}"), Some("[7]")),
+        ("Doe, J,7", read("{a: string},{n: int}"), Some("[7]")),
+    ];
+    for address in ["[::1]:7", ":::7", "fe80::1:7", "http://h:7", "10.0.0.1:7"] {
+        rows.push((address, read("{a}:{n: int}"), Some("[7]")));
+    }
+    for (gap, separator) in [
+        ("pg,NULL,5", ','),
+        ("pg||5", '|'),
+        ("pg::5", ':'),
+        ("pg;-;5", ';'),
+    ] {
+        rows.push((gap, read(&format!("{{a: string}}{separator}{{n: int}}")), None));
+    }
+    assert_saves(&rows);
+}
+
+#[test]
+fn job_and_option_test_behave_as_in_bash() {
+    let step = |code: &str| ("x", format!("locally < run 'set -e; {code}' >"), Some("x"));
+    assert_saves(&[
+        step("{ cat >saved & wait $!; } <value"),
+        step(r#"f() { "$@" & wait $!; }; printf x | f tee saved"#),
+        step("if [ -o errexit ]; then cp value saved; fi"),
+    ]);
+}
+
+#[test]
+fn node_variable_of_the_shell_is_not_shown_as_the_host() {
+    let host = Host::new("dash", Way::Run);
+    host.write(
+        "it.runbook",
+        "on c < run 'for node in x; do save $node || exit; done' >",
+    );
+    for mode in ["plan", "run"] {
+        let shown = told(&host.finish(program(), &[mode, "it.runbook"]));
+        assert!(shown.contains("save $") && !shown.contains("save c"), "{shown}");
     }
 }

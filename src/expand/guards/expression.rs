@@ -247,6 +247,9 @@ impl Expander<'_> {
                     if placement.is_some_and(|it| it.is_input_program) {
                         code = format!("with_pipe_checks({code})");
                     }
+                    if placement.is_some_and(|it| it.refuses_brace) {
+                        code = format!("without_brace({code}, {name})");
+                    }
                     if refuses_row {
                         code = format!("no_row({code}, {name})");
                     }

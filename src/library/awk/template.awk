@@ -122,10 +122,34 @@ function rows_of_lines(text,    lines, count, at, rows, end) {
 }
 
 # The cells of the last match, or `instead` in each of them.
-function matched_row(instead,    count, piece, row) {
+function matched_row(instead,    count, piece, row, text) {
+    for (piece = 1; piece < piece_count && instead == ""; piece++)
+        if (piece in field_name && field_kind[piece] == "t" && is_overrun(piece, text = substr(match_text, field_start[piece], field_end[piece] - field_start[piece])))
+            instead = as_ambiguous(@overrun_column(show_line(text)))
     for (piece = 1; piece <= piece_count; piece++)
         if (piece in field_name) row = row (count++ ? "\037" : "") esc(instead != "" ? instead : unless_in_thousands(piece, read_field_value(piece)))
     return row
+}
+
+# Whether a field has run over the end of its column, so that later fields read other columns.
+function is_overrun(piece, text,    separator, last, at, opening, precedes_field, precedes_number) {
+    separator = substr(piece_text[piece + 1], 1, 1)
+    if (separator == "\t") return piece_kind[piece] == "lazy" && substr(match_text, field_end[piece], 4096) ~ /^ +[^ \t\n][^\t\n]*\t/
+    if (!index(text, separator) || !index("\"\047,;|&:/", separator)) return 0
+    if (separator == ":" && text ~ /^[[]|:\/\/|[0-9][0-9]:[0-9][0-9]:[0-9][0-9]|^[0-9][0-9]?:[0-9][0-9]$|^[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*(%.*)?$/) return 0
+    for (at = length(text); substr(text, at, 1) != separator; at--);
+    last = substr(text, at + 1)
+    precedes_field = length(piece_text[piece + 1]) == 1 && (piece + 2) in field_name
+    precedes_number = precedes_field && field_kind[piece + 2] ~ /^[if]$/
+    opening = piece > 1 ? substr(piece_text[piece - 1], length(piece_text[piece - 1])) : ""
+    # A field cannot be empty, so it takes the separator of an empty column.
+    if (separator != "/" && (((opening == separator || opening == "=") && index(text, separator) == 1) || (precedes_field && last ~ /^(NULL|null|\\N|-|N\/A)?$/))) return 1
+    if (piece_kind[piece] != "word") return 0
+    if (separator == "/") return precedes_number && text ~ "^[0-9./]+$"
+    if (separator != ":") return index("|&", separator)
+    for (at = 1; at < piece_count && precedes_field; at++)
+        if (at != piece && at in field_name && piece_text[at + 1] ~ /^:/ && piece_text[at + 1] !~ /^:\/\//) return 1
+    return precedes_number && last ~ "^[0-9./]+$"
 }
 
 # The next place where a match may begin, 0 when there is none.
@@ -292,7 +316,7 @@ function add_text(parts, text,    blanks) {
     while (text != "") {
         parts++
         if (match(text, /^[[:space:]]+/)) {
-            blanks = substr(text, 1, RLENGTH)
+            piece_text[parts] = blanks = substr(text, 1, RLENGTH)
             piece_kind[parts] = index(blanks, "\n") ? "newline" : "blanks"
         } else {
             match(text, /^[^[:space:]]+/)

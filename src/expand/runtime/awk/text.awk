@@ -286,3 +286,8 @@ function visible_line(text) {
     gsub("\033([[][0-9;:?]*[A-Za-z]|[(]B)|\017|\357\273\277", "", text)
     return match(text, /^.*\r[^\r]/) ? substr(text, RLENGTH) : text
 }
+
+# A value that is data in a template of `match`.
+function without_brace(v, name) {
+    return !failed(v) && !is_unknown(v) && show(v) ~ /[{}]/ ? "?" @brace_in_template(name) : v
+}

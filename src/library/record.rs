@@ -1,0 +1,96 @@
+//! Tells whether a field of a template has run over the end of its column, so that later fields read other columns.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+use super::template_pattern::Part;
+use crate::value::Type;
+
+/// A field of text that more of its template follows.
+pub(super) struct TextField {
+    /// Its group in the pattern.
+    pub(super) group: usize,
+    /// Whether it may have several words.
+    is_string: bool,
+    /// The template's characters on either side of it.
+    opening: Option<char>,
+    separator: char,
+    /// Whether the separator alone stands before the next field, and whether that field is a number.
+    precedes_field: bool,
+    precedes_number: bool,
+    /// Whether the same separator ends another field too.
+    is_repeated: bool,
+}
+
+pub(super) fn find_text_fields(parts: &[Part<'_>]) -> Vec<TextField> {
+    let text_at = |index: usize| match parts.get(index) {
+        Some(Part::Text(text)) => *text,
+        _ => "",
+    };
+    let field_at = |index: usize| match parts.get(index) {
+        Some(Part::Field(field)) => Some(field),
+        _ => None,
+    };
+    let fields = Vec::from_iter((0..parts.len()).filter_map(|index| Some((index, field_at(index)?))));
+    let mut found = Vec::new();
+    for (&(index, field), group) in fields.iter().zip(1..) {
+        let following = text_at(index + 1);
+        let (None | Some(Type::String), Some(separator)) = (&field.kind, following.chars().next()) else {
+            continue;
+        };
+        let next = field_at(index + 2).filter(|_| following.len() == 1);
+        found.push(TextField {
+            group,
+            is_string: field.kind.is_some(),
+            opening: text_at(index.wrapping_sub(1)).chars().next_back(),
+            separator,
+            precedes_field: next.is_some(),
+            precedes_number: next.is_some_and(|it| matches!(it.kind, Some(Type::Int | Type::Number))),
+            is_repeated: fields.iter().any(|(other, _)| {
+                *other != index
+                    && text_at(other + 1).starts_with(separator)
+                    && !text_at(other + 1).starts_with("://")
+            }),
+        });
+    }
+    found
+}
+
+impl TextField {
+    pub(super) fn is_overrun(&self, cell: &str, after: &str) -> bool {
+        /// IPv6 and MAC addresses, times and URLs have colons of their own.
+        static OWN_COLONS: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r"^\[|://|[0-9]{2}:[0-9]{2}:[0-9]{2}|^[0-9]{1,2}:[0-9]{2}$|^[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*(%|$)").expect("it is tested")
+        });
+        let separator = self.separator;
+        if separator == '\t' {
+            let rest = after.split('\n').next().unwrap_or_default();
+            return self.is_string
+                && after.starts_with(' ')
+                && rest.trim_start_matches(' ').find('\t') > Some(0);
+        }
+        let Some((_, last)) = cell.rsplit_once(separator) else {
+            return false;
+        };
+        if !"\"',;|&:/".contains(separator) || (separator == ':' && OWN_COLONS.is_match(cell)) {
+            return false;
+        }
+        // A field cannot be empty, so it takes the separator of an empty column.
+        let is_enclosed = self.opening == Some(separator) || self.opening == Some('=');
+        let is_gap = ["", "NULL", "null", "\\N", "-", "N/A"].contains(&last);
+        if separator != '/'
+            && ((is_enclosed && cell.starts_with(separator)) || (is_gap && self.precedes_field))
+        {
+            return true;
+        }
+        let is_numeric = |text: &str| !text.is_empty() && text.chars().all(|it| "0123456789./".contains(it));
+        match separator {
+            _ if self.is_string => false,
+            '|' | '&' => true,
+            ':' => (self.is_repeated && self.precedes_field) || (self.precedes_number && is_numeric(last)),
+            '/' => self.precedes_number && is_numeric(cell),
+            _ => false,
+        }
+    }
+}
