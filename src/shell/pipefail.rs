@@ -48,7 +48,7 @@ pub(crate) fn may_read_check(text: &str) -> bool {
                     .span
                     .slice(text)
                     .split_once(name)
-                    .is_some_and(|(before, _)| !before.contains(" | "))
+                    .is_some_and(|(before, _)| !before.replace("||", "").contains('|'))
         })
     };
     let statuses = follow_statuses(&body, text);

@@ -27,6 +27,11 @@ static LAST_FIELD: LazyLock<Regex> =
 static ADDED_FOLDER: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"s\W\^\W.*/[|#,@:!/]|/&|/" *\$|/%s"#).expect("it is tested"));
 
+static DROPS_EMPTY_LINE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"^(sed '/\^\$/d|awk '?NF( ?\{|'?$)|grep (\.|'\.'|-v '\^\$'|'?\^?\w[-\w.]*'?)$)")
+        .expect("it is tested")
+});
+
 pub(super) fn removes_folders(statement: &Stmt, source: &str) -> bool {
     let arguments = written_arguments(statement, source);
     let is_recursive =
@@ -114,17 +119,16 @@ fn piped_names(producer: &Stmt, remover: &Stmt, source: &str) -> String {
     let mut gets_folder =
         written_arguments(remover, source).contains(&"-0") && remover.span.slice(source).contains('/');
     let (mut names, mut printed) = (String::new(), String::new());
-    for part in with_inner(producer) {
+    let mut parts = with_inner(producer);
+    parts.sort_by_key(|it| it.span.start.offset());
+    for part in parts {
         let arguments = written_arguments(part, source).concat();
         match program_name(part, source).as_deref() {
             Some("echo" | "printf") => printed += &arguments,
-            // These drop the empty line, unless it has its folder already.
-            Some("sed" | "awk")
-                if ["/^$/d", "NF{", "NF {"].iter().any(|it| arguments.contains(it)) && !gets_folder =>
-            {
+            // A line that has its folder already is no longer empty.
+            Some(_) if !gets_folder && DROPS_EMPTY_LINE.is_match(part.span.slice(source).trim()) => {
                 return names;
             }
-            Some("grep") if !gets_folder && !arguments.contains("-v") => return names,
             Some("sed" | "awk") => gets_folder |= ADDED_FOLDER.is_match(&arguments),
             _ => {}
         }

@@ -107,7 +107,12 @@ fn arithmetic_names(statement: &Stmt, source: &str) -> Vec<(String, bool)> {
     let mut texts = vec![own.as_str()];
     if let Command::Compound(CompoundCommand::Conditional(test)) = &statement.command {
         let operands = numeric_operands(&test.expression, source);
-        texts.extend(operands.into_iter().filter_map(|at| source.get(at)));
+        texts.extend(
+            operands
+                .into_iter()
+                .filter_map(|at| source.get(at))
+                .filter(|it| !it.contains(['(', '`', '['])),
+        );
     }
     if program_name(statement, source).as_deref() == Some("let") {
         texts.extend(written_arguments(statement, source));

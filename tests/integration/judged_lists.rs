@@ -215,6 +215,8 @@ fn empty_list_is_not_printed_as_an_item() {
         for step in [
             r"printf './old/%s\\n' $l | xargs -r rm -rf",
             r"printf './old/%s\\0' $t | xargs -0 rm -rf",
+            r"echo $t | sed 's|^|./old/|' | grep old | xargs -r rm -rf",
+            r"echo $t | grep -Ev keep | sed 's|^|./old/|' | xargs -r rm -rf",
             r"echo $t | sed 's|^|./old/|' | xargs -r rm -rf",
             r"for f in ./old/*; do [ \$(basename \$f) = $t ] || rm -rf \$f || exit; done",
             r"printf 'server %s;\\n' $l >log",
