@@ -437,7 +437,13 @@ pub(super) fn note_template_values(checker: &mut Checker<'_, '_>, template: &Tem
         let TemplatePart::Variable(variable) = &part.node else {
             continue;
         };
-        if checker.provenance(variable) != Provenance::Measured {
+        let written = checker
+            .scope
+            .get(&variable.name.node)
+            .and_then(|it| it.template.as_ref());
+        if checker.provenance(variable) != Provenance::Measured
+            || written.is_some_and(|it| it.with_placeholder("").contains('{'))
+        {
             continue;
         }
         checker

@@ -19,8 +19,10 @@ pub(super) struct TextField {
     /// Whether the separator alone stands before the next field, and whether that field is a number.
     precedes_field: bool,
     precedes_number: bool,
-    /// Whether the same separator ends another field too.
+    /// Whether a colon also stands alone before it or after the next field.
     is_repeated: bool,
+    /// The first word of a template that ends with this field and its separator.
+    key: Option<String>,
 }
 
 pub(super) fn find_text_fields(parts: &[Part<'_>]) -> Vec<TextField> {
@@ -47,21 +49,28 @@ pub(super) fn find_text_fields(parts: &[Part<'_>]) -> Vec<TextField> {
             separator,
             precedes_field: next.is_some(),
             precedes_number: next.is_some_and(|it| matches!(it.kind, Some(Type::Int | Type::Number))),
-            is_repeated: fields.iter().any(|(other, _)| {
-                *other != index
-                    && text_at(other + 1).starts_with(separator)
-                    && !text_at(other + 1).starts_with("://")
-            }),
+            is_repeated: [text_at(index.wrapping_sub(1)), text_at(index + 3)].contains(&":"),
+            key: text_at(0)
+                .split([' ', '\t', '\n'])
+                .next()
+                .filter(|_| index + 2 == parts.len() && following.len() == 1)
+                .map(str::to_owned),
         });
     }
     found
 }
 
 impl TextField {
+    /// Whether it is plainly empty, as in `M="" F="a"`, and no further match is lost in what it took.
+    pub(super) fn is_empty_at_end(&self, rest: &str) -> bool {
+        let line = rest.split('\n').next().unwrap_or_default();
+        line.starts_with(self.separator) && self.key.as_ref().is_some_and(|it| !line.contains(it))
+    }
+
     pub(super) fn is_overrun(&self, cell: &str, after: &str) -> bool {
         /// IPv6 and MAC addresses, times and URLs have colons of their own.
         static OWN_COLONS: LazyLock<Regex> = LazyLock::new(|| {
-            Regex::new(r"^\[|://|[0-9]{2}:[0-9]{2}:[0-9]{2}|^[0-9]{1,2}:[0-9]{2}$|^[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*(%|$)").expect("it is tested")
+            Regex::new(r"^/?\[|^v[12]:|://|[0-9]{2}:[0-9]{2}:[0-9]{2}|^[0-9]{1,2}:[0-9]{2}$|^/?[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*(%|$)").expect("it is tested")
         });
         let separator = self.separator;
         if separator == '\t' {

@@ -271,18 +271,23 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
             messages::inside_word(&show_line(found.get_match().as_str())),
         );
     }
-    for field in &template.text_fields {
-        if let Some(cell) = found.get(field.group)
-            && field.is_overrun(cell.as_str(), &text[cell.end()..])
-        {
-            let why = messages::overrun_column(&show_line(cell.as_str()));
-            return unknown_row(template, messages::ambiguous(&why));
-        }
-    }
+    let overrun = template.text_fields.iter().find_map(|field| {
+        let cell = found.get(field.group)?;
+        field
+            .is_overrun(cell.as_str(), &text[cell.end()..])
+            .then_some((field, cell))
+    });
     let cells = template.columns.iter().zip(1..).map(|(column, index)| {
         let Some(part) = found.get(index) else {
             return Value::unknown(format!("there is no `{}` in the match", column.name));
         };
+        if let Some((field, cell)) = overrun.filter(|(it, _)| it.group <= index) {
+            if field.is_empty_at_end(&text[cell.start()..]) {
+                return Value::text("");
+            }
+            let why = messages::overrun_column(&show_line(cell.as_str()));
+            return Value::unknown(messages::ambiguous(&why));
+        }
         let (before, after) = (&text[..part.start()], &text[part.end()..]);
         let all = found.get(0).map_or(part.range(), |it| it.range());
         if all.end == part.end() && is_next_key(&before[all.start..], &text[part.start()..]) {

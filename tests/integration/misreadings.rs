@@ -5937,7 +5937,13 @@ fn field_reads_its_own_column_or_stops() {
         ("pg2|500|0", read("{a: string}|{n: int}"), Some("[500]")),
         ("games:x:5:60:g:/usr", read("{a}:{b}:{n: int}:{c: string}"), None),
         ("= 1.0/20.0/90.0/3.0", read("= {a}/{n: number}/"), None),
-        (r#"M="" F="ext4""#, read(r#"M=\"{n: string}\""#), None),
+        (r#"M="" F="ext4""#, read(r#"M=\"{n: string}\""#), Some("[]")),
+        (r#"M="" M="a""#, read(r#"M=\"{n: string}\""#), None),
+        (
+            "web,,UP,1",
+            read("{n: string},{a: string},{b: string}"),
+            Some("[web]"),
+        ),
         ("bob::19000:0", read("{a: string}:{n: string}:"), None),
         ("backup 2\t5", read(r"{a: string}\t{n: int}"), None),
         ("a 1\n{b} 2\n{b}", read("$k {n: int}"), None),
@@ -5946,7 +5952,15 @@ fn field_reads_its_own_column_or_stops() {
         ("/srv/a/7", read("{a}/{n: int}"), Some("[7]")),
         ("Doe, J,7", read("{a: string},{n: int}"), Some("[7]")),
     ];
-    for address in ["[::1]:7", ":::7", "fe80::1:7", "http://h:7", "10.0.0.1:7"] {
+    for address in [
+        "[::1]:7",
+        ":::7",
+        "v2:10.0.0.1:7",
+        "/0:0:0:0:0:0:0:1:7",
+        "fe80::1:7",
+        "http://h:7",
+        "10.0.0.1:7",
+    ] {
         rows.push((address, read("{a}:{n: int}"), Some("[7]")));
     }
     for (gap, separator) in [

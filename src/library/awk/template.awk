@@ -123,12 +123,20 @@ function rows_of_lines(text,    lines, count, at, rows, end) {
 
 # The cells of the last match, or `instead` in each of them.
 function matched_row(instead,    count, piece, row, text) {
-    for (piece = 1; piece < piece_count && instead == ""; piece++)
-        if (piece in field_name && field_kind[piece] == "t" && is_overrun(piece, text = substr(match_text, field_start[piece], field_end[piece] - field_start[piece])))
-            instead = as_ambiguous(@overrun_column(show_line(text)))
-    for (piece = 1; piece <= piece_count; piece++)
-        if (piece in field_name) row = row (count++ ? "\037" : "") esc(instead != "" ? instead : unless_in_thousands(piece, read_field_value(piece)))
+    for (piece = 1; piece <= piece_count; piece++) {
+        if (!(piece in field_name)) continue
+        text = substr(match_text, field_start[piece], field_end[piece] - field_start[piece])
+        if (instead == "" && piece < piece_count && field_kind[piece] == "t" && is_overrun(piece, text))
+            instead = is_empty_at_end(piece) ? "t" : as_ambiguous(@overrun_column(show_line(text)))
+        row = row (count++ ? "\037" : "") esc(instead != "" ? instead : unless_in_thousands(piece, read_field_value(piece)))
+    }
     return row
+}
+
+# Whether the last field is plainly empty, and no further match is lost in what it took.
+function is_empty_at_end(piece,    line) {
+    line = substr(match_text, field_start[piece], run_end(field_start[piece], "[^\n]") - field_start[piece])
+    return piece + 1 == piece_count && substr(line, 1, 1) == piece_text[piece_count] && piece_kind[1] == "=" && !index(line, piece_text[1])
 }
 
 # Whether a field has run over the end of its column, so that later fields read other columns.
@@ -136,7 +144,7 @@ function is_overrun(piece, text,    separator, last, at, opening, precedes_field
     separator = substr(piece_text[piece + 1], 1, 1)
     if (separator == "\t") return piece_kind[piece] == "lazy" && substr(match_text, field_end[piece], 4096) ~ /^ +[^ \t\n][^\t\n]*\t/
     if (!index(text, separator) || !index("\"\047,;|&:/", separator)) return 0
-    if (separator == ":" && text ~ /^[[]|:\/\/|[0-9][0-9]:[0-9][0-9]:[0-9][0-9]|^[0-9][0-9]?:[0-9][0-9]$|^[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*(%.*)?$/) return 0
+    if (separator == ":" && text ~ /^\/?[[]|^v[12]:|:\/\/|[0-9][0-9]:[0-9][0-9]:[0-9][0-9]|^[0-9][0-9]?:[0-9][0-9]$|^\/?[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*(%.*)?$/) return 0
     for (at = length(text); substr(text, at, 1) != separator; at--);
     last = substr(text, at + 1)
     precedes_field = length(piece_text[piece + 1]) == 1 && (piece + 2) in field_name
@@ -147,8 +155,8 @@ function is_overrun(piece, text,    separator, last, at, opening, precedes_field
     if (piece_kind[piece] != "word") return 0
     if (separator == "/") return precedes_number && text ~ "^[0-9./]+$"
     if (separator != ":") return index("|&", separator)
-    for (at = 1; at < piece_count && precedes_field; at++)
-        if (at != piece && at in field_name && piece_text[at + 1] ~ /^:/ && piece_text[at + 1] !~ /^:\/\//) return 1
+    if (precedes_field && piece > 1 && piece_text[piece - 1] == ":" && (piece == 2 || (piece - 2) in field_name)) return 1
+    if (precedes_field && piece + 3 <= piece_count && piece_text[piece + 3] == ":" && (piece + 3 == piece_count || (piece + 4) in field_name)) return 1
     return precedes_number && last ~ "^[0-9./]+$"
 }
 
