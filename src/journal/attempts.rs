@@ -6,10 +6,10 @@ use std::sync::Arc;
 
 use foldhash::HashMap;
 
-use super::row::{Row, What};
-use super::{EventKind, StepResult};
+use super::row::{Fate, OperationKey, Row, What};
+use super::{EventKind, Reply, StepResult};
 use crate::inventory::MASK;
-use crate::transport::StepPath;
+use crate::transport::{Outcome, Request, StepPath};
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Attempts {
@@ -19,6 +19,8 @@ pub(crate) struct Attempts {
     pub first_values: HashMap<StepPath, String>,
     /// The changes that were begun and not finished, and the steps at which reverted blocks have failed.
     failed_at: BTreeSet<StepPath>,
+    /// The status and output of the probes that are asked again.
+    first_replies: HashMap<OperationKey, (i32, String)>,
 }
 
 impl Attempts {
@@ -34,6 +36,25 @@ impl Attempts {
         if row.may_have_changed() && !row.path.is_cleanup() {
             self.failed_at.insert(row.path.clone());
         }
+        if let What::Command(command) = &row.what
+            && let (false, Fate::Replied(Reply::Ran { status, output, .. })) = (command.acts, &command.fate)
+        {
+            let key = OperationKey {
+                path: row.path.clone(),
+                node: command.node.clone(),
+                words: command.command.clone(),
+            };
+            if !self.first_replies.contains_key(&key) || self.failures_in(&row.path).next().is_none() {
+                self.first_replies.insert(key, (*status, output.clone()));
+            }
+        }
+    }
+
+    /// Whether a probe gives another reply than in the earlier attempt.
+    pub fn has_other_reply(&self, request: &Request, outcome: &Outcome) -> bool {
+        let key = OperationKey::of(&request.path, request.node.as_ref(), request.command.as_str());
+        let first = self.first_replies.get(&key);
+        first.is_some_and(|(status, output)| *status != outcome.status || *output != outcome.output)
     }
 
     pub(super) fn take(&mut self, order: usize, event: &EventKind<impl Sized>) {

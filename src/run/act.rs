@@ -328,7 +328,8 @@ impl Executor<'_> {
             as_root: act.command.runs_as_root(context.as_root),
             may_disconnect: act.may_disconnect,
             path: context.path.clone(),
-            is_kept: context.is_kept,
+            // A saved file may be the backup of what a later step has damaged.
+            is_kept: context.is_kept || (act.purpose == Purpose::Probe && act.output_file.is_some()),
             secrets: self.secrets(),
         };
         self.end_reading(context);

@@ -306,6 +306,7 @@ impl Executor<'_> {
                     context.note_assumed();
                 }
                 let outcome = outcome.without(&request.secrets);
+                self.resume.note_changed_reply(&request, &outcome);
                 if outcome.is_cut {
                     return Reply::Silent(CUT.to_owned());
                 }

@@ -7,6 +7,7 @@ use tokio::task::unconstrained;
 use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
+use super::resume::repeated::RepeatedBlock;
 use crate::check::conventions::{ON_KEEP, ON_LEAVE_ALERTS, is_called_by_name};
 use crate::check::{Membership, Origin, VerbDefinition};
 use crate::diagnostic::Spanned;
@@ -55,6 +56,7 @@ impl Executor<'_> {
                 evaluator.bind_in_module(frame, &verb.module, &verb.parameters, arguments, context.span)
             })
             .await?;
+        RepeatedBlock(self).compare_replies(context).await?;
         if verb.irreversible && !context.confirmed.get() {
             let question = Question {
                 kind: QuestionKind::Irreversible,

@@ -16,7 +16,7 @@ use std::rc::Rc;
 use crate::inventory::NodeName;
 use crate::journal::{Replay, RunHistory, SharedReplies};
 use crate::plan::{Step, StepNames};
-use crate::transport::StepPath;
+use crate::transport::{Outcome, Request, StepPath};
 use state_comparison::StateComparison;
 
 /// What a run with a journal knows about its earlier attempts.
@@ -85,5 +85,17 @@ impl<'w> Resume<'w> {
     pub fn note_stop(&self, node: &NodeName, key: String) {
         self.comparison.left_running.borrow_mut().remove(node);
         self.comparison.settled.borrow_mut().remove(&(node.clone(), key));
+    }
+
+    /// A step that failed in an earlier attempt may have changed what the step around it measures.
+    pub fn note_changed_reply(&self, request: &Request, outcome: &Outcome) {
+        if self.failures_in(&request.path).next().is_some()
+            && self
+                .past()
+                .is_some_and(|it| it.aftermath.attempts.has_other_reply(request, outcome))
+        {
+            let probe = (request.path.clone(), request.command.as_str().to_owned());
+            self.comparison.changed.borrow_mut().insert(probe);
+        }
     }
 }

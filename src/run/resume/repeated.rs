@@ -14,15 +14,16 @@ use crate::run::executor::Executor;
 use crate::syntax::{CommandCall, Expression, SimpleWord, Written, find_all};
 use crate::transport::StepPath;
 
+/// What differs each time that it is measured.
+static VOLATILE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"^\W*now\b|\b(date|mktemp|uuidgen|rand|df|free|uptime|loadavg)\b").expect("it is tested")
+});
+
 pub(in crate::run) struct RepeatedBlock<'e, 'w>(pub &'e Executor<'w>);
 
 impl<'e> RepeatedBlock<'e, '_> {
     /// The value that this `let` had in the earlier attempt, unless it differs each time anyway.
     pub fn first_value(&self, context: &ExecutionContext, written: &Written) -> Option<&'e str> {
-        static VOLATILE: LazyLock<Regex> = LazyLock::new(|| {
-            Regex::new(r"^\W*now\b|\b(date|mktemp|uuidgen|rand|df|free|uptime|loadavg)\b")
-                .expect("it is tested")
-        });
         let first = self
             .0
             .resume
@@ -65,6 +66,19 @@ impl<'e> RepeatedBlock<'e, '_> {
             .await
     }
 
+    /// Asks if what this step has measured has changed since a step inside it failed.
+    pub async fn compare_replies(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
+        let counts = |(path, probe): &(StepPath, String)| *path == context.path && !VOLATILE.is_match(probe);
+        if !self.0.resume.comparison.changed.borrow().iter().any(counts) {
+            return Ok(());
+        }
+        let found = format!(
+            "`{}` measures something else than at the first attempt, perhaps because of the step that failed",
+            context.path
+        );
+        Box::pin(self.ask_about_attempt(context, found, "Continue with the new value?")).await
+    }
+
     /// Asks if an `if` is about to leave out the branch in which an earlier attempt has failed.
     pub async fn compare_branch(
         &self,
@@ -80,6 +94,13 @@ impl<'e> RepeatedBlock<'e, '_> {
             return Ok(());
         }
         let has = |steps: &[Step], failed: &StepPath| self.has(context, steps, failed);
+        // Equal steps have equal paths, which then do not tell the branch.
+        if resume
+            .failures_in(&context.path)
+            .any(|it| has(taken, it) && has(other, it))
+        {
+            return self.compare_replies(context).await;
+        }
         // After an edit, the failed step may be in neither branch.
         let is_edited = taken.iter().any(|step| past.step_names.is_added(step));
         let may_have_had_it = !is_edited && other.iter().any(Step::acts);

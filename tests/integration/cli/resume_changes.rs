@@ -88,6 +88,39 @@ fn resume_does_not_ask_about_a_branch_that_it_takes_again_or_never_began() {
     }
 }
 
+const DAMAGE: &str = r#"run "echo new >app.conf && test -e fine""#;
+
+#[test]
+fn resume_keeps_a_backup_from_before_the_failed_step() {
+    for (step, backup) in [
+        (r#"fetch "app.conf" to "old""#, "old/a/app.conf"),
+        (r#"probe "cat app.conf" output-file="old""#, "old"),
+    ] {
+        for between in [";", ">; on a <"] {
+            let place = after_failure("kept-backup", &format!("on a < {step} {between} {DAMAGE} >"));
+            place.run(&["resume"]).ends(0);
+            assert_eq!(read(&place, backup).as_deref(), Some("old\n"), "{step}");
+        }
+    }
+}
+
+#[test]
+fn resume_asks_if_the_failed_step_has_changed_its_own_input() {
+    for runbook in [
+        r#"verb v(x: string) < DAMAGE; run "touch $x" >; on a < v (probe "cat app.conf") >"#,
+        r#"on a < if (probe "cat app.conf") is "old" < DAMAGE; run "touch old" > else < DAMAGE; run "touch new" > >"#,
+    ] {
+        for (answer, made) in [(&[][..], "old"), (&["--answer", "measured-again=yes"], "new")] {
+            let place = after_failure("own-input", &runbook.replace("DAMAGE", DAMAGE));
+            place.run(&["resume", "--yes"]).ends(9);
+            place.run(&["resume", "--yes"]).ends(9);
+            place.write("app.conf", format!("{made}\n"));
+            place.run(&[&["resume"], answer].concat()).ends(0);
+            assert!(read(&place, made).is_some(), "{runbook}");
+        }
+    }
+}
+
 const GUARDED: [&str; 5] = [
     r#"on a < require ((probe "cat role") is "replica"); run "true"; WORK >"#,
     r#"on a < let role = probe "cat role"; require ($role is "replica"); WORK >"#,
