@@ -7,7 +7,8 @@ use regex::Regex;
 use super::error::misleading::Misreading;
 use crate::shell::{
     CommandText, expands_unset, has_doubtful_echo, has_escape, has_open_document, has_unawaited_output,
-    kills_checked_pipe, may_evaluate_braces, may_read_check, needs_bash, redirects_timed_errors,
+    kills_checked_pipe, may_evaluate_braces, may_read_check, may_skip_errexit, needs_bash,
+    redirects_timed_errors,
 };
 use crate::value::{Echo, Placement, Type, names_several};
 
@@ -88,6 +89,9 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
     }
     if may_read_check(text) {
         return Some(Misreading::ReadsCheck);
+    }
+    if may_skip_errexit(text) {
+        return Some(Misreading::ConditionalErrexit);
     }
     if kills_checked_pipe(text) {
         return Some(Misreading::KilledCheck);

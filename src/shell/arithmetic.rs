@@ -20,14 +20,15 @@ pub(super) fn arithmetic_checks(statement: &Stmt, text: &str, is_answer: bool) -
                     .any(|start| it.trim_start_matches('"').starts_with(start))
             };
             let may_be_text = |at: &Range<usize>| {
-                text.get(at.clone())
-                    .is_some_and(|it| it.contains(['$', '`']) && !is_surely_whole(it))
+                text.get(at.clone()).is_some_and(|it| {
+                    is_variable_name(it) || (it.contains(['$', '`']) && !is_surely_whole(it))
+                })
             };
             for at in operands.filter(may_be_text) {
                 let written = text[at.clone()].trim_matches('"');
                 let name = written
                     .strip_prefix('$')
-                    .unwrap_or_default()
+                    .unwrap_or(written)
                     .trim_matches(['{', '}']);
                 // A counter that is not set yet is meant as 0.
                 let value = if is_variable_name(name) {

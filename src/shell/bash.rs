@@ -12,6 +12,7 @@ use shuck_ast::{
 };
 
 use super::background::has_job_for_bash;
+use super::dash::{may_give_other_status, may_match_parent};
 use super::echo::{has_doubtful_echo, is_option};
 use super::plain::plain_words;
 use super::read::parse_strictly;
@@ -242,6 +243,7 @@ fn may_differ_in_dash(statement: &Stmt, source: &str) -> bool {
             .iter()
             .any(|it| it.span.slice(source).contains("$@"));
     runs_computed_code(statement, source)
+        || may_give_other_status(statement, source)
         || has_job_for_bash(statement, source)
         || (name == "trap" && arguments.is_empty())
         || (["[", "test"].contains(&name.as_str()) && matches!(arguments[..], ["-o", ..] | ["!", "-o", ..]))
@@ -495,7 +497,8 @@ fn is_bash_word(word: &Word, source: &str) -> bool {
         // To dash, `[^a]` is one of `^` and `a`, and `.*` includes `..`.
         || unquoted_text(word, source).contains("[^")
         || ["~+", "~-"].iter().any(|it| word.span.slice(source).starts_with(it))
-        || unquoted_text(word, source).split('/').any(|it| [".*", ".?", ".?*"].contains(&it))
+        || unquoted_text(word, source).split('/').any(|it| [".?", ".?*"].contains(&it))
+        || may_match_parent(word.span.slice(source), &unquoted_text(word, source), source)
 }
 
 /// To dash, `?`, `[é]` and `[[:upper:]]` match one byte, and so no letter beyond ASCII.

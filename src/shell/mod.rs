@@ -10,6 +10,7 @@ mod background;
 mod bash;
 mod behind;
 mod clients;
+mod dash;
 mod disruption;
 mod documents;
 mod echo;
@@ -60,6 +61,7 @@ pub(crate) use instrument::{as_typed, checked_text, in_its_shell, runs_in_bash, 
 pub(crate) use letters::LookAlike;
 pub(crate) use looking::{is_complete, is_known_program, only_looks};
 pub(crate) use losses::{comes_apart, find_losses, is_pipe, take_warnings};
+pub(crate) use options::may_skip_errexit;
 pub(crate) use pipefail::{has_lossy_pipe, may_read_check};
 pub(crate) use position::{has_misleading_quotes, place_values, reads_program, sh_reads_program};
 pub use power::find_power_command;

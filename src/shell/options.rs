@@ -1,7 +1,8 @@
 //! The options of the shell that decide what becomes of a status.
 
-use shuck_ast::Stmt;
+use shuck_ast::{Command, CompoundCommand, Stmt};
 
+use super::read::parse_strictly;
 use super::tree::{program_name, written_arguments};
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
@@ -40,4 +41,24 @@ fn set_option(statement: &Stmt, source: &str, option: &str, letter: Option<char>
         }
     }
     found
+}
+
+/// Whether a `set -e` ends a branch or follows a test, so that later statements cannot rely on it.
+pub(crate) fn may_skip_errexit(text: &str) -> bool {
+    let Some(body) = text
+        .contains("set -")
+        .then(|| parse_strictly(text).ok())
+        .flatten()
+    else {
+        return false;
+    };
+    let sets = |it: &Stmt| set_option(it, text, "errexit", Some('e')) == Some(true);
+    body.iter()
+        .take_while(|it| !sets(it))
+        .any(|it| match &it.command {
+            Command::Binary(list) => sets(&list.right),
+            Command::Compound(CompoundCommand::If(branch)) => branch.then_branch.last().is_some_and(sets),
+            _ => false,
+        })
+        && !text.contains("set +e")
 }

@@ -18,8 +18,8 @@ use super::outcome::{
 };
 use super::surroundings::Surroundings;
 use super::tree::{
-    WordRole, all_statements, children, expanded_names, flatten, has_option, is_block, is_pipe, program_name,
-    substitutions, written_arguments,
+    WordRole, all_statements, children, expanded_names, flatten, has_option, is_block, is_pipe,
+    last_in_brackets, program_name, substitutions, written_arguments,
 };
 
 /// Prose that could pass for a block or an open quote. Up to 0.4 it hid a `;` from `check`, and such a text still runs.
@@ -36,6 +36,7 @@ pub(super) fn follow_statuses<'t>(body: &'t StmtSeq, source: &'t str) -> Statuse
     let mut scan = Scan {
         source,
         options: Options::default(),
+        denied: None,
         refuses_semicolons: !statements.iter().any(|it| is_block(it)) && !MISLEADING_PROSE.is_match(source),
         has_plain_pipes: (is_program && before_pipes.contains(';')) || source.contains("lastpipe"),
         waits_for_all: statements
@@ -93,6 +94,8 @@ struct Scan<'t> {
     call: Option<Fate>,
     /// The calls that have been followed.
     calls: HashSet<(String, Surroundings, Options)>,
+    /// The statement that a final `!` asks about.
+    denied: Option<&'t Stmt>,
     found: Statuses<'t>,
 }
 
@@ -174,7 +177,10 @@ impl<'t> Scan<'t> {
     }
 
     fn statement(&mut self, statement: &'t Stmt, mut around: Surroundings) {
-        let is_denied = statement.negated && around.fate == Fate::Final;
+        if statement.negated && around.fate == Fate::Final {
+            self.denied = Some(last_in_brackets(statement));
+        }
+        let is_denied = self.denied.is_some_and(|it| std::ptr::eq(it, statement));
         if statement.negated {
             let fate = match around.fate {
                 _ if around.relies_on_set_e => {

@@ -452,3 +452,15 @@ pub(super) fn with_inner(statement: &Stmt) -> Vec<&Stmt> {
     }
     all
 }
+
+/// The statement whose status `( … )` or `{ …; }` gives, or any other statement itself.
+pub(super) fn last_in_brackets(statement: &Stmt) -> &Stmt {
+    match &statement.command {
+        Command::Compound(CompoundCommand::Subshell(body) | CompoundCommand::BraceGroup(body))
+            if statement.redirects.is_empty() =>
+        {
+            body.last().map_or(statement, last_in_brackets)
+        }
+        _ => statement,
+    }
+}

@@ -5115,6 +5115,10 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"on a < run "[ -e strict ] && set -e\nfails\nfine" >"#,
+        r#"on a < run "set -e\nfails\nfine" >"#,
+    ),
+    (
         r#"on a < run "n=5 && save \$n"; run "save \$((n+1))" >"#,
         r#"on a < run "n=5 && save \$((n+1))" >"#,
     ),
@@ -5995,4 +5999,39 @@ fn node_variable_of_the_shell_is_not_shown_as_the_host() {
         let shown = told(&host.finish(program(), &[mode, "it.runbook"]));
         assert!(shown.contains("save $") && !shown.contains("save c"), "{shown}");
     }
+}
+
+#[test]
+fn dot_pattern_does_not_match_the_parent() {
+    let rows = [r#"\"d/\".*"#, r#"\"d/.\"*"#, r"\$D.*", "${d}.*", "d/.[!a]*"].map(|pattern| {
+        let block = format!(r#"let d = probe "echo d/"; run "mkdir -p d/.h && D=$d && save {pattern}""#);
+        ("", format!("locally < {block} >"), Some("[d/.h]"))
+    });
+    assert_saves(&rows);
+}
+
+#[test]
+fn failure_is_no_other_answer_than_in_bash() {
+    let mut rows = Vec::new();
+    for failing in ["cd missing", "command -v missing", "cat <missing"] {
+        rows.push((
+            "",
+            format!("locally < run 'set +e; {failing}; if [ $? -eq 1 ]; then save 1; fi' >"),
+            Some("[1]"),
+        ));
+    }
+    for (guard, saved) in [
+        ("! ( grep -q a missing )", None),
+        ("! { grep -q a missing; }", None),
+        ("! ( grep -q a value )", Some("[1]")),
+        ("lag=NULL && [[ lag -lt 10 ]]", None),
+        ("lag=5 && [[ lag -lt 10 ]]", Some("[1]")),
+    ] {
+        rows.push((
+            "",
+            format!("locally < require (succeeds '{guard}'); run 'save 1' >"),
+            saved,
+        ));
+    }
+    assert_saves(&rows);
 }

@@ -113,6 +113,7 @@ pub(in crate::check) enum Misreading {
     UnquotedArgument,
     ValueInLoginShell,
     WrappedPipe,
+    ConditionalErrexit,
     ReadsCheck,
     ChangeInQuestion,
     AssignedCommand,

@@ -106,6 +106,10 @@ impl Misreading {
                 "in a function or a trap, `PIPESTATUS` and `BASH_COMMAND` may describe a check that quorate has added",
                 "begin with `set -eo pipefail`, and bash does the checking itself",
             ),
+            Self::ConditionalErrexit => (
+                "this `set -e` depends on a condition, and without it a later line hides a failure",
+                "begin with `set -e`, or with `set +e` if a line may fail",
+            ),
             Self::WrappedPipe => (
                 "this command is a pipe, and a wrapper such as `sudo` or `timeout` gets only its first part",
                 "give the whole of it to a shell, as in `run \"sudo sh\" input=\"$code\"`",

@@ -1,0 +1,48 @@
+//! Statements that dash accepts, but for which it finds other files or gives another status than bash.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+use shuck_ast::Stmt;
+
+use super::is_mark;
+use super::outcome::opened_file;
+use super::tree::{program_name, written_arguments};
+
+/// A pattern for names with a leading dot, in a word without its quotes. A variable or a value may end with a slash.
+static DOT_PATTERN: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(^|[/}\p{Co}]|\$\w+)\.(\*|\[![^.\]]+\]\*?)(/|$)").expect("it is tested"));
+
+/// The same in a variable.
+static ASSIGNED_DOT_PATTERN: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r#"\w=['"]?(\S*/)?\.\*['"]?([\s;]|$)"#).expect("it is tested"));
+
+static TEST_FOR_ONE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r#"( (-eq|-ne|-gt|-le|[=!]?=) "?1\b|[\s;]1\))"#).expect("it is tested"));
+
+/// To dash, `.*` includes `..`. `unquoted` is what the word has outside of quotes.
+pub(super) fn may_match_parent(word: &str, unquoted: &str, source: &str) -> bool {
+    if unquoted.contains(['*', '[']) {
+        return DOT_PATTERN.is_match(&word.replace(['"', '\''], ""));
+    }
+    word.starts_with('$') && ASSIGNED_DOT_PATTERN.is_match(source)
+}
+
+/// Where bash ends with 1, dash has 2 for a `cd` or a redirection, and 127 for `command -v`. It knows no `SIG` before a signal.
+pub(super) fn may_give_other_status(statement: &Stmt, source: &str) -> bool {
+    let name = program_name(statement, source).unwrap_or_default();
+    let is_computed = |word: &str| word.contains('$') || word.contains(is_mark);
+    match (name.as_str(), &written_arguments(statement, source)[..]) {
+        ("kill", ["-s", signal, ..]) => return is_computed(signal),
+        ("kill", [signal, _, ..]) => return signal.starts_with('-') && is_computed(signal),
+        ("[" | "test", [_, "'=='" | "\"==\"", ..]) => return true,
+        _ => {}
+    }
+    let opens_file = statement
+        .redirects
+        .iter()
+        .any(|it| opened_file(it, source).is_some());
+    (opens_file || ["cd", "command"].contains(&name.as_str()))
+        && source.contains("$?")
+        && TEST_FOR_ONE.is_match(source)
+}
