@@ -50,7 +50,7 @@ impl Attempts {
         }
     }
 
-    /// Whether a probe gives another reply than in the earlier attempt.
+    /// Whether a probe has changed its reply since the earlier attempt.
     pub fn has_other_reply(&self, request: &Request, outcome: &Outcome) -> bool {
         let key = OperationKey::of(&request.path, request.node.as_ref(), request.command.as_str());
         let first = self.first_replies.get(&key);

@@ -1,4 +1,4 @@
-//! Statements that dash accepts, but for which it finds other files or gives another status than bash.
+//! Statements that are valid in both dash and bash, but match different files or exit with a different status.
 
 use std::sync::LazyLock;
 

@@ -6011,7 +6011,7 @@ fn dot_pattern_does_not_match_the_parent() {
 }
 
 #[test]
-fn failure_is_no_other_answer_than_in_bash() {
+fn failure_gives_the_status_of_bash_or_stops() {
     let mut rows = Vec::new();
     for failing in ["cd missing", "command -v missing", "cat <missing"] {
         rows.push((

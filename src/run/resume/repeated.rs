@@ -73,7 +73,7 @@ impl<'e> RepeatedBlock<'e, '_> {
             return Ok(());
         }
         let found = format!(
-            "`{}` measures something else than at the first attempt, perhaps because of the step that failed",
+            "`{}` now measures a different value, perhaps because of the step that failed",
             context.path
         );
         Box::pin(self.ask_about_attempt(context, found, "Continue with the new value?")).await

@@ -54,7 +54,7 @@ pub(in crate::run) struct StateComparison {
     pub out_of_order: RefCell<NodeSet>,
     /// The steps that have begun on the way to one at which an earlier attempt has failed.
     pub entered: RefCell<HashSet<StepPath>>,
-    /// Their probes that now give other replies.
+    /// The probes of those steps whose replies have changed.
     pub changed: RefCell<HashSet<(StepPath, String)>>,
     /// Whether this process has made a change, not only replayed one.
     pub has_changed: Cell<bool>,
