@@ -19,6 +19,8 @@ pub(crate) struct Attempts {
     pub first_values: HashMap<StepPath, String>,
     /// The changes that were begun and not finished, and the steps at which reverted blocks have failed.
     failed_at: BTreeSet<StepPath>,
+    /// The kept probes that a change has followed, in blocks that start over.
+    pub read_before_change: BTreeSet<StepPath>,
     /// The status and output of the probes that are asked again.
     first_replies: HashMap<OperationKey, (i32, String)>,
 }
@@ -92,6 +94,11 @@ impl Attempts {
         {
             self.first_values.insert(path, value);
         }
+        let earlier = work
+            .clone()
+            .filter(|row| row.order < last_change.order && row.is_kept() && !row.is_weighty());
+        self.read_before_change
+            .extend(earlier.map(|row| row.path.clone()));
         self.failed_at.retain(|path| !path.is_in(body));
         self.failed_at
             .extend(work.next_back().map(|row| row.path.clone()));

@@ -1,5 +1,6 @@
 //! A resume measures again, and may then take what the failed attempt has changed for the state before it.
 
+use std::path::Path;
 use std::sync::LazyLock;
 
 use regex::Regex;
@@ -77,6 +78,21 @@ impl<'e> RepeatedBlock<'e, '_> {
             context.path
         );
         Box::pin(self.ask_about_attempt(context, found, "Continue with the new value?")).await
+    }
+
+    /// Asks before a probe replaces the file that it saved before the changes of the earlier attempt.
+    pub async fn protect_saved_file(&self, context: &ExecutionContext, file: &Path) -> Result<(), Interrupt> {
+        let past = self.0.resume.past();
+        if !past.is_some_and(|it| it.aftermath.attempts.read_before_change.contains(&context.path))
+            || !file.exists()
+        {
+            return Ok(());
+        }
+        let found = format!(
+            "the resume would replace `{}`, which was saved before this block's changes; to keep it, move it away",
+            file.display()
+        );
+        self.ask(context, found, "Replace it?").await
     }
 
     /// Asks if an `if` is about to leave out the branch in which an earlier attempt has failed.
@@ -199,14 +215,20 @@ impl<'e> RepeatedBlock<'e, '_> {
         question: &str,
     ) -> Result<(), Interrupt> {
         // A standard module measures in order to find out what is left to do.
-        let is_own = !self.0.plan.program.origin(context.span).is_standard();
+        if self.0.plan.program.origin(context.span).is_standard() {
+            return Ok(());
+        }
+        self.ask(context, found, question).await
+    }
+
+    async fn ask(&self, context: &ExecutionContext, found: String, question: &str) -> Result<(), Interrupt> {
         let Some(replay) = self.0.resume.replay() else {
             return Ok(());
         };
         let body = context.path.body();
         let has_gone_on =
             replay.has_changes_left(&body) || self.0.resume.past().is_some_and(|it| it.has_ended_well(&body));
-        if !is_own || has_gone_on || context.is_cleanup || self.0.has_held_back() {
+        if has_gone_on || context.is_cleanup || self.0.has_held_back() {
             return Ok(());
         }
         replay.go_live(&context.path).await;

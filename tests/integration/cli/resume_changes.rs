@@ -105,6 +105,32 @@ fn resume_keeps_a_backup_from_before_the_failed_step() {
 }
 
 #[test]
+fn repeated_block_replaces_a_backup_only_after_a_yes() {
+    for (step, backup) in [
+        (r#"fetch "app.conf" to "old""#, "old/a/app.conf"),
+        (r#"probe "cat app.conf" output-file="old""#, "old"),
+    ] {
+        for is_moved in [false, true] {
+            let runbook = format!(r#"on a < finally < run "true" >; {step}; {DAMAGE} >"#);
+            let place = after_failure("repeated-backup", &runbook);
+            for _ in 0..2 {
+                place.run(&["resume", "--yes"]).ends(9);
+                assert_eq!(read(&place, backup).as_deref(), Some("old\n"), "{step}");
+            }
+            if is_moved {
+                std::fs::remove_file(place.folder.path().join(backup)).expect("it is ours");
+                place.run(&["resume", "--yes"]).ends(0);
+            } else {
+                place
+                    .run(&["resume", "--yes", "--answer", "measured-again=yes"])
+                    .ends(0);
+            }
+            assert_eq!(read(&place, backup).as_deref(), Some("new\n"), "{step}");
+        }
+    }
+}
+
+#[test]
 fn resume_asks_if_the_failed_step_has_changed_its_own_input() {
     for runbook in [
         r#"verb v(x: string) < DAMAGE; run "touch $x" >; on a < v (probe "cat app.conf") >"#,
