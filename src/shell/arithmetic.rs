@@ -1,84 +1,300 @@
-//! Stops a command before `[[ ]]` or `(( ))` takes a word for a number.
+//! Keeps a shell from taking a text for a number that it is not.
+//!
+//! bash reads an empty text and a word such as `null` as 0, and `010` as 8. It answers no if it cannot read `95.5`, and
+//! after such an error in `$(( ))` it goes on with the next line, even under `set -e`.
 
+use std::collections::HashMap;
 use std::ops::Range;
+use std::sync::LazyLock;
 
-use shuck_ast::{Command, CompoundCommand, Stmt};
+use regex::Regex;
+use shuck_ast::{BinaryOp, Command, CompoundCommand, Stmt, StmtSeq};
 
-use super::outcome::numeric_operands;
+use super::WARNING_MARK;
+use super::fate::{Fate, Site};
+use super::outcome::{ends_badly, is_bash_test, names_status, numeric_operands};
 use super::pipefail::Wrapping;
+use super::tree::{all_statements, arithmetic_text, assignments, last_in_brackets, program_name, range};
 
-/// bash answers no if it cannot read a number such as `95.5`. So a subshell tries to read it first.
-/// Scripts rely on an empty text being 0, so that is refused only where it would be the answer to a guard.
-pub(super) fn arithmetic_checks(statement: &Stmt, text: &str, is_answer: bool) -> Vec<Wrapping> {
-    let mut wrappings = Vec::new();
-    match &statement.command {
-        Command::Compound(CompoundCommand::Conditional(test)) => {
-            let operands = numeric_operands(&test.expression, text).into_iter();
-            let is_surely_whole = |it: &str| {
-                ["$?", "$#", "${#", "$(("]
-                    .iter()
-                    .any(|start| it.trim_start_matches('"').starts_with(start))
-            };
-            let may_be_text = |at: &Range<usize>| {
-                text.get(at.clone()).is_some_and(|it| {
-                    is_variable_name(it) || (it.contains(['$', '`']) && !is_surely_whole(it))
-                })
-            };
-            for at in operands.filter(may_be_text) {
-                let written = text[at.clone()].trim_matches('"');
-                let name = written
-                    .strip_prefix('$')
-                    .unwrap_or(written)
-                    .trim_matches(['{', '}']);
-                // A counter that is not set yet is meant as 0.
-                let value = if is_variable_name(name) {
-                    format!("${{{name}-0}}")
-                } else {
-                    "$_qv".to_owned()
-                };
-                wrappings.push(Wrapping {
-                    at,
-                    before: "\"$(_qv=".to_owned(),
-                    after: format!(
-                        " || :; ((_qv, 1)) && {} || _q 126 '[[ without a number'; printf %s \"$_qv\")\"",
-                        test_number(&value, is_answer && !written.contains(":-"))
-                    ),
-                });
-            }
-        }
-        Command::Compound(CompoundCommand::Arithmetic(sum)) => {
-            let written = sum.span.slice(text).trim_end();
-            // A substitution would run twice.
-            if let Some(open) = written.strip_suffix("))").filter(|it| it.starts_with("(("))
-                && !["$(", "`", "$?"].iter().any(|it| open.contains(it))
-            {
-                let start = sum.span.start.offset();
-                let names = open.split(|it: char| !it.is_ascii_alphanumeric() && it != '_');
-                let compares = open.contains(['<', '>']) && !open.contains(['{', '[', '#']);
-                let tests = names.filter(|it| compares && is_variable_name(it));
-                let tests = String::from_iter(
-                    tests.map(|it| format!("{} && ", test_number(&format!("${{{it}-0}}"), is_answer))),
-                );
-                wrappings.push(Wrapping {
-                    at: start..start + written.len(),
-                    before: format!("{{ {tests}( {open}, 1)) ) || _q 126 '(( without a number'; "),
-                    after: "; }".to_owned(),
-                });
-            }
-        }
-        _ => {}
-    }
-    wrappings
+/// `_qn STATUS EMPTY OCTAL OTHER VALUE…` returns the status. The next three arguments are the [`Reaction`] to an empty
+/// value, to an octal one, and to any other that is no number.
+pub(super) fn number_test() -> String {
+    format!(
+        "_qn() {{ _qs=$1 _qz=$2 _qc=$3 _qb=$4; shift 4; for _qv; do case $_qv in '') _qd=$_qz ;; \
+         *[!0-9]* | 0*[89]*) _qd=$_qb; case $_qv in [0-9]* | *[!A-Za-z0-9_]*) ;; *) eval \"[ \\${{$_qv+x}} ]\" ;; esac && \
+         (: $(($_qv))) 2>/dev/null && continue ;; 0*[1-7]*?) _qd=$_qc ;; *) continue ;; esac; \
+         case $_qd in *$_qs*) _q 126 \"arithmetic on '$_qv'\" ;; \
+         w) echo \"{WARNING_MARK}arithmetic has read '$_qv', which is no decimal integer\" >&2 ;; esac; done; return $_qs; }}; "
+    )
 }
 
-/// Shell code that says no to a word such as `null`, which bash would read as 0.
-fn test_number(value: &str, needs_text: bool) -> String {
-    let empty = if needs_text {
-        String::new()
-    } else {
-        format!("-z {value} || ")
+#[derive(Clone, Copy)]
+enum Reaction {
+    Accept,
+    Warn,
+    Stop,
+    /// The other answer leads to the command's own handling of a failure, which must run.
+    StopAt(bool),
+}
+
+impl Reaction {
+    fn word(self) -> &'static str {
+        match self {
+            Self::Accept => "-",
+            Self::Warn => "w",
+            Self::Stop => "01",
+            Self::StopAt(true) => "0",
+            Self::StopAt(false) => "1",
+        }
+    }
+}
+
+/// For each test that chooses between a failure and the rest of the text, by its place: the answer that goes on.
+pub(super) fn find_guards(body: &StmtSeq, text: &str) -> HashMap<Range<usize>, bool> {
+    let statements = Vec::from_iter(all_statements(body).into_iter().map(|(it, _)| it));
+    let mut failing_functions = Vec::new();
+    for statement in &statements {
+        if let Command::Function(function) = &statement.command
+            && ends_badly(&function.body, text)
+        {
+            failing_functions.extend(function.header.entries.iter().map(|it| it.word.span.slice(text)));
+        }
+    }
+    let fails = |statement: &Stmt| {
+        let name = program_name(last_in_brackets(statement), text);
+        ends_badly(statement, text) || name.is_some_and(|it| failing_functions.contains(&it.as_str()))
     };
-    format!("[[ {empty}{value} == [0-9]* || {value} == *[!A-Za-z0-9_]* || -v {value} ]]")
+    let block_fails = |body: &StmtSeq| body.last().is_some_and(fails);
+    let mut conditions = Vec::new();
+    for statement in statements {
+        match &statement.command {
+            Command::Binary(list) if fails(&list.right) => {
+                conditions.push((&*list.left, list.op == BinaryOp::Or))
+            }
+            Command::Compound(CompoundCommand::If(branch)) => {
+                let further = branch.elif_branches.iter().map(|(test, body)| (test, body));
+                for (test, body) in further.chain([(&branch.condition, &branch.then_branch)]) {
+                    if block_fails(body) || branch.else_branch.as_ref().is_some_and(block_fails) {
+                        conditions.extend(test.last().map(|it| (it, !block_fails(body))));
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+    let mut guards = HashMap::new();
+    while let Some((condition, goes_on)) = conditions.pop() {
+        let goes_on = goes_on != condition.negated;
+        if guards.contains_key(&range(condition.span)) {
+            continue;
+        }
+        match &condition.command {
+            Command::Binary(list) => conditions.extend([(&*list.left, goes_on), (&*list.right, goes_on)]),
+            Command::Compound(CompoundCommand::BraceGroup(body) | CompoundCommand::Subshell(body)) => {
+                conditions.extend(body.last().map(|it| (it, goes_on)));
+            }
+            _ => _ = guards.insert(range(condition.span), goes_on),
+        }
+    }
+    guards
+}
+
+/// The checks of one statement's arithmetic.
+pub(super) struct ArithmeticChecks<'s, 't> {
+    pub site: &'s Site<'t>,
+    pub text: &'t str,
+    /// Whether the status of the text answers a condition of the runbook.
+    pub is_question: bool,
+    /// From [`find_guards`].
+    pub goes_on_at: Option<bool>,
+}
+
+impl ArithmeticChecks<'_, '_> {
+    /// `find_extent` gives the place of a simple command.
+    pub fn wrappings(&self, find_extent: impl Fn() -> Option<Range<usize>>) -> Vec<Wrapping> {
+        let (statement, text) = (self.site.statement, self.text);
+        // With a redirection of a test, the author expects its errors.
+        if self.site.fate == Fate::Ignored || (is_bash_test(statement) && !statement.redirects.is_empty()) {
+            return Vec::new();
+        }
+        let trimmed = |at: Range<usize>| at.start..at.start + text[at].trim_end().len();
+        match &statement.command {
+            Command::Compound(CompoundCommand::Conditional(test)) => self.conditional(
+                trimmed(range(test.span)),
+                numeric_operands(&test.expression, text),
+            ),
+            Command::Compound(CompoundCommand::Arithmetic(sum)) => {
+                let at = trimmed(range(sum.span));
+                let inner = text[at.clone()]
+                    .strip_prefix("((")
+                    .and_then(|it| it.strip_suffix("))"));
+                Vec::from_iter(inner.and_then(|it| self.calculation(at, it, &format!("(({it}, 1))"))))
+            }
+            Command::Simple(_) if program_name(statement, text).as_deref() == Some("let") => {
+                let at = find_extent().filter(|_| statement.redirects.is_empty());
+                Vec::from_iter(at.and_then(|at| {
+                    let inner = text[at.clone()].strip_prefix("let ")?;
+                    self.calculation(at, &inner.replace(['"', '\''], ""), &format!("let {inner} 1"))
+                }))
+            }
+            Command::Simple(_) => Vec::from_iter(self.expansions(find_extent)),
+            _ => Vec::new(),
+        }
+    }
+
+    /// Each operand is noted in its place, because `[[ -z $n || $n -lt 1 ]]` may never read it.
+    fn conditional(&self, at: Range<usize>, operands: Vec<Range<usize>>) -> Vec<Wrapping> {
+        let (mut wrappings, mut values, mut notes) = (Vec::new(), String::new(), String::new());
+        for at in operands {
+            let Some(written) = self.text.get(at.clone()) else {
+                continue;
+            };
+            let bare = written.trim_matches('"');
+            let is_whole = ["$?", "$#", "${#"].iter().any(|it| bare.starts_with(it));
+            if is_whole || !(is_variable_name(bare) || bare.contains(['$', '`'])) || bare.ends_with(":-}") {
+                continue;
+            }
+            let note = format!("_qa{}", at.start);
+            let mut trial = String::new();
+            let mut read = vec![format!("\"${note}\"")];
+            if let Some(inner) = bare.strip_prefix("$((") {
+                read = read_variables(inner);
+                if is_repeatable(inner) && !names_status(self.site.statement.span.slice(self.text)) {
+                    trial = format!("$( {})", try_first(&format!(": {written}")));
+                }
+            } else if is_variable_name(bare.trim_matches(['$', '{', '}'])) {
+                read = read_variables(bare);
+            }
+            values.extend(read.iter().map(|it| format!(" ${{{note}+{it}}}")));
+            notes += &format!(" {note}");
+            let quote = if bare == written { "" } else { "\"" };
+            let (before, after) = (format!("{trial}{quote}${{{note}="), format!("}}{quote}"));
+            wrappings.push(Wrapping { at, before, after });
+        }
+        if !wrappings.is_empty() {
+            let reactions = self.reactions(true);
+            // The last command has the status of the test, and so runs an `ERR` trap once.
+            let after = format!(" && :; _qn $? {reactions}{values} && :; unset{notes}; [ $_qs = 0 ]; }}");
+            let before = "{ ".to_owned();
+            wrappings.push(Wrapping { at, before, after });
+        }
+        wrappings
+    }
+
+    /// `(( ))` or `let`. `trial` is the same with the status 0.
+    fn calculation(&self, at: Range<usize>, expression: &str, trial: &str) -> Option<Wrapping> {
+        let (mut before, mut after) = ("{ ".to_owned(), "; }".to_owned());
+        let is_tried = is_repeatable(expression) && self.site.fate != Fate::Handled;
+        if is_tried {
+            before += &try_first(trial);
+        }
+        let values = read_variables(expression).join(" ");
+        if !values.is_empty() {
+            let compares = expression.contains(['<', '>', '!']) || expression.contains("==");
+            after = format!(
+                " && :; _qn $? {} {values} && :; [ $_qs = 0 ]; }}",
+                self.reactions(compares)
+            );
+        }
+        (is_tried || !values.is_empty()).then_some(Wrapping { at, before, after })
+    }
+
+    fn expansions(&self, find_extent: impl Fn() -> Option<Range<usize>>) -> Option<Wrapping> {
+        let statement = self.site.statement;
+        let all = arithmetic_text(statement, self.text);
+        let written = statement.span.slice(self.text);
+        // In `a=1 b=$((a + 1))`, the variable is not set yet.
+        if all.is_empty() || names_status(written) || assignments(statement).len() > 1 {
+            return None;
+        }
+        let mut checks = String::new();
+        let values = read_variables(&all).join(" ");
+        if !values.is_empty() {
+            checks += &format!("_qn 0 {} {values}; ", self.reactions(false));
+        }
+        // A fork in each turn of a loop is only worth it for an error that the variables do not show.
+        if is_repeatable(&all) && (all.contains(['/', '%']) || (values.is_empty() && all.contains('$'))) {
+            let expansions = String::from_iter(all.split(';').skip(1).map(|it| format!(" $(({it}))")));
+            checks += &try_first(&format!(":{expansions}"));
+        }
+        if checks.is_empty() {
+            return None;
+        }
+        let (before, after) = (format!("{{ {checks}"), "; }".to_owned());
+        Some(Wrapping {
+            at: find_extent()?,
+            before,
+            after,
+        })
+    }
+
+    /// Scripts rely on an empty text being 0, so that stops only a guard that would pass.
+    fn reactions(&self, is_test: bool) -> String {
+        /// Modes are meant as octal, and equal spellings are equal in any base.
+        static MEANS_OCTAL: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r"\b0[0-9]|[^&>]&[^&>]|[^|]\|[^|]|%[0-9#]*o|(-eq|-ne|[=!]=) *[^0-9 ]")
+                .expect("it is tested")
+        });
+        let site = self.site;
+        let warn = if site.is_captured {
+            Reaction::Accept
+        } else {
+            Reaction::Warn
+        };
+        let is_final = site.fate == Fate::Final || site.is_denied;
+        let goes_on_at = self.goes_on_at.or(is_final.then_some(!site.is_denied));
+        let [empty, mut octal, other] = match goes_on_at.filter(|_| is_test) {
+            Some(_) if self.is_question && is_final => [Reaction::Stop; 3],
+            Some(answer) => [Reaction::StopAt(answer); 3],
+            None if is_test && site.fate == Fate::Handled => [warn; 3],
+            None if is_test => [warn, warn, Reaction::Stop],
+            None => [warn, Reaction::Stop, Reaction::Stop],
+        };
+        if MEANS_OCTAL.is_match(site.statement.span.slice(self.text)) {
+            octal = Reaction::Accept;
+        }
+        [empty, octal, other].map(Reaction::word).join(" ")
+    }
+}
+
+fn try_first(code: &str) -> String {
+    format!("( {code} ) || _q 126 arithmetic; ")
+}
+
+/// A substitution would run twice, and a status would be that of the trial.
+fn is_repeatable(expression: &str) -> bool {
+    !expression.contains("$(") && !expression.contains('`') && !names_status(expression)
+}
+
+/// The variables that an expression surely reads as whole numbers, as words. One that is not set is meant as 0.
+fn read_variables(expression: &str) -> Vec<String> {
+    /// A name, and the sign that may assign it.
+    static NAME: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"(?:\$\{?|\b)([A-Za-z_]\w*)\}? *(==|=)?|\$\{?([1-9])").expect("it is tested")
+    });
+    /// What is read in a different way, or not always.
+    static OPAQUE: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(
+            r"\$\((?s:.*)\)|`(?s:.*)`|\$\{\w*[^\w}][^}]*\}|[$\w{]+\[.*\]\}?|\w+#[$\w{}]+|(\?|\|\|)[^;]*",
+        )
+        .expect("it is tested")
+    });
+    /// Beside another operand, a variable holds an operator or a part of a number.
+    static ADJACENT: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"[\w})] *\$|\} *\w|\$\w+ +[\w(]").expect("it is tested"));
+    let plain = OPAQUE.replace_all(expression, "+0");
+    if ADJACENT.is_match(&plain) {
+        return Vec::new();
+    }
+    let read = NAME
+        .captures_iter(&plain)
+        .filter(|it| it.get(2).is_none_or(|sign| sign.len() == 2));
+    let names = read.filter_map(|it| Some(it.get(1).or(it.get(3))?.as_str()));
+    // Reading `RANDOM` would change a seeded series.
+    names
+        .filter(|it| *it != "RANDOM")
+        .map(|it| format!("\"${{{it}-0}}\""))
+        .collect()
 }
 
 fn is_variable_name(text: &str) -> bool {

@@ -273,7 +273,8 @@ pub(crate) fn in_bash(text: &str) -> String {
 fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
     let is_own_syntax = match &statement.command {
         Command::Simple(simple) => {
-            let name = program_name(statement, source).filter(|it| it == simple.name.span.slice(source));
+            let name =
+                program_name(statement, source).filter(|_| !simple.name.span.slice(source).contains('/'));
             name.is_some_and(|name| is_bash_call(&name, &written_arguments(statement, source)))
         }
         Command::Decl(declared) => {

@@ -35,6 +35,10 @@ pub(crate) enum LossKind {
     CutShort,
     /// An earlier statement, whose failure ends the text with a status that `ok=` may accept.
     EarlierStatement,
+    /// A final `!` takes the silenced error of `grep` and its like for a no.
+    SilencedError,
+    /// What runs at the shell's exit.
+    Trap,
 }
 
 /// What becomes of a command's status.

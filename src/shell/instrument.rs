@@ -12,7 +12,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{Command, Stmt};
 
-use super::arithmetic::arithmetic_checks;
+use super::arithmetic::{ArithmeticChecks, find_guards, number_test};
 use super::bash::{in_bash, needs_bash, options_of_sh};
 use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
 use super::fate::{Fate, LossKind, Site};
@@ -20,7 +20,7 @@ use super::hoisting::hoistable;
 use super::interpreter::{interpreter_test, may_be_own_script, script_test};
 use super::outcome::{
     is_bash_test, is_strict_test, looks_for_program, may_fail, may_fail_in_pipe, may_misprint, opened_file,
-    tells_trouble_from_no,
+    silences_errors, tells_trouble_from_no,
 };
 use super::pipefail::{Wrapping, doubts_answer, is_one_command, pipe_checks, reads_last_argument};
 use super::plain::plain_words;
@@ -149,6 +149,7 @@ fn add_checks(
         calls: HashMap::new(),
         needs_signal: false,
         tests_files: false,
+        tests_numbers: false,
         scripts: 0,
     };
     if checks_pipes {
@@ -162,7 +163,21 @@ fn add_checks(
     }
     let pipes = rewriter.wrappings.len();
     if checks != StatusChecks::None {
-        for ((start, _), site) in &statuses.sites {
+        let guards = find_guards(&body, text);
+        for ((start, end), site) in &statuses.sites {
+            let arithmetic = ArithmeticChecks {
+                site,
+                text,
+                is_question: checks == StatusChecks::Question,
+                goes_on_at: guards.get(&(*start..*end)).copied(),
+            };
+            let is_timed = *start != site.statement.span.start.offset();
+            let found = arithmetic.wrappings(|| extent(site.statement, text).filter(|_| !is_timed));
+            if !found.is_empty() {
+                rewriter.tests_numbers = true;
+                rewriter.needs_signal |= site.in_subshell || is_bash_test(site.statement);
+                rewriter.wrappings.extend(found);
+            }
             rewriter.check(*start, site)?;
             if tests_scripts
                 && let Some(before) = script_test(*start, site, text)
@@ -206,6 +221,7 @@ struct Rewriter<'t> {
     /// Whether a check stands in a subshell, whose `exit` would not end the text.
     needs_signal: bool,
     tests_files: bool,
+    tests_numbers: bool,
     /// How many wrappings only test a script.
     scripts: usize,
 }
@@ -230,6 +246,9 @@ impl Rewriter<'_> {
             prelude += "_qu() { _qp=$?; if [ $# = 0 ]; then :; elif [ -n \"${BASH-}\" ]; then declare -F -- \"$1\"; \
                 else [ \"$(command -v -- \"$1\")\" = \"$1\" ]; fi >/dev/null 2>&1; }; _qk() { return $_qp; }; ";
         }
+        if self.tests_numbers {
+            prelude += &number_test();
+        }
         if self.tests_files {
             prelude += "_qo() { [ $_qs = 0 ] || { [ -$1 \"$_qf\" ] && [ ! -d \"$_qf\" ]; } || _qs=126; }; ";
         }
@@ -245,12 +264,6 @@ impl Rewriter<'_> {
     fn check(&mut self, start: usize, site: &Site<'_>) -> Option<()> {
         let (statement, text) = (site.statement, self.text);
         if is_bash_test(statement) && statement.redirects.is_empty() {
-            if !matches!(site.fate, Fate::Handled | Fate::Ignored) {
-                let is_answer = site.fate == Fate::Final && self.checks == StatusChecks::Question;
-                let checks = arithmetic_checks(statement, text, is_answer);
-                self.needs_signal |= !checks.is_empty();
-                self.wrappings.extend(checks);
-            }
             return Some(());
         }
         self.check_removal(start, site);
@@ -269,7 +282,9 @@ impl Rewriter<'_> {
         let is_cd = matches!(name.as_deref(), Some("cd" | "pushd")) && !site.is_condition && !is_alone;
         let files = statement.redirects.iter().filter_map(|it| opened_file(it, text));
         // A name that runs something would run it again for the test.
-        let files = Vec::from_iter(files.filter(|(file, _)| !file.contains("$(") && !file.contains('`')));
+        let files = Vec::from_iter(
+            files.filter(|(file, _)| !["$(", "`", "RANDOM"].iter().any(|it| file.contains(it))),
+        );
         // So is that of a redirection alone, as in `if echo >file`.
         let files = if site.is_condition && !may_fail_in_pipe(statement, text) {
             Vec::new()
@@ -350,7 +365,9 @@ impl Rewriter<'_> {
             (false, _) => "; }".to_owned(),
             _ if is_cd => format!(" || _q 126 {what}; }}"),
             _ if is_strict_test(statement, text)
-                || (site.is_denied && tells_trouble_from_no(statement, text)) =>
+                || (site.is_denied
+                    && tells_trouble_from_no(statement, text)
+                    && !silences_errors(statement, text)) =>
             {
                 format!(" || _q $(($? > 1 ? 126 : 1)) {what}{lost}; }}")
             }

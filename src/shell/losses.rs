@@ -1,15 +1,18 @@
 //! The statuses that a command loses: as `check` foresees them, and as a host reports them.
 
+use std::sync::LazyLock;
+
+use regex::Regex;
 use shuck_ast::{BinaryOp, Command, Stmt};
 
 use super::WARNING_MARK;
 use super::fate::{Fate, LossKind};
 use super::instrument::instrument;
-use super::outcome::{is_test, may_fail};
+use super::outcome::{is_test, may_fail, silences_errors, tells_trouble_from_no, wrapped_program};
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::status::follow_statuses;
-use super::tree::{nested_backticks, program_name};
+use super::tree::{nested_backticks, program_name, written_arguments};
 use crate::value::StatusChecks;
 
 /// A loop may fail in thousands of turns.
@@ -47,6 +50,19 @@ pub(crate) fn find_losses(text: &str) -> Losses {
     {
         statuses.losses.insert(LossKind::EarlierStatement, *start);
     }
+    for ((start, _), site) in &statuses.sites {
+        let statement = site.statement;
+        if site.is_denied
+            && tells_trouble_from_no(statement, text)
+            && silences_errors(statement, text)
+            && wrapped_program(statement, text).as_deref() != Some("pgrep")
+        {
+            statuses.losses.entry(LossKind::SilencedError).or_insert(*start);
+        }
+        if loses_status_at_exit(statement, text) {
+            statuses.losses.entry(LossKind::Trap).or_insert(*start);
+        }
+    }
     let checks_do_not_fit = instrument(text, true, StatusChecks::Question).is_none();
     Losses {
         kinds: statuses.losses.into_iter().collect(),
@@ -54,6 +70,38 @@ pub(crate) fn find_losses(text: &str) -> Losses {
         pipes_do_not_fit: checks_do_not_fit && instrument(text, true, StatusChecks::None).is_none(),
         checks_do_not_fit: checks_do_not_fit || !nested_backticks(&body, text).is_empty(),
     }
+}
+
+/// Whether a statement sets an `EXIT` trap whose failure the shell ignores. One that only tidies up does not count.
+fn loses_status_at_exit(statement: &Stmt, text: &str) -> bool {
+    static ERREXIT: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"\bset ([-+]\w+ )*[-+](\w*e|o errexit)").expect("it is tested"));
+    let [code, signals @ ..] = &written_arguments(statement, text)[..] else {
+        return false;
+    };
+    let is_at_exit = signals.contains(&"EXIT") || signals.contains(&"0");
+    if program_name(statement, text).as_deref() != Some("trap") || !is_at_exit || *code == "-" {
+        return false;
+    }
+    let code = code
+        .strip_prefix(['\'', '"'])
+        .and_then(|it| it.strip_suffix(['\'', '"']))
+        .unwrap_or(code);
+    let Ok(body) = parse_strictly(code) else {
+        return false;
+    };
+    let statuses = follow_statuses(&body, code);
+    if !statuses.pipelines.is_empty() && !text.contains("pipefail") && !code.contains("||") {
+        return true;
+    }
+    !ERREXIT.is_match(text)
+        && statuses.sites.values().any(|site| {
+            let name = wrapped_program(site.statement, code).unwrap_or_default();
+            matches!(site.fate, Fate::Final | Fate::Lost(..))
+                && may_fail(site.statement, code)
+                && !is_test(site.statement, code)
+                && !["kill", "rm", "rmdir"].contains(&name.as_str())
+        })
 }
 
 /// Whether a sign before a command would apply only to its first part. `&&` reaches all of a chain of `&&`.

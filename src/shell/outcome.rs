@@ -61,18 +61,18 @@ pub(super) fn is_strict_test(statement: &Stmt, source: &str) -> bool {
     has(&NUMERIC_TESTS) || (has(&OF_ONE_WORD) && !has(&["-a", "-o", "=", "==", "!="]))
 }
 
-/// Whether a program says no with 1, and reports trouble with anything higher. With `-s` or a redirection of its
-/// errors, the author expects trouble.
+/// Whether a program says no with 1, and reports trouble with anything higher.
 pub(super) fn tells_trouble_from_no(statement: &Stmt, source: &str) -> bool {
-    let hides_errors = statement
-        .redirects
-        .iter()
-        .any(|it| it.fd == Some(2) || it.kind == RedirectKind::OutputBoth);
-    match wrapped_program(statement, source).as_deref() {
-        _ if hides_errors => false,
-        Some("grep" | "egrep" | "fgrep" | "zgrep") => !has_option(&written_arguments(statement, source), 's'),
-        name => matches!(name, Some("cmp" | "diff" | "pgrep")),
-    }
+    let name = wrapped_program(statement, source).unwrap_or_default();
+    ["cmp", "diff", "egrep", "fgrep", "grep", "pgrep", "zgrep"].contains(&name.as_str())
+}
+
+/// With `grep -s` or a redirection of its errors, the author expects some trouble.
+pub(super) fn silences_errors(statement: &Stmt, source: &str) -> bool {
+    let is_grep = wrapped_program(statement, source).is_some_and(|it| it.ends_with("grep") && it != "pgrep");
+    let mut redirects = statement.redirects.iter();
+    redirects.any(|it| it.fd == Some(2) || it.kind == RedirectKind::OutputBoth)
+        || (is_grep && has_option(&written_arguments(statement, source), 's'))
 }
 
 /// `[[ ]]` or `(( ))`

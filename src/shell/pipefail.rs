@@ -104,6 +104,11 @@ pub(super) fn pipe_checks<'p>(
         let (statuses, output) = spare_descriptors(text)?;
         let parts = find_parts(text, pipeline)?;
         let count = parts.len();
+        // Before parts that read all of their input, a SIGPIPE comes from elsewhere, such as a lost connection.
+        let last_closer = 1 + parts
+            .iter()
+            .rposition(|at| !reads_all_input(&text[at.clone()]))
+            .unwrap_or(0);
         // bash would run an `ERR` trap for the last subshell, and for the pipeline even if a `!` stands before the braces.
         let is_negated = text[..parts[0].start].trim_end().ends_with('!');
         let (open, close) = match (has_error_trap, is_negated) {
@@ -137,7 +142,7 @@ pub(super) fn pipe_checks<'p>(
                 after += &format!(
                     ">&{output} ) | {open}( _qn=0 _qx=0 _ql={count}; while IFS=' ' read -r _qj _qv || [ $? -gt 128 ]; do \
                      [ -n \"$_qv\" ] || continue; {note_answer}_qn=$((_qn+1)); \
-                     [ $_qv = 0 ] || [ $_qv = {PIPE_CLOSED} -a $_qj != {count} ] || [ $_qj -gt $_ql ] || _ql=$_qj _qx=$_qv; done; \
+                     [ $_qv = 0 ] || [ $_qv = {PIPE_CLOSED} -a $_qj -lt {last_closer} ] || [ $_qj -gt $_ql ] || _ql=$_qj _qx=$_qv; done; \
                      [ $_qn = {count} ] || _qx=126; {doubt}exit $_qx ){close}; {stop}{report}}} {output}>&1 "
                 );
             }
@@ -175,6 +180,28 @@ fn doubt_of_answer(pipeline: &LossyPipeline, checks: StatusChecks, count: usize)
         ),
         "_qs=$?; [ $_qs != 127 ] || exit 127; (exit $_qs); ".to_owned(),
     ]
+}
+
+fn reads_all_input(part: &str) -> bool {
+    const READERS: [&str; 14] = [
+        "bzip2",
+        "cat",
+        "cut",
+        "gzip",
+        "md5sum",
+        "pigz",
+        "sha256sum",
+        "sort",
+        "tee",
+        "tr",
+        "uniq",
+        "wc",
+        "xz",
+        "zstd",
+    ];
+    part.split_whitespace()
+        .find(|it| *it != "sudo")
+        .is_some_and(|it| READERS.contains(&it))
 }
 
 /// Whether a part is a block or calls a function of the text, so that bash runs the `ERR` trap inside it.

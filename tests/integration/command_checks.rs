@@ -954,3 +954,28 @@ fn secret_in_input_arrives_and_is_not_shown() {
         assert!(!told(&ran).contains(secret) && !host.take("script").unwrap_or_default().contains(secret));
     }
 }
+
+#[test]
+fn silenced_error_and_failed_trap_are_reported() {
+    let host = Host::new("dash", Way::Run);
+    for (lost, used) in [
+        ("! grep -qs x f", "test ! -e f || ! grep -q x f"),
+        ("! diff f g 2>/dev/null", "! pgrep x 2>/dev/null"),
+        ("trap fails EXIT && fine", "trap 'rm -f t' EXIT && fine"),
+        ("trap 'fails; rm t' 0 && fine", "trap 'fails || true' 0 && fine"),
+        (
+            "set -e; trap 'fails | cat' EXIT; fine",
+            "set -eo pipefail; trap 'fails | cat' EXIT; fine",
+        ),
+    ] {
+        assert_eq!(
+            host.findings(&format!("run {}", quoted(lost))),
+            ["lost_status"],
+            "{lost}"
+        );
+        assert!(
+            host.findings(&format!("run {}", quoted(used))).is_empty(),
+            "{used}"
+        );
+    }
+}

@@ -48,6 +48,7 @@ mod released_paths;
 mod removed_paths;
 mod resume;
 mod secrets;
+mod shell_arithmetic;
 mod shell_values;
 mod shellcheck;
 mod show;

@@ -257,6 +257,14 @@ impl ShellWarning {
                 "`set -e` ends this substitution at a failure here, as `sh` does; bash would go on",
                 "begin the substitution with `set +e;`, or the command with `#!/bin/bash`",
             ),
+            LossKind::SilencedError => (
+                "this passes if a file cannot be read, because its error is silenced",
+                "remove `2>` or `-s`; if the file may be missing, begin with `test ! -e FILE ||`",
+            ),
+            LossKind::Trap => (
+                "the shell ignores a failure in this trap",
+                "move it into a `finally`, or begin with `set -eo pipefail;`; if it may fail, add `|| true`",
+            ),
             LossKind::Pipe => (
                 "this pipe has only the status of its last part",
                 "begin with `set -o pipefail;` (it needs bash); if a part may fail, write `{ PART || true; } |`",

@@ -137,7 +137,7 @@ struct Reader<'t> {
     dialect: Dialect,
     /// Whether a subshell alone is changed.
     is_tried: bool,
-    /// What a trap runs has no status that could be lost.
+    /// The statuses of a trap are judged with the text that sets it.
     is_in_trap: bool,
     host: Option<Rc<str>>,
     manner: Manner,
