@@ -477,9 +477,9 @@ impl Checker<'_, '_> {
             && matches!(kind, Type::String | Type::Path | Type::Any | Type::List(_))
             && self.masks_output();
         if placement.may_lose_unit {
-            if self.scope.origins.get(&declared) == Some(&Origin::ComputedUnit) {
+            if super::numbers::has_computed_unit(variable, &self.scope) {
                 self.warn_misleading(Misreading::ComputedUnit, at);
-            } else if variable.fields.is_empty() || matches!(kind, Type::Size | Type::Duration) {
+            } else if variable.fields.is_empty() {
                 super::traced_values::note_name_use(self, super::value_flow::Use::Amount, declared, at);
             }
         }

@@ -99,8 +99,13 @@ pub(super) fn remember_fact(name: &str, value: &Spanned<Expression>, scope: &mut
     }
 }
 
-/// Lets a `row` pass on a quotient. The latest row with a column of that name counts.
+/// Lets a `row` pass on a quotient or a computed unit. The latest row with a column of that name counts.
 pub(super) fn remember_column(name: &str, cell: &Spanned<Expression>, scope: &mut Scope) {
+    if origin(cell, scope) == Some(Origin::ComputedUnit) {
+        scope.computed_columns.insert(name.to_owned());
+    } else {
+        scope.computed_columns.remove(name);
+    }
     if origin(cell, scope) == Some(Origin::Quotient) {
         scope.quotient_columns.insert(name.to_owned(), may_be_share(cell));
     } else {
@@ -174,8 +179,7 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
                 .filter(|_| is_option || template.parts.len() == 1)
                 && let TemplatePart::Variable(variable) = &part.node
             {
-                let origin = scope.origins.get(&scope.get(&variable.name.node)?.span);
-                return origin.copied().filter(|it| *it == Origin::ComputedUnit);
+                return has_computed_unit(variable, scope).then_some(Origin::ComputedUnit);
             }
             let mut parts = template.parts.iter().enumerate();
             let is_pattern = parts.any(|(index, part)| match &part.node {
@@ -186,7 +190,7 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
         }
         Expression::List(items) => {
             let mut origins = items.iter().filter_map(|it| origin(it, scope));
-            return origins.find(|it| *it == Origin::Pattern);
+            return origins.find(|it| matches!(it, Origin::Pattern | Origin::ComputedUnit));
         }
         Expression::Command(call) => return lists_on_one_line(call).then_some(Origin::Joined),
         Expression::Literal(literal) => {
@@ -204,6 +208,9 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
             filters.last()?.node.name.span
         }
         Expression::Pipeline { source, filters } => {
+            if gives_computed_unit(source, filters, scope) {
+                return Some(Origin::ComputedUnit);
+            }
             if let Some(sort) = find_order(source, filters, scope) {
                 return Some(Origin::Ordered(sort));
             }
@@ -234,6 +241,9 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
         {
             return Some(Origin::Quotient);
         }
+        Expression::Variable(variable) if has_computed_unit(variable, scope) => {
+            return Some(Origin::ComputedUnit);
+        }
         // `1 - $used / $total` is a share, too.
         Expression::Arithmetic {
             left,
@@ -249,6 +259,37 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
         _ => return None,
     };
     scope.origins.get(&at).copied()
+}
+
+pub(super) fn has_computed_unit(variable: &Variable, scope: &Scope) -> bool {
+    if let Some(column) = variable.fields.last() {
+        return scope.computed_columns.contains(&column.node);
+    }
+    let binding = scope.get(&variable.name.node);
+    binding.is_some_and(|it| scope.origins.get(&it.span) == Some(&Origin::ComputedUnit))
+}
+
+fn gives_computed_unit(source: &Spanned<Expression>, filters: &[Spanned<FilterCall>], scope: &Scope) -> bool {
+    const SELECTING: [&str; 11] = [
+        "first", "known", "last", "max", "min", "only", "reverse", "same", "sort", "unique", "where",
+    ];
+    let Some(filter) = filters
+        .iter()
+        .rfind(|it| !SELECTING.contains(&it.node.name.node.as_str()))
+    else {
+        return origin(source, scope) == Some(Origin::ComputedUnit);
+    };
+    match &filter.node.form {
+        FilterForm::Each(item) => origin(item, scope) == Some(Origin::ComputedUnit),
+        FilterForm::Plain(arguments) if filter.node.name.node == "get" => {
+            let column = arguments
+                .positional
+                .first()
+                .and_then(|it| constant_text(&it.node));
+            column.is_some_and(|it| scope.computed_columns.contains(&it))
+        }
+        _ => false,
+    }
 }
 
 /// `join " "`

@@ -150,6 +150,8 @@ pub(super) struct Scope {
     pub(super) origins: HashMap<Span, Origin>,
     /// The columns of a `row` that hold a division without its remainder, and whether it may be a share below 1.
     pub(super) quotient_columns: HashMap<String, bool>,
+    /// The columns of a `row` whose unit quorate chooses.
+    pub(super) computed_columns: HashSet<String>,
     /// The facts whose value is a rounded share, or a size or duration with a unit of quorate's choice.
     pub(super) fact_origins: HashMap<String, Origin>,
     /// The lists that the runbook has counted, and so may know to be empty.

@@ -10,7 +10,7 @@ use super::listed_words::constant_text;
 use super::misleading_filters::misread_text;
 use super::misleading_shell::misread_value;
 use super::number_origin::Origin;
-use super::numbers::origin;
+use super::numbers::{has_computed_unit, origin};
 use super::program::ParameterDefinition;
 use super::value_flow::{Content, ContentKind, Use};
 use super::value_source::value_of;
@@ -30,13 +30,6 @@ fn contents_of(checker: &Checker<'_, '_>, written: &Spanned<Expression>) -> Vec<
         Expression::Group(inner) => contents_of(checker, inner),
         Expression::List(items) => items.iter().flat_map(|it| contents_of(checker, it)).collect(),
         Expression::Variable(variable) if variable.fields.is_empty() => one(ContentKind::Name, written.span),
-        // A use does not say which cell it takes.
-        Expression::Row(cells) if cells.iter().all(|(_, it)| it.node.plain_literal().is_none()) => {
-            let contents = cells.iter().flat_map(|(_, it)| contents_of(checker, it));
-            contents
-                .filter(|it| matches!(it.kind, ContentKind::ComputedUnit))
-                .collect()
-        }
         Expression::Name(_) => one(ContentKind::Name, written.span),
         Expression::Call { name, .. } => one(ContentKind::Name, name.span),
         Expression::Locally(body) => contents_of_block(body),
@@ -82,7 +75,7 @@ fn kind_of_part(checker: &Checker<'_, '_>, variable: &Variable) -> Option<Conten
     if checker.is_list(variable, &binding.kind) {
         return Some(ContentKind::List(variable.name.node.clone()));
     }
-    if checker.scope.origins.get(&binding.span) == Some(&Origin::ComputedUnit) {
+    if has_computed_unit(variable, &checker.scope) {
         return Some(ContentKind::ComputedUnit);
     }
     match binding.kind {

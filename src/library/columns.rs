@@ -1,7 +1,9 @@
 use std::cmp::Ordering;
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
+
+use regex::Regex;
 
 use super::error::{is_message, show_line, show_lines};
 use super::table_lines::{
@@ -215,7 +217,9 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
         && names
             .first()
             .is_some_and(|it| MESSAGE_LABELS.contains(&it.to_lowercase().as_str()));
-    if begins_with_message || (rows.is_empty() && (!arguments.or_none || is_message(&text))) {
+    if begins_with_message
+        || (rows.is_empty() && (!arguments.or_none || is_message(&text) || is_lone_row(&text)))
+    {
         return Err(FilterError::NothingFound {
             filter: NAME,
             what: if layout.width == 0 || begins_with_message {
@@ -233,6 +237,14 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
         or_more,
         ..Table::default()
     })))
+}
+
+/// Whether a text is one line that begins with a value such as `node1` or `app.service`, as no header does.
+fn is_lone_row(text: &str) -> bool {
+    static ROW: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"^[^A-Za-z0-9]*[-a-z_@]*[0-9.][^A-Z \t\n]*([ \t][^\n]*)?\n*$").expect("it is tested")
+    });
+    ROW.is_match(text)
 }
 
 /// The place of the wide column; an empty text has no headers, and then no such place either.

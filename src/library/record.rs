@@ -7,7 +7,7 @@ use regex::Regex;
 use super::template_pattern::Part;
 use crate::value::Type;
 
-/// A field of text that more of its template follows.
+/// A field of text that more of its template follows, or any field before a tab.
 pub(super) struct TextField {
     /// Its group in the pattern.
     pub(super) group: usize,
@@ -38,13 +38,14 @@ pub(super) fn find_text_fields(parts: &[Part<'_>]) -> Vec<TextField> {
     let mut found = Vec::new();
     for (&(index, field), group) in fields.iter().zip(1..) {
         let following = text_at(index + 1);
-        let (None | Some(Type::String), Some(separator)) = (&field.kind, following.chars().next()) else {
+        let may_overrun = matches!(field.kind, None | Some(Type::String)) || following == "\t";
+        let Some(separator) = following.chars().next().filter(|_| may_overrun) else {
             continue;
         };
         let next = field_at(index + 2).filter(|_| following.len() == 1);
         found.push(TextField {
             group,
-            is_string: field.kind.is_some(),
+            is_string: field.kind == Some(Type::String),
             opening: text_at(index.wrapping_sub(1)).chars().next_back(),
             separator,
             precedes_field: next.is_some(),
@@ -74,6 +75,10 @@ impl TextField {
         });
         let separator = self.separator;
         if separator == '\t' {
+            // Two tabs may enclose an empty column. After a label, they only align.
+            if self.precedes_field && after.starts_with("\t\t") && !cell.ends_with(':') {
+                return true;
+            }
             let rest = after.split('\n').next().unwrap_or_default();
             return self.is_string
                 && after.starts_with(' ')

@@ -9,6 +9,17 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    ("a\t\t5", r#"$v | match "{n}\t{x: int}" | get x"#, None),
+    ("1\t\t5", r#"$v | match "{n: int}\t{x: int}" | get x"#, None),
+    ("a:\t\t5", r#"$v | match "{n}\t{x: int}" | get x"#, Some(r#"[5]"#)),
+    ("a\t\t5", r#"$v | match "{n} {x: int}" | get x"#, Some(r#"[5]"#)),
+    ("u1 loaded failed", r#"$v | columns or none | count"#, None),
+    (
+        "● app.service loaded failed",
+        r#"$v | columns or none | count"#,
+        None,
+    ),
+    ("unit load p99", r#"$v | columns or none | count"#, Some(r#"[0]"#)),
     (
         "x-20240101a\nx-20240102",
         r#"$v | lines | max"#,
@@ -1170,6 +1181,16 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < let f = yes; let t = "\"on\": $f"; run "save $t" >"#,
+        Some(r#"["on": true]"#),
+    ),
+    (r#"on a < run 'x=$(\echo -e a) && save $x' >"#, Some(r#"[a]"#)),
+    (r#"on a < run "sh -c 'exit 141' | gzip >o && save x" >"#, None),
+    (
+        r#"on a < run "seq 999999 | cat | head -1 | gzip >o && save x" >"#,
+        Some(r#"[x]"#),
+    ),
     (
         r#"on a < run "echo file >f"; run "cat >saved" input="x" input-file=f >"#,
         Some("file\n"),
@@ -5114,6 +5135,14 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"on a < let r = row s=(2 * 1GB) t=1GB; run "save ${r.s}" >"#,
+        r#"on a < let r = row s=(2 * 1GB) t=1GB; run "save ${r.t}" >"#,
+    ),
+    (
+        r#"on a < let s = [1] | each (row s=(1GB * 2)) | get s | max; run "save $s" >"#,
+        r#"on a < let s = [1] | each (row s=(1GB * 2 / 1B)) | get s | max; run "save $s" >"#,
+    ),
     (
         r#"on a < run "[ -e strict ] && set -e\nfails\nfine" >"#,
         r#"on a < run "set -e\nfails\nfine" >"#,

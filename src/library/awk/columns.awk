@@ -72,7 +72,7 @@ function filter_columns(value, mark, as, wide, or_none,    text, lines, count, a
     # psql prints a blank line for a row that has only a NULL.
     if (stated > row_count(table) && width == 1) table = table_or_more(table, "?" @fewer_rows(stated))
     if (row_count(table) && tolower(names[1]) ~ /^(error|info|note|notice|warn|warning):$/) width = 0
-    else if (row_count(table) || (or_none && value !~ /:[ \t]/)) return table
+    else if (row_count(table) || (or_none && value !~ /:[ \t]/ && substr(value, 2) !~ /^[^A-Za-z0-9]*[-a-z_@]*[0-9.][^A-Z \t\n]*([ \t][^\n]*)?\n*$/)) return table
     return "!f" @finds("columns", ("no " (width ? "rows below the header" : "header line")))
 }
 

@@ -126,7 +126,7 @@ function matched_row(instead,    count, piece, row, text) {
     for (piece = 1; piece <= piece_count; piece++) {
         if (!(piece in field_name)) continue
         text = substr(match_text, field_start[piece], field_end[piece] - field_start[piece])
-        if (instead == "" && piece < piece_count && field_kind[piece] == "t" && is_overrun(piece, text))
+        if (instead == "" && piece < piece_count && (field_kind[piece] == "t" || piece_text[piece + 1] == "\t") && is_overrun(piece, text))
             instead = is_empty_at_end(piece) ? "t" : as_ambiguous(@overrun_column(show_line(text)))
         row = row (count++ ? "\037" : "") esc(instead != "" ? instead : unless_in_thousands(piece, read_field_value(piece)))
     }
@@ -142,6 +142,7 @@ function is_empty_at_end(piece,    line) {
 # Whether a field has run over the end of its column, so that later fields read other columns.
 function is_overrun(piece, text,    separator, last, at, opening, precedes_field, precedes_number) {
     separator = substr(piece_text[piece + 1], 1, 1)
+    if (piece_text[piece + 1] == "\t" && (piece + 2) in field_name && substr(match_text, field_end[piece] - 1, 3) ~ /^[^:]\t\t/) return 1
     if (separator == "\t") return piece_kind[piece] == "lazy" && substr(match_text, field_end[piece], 4096) ~ /^ +[^ \t\n][^\t\n]*\t/
     if (!index(text, separator) || !index("\"\047,;|&:/", separator)) return 0
     if (separator == ":" && text ~ /^\/?[[]|^v[12]:|:\/\/|[0-9][0-9]:[0-9][0-9]:[0-9][0-9]|^[0-9][0-9]?:[0-9][0-9]$|^\/?[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*(%.*)?$/) return 0

@@ -155,12 +155,12 @@ impl Template {
         })
     }
 
-    /// Whether the part at `at` is a whole value in JSON, as in `{"on": $flag}` and `{"on": [$flag]}`. A shell's
-    /// quote may end before it.
+    /// Whether the part at `at` is a whole value in JSON, as in `{"on": $flag}`, `{"on": [$flag]}` and the fragment
+    /// `"on": $flag`. A shell's quote may end before it.
     pub(crate) fn is_json_value(&self, at: Span) -> bool {
         static PLACE: LazyLock<Regex> = LazyLock::new(|| {
             Regex::new(
-                r#"("\s*:\s*|("\s*:|^)\s*\[(([^\]"]|"[^"]*")*,)?)[\s']*\x01[\s']*([,}]|\][\s\]]*([,}]|$))"#,
+                r#"("\s*:\s*|("\s*:|^)\s*\[(([^\]"]|"[^"]*")*,)?)[\s']*\x01[\s']*([,}]|\][\s\]]*([,}]|$))|(^|,)\s*"[^"\s]*"\s*:\s*\x01\s*$"#,
             )
             .expect("it is tested")
         });
