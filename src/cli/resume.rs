@@ -84,6 +84,9 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     let Some(mut anew) = confirmations.ask_for_anew(&interrupted, (&plan, &step_names), &left_out)? else {
         return Ok(Exit::Run(8));
     };
+    if !confirmations.ask_for_redirected(&interrupted, &step_names, &anew)? {
+        return Ok(Exit::Run(8));
+    }
     // An edit may be the way out.
     if changes.told.is_empty() {
         let Some(stuck) = confirmations.ask_for_stuck(&interrupted, &left_out, &anew)? else {

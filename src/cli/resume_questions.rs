@@ -89,6 +89,21 @@ impl Confirmations<'_> {
         self.ask_as(QuestionKind::Confirm, name, text)
     }
 
+    pub fn ask_for_redirected(
+        &self,
+        interrupted: &Interrupted,
+        names: &StepNames,
+        anew: &[StepPath],
+    ) -> Result<bool, Stop> {
+        let Some(step) = interrupted.find_redirected(names, anew) else {
+            return Ok(true);
+        };
+        let text = format!(
+            "`{step}` has run with a different input or file, and the resume would not run it again. To have it run, change its command too, for example by adding a comment. Count it as done?"
+        );
+        self.ask_as(QuestionKind::Irreversible, resume_names::COUNT_AS_DONE, &text)
+    }
+
     /// The blocks that can only continue from their first step; `None` if somebody objects.
     pub fn ask_for_stuck(
         &self,
@@ -189,13 +204,19 @@ impl Confirmations<'_> {
         }
         for reverted in interrupted.reverted_steps(plan, names) {
             let steps = Vec::from_iter(reverted.set_up.iter().map(|(_, words)| words.as_str())).join("; ");
-            let then = match steps.is_empty() {
-                true => {
-                    "this does not appear to have undone any earlier step, so nothing will be repeated. Continue?".to_owned()
-                }
-                false => format!("repeat `{steps}` and continue?"),
+            let (kind, then) = match (&reverted.doubted, steps.is_empty()) {
+                (Some(step), _) => (
+                    QuestionKind::Irreversible,
+                    format!("this may have reverted `{step}`, which the resume does not repeat, so do that by hand if the rest needs it. Continue?"),
+                ),
+                (None, true) => (
+                    QuestionKind::Confirm,
+                    "this does not appear to have undone any earlier step, so nothing will be repeated. Continue?".to_owned(),
+                ),
+                (None, false) => (QuestionKind::Confirm, format!("repeat `{steps}` and continue?")),
             };
-            if !self.ask(
+            if !self.ask_as(
+                kind,
                 resume_names::REPEAT_SETUP,
                 &format!("the runbook's `finally` block ran `{}`; {then}", reverted.finally),
             )? {

@@ -126,6 +126,7 @@ pub(super) fn check_answers(named: &BTreeMap<String, bool>, plan: &Plan) -> Resu
         !(names.contains(name.as_str())
             || crate::run::RESUME_QUESTIONS.contains(&name.as_str())
             || crate::transport::resume_names::former_name(name).is_some()
+            || *name == crate::transport::resume_names::COUNT_AS_DONE
             || ["undo-", "step-", "anew-", "done-"]
                 .iter()
                 .any(|known| name.starts_with(known)))

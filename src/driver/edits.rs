@@ -57,7 +57,7 @@ impl Interrupted {
             }
         }
         if !is_edited_now {
-            (names.latest, names.removed) = Default::default();
+            (names.latest, names.removed, names.redirected) = Default::default();
         }
         names.keep_take_outs(plan, |verb| {
             let parts = || self.past().path_parts();
@@ -114,6 +114,20 @@ impl Interrupted {
             }
         }
         found
+    }
+
+    /// A finished command that has a different input or file now. Hosts that have finished the failed block keep theirs.
+    pub(crate) fn find_redirected(&self, names: &StepNames, anew: &[StepPath]) -> Option<&StepPath> {
+        let past = self.past();
+        let is_left_as_it_is = |path: &StepPath| {
+            path.bodies()
+                .any(|body| past.has_ended_well(&body) && past.is_unfinished(&body.parent()))
+        };
+        past.kept_steps().find(|path| {
+            names.redirected.iter().any(|it| lies_in(path, it))
+                && !anew.iter().any(|it| path.is_in(it))
+                && !is_left_as_it_is(path)
+        })
     }
 
     /// `None` if a text no longer fits the inventory or the parameters.

@@ -12,6 +12,8 @@ pub(crate) struct Reverted {
     pub finally: String,
     /// The steps that it belongs to, with their words.
     pub set_up: Vec<(StepPath, String)>,
+    /// If it has none: a step further up that works on the same hosts.
+    pub doubted: Option<String>,
 }
 
 /// A cleanup that has run, and the finished step of an earlier block that it may have reverted.
@@ -35,7 +37,13 @@ impl Interrupted {
                     && self.past().changes().any(|(it, _)| it.is_in(&paths[*at]))
             };
             let set_up = find_set_up(steps, index).into_iter().filter(is_done);
+            let doubted = (0..index)
+                .rev()
+                .filter(is_done)
+                .find(|at| may_be_set_up(&steps[*at], &steps[index]) && !is_cleanup(&steps[*at]))
+                .filter(|_| set_up.clone().next().is_none());
             Some(Reverted {
+                doubted: doubted.map(|at| describe_changes(&steps[at])),
                 finally: describe_changes(&steps[index]),
                 set_up: set_up
                     .map(|at| (paths[at].clone(), describe_changes(&steps[at])))
@@ -165,10 +173,14 @@ fn locate<'p>(steps: &'p [Step], parts: &[&str], names: &StepNames) -> Option<(&
     }
 }
 
-/// The changes directly before a `finally` that work on the same hosts in the same mode, or else the one after it.
+fn is_cleanup(step: &Step) -> bool {
+    matches!(step.kind, StepKind::Finally(_) | StepKind::Undo(..))
+}
+
+/// Whether a step works on the hosts of a `finally`, in the same mode.
 ///
 /// Steps that take a service down never count: the resume compares services itself.
-fn find_set_up(steps: &[Step], finally: usize) -> Vec<usize> {
+fn may_be_set_up(step: &Step, finally: &Step) -> bool {
     let targets = |step: &Step| -> HashSet<_> {
         let blocks = steps_within(std::slice::from_ref(step)).filter(|it| it.acts());
         let targets = blocks.filter_map(|it| match &it.kind {
@@ -187,15 +199,16 @@ fn find_set_up(steps: &[Step], finally: usize) -> Vec<usize> {
                     | StepKind::Losing(..)
                     | StepKind::Leave(..)
                     | StepKind::Outage { .. }
-                    | StepKind::Let { .. }
             )
     };
-    let belongs = |at: &usize| {
-        steps_within(&steps[*at..=*at]).all(is_plain)
-            && !targets(&steps[*at]).is_disjoint(&targets(&steps[finally]))
-    };
+    steps_within(std::slice::from_ref(step)).all(is_plain) && !targets(step).is_disjoint(&targets(finally))
+}
+
+/// Such changes directly before a `finally`, or else the one after it.
+fn find_set_up(steps: &[Step], finally: usize) -> Vec<usize> {
+    let belongs = |at: &usize| may_be_set_up(&steps[*at], &steps[finally]);
     let changes = |at: &usize| steps[*at].acts() && !matches!(steps[*at].kind, StepKind::Confirm { .. });
-    let is_cleanup = |at: &usize| matches!(steps[*at].kind, StepKind::Finally(_) | StepKind::Undo(..));
+    let is_cleanup = |at: &usize| is_cleanup(&steps[*at]);
     let mut before: Vec<usize> = (0..finally)
         .rev()
         .filter(changes)

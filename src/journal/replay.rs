@@ -9,7 +9,7 @@ use foldhash::HashMap;
 
 use super::masking::LostOutput;
 use super::pending_answers::PendingAnswers;
-use super::row::{OperationKey, Row, WHAT_NOW};
+use super::row::{OperationKey, Row, WHAT_NOW, What};
 use super::run_history::{DebtName, RunHistory, TellerName};
 use super::{EventKind, StepResult};
 use crate::inventory::NodeName;
@@ -188,6 +188,16 @@ impl Replay {
         Some(row.words().to_owned())
     }
 
+    /// The command that this `run` step has finished, if the walk has not been given it.
+    pub fn finished_command(&self, path: &StepPath) -> Option<String> {
+        let left = self.left.borrow();
+        let is_finished = |row: &Row| matches!(&row.what, What::Command(it) if it.is_success());
+        let row = left
+            .iter()
+            .find(|row| row.path == *path && row.is_weighty() && is_finished(row))?;
+        (path.keyword() == "run").then(|| row.words().to_owned())
+    }
+
     /// What is known of an answer, when its turn has come; `None` once the run is live for it.
     pub(super) async fn answer(&self, key: &OperationKey) -> Option<Answer> {
         self.wait_for(Row::answer, key, true).await
@@ -272,8 +282,12 @@ impl Replay {
 
     /// Whether the walk has yet to reach a change that the journal has of a step or a body.
     pub fn has_changes_left(&self, path: &StepPath) -> bool {
+        self.has_change_left(|it| it.is_in(path))
+    }
+
+    pub fn has_change_left(&self, counts: impl Fn(&StepPath) -> bool) -> bool {
         let left = self.left.borrow();
-        left.iter().any(|row| row.is_weighty() && row.path.is_in(path))
+        left.iter().any(|row| row.is_weighty() && counts(&row.path))
     }
 
     /// Whether the journal has a `stop` on this node that the walk has not reached.

@@ -191,6 +191,12 @@ impl RunHistory {
         rows.map(|row| (&row.path, row.node()))
     }
 
+    /// The commands that a resume does not send again.
+    pub(crate) fn kept_steps(&self) -> impl Iterator<Item = &StepPath> {
+        let rows = self.rows.iter().filter(|row| row.is_answer() && row.is_kept());
+        rows.map(|row| &row.path)
+    }
+
     /// A host whose service may be down must come first in a resume, so the order that chose it stays.
     fn keep_order(&mut self) {
         let latest = self

@@ -1,12 +1,13 @@
 //! Matches the steps of an edited runbook with those of the text that a journal was written for.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::mem::discriminant;
 
 use similar::{Algorithm, DiffOp, capture_diff_slices};
 
 use super::outline::{PathParts, identify_step};
 use super::step::{Plan, Step, StepId, StepKind, steps_within};
+use crate::evaluate::describe;
 
 /// The names under which a journal knows the steps of a plan. A step keeps the name that it had before an edit.
 #[derive(Debug, Clone, Default)]
@@ -18,6 +19,8 @@ pub(crate) struct StepNames {
     /// The steps that the latest edit has added, and those that it has removed, each with the names around it.
     pub latest: HashSet<StepId>,
     pub removed: Vec<Vec<String>>,
+    /// The commands to which it has given a different input or file. A name has neither, so they keep their results.
+    pub redirected: Vec<Vec<String>>,
 }
 
 /// One edit of a runbook.
@@ -110,6 +113,9 @@ impl StepNames {
                 continue;
             };
             next.names.insert(step.id, old_names[former].clone());
+            if describe_data(&old[former]) != describe_data(step) {
+                next.redirected.push(names_of(former));
+            }
             next.added.extend(self.is_added(&old[former]).then_some(step.id));
             for bodies in old[former].kind.bodies().into_iter().zip(step.kind.bodies()) {
                 self.carry_over(bodies, &names_of(former), edit, next);
@@ -159,6 +165,19 @@ fn match_steps(old: &[Step], new: &[Step], is_unfinished: &dyn Fn(usize) -> bool
         }
     }
     found
+}
+
+/// What a command reads and writes, apart from its text.
+fn describe_data(step: &Step) -> BTreeMap<&str, String> {
+    let StepKind::Command(call) = &step.kind else {
+        return BTreeMap::new();
+    };
+    let data = call
+        .named
+        .iter()
+        .filter(|(name, _)| name.node == "input" || name.node.ends_with("-file"));
+    data.map(|(name, value)| (name.node.as_str(), describe(&value.node)))
+        .collect()
 }
 
 fn whole_text(step: &Step) -> String {

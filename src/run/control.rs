@@ -11,7 +11,7 @@ use crate::evaluate::describe;
 use crate::journal::{CaughtBy, EventKind, RunFailureKind};
 use crate::messages;
 use crate::plan::{PathParts, Step};
-use crate::syntax::{Expression, Written, find_all};
+use crate::syntax::{Expression, Test, Written, find_all};
 use crate::value::{Truth, Value};
 
 const OTHER_STATUSES: &str =
@@ -25,6 +25,9 @@ impl Executor<'_> {
         value: &Written,
         source: Option<&[Step]>,
     ) -> StepOutcome {
+        RepeatedBlock(self)
+            .compare_added_value(context, name, value)
+            .await?;
         // After a question about this value, the next resume must see what a person has repaired.
         let first = RepeatedBlock(self).first_value(context, value);
         let inner = match first {
@@ -134,6 +137,20 @@ impl Executor<'_> {
                     _ => (otherwise, body),
                 };
                 RepeatedBlock(self).compare_branch(context, taken, other).await?;
+                // A resume checks `if … < fail … >` again, as it does a `require`.
+                if fails(other) && !fails(taken) && !self.plan.program.origin(context.span).is_standard() {
+                    let mut held = condition.clone();
+                    if truth == Truth::No {
+                        *held = Spanned::new(
+                            Expression::Not(Box::new(Spanned::new(
+                                Expression::Group(condition.clone()),
+                                condition.span,
+                            ))),
+                            condition.span,
+                        );
+                    }
+                    self.remember_guard(context, &Spanned::new(Test::Condition(held), condition.span));
+                }
                 self.sequence(context.clone(), taken, cleanups).await
             }
             Truth::Unknown(_) if self.is_dry_run() => {

@@ -9,7 +9,7 @@ use super::resumed::Difference;
 use super::state_comparison::{MEASURED_AGAIN, STATE_DIFFERS};
 use crate::evaluate::describe;
 use crate::library::show_line;
-use crate::plan::{Step, StepKind};
+use crate::plan::{Step, StepKind, StepNames};
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
 use crate::syntax::{CommandCall, Expression, SimpleWord, Written, find_all};
@@ -33,20 +33,33 @@ impl<'e> RepeatedBlock<'e, '_> {
             .attempts
             .first_values
             .get(&context.path)?;
-        let acts = find_all::<CommandCall>(written).iter().any(|it| it.acts);
-        // A value that is only computed differs because another one does.
-        let measures = find_all::<Expression>(written).iter().any(|it| {
-            matches!(
-                it,
-                Expression::Command(_)
-                    | Expression::Succeeds(_)
-                    | Expression::Name(_)
-                    | Expression::Call { .. }
-                    | Expression::On(_)
-                    | Expression::Locally(_)
-            )
-        });
-        (measures && !acts && !VOLATILE.is_match(&describe(&written.node))).then_some(first)
+        measures_state(written).then_some(first)
+    }
+
+    /// Asks before a `let` that an edit has put above finished changes measures their result.
+    pub async fn compare_added_value(
+        &self,
+        context: &ExecutionContext,
+        name: &str,
+        written: &Written,
+    ) -> Result<(), Interrupt> {
+        let (Some(past), Some(replay)) = (self.0.resume.past(), self.0.resume.replay()) else {
+            return Ok(());
+        };
+        if !context
+            .path
+            .parts()
+            .next_back()
+            .is_some_and(StepNames::is_added_name)
+            || !measures_state(written)
+            || past.has_reached(&context.path)
+            || past.is_on_finished_host(&context.path)
+            || !replay.has_changes_left(&context.path.body())
+        {
+            return Ok(());
+        }
+        let found = format!("`${name}` would be measured now, although changes below it have already run");
+        Box::pin(self.ask(context, found, "Measure it anyway?")).await
     }
 
     /// Asks if a `let` has another value now.
@@ -85,6 +98,7 @@ impl<'e> RepeatedBlock<'e, '_> {
         let past = self.0.resume.past();
         if !past.is_some_and(|it| it.aftermath.attempts.read_before_change.contains(&context.path))
             || !file.exists()
+            || self.has_gone_on(context, |_| false)
         {
             return Ok(());
         }
@@ -204,8 +218,13 @@ impl<'e> RepeatedBlock<'e, '_> {
         let found = format!(
             "`{failed}` did not finish, and may have changed what is measured here: the resume would leave out that step and the rest of its {part}"
         );
-        let asked = self.ask_about_attempt(context, found, "Is all of that work done?");
-        Box::pin(asked).await
+        // After an edit, the journal may have changes of the very part that is left out.
+        if self.is_standard(context)
+            || self.has_gone_on(context, |it| it.is_in(&context.path) && is_left_out(it))
+        {
+            return Ok(());
+        }
+        Box::pin(self.ask(context, found, "Is all of that work done?")).await
     }
 
     async fn ask_about_attempt(
@@ -214,21 +233,30 @@ impl<'e> RepeatedBlock<'e, '_> {
         found: String,
         question: &str,
     ) -> Result<(), Interrupt> {
-        // A standard module measures in order to find out what is left to do.
-        if self.0.plan.program.origin(context.span).is_standard() {
+        if self.is_standard(context) || self.has_gone_on(context, |_| false) {
             return Ok(());
         }
         self.ask(context, found, question).await
+    }
+
+    /// A standard module measures in order to find out what is left to do.
+    fn is_standard(&self, context: &ExecutionContext) -> bool {
+        self.0.plan.program.origin(context.span).is_standard()
+    }
+
+    /// Whether the run has been past this step before, so that its question has had an answer.
+    fn has_gone_on(&self, context: &ExecutionContext, is_ignored: impl Fn(&StepPath) -> bool) -> bool {
+        let (body, resume) = (context.path.body(), &self.0.resume);
+        let counts = |it: &StepPath| it.is_in(&body) && !is_ignored(it);
+        resume.replay().is_some_and(|it| it.has_change_left(counts))
+            || resume.past().is_some_and(|it| it.has_ended_well(&body))
     }
 
     async fn ask(&self, context: &ExecutionContext, found: String, question: &str) -> Result<(), Interrupt> {
         let Some(replay) = self.0.resume.replay() else {
             return Ok(());
         };
-        let body = context.path.body();
-        let has_gone_on =
-            replay.has_changes_left(&body) || self.0.resume.past().is_some_and(|it| it.has_ended_well(&body));
-        if has_gone_on || context.is_cleanup || self.0.has_held_back() {
+        if context.is_cleanup || self.0.has_held_back() {
             return Ok(());
         }
         replay.go_live(&context.path).await;
@@ -244,6 +272,24 @@ impl<'e> RepeatedBlock<'e, '_> {
         let asked = Box::pin(self.0.ask_about(&there, difference)).await;
         self.0.park_at_difference(asked.map(drop))
     }
+}
+
+/// Whether a value reads what a change can alter.
+fn measures_state(written: &Written) -> bool {
+    let acts = find_all::<CommandCall>(written).iter().any(|it| it.acts);
+    // A value that is only computed differs because another one does.
+    let measures = find_all::<Expression>(written).iter().any(|it| {
+        matches!(
+            it,
+            Expression::Command(_)
+                | Expression::Succeeds(_)
+                | Expression::Name(_)
+                | Expression::Call { .. }
+                | Expression::On(_)
+                | Expression::Locally(_)
+        )
+    });
+    measures && !acts && !VOLATILE.is_match(&describe(&written.node))
 }
 
 /// Whether a body has a `fail` of its own, so that a good run does not take it.

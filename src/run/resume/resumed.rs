@@ -12,6 +12,7 @@ use crate::run::act::CompletionCheck;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
 use crate::transport::{Question, QuestionKind, StepPath, resume_names};
+use crate::value::CommandLine;
 
 /// A difference between the journal and the cluster, about which a person must decide.
 pub(in crate::run) struct Difference<'d> {
@@ -94,8 +95,31 @@ impl Executor<'_> {
             return Ok(());
         }
         if comparison.is_due.get() {
-            if let Some(done) = replay.similar_change(&context.path, context.node(), words) {
-                let asked = Box::pin(self.ask_about_repeating(context, words, &done)).await;
+            let is_on_finished_host = self
+                .resume
+                .past()
+                .is_some_and(|it| it.is_on_finished_host(&context.path));
+            let shown = |text: &str| CommandLine::from_quoted(text).to_string();
+            let found = if let Some(done) = replay.similar_change(&context.path, context.node(), words) {
+                Some(format!(
+                    "`{words}` may repeat the finished step `{done}`; the two commands cannot be compared because the journal masks secrets"
+                ))
+            } else if let Some(done) = replay.finished_command(&context.path) {
+                Some(format!(
+                    "this step has run as `{}`, and would run again as `{}`, without the finished steps around it",
+                    shown(&done),
+                    shown(words)
+                ))
+            } else if is_on_finished_host && context.path.keyword() == "run" && !context.is_cleanup {
+                Some(format!(
+                    "`{}` would run on a host that has finished this block",
+                    shown(words)
+                ))
+            } else {
+                None
+            };
+            if let Some(found) = found {
+                let asked = Box::pin(self.ask_about_repeating(context, self.masked(found))).await;
                 self.park_at_difference(asked)?;
             }
             let compared = Box::pin(self.compare(context, effect, progress)).await;
@@ -105,15 +129,7 @@ impl Executor<'_> {
         Ok(())
     }
 
-    async fn ask_about_repeating(
-        &self,
-        context: &ExecutionContext,
-        words: &str,
-        done: &str,
-    ) -> Result<(), Interrupt> {
-        let found = self.masked(format!(
-            "`{words}` may repeat the finished step `{done}`; the two commands cannot be compared because the journal masks secrets"
-        ));
+    async fn ask_about_repeating(&self, context: &ExecutionContext, found: String) -> Result<(), Interrupt> {
         let mut there = context.catching();
         there.path = context.path.comparing();
         let question = Question {
@@ -124,7 +140,7 @@ impl Executor<'_> {
             rehearsed_as: None,
             path: there.path.clone(),
         };
-        let help = "resume with the previous inventory and runbook; to run the step anyway, pass --answer resend-step=yes";
+        let help = "start a new run, or resume with the previous inventory and runbook; to run the step anyway, pass --answer resend-step=yes";
         let refuse = |_| {
             there
                 .fail(RunFailureKind::Parked, found)

@@ -6,11 +6,13 @@ pub(crate) const CONTINUE_EXPORTED: &str = "continue-exported";
 pub(crate) const CONTINUE_AFTER_OTHERS: &str = "continue-after-others";
 /// New steps of an edited runbook may repeat old ones.
 pub(crate) const RUN_NEW_STEPS: &str = "run-new-steps";
+/// A finished command has a different input now.
+pub(crate) const COUNT_AS_DONE: &str = "count-as-done";
 /// A block can only continue from its first step.
 pub(crate) const REPEAT_FAILED_BLOCK: &str = "repeat-failed-block";
 /// The runbook's `finally` has reverted steps that the rest needs.
 pub(crate) const REPEAT_SETUP: &str = "repeat-setup";
-/// A step with a secret may repeat a finished one.
+/// A step with a changed value or secret may repeat a finished one.
 pub(crate) const RESEND_STEP: &str = "resend-step";
 /// A block was undone; its number follows.
 pub(crate) const REPEAT_UNDONE: &str = "repeat-undone-";

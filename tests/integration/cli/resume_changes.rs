@@ -329,3 +329,107 @@ fn yes_does_not_repeat_a_block_whose_cleanup_has_reverted_an_earlier_one() {
             .ends(code);
     }
 }
+
+#[test]
+fn edit_repeats_or_drops_no_work_without_a_yes() {
+    let sql = r#"on a < run "sh" input="echo 1 >>log"; run "sh" input="test -e fine"; FINISH >"#;
+    let rolling =
+        r#"let v = "v1"; on a + b < run "echo $v >>log"; run "test $node = a -o -e fine" >; on a < FINISH >"#;
+    let chosen = r#"let v = "v1"; on a + b < if $v is "new" < run "echo >>log" >; run "test $node = a -o -e fine" >; on a < FINISH >"#;
+    for (runbook, [old, new], (code, question)) in [
+        (rolling, ["v1", "v2"], (9, "resend-step")),
+        (chosen, ["v1", "new"], (9, "resend-step")),
+        (
+            sql,
+            [r#"run "sh" input="echo 1 >>log";"#, ""],
+            (8, "count-as-done"),
+        ),
+        (
+            sql,
+            ["on a <", r#"on a < run "sh" input="echo 0 >>log";"#],
+            (8, "count-as-done"),
+        ),
+        (sql, ["echo 1", "echo 2"], (8, "count-as-done")),
+        (
+            r#"on a < probe "id" output-file="one"; FAIL; FINISH >"#,
+            ["one", "two"],
+            (8, "count-as-done"),
+        ),
+        (
+            r#"on a < if not (succeeds "test -e m") < run "touch m"; FAIL >; FINISH >"#,
+            ["-e m", "-f m"],
+            (9, "measured-again"),
+        ),
+        (
+            r#"on a < let b = probe "cat role"; run "echo new >role"; FAIL; run "echo $b >>log"; FINISH >"#,
+            ["cat role", "cat ./role"],
+            (9, "measured-again"),
+        ),
+    ] {
+        let place = after_failure("edited-work", runbook);
+        let log = read(&place, "log");
+        place.write(
+            "a.runbook",
+            read(&place, "a.runbook")
+                .expect("it was written")
+                .replace(old, new),
+        );
+        for _ in 0..2 {
+            place.run(&["resume", "--accept-changes", "--yes"]).ends(code);
+            assert_eq!(
+                (read(&place, "log"), read(&place, "finished")),
+                (log.clone(), None),
+                "{runbook}"
+            );
+        }
+        place
+            .run(&[
+                "resume",
+                "--accept-changes",
+                "--answer",
+                &format!("{question}=yes"),
+            ])
+            .ends(0);
+        assert!(read(&place, "finished").is_some(), "{runbook}");
+    }
+}
+
+#[test]
+fn corrected_input_of_the_failed_step_needs_no_answer() {
+    let runbook = r#"on a + b < run "sh" input="test $node = a" >"#;
+    let place = after_failure("corrected-input", runbook);
+    place.write("a.runbook", runbook.replace("test $node = a", "echo $node >>log"));
+    place.run(&["resume", "--accept-changes"]).ends(0);
+    assert_eq!(read(&place, "log").as_deref(), Some("b\n"));
+}
+
+#[test]
+fn work_does_not_resume_without_its_set_up() {
+    let rest = r#"finally < locally < run "rm $flag" > >; on a < FAIL; run "ls $flag >finished || true" >"#;
+    let set_up = r#"let flag = locally < run "mktemp flag.XXXX" >"#;
+    let place = after_failure("named-set-up", &format!("{set_up}; {rest}"));
+    place.run(&["resume", "--yes"]).ends(0);
+    assert!(read(&place, "finished").is_some_and(|it| it.starts_with("flag.")));
+
+    let place = after_failure(
+        "distant-set-up",
+        &format!(r#"{set_up}; on b < run "touch x" >; {rest}"#),
+    );
+    place.run(&["resume", "--yes"]).ends(8);
+    assert_eq!(read(&place, "finished"), None);
+}
+
+#[test]
+fn resume_checks_an_opening_if_that_fails() {
+    for guard in [
+        r#"let v = probe "cat role"; if $v is "primary" < fail "no" >"#,
+        r#"if (probe "cat role") is "replica" < note "fine" > else < fail "no" >; run "touch x""#,
+    ] {
+        let place = after_failure("opening-if", &format!("on a < {guard}; FAIL; FINISH >"));
+        place.write("role", "primary\n");
+        place.run(&["resume", "--yes"]).ends(9);
+        assert_eq!(read(&place, "finished"), None);
+        place.write("role", "replica\n");
+        place.run(&["resume"]).ends(0);
+    }
+}
