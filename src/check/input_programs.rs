@@ -7,6 +7,7 @@ use super::command_findings::lost_in_second_shell;
 use super::command_use::CommandUse;
 use super::error::lost::ShellWarning;
 use super::error::misleading::Misreading;
+use super::listed_words::constant_text;
 use super::passed_command::judge_use;
 use super::program_values::{judge_plain_values, read_program};
 use super::shell_variables::find_hidden_value;
@@ -46,6 +47,17 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
         }
     }
     programs.run_files.extend(files.run);
+    programs.moved_files.extend(files.moved);
+    if let Some((_, file)) = call.named.iter().find(|(name, _)| name.node == "input-file")
+        && let Some(file) = constant_text(&file.node)
+    {
+        programs
+            .moved_files
+            .extend(files.filled.iter().map(|it| (file.clone(), it.clone())));
+        if files.runs_input || reads_program(&text) {
+            programs.run_files.push(file);
+        }
+    }
     let Some((_, input)) = call.named.iter().find(|(name, _)| name.node == "input") else {
         return;
     };
@@ -160,7 +172,12 @@ pub(super) fn references_outside_commands(checker: &mut Checker<'_, '_>) -> BTre
 pub(super) fn judge_named_programs(checker: &mut Checker<'_, '_>) {
     const SAVED_HELP: &str = "give it to the script as an argument, and write `\"\\$1\"` there";
     let programs = &mut checker.scope.flow.programs;
-    let run = std::mem::take(&mut programs.run_files);
+    let mut run = std::mem::take(&mut programs.run_files);
+    for (from, to) in programs.moved_files.drain(..).rev() {
+        if is_script(&to, &run) {
+            run.push(from);
+        }
+    }
     programs.saved_inputs.retain(|(file, _)| is_script(file, &run));
     let mut warnings = Vec::new();
     for (_, value) in programs

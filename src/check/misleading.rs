@@ -399,7 +399,8 @@ fn find_in_calls(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
             found.push(Misreading::MixedIndentation.at(input.span));
         }
         let unescaped = text.replace("\\\\", "");
-        if unescaped.contains("\\\n") || hints.find_escaped_quote(input.span).is_some() {
+        let is_pasted = text.starts_with("\"\"\"") && FOREIGN_ESCAPE.is_match(&unescaped);
+        if is_pasted || unescaped.contains("\\\n") || hints.find_escaped_quote(input.span).is_some() {
             found.push(Misreading::EscapeInDocument.at(input.span));
         }
         if OCTAL.is_match(&unescaped) {
@@ -439,6 +440,10 @@ static ABOUT_HOST: LazyLock<Regex> = LazyLock::new(|| {
 });
 /// An escape that quorate reads, as it is written.
 static ESCAPE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\[nrt\n]").expect("it is tested"));
+/// An escape that is meant for the reader of a document: in its own quotes, in a Windows path, or as a command of psql.
+static FOREIGN_ESCAPE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"[ =:(]("[^"\n]*\\[nrt][^"\n]*"|'[^'\n]*\\[nrt][^'\n]*')[\s,;)}]|\b[A-Z]:\\[nrt][a-z]|\\timing\b|\n *\\t( on| off)?\n"#).expect("it is tested")
+});
 /// `sed '/port/a\timeout'`, whose `\t` is not meant as a tab, or such a text with lines that a `\` would join.
 static SED_TEXT: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(

@@ -291,7 +291,9 @@ fn promises_of(main: &Module) -> Block {
 fn note_doubts(root: &dyn crate::syntax::Tree, learned: &mut checker::Learned, findings: &mut Findings) {
     let definitions = value_source::Definitions::of(root);
     let verdicts = verdicts::find_verdicts(root, &definitions);
-    learned.refusals.extend(verdicts::find_refusals(&verdicts));
+    learned
+        .refusals
+        .extend(verdicts::find_refusals(&verdicts, &definitions));
     node_texts::report_node_texts(root, &learned.node_texts, &verdicts, findings);
     let judged_lines = blank_lines::find_judged_lines(root, &definitions, &verdicts);
     learned.doubts_rows.extend(judged_lines);

@@ -360,6 +360,10 @@ impl Checker<'_, '_> {
         if self.is_built_in || !["copy", "fetch"].contains(&call.name.node.as_str()) {
             return;
         }
+        if let [from, _, to] = &call.arguments.positional[..] {
+            let [from, to] = [from, to].map(|it| super::listed_words::constant_text(&it.node));
+            self.scope.flow.programs.moved_files.extend(from.zip(to));
+        }
         for value in &call.arguments.positional {
             if matches!(value.node, Expression::Variable(_) | Expression::Text(_)) {
                 for variable in find_all::<Variable>(value) {

@@ -86,6 +86,8 @@ pub(super) struct ProgramFlow {
     pub(super) saved_values: Vec<(String, (String, Span))>,
     /// The files that commands run as scripts.
     pub(super) run_files: Vec<String>,
+    /// The files that steps move or copy, each with its target.
+    pub(super) moved_files: Vec<(String, String)>,
     pub(super) texts: BTreeMap<Span, ProgramText>,
     /// The texts behind the names from earlier lines of a session, by their declarations.
     pub(super) earlier: HashMap<Span, Vec<ProgramText>>,

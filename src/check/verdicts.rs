@@ -7,8 +7,8 @@ use super::denied::{acts, goes_on_after_no};
 use super::value_source::{Definitions, MOST_NAMES};
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{
-    Block, CompareOperator, Expression, Literal, Quantifier, SimpleWord, Statement, Test, Tree, Verb,
-    find_all,
+    Block, CompareOperator, Expression, FilterForm, Literal, Quantifier, SimpleWord, Statement, Test, Tree,
+    Verb, find_all,
 };
 
 /// A comparison in a `require`, `wait`, `check`, or an `if` that guards a change.
@@ -106,42 +106,93 @@ pub(super) fn find_verdicts<'t>(root: &'t dyn Tree, definitions: &'t Definitions
             }
             Decision::Choice(..) => continue,
         };
-        let names = Cell::new(MOST_NAMES);
-        let mut open = vec![(condition, passing)];
-        while let Some((written, passing)) = open.pop() {
-            match &written.node {
-                Expression::Not(inner) => open.push((inner, !passing)),
-                Expression::And(one, two) | Expression::Or(one, two) => {
-                    open.extend([(&**one, passing), (&**two, passing)]);
-                }
-                Expression::Quantified {
-                    quantifier,
-                    condition,
-                    ..
-                } => {
-                    let wants_few = matches!(quantifier.node, Quantifier::None | Quantifier::AtMost(_));
-                    open.push((condition, passing != wants_few));
-                }
-                Expression::Compare {
-                    left,
-                    operator,
-                    right,
-                } => found.push(Verdict {
-                    left,
-                    operator,
-                    right,
-                    passing,
-                    refuses,
-                }),
-                _ => open.extend(definitions.behind(written, &names).map(|it| (it, passing))),
+        found.extend(verdicts_in(condition, passing, refuses, definitions));
+    }
+    found
+}
+
+fn verdicts_in<'t>(
+    condition: &'t Spanned<Expression>,
+    passing: bool,
+    refuses: bool,
+    definitions: &'t Definitions<'t>,
+) -> Vec<Verdict<'t>> {
+    let mut found = Vec::new();
+    let names = Cell::new(MOST_NAMES);
+    let mut open = vec![(condition, passing)];
+    while let Some((written, passing)) = open.pop() {
+        match &written.node {
+            Expression::Not(inner) => open.push((inner, !passing)),
+            Expression::And(one, two) | Expression::Or(one, two) => {
+                open.extend([(&**one, passing), (&**two, passing)]);
             }
+            Expression::Quantified {
+                quantifier,
+                condition,
+                ..
+            } => {
+                let wants_few = matches!(quantifier.node, Quantifier::None | Quantifier::AtMost(_));
+                open.push((condition, passing != wants_few));
+            }
+            Expression::Compare {
+                left,
+                operator,
+                right,
+            } => found.push(Verdict {
+                left,
+                operator,
+                right,
+                passing,
+                refuses,
+            }),
+            _ => open.extend(definitions.behind(written, &names).map(|it| (it, passing))),
         }
     }
     found
 }
 
+/// The comparisons in the `where` of a count. `(… | where A | count) is 0` says what `none of … have A` does.
+fn counted_verdicts<'t>(verdict: &Verdict<'t>, definitions: &'t Definitions<'t>) -> Vec<Verdict<'t>> {
+    let is_zero = matches!(verdict.right.node.plain_literal(), Some(Literal::Int(0)));
+    let says_few = match verdict.operator.node {
+        CompareOperator::Is => is_zero,
+        CompareOperator::IsNot => !is_zero,
+        operator => matches!(operator, CompareOperator::AtMost | CompareOperator::LessThan),
+    };
+    let (mut found, names) = (Vec::new(), Cell::new(MOST_NAMES));
+    let mut open = vec![(verdict.left, false)];
+    while let Some((written, is_counted)) = open.pop() {
+        let Expression::Pipeline { source, filters } = &written.node else {
+            open.extend(definitions.behind(written, &names).map(|it| (it, is_counted)));
+            continue;
+        };
+        if !is_counted && filters.last().is_none_or(|it| it.node.name.node != "count") {
+            continue;
+        }
+        for filter in filters {
+            if let FilterForm::Where(condition) = &filter.node.form {
+                found.extend(verdicts_in(
+                    condition,
+                    says_few != verdict.passing,
+                    verdict.refuses,
+                    definitions,
+                ));
+            }
+        }
+        open.push((source, true));
+    }
+    found
+}
+
 /// The operators of the comparisons that fail the run unless their sides differ.
-pub(super) fn find_refusals(verdicts: &[Verdict<'_>]) -> BTreeSet<Span> {
-    let refusals = verdicts.iter().filter(|it| it.refuses && it.wants_difference());
+pub(super) fn find_refusals<'t>(
+    verdicts: &[Verdict<'t>],
+    definitions: &'t Definitions<'t>,
+) -> BTreeSet<Span> {
+    let counted = Vec::from_iter(verdicts.iter().flat_map(|it| counted_verdicts(it, definitions)));
+    let refusals = verdicts
+        .iter()
+        .chain(&counted)
+        .filter(|it| it.refuses && it.wants_difference());
     refusals.map(|it| it.operator.span).collect()
 }

@@ -212,7 +212,15 @@ pub(super) fn is_in_thousands(before: &str, number: &str, after: &str) -> bool {
     GROUPED.is_match(whole.trim_matches([',', '\'', '_', '.']))
 }
 
-/// Whether a number is the end of `1 234 567 bytes`. Without the unit, that is more likely a row of numbers.
+/// Whether a number is the start of `1 234 567 bytes`.
+pub(super) fn begins_spaced_size(number: &str, after: &str) -> bool {
+    static REST: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"^( [0-9]{3}){2,6} (bytes|[kKMG]?i?B)($|[^A-Za-z])").expect("it is tested")
+    });
+    number.len() <= 3 && REST.is_match(after)
+}
+
+/// Whether a number is the end of that, or of `12 045 items`. Anything else is more likely a row of numbers.
 pub(super) fn ends_spaced_size(before: &str, number: &str, after: &str) -> bool {
     static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
         [
@@ -222,7 +230,14 @@ pub(super) fn ends_spaced_size(before: &str, number: &str, after: &str) -> bool 
         .map(|it| Regex::new(it).expect("it is tested"))
     });
     let [groups, unit] = &*PATTERNS;
-    number.len() == 3 && unit.is_match(after) && groups.is_match(before)
+    let is_padded = number.starts_with('0')
+        && before
+            .strip_suffix(' ')
+            .is_some_and(|it| it.ends_with(|it: char| it.is_ascii_digit()))
+        && after
+            .strip_prefix(' ')
+            .is_some_and(|it| it.starts_with(|it: char| it.is_ascii_lowercase()));
+    number.len() == 3 && (is_padded || (unit.is_match(after) && groups.is_match(before)))
 }
 
 /// Whether a comma, a semicolon or a bracket joins more to a word, as in `n1,n2`, `slave,s_down` and `data(old)`. In

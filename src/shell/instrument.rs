@@ -22,7 +22,9 @@ use super::outcome::{
     is_bash_test, is_strict_test, looks_for_program, may_fail, may_fail_in_pipe, may_misprint, opened_file,
     silences_errors, tells_trouble_from_no,
 };
-use super::pipefail::{Wrapping, doubts_answer, is_one_command, pipe_checks, reads_last_argument};
+use super::pipefail::{
+    Wrapping, doubts_answer, find_cut_off_parts, is_one_command, pipe_checks, reads_last_argument,
+};
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::removal::removed_expansions;
@@ -163,6 +165,13 @@ fn add_checks(
     }
     let pipes = rewriter.wrappings.len();
     if checks != StatusChecks::None {
+        for at in find_cut_off_parts(&body, text)
+            .iter()
+            .filter_map(|it| extent(it, text))
+        {
+            let (before, after) = ("{ ".to_owned(), "; exit $(($? == 141 ? 0 : $?)); }".to_owned());
+            rewriter.wrappings.push(Wrapping { at, before, after });
+        }
         let guards = find_guards(&body, text);
         for ((start, end), site) in &statuses.sites {
             let arithmetic = ArithmeticChecks {

@@ -5,12 +5,13 @@
 
 use std::ops::Range;
 
-use shuck_ast::Command;
+use shuck_ast::{Command, Stmt, StmtSeq};
 
 use super::fate::{Fate, LossyPipeline};
+use super::outcome::only_answers;
 use super::read::parse_strictly;
 use super::status::follow_statuses;
-use super::tree::{all_statements, program_name};
+use super::tree::{all_statements, flatten, is_pipe, program_name};
 use crate::value::StatusChecks;
 
 /// The status of a program that SIGPIPE has ended.
@@ -180,6 +181,23 @@ fn doubt_of_answer(pipeline: &LossyPipeline, checks: StatusChecks, count: usize)
         ),
         "_qs=$?; [ $_qs != 127 ] || exit 127; (exit $_qs); ".to_owned(),
     ]
+}
+
+/// The commands before a `grep -q` under `pipefail`. A match ends them with SIGPIPE, which would turn its yes into a no.
+pub(super) fn find_cut_off_parts<'t>(body: &'t StmtSeq, text: &str) -> Vec<&'t Stmt> {
+    let mut found = Vec::new();
+    if !text.contains("pipefail") || text.contains("PIPESTATUS") || text.contains("141") {
+        return found;
+    }
+    for (statement, _) in all_statements(body) {
+        if let Command::Binary(pipe) = &statement.command
+            && is_pipe(pipe.op)
+            && only_answers(&pipe.right, text)
+        {
+            flatten(&pipe.left, &mut found, &mut Vec::new());
+        }
+    }
+    found
 }
 
 fn reads_all_input(part: &str) -> bool {

@@ -74,7 +74,7 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
     let mut held_in_paths = find_held_in_paths(&statements, source);
     held_in_paths.extend(find_removed_values(&statements, source));
     held_in_paths.extend(find_spared_values(&statements, source));
-    let passed_on = find_passed_on(&statements, source);
+    let passed_on = find_passed_on(&statements, text);
     let mut arithmetic = String::new();
     for (statement, in_backticks) in statements {
         arithmetic += &arithmetic_text(statement, source);
@@ -207,7 +207,7 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             && !tests_text)
         || (program == "install" && has_option(&written_arguments(statement, source), 'd'))
         // As in `$sudo rm`.
-        || (program.starts_with(is_mark) && written_arguments(statement, source).first() == Some(&"rm"));
+        || ((program.is_empty() || program.starts_with(is_mark)) && written_arguments(statement, source).first() == Some(&"rm"));
     let arguments = written_arguments(statement, source);
     let starts = if program == "find" {
         find_starts(&arguments)

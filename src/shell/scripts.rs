@@ -14,6 +14,8 @@ pub(crate) struct ScriptFiles {
     pub(crate) filled: Vec<String>,
     /// Each value that the command writes into a file among other text, with that file.
     pub(crate) written: Vec<(String, Span)>,
+    /// The files that the command moves or copies, each with its target.
+    pub(crate) moved: Vec<(String, String)>,
     /// Whether a shell gets the command's input by way of `/dev/stdin`, a pipe or a file.
     pub(crate) runs_input: bool,
 }
@@ -27,6 +29,20 @@ pub(crate) fn find_script_files(text: &CommandText) -> ScriptFiles {
         if let Some(files) = copies_of_input(command) {
             copies_input = true;
             found.filled.extend(files);
+        }
+        let words = Vec::from_iter(command.words.iter().map(|it| it[0].as_str()));
+        match words[..] {
+            ["cp" | "install" | "mv", .., from, to] => found.moved.push((comparable(from), comparable(to))),
+            ["sed", .., program, file] if words.iter().any(|it| it.starts_with("-i")) => {
+                let values = text
+                    .marks()
+                    .into_iter()
+                    .filter(|(mark, ..)| program.contains(*mark));
+                found
+                    .written
+                    .extend(values.map(|(.., at)| (comparable(file), at)));
+            }
+            _ => {}
         }
         pipes_into_shell |=
             !command.fed_by.is_empty() && matches!(behind(&command.words)[..], [WrappedCommand::Input(_)]);
@@ -43,9 +59,13 @@ pub(crate) fn find_script_files(text: &CommandText) -> ScriptFiles {
     found
 }
 
-/// Whether a shell will read a file: a command runs it, or its name says so.
+/// Whether a shell will read a file: a command runs it, or its name says so. A value may name a file of settings
+/// that a command sources.
 pub(crate) fn is_script(file: &str, run: &[String]) -> bool {
-    file.ends_with(".sh") || file.starts_with("/etc/cron") || run.iter().any(|it| is_same_file(it, file))
+    (file.chars().eq([UNKNOWN]) && run.iter().any(|it| it.ends_with("env")))
+        || file.ends_with(".sh")
+        || file.starts_with("/etc/cron")
+        || run.iter().any(|it| is_same_file(it, file))
 }
 
 /// The commands may stand in different folders.

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{Command, CompoundCommand, Stmt};
 
-use super::behind::{WrappedCommand, behind, logs_in};
+use super::behind::{WrappedCommand, behind, logs_in, own_name};
 use super::outcome::{numeric_operands, wrapped_program};
 use super::read::parse_strictly;
 use super::tree::{
@@ -289,8 +289,9 @@ pub(super) fn find_held_in_paths(statements: &[(&Stmt, bool)], source: &str) -> 
     found
 }
 
-/// The values that may reach a second shell through a function, or through `$SHELL -c`.
-pub(super) fn find_passed_on(statements: &[(&Stmt, bool)], source: &str) -> Vec<char> {
+/// The values that may reach a second shell through a function, `$SHELL -c`, or an array or list with `ssh`.
+pub(super) fn find_passed_on(statements: &[(&Stmt, bool)], text: &CommandText) -> Vec<char> {
+    let source = text.text();
     let mut found = String::new();
     let mut programs: HashMap<String, Vec<String>> = HashMap::new();
     for (statement, _) in statements {
@@ -304,6 +305,21 @@ pub(super) fn find_passed_on(statements: &[(&Stmt, bool)], source: &str) -> Vec<
         }
         if !matches!(statement.command, Command::Simple(_)) {
             continue;
+        }
+        let array = name
+            .trim_matches('"')
+            .strip_prefix("${")
+            .and_then(|it| it.strip_suffix("[@]}"));
+        let items = array.and_then(|it| source.split_once(&format!("{it}=("))?.1.split(')').next());
+        let listed = lone_mark(name)
+            .and_then(|it| text.value(it))
+            .filter(|it| it.len() > 1)
+            .unwrap_or_default()
+            .join(" ");
+        let mut items = items.unwrap_or(&listed).split_whitespace();
+        if items.any(|it| own_name(it) == "ssh") {
+            // The first argument is the host or the program.
+            found.extend(arguments.iter().skip_while(|it| lone_mark(it).is_some()).copied());
         }
         let programs = programs
             .entry(name.to_owned())

@@ -979,3 +979,52 @@ fn silenced_error_and_failed_trap_are_reported() {
         );
     }
 }
+
+#[test]
+fn value_behind_a_wrapper_or_in_a_moved_script_is_reported() {
+    let host = Host::new("dash", Way::Run);
+    let wrappers = [
+        "retry() { \"$@\" || \"$@\"; }; retry",
+        "S= && $S",
+        "$SUDO",
+        "t() { timeout 9 \"$@\"; }; t",
+    ];
+    let wrapped = wrappers
+        .iter()
+        .flat_map(|it| ["ssh m save %v", "sh -c 'save '%v"].map(|code| format!("{it} {code}")));
+    let others = [
+        "R=(ssh m) && \"${R[@]}\" save %v",
+        "S='sh -c' && $S 'save '%v",
+        "own-lock x bash -c 'save '%v",
+    ];
+    let mut steps = Vec::from_iter(
+        wrapped
+            .chain(others.map(str::to_owned))
+            .map(|it| format!("run {}", quoted(&it))),
+    );
+    steps.extend(
+        [
+            r#"let r = [ssh m]; run "$r save $v""#,
+            r#"run "echo V=$v >e.tmp && mv e.tmp e"; run ". ./e && fine""#,
+            r#"run "sed -i s/80/$v/ e"; run ". ./e && fine""#,
+            r#"run "tee job" input="save $v\n"; run "sh" input-file="job""#,
+            r#"run "tee e.txt" input="V=$v\n"; on a < copy "e.txt" to "/srv/e"; run ". /srv/e && fine" >"#,
+        ]
+        .map(str::to_owned),
+    );
+    let is_reported = |step: &str| {
+        let findings = host.findings(&format!("let v = probe \"cat value\"\n{step}"));
+        findings
+            .iter()
+            .any(|it| it == "unquotable_value" || it == "misleading")
+    };
+    steps.retain(|it| !is_reported(it));
+    assert!(steps.is_empty(), "{steps:#?}");
+    for code in [
+        "ufw allow ssh comment x%v",
+        "log() { echo \"$@\"; }; log ssh to x%v",
+        "$SUDO save %v",
+    ] {
+        assert!(!is_reported(&format!("run {}", quoted(code))), "{code}");
+    }
+}

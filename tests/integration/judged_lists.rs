@@ -228,3 +228,23 @@ fn empty_list_is_not_printed_as_an_item() {
         }
     }
 }
+
+#[test]
+fn count_of_bad_rows_doubts_a_different_case() {
+    for host in hosts() {
+        for state in ["up", "failed", "FAILED"] {
+            host.write("states", &format!("n,s\nx,{state}\n"));
+            for demand in [
+                r#"require ((TABLE | where s is "failed" | count) is 0)"#,
+                r#"require ((TABLE | where s is not "failed" | count) at least 1)"#,
+                r#"let bad = TABLE | where s in [failed down]; if ($bad | count) more than 0 < fail "x" >"#,
+            ] {
+                assert_passes(
+                    &host,
+                    &demand.replace("TABLE", r#"probe "cat states" | csv"#),
+                    state == "up",
+                );
+            }
+        }
+    }
+}

@@ -9,6 +9,21 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    (
+        "lag 1 234 567 bytes",
+        r#"$v | match "lag {n: int}" | get n"#,
+        None,
+    ),
+    (
+        "12 045 messages",
+        r#"$v | match "{n: int} messages" | get n"#,
+        None,
+    ),
+    (
+        "lag 1 234 567",
+        r#"$v | match "lag {n: int}" | get n"#,
+        Some(r#"[1]"#),
+    ),
     ("a\t\t5", r#"$v | match "{n}\t{x: int}" | get x"#, None),
     ("1\t\t5", r#"$v | match "{n: int}\t{x: int}" | get x"#, None),
     ("a:\t\t5", r#"$v | match "{n}\t{x: int}" | get x"#, Some(r#"[5]"#)),
@@ -1181,6 +1196,18 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < run "set -euo pipefail; if seq 200000 | cat | grep -q 5; then save yes; else save no; fi" >"#,
+        Some(r#"[yes]"#),
+    ),
+    (
+        r#"on a < run "set -euo pipefail; if fails | grep -q word; then save yes; else save no; fi" >"#,
+        Some(r#"[no]"#),
+    ),
+    (
+        r#"on a < require (succeeds "set -o pipefail; ! seq 200000 | grep -q 5"); run "save x" >"#,
+        None,
+    ),
     (
         r#"on a < let f = yes; let t = "\"on\": $f"; run "save $t" >"#,
         Some(r#"["on": true]"#),
@@ -5135,6 +5162,14 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"on a < run "cat" input="""\timing\nselect 1;\n""" >"#,
+        r#"on a < run "cat" input="""\\timing\nselect 1;\n""" >"#,
+    ),
+    (
+        r#"on a < run "cat" input="""{"m": "a\nb"}\n""" >"#,
+        r#"on a < run "cat" input="""{"m": "a",\n"n": "b"}\n""" >"#,
+    ),
     (
         r#"on a < let r = row s=(2 * 1GB) t=1GB; run "save ${r.s}" >"#,
         r#"on a < let r = row s=(2 * 1GB) t=1GB; run "save ${r.t}" >"#,

@@ -1,8 +1,13 @@
 //! Follows the values of a runbook through inputs, expansions and files, into the program of a second shell.
 
+use shuck_ast::Stmt;
+
 use super::Reader;
 use super::printed::{script_file, written_values};
+use crate::shell::behind::{WrappedCommand, behind, own_name};
+use crate::shell::outcome::wrapped_program;
 use crate::shell::text::derived;
+use crate::shell::tree::{runs_computed_code, with_inner};
 use crate::shell::{Word, is_mark};
 
 /// `incoming` has the values in the command's input.
@@ -51,5 +56,45 @@ pub(super) fn note_values(reader: &mut Reader<'_>, text: &str) {
         reader.reread_values.extend(marks);
     } else {
         reader.whole_programs.extend(marks);
+    }
+}
+
+/// Whether the body of a function may run what it is given, as `retry() { "$@" || "$@"; }` does.
+pub(super) fn runs_arguments(body: &Stmt, source: &str) -> bool {
+    with_inner(body).iter().any(|it| {
+        runs_computed_code(it, source) || wrapped_program(it, source).is_some_and(|it| it.contains("$@"))
+    })
+}
+
+/// The programs of second shells behind a wrapper that quorate does not know, as in `$SUDO sh -c …` or `retry ssh …`.
+pub(super) fn hidden_programs(words: &[Word], wrappers: &[String]) -> Vec<String> {
+    let Some((name, rest)) = words.split_first().filter(|_| behind(words).is_empty()) else {
+        return Vec::new();
+    };
+    let name = &name[0];
+    if ["echo", "printf", ":"].contains(&name.as_str()) {
+        return Vec::new();
+    }
+    let is_wrapper =
+        name.is_empty() || name.contains(' ') || name.ends_with(is_mark) || wrappers.contains(name);
+    // The shell splits a variable such as `SSH='ssh host'`.
+    let words = Vec::from_iter(
+        name.split(' ')
+            .map(|it| vec![it.to_owned()])
+            .chain(rest.iter().cloned()),
+    );
+    // For an unknown program, `ssh` may be a service or a package.
+    let starts_shell = |pair: &[Word]| match own_name(&pair[0][0]) {
+        "ssh" | "su" | "eval" => is_wrapper,
+        "sh" | "bash" => pair[1][0].starts_with('-'),
+        _ => false,
+    };
+    let Some(start) = words.windows(2).position(starts_shell) else {
+        return Vec::new();
+    };
+    match behind(&words[start..]).pop() {
+        Some(WrappedCommand::Text(texts, _)) => texts,
+        Some(WrappedCommand::Elsewhere(_, text)) => vec![text],
+        _ => Vec::new(),
     }
 }

@@ -14,7 +14,9 @@ use shuck_ast::{
 };
 use shuck_parser::parser::{ParseResult, Parser};
 
-use self::flow::{follow_values, learn_derived, note_values, note_written_files};
+use self::flow::{
+    follow_values, hidden_programs, learn_derived, note_values, note_written_files, runs_arguments,
+};
 pub(super) use self::printed::script_file;
 use self::printed::{fill_in, has_value, incoming_values, placeholder, printed, runs_output};
 use super::behind::{WrappedCommand, behind, logs_in, own_name};
@@ -52,6 +54,7 @@ pub(crate) fn read_command(text: &CommandText) -> Reading {
         dialect: Dialect::Sh,
         is_tried: false,
         is_in_trap: false,
+        wrappers: Vec::new(),
         host: None,
         manner: Manner::default(),
         within: None,
@@ -139,6 +142,8 @@ struct Reader<'t> {
     is_tried: bool,
     /// The statuses of a trap are judged with the text that sets it.
     is_in_trap: bool,
+    /// The functions that may run their arguments.
+    wrappers: Vec<String>,
     host: Option<Rc<str>>,
     manner: Manner,
     /// Where the command stands whose text is read; none in the text itself.
@@ -161,7 +166,7 @@ impl Reader<'_> {
         let at = self.within.clone().unwrap_or(at);
         let (mut own, outer) = (fed_by.to_vec(), self.manner);
         self.manner.is_detached |= matches!(statement.terminator, Some(StmtTerminator::Background(_)));
-        let words = match &statement.command {
+        let mut words = match &statement.command {
             Command::Simple(simple) => {
                 self.assignments(&simple.assignments, source);
                 let mut words = vec![self.word(&simple.name, source, &mut own)];
@@ -206,6 +211,11 @@ impl Reader<'_> {
                 Vec::new()
             }
             Command::Function(function) => {
+                if runs_arguments(&function.body, source) {
+                    let names = function.header.entries.iter();
+                    self.wrappers
+                        .extend(names.map(|it| it.word.span.slice(source).to_owned()));
+                }
                 self.manner.is_conditional = true;
                 self.statement(&function.body, source, &[]);
                 Vec::new()
@@ -219,6 +229,10 @@ impl Reader<'_> {
         let mut input = Vec::new();
         for redirect in &*statement.redirects {
             self.redirect(redirect, source, &mut own, &mut writes, &mut input);
+        }
+        // The shell drops an empty `$SUDO`.
+        if words.len() > 1 && words[0].iter().all(String::is_empty) {
+            words.remove(0);
         }
         // An assignment alone has a name of no letters.
         let is_empty = words.first().is_none_or(|name| name.iter().all(String::is_empty));
@@ -411,14 +425,8 @@ impl Reader<'_> {
         };
         self.manner.is_detached |= detaches;
         let takes_words = words.first().is_some_and(|name| own_name(&name[0]) == "xargs");
-        // `SSH='ssh host'; $SSH …`: the shell splits the variable into a command and its first words.
-        if let Some((name, rest)) = words.split_first()
-            && name[0]
-                .split_once(' ')
-                .is_some_and(|(program, _)| own_name(program) == "ssh")
-        {
-            let program = Vec::from_iter(rest.iter().map(|word| word[0].as_str()));
-            self.note_program(&program.join(" "), &at);
+        for program in hidden_programs(&words, &self.wrappers) {
+            self.note_program(&program, &at);
         }
         let printed = printed(&self.commands, &fed_by);
         if logs_in(&words, &behind) {
