@@ -201,6 +201,14 @@ fn may_be_set_up(step: &Step, finally: &Step) -> bool {
                     | StepKind::Outage { .. }
             )
     };
+    // Later steps rely on a value, so only its use by the `finally` shows that it is gone.
+    if let StepKind::Let { name, .. } = &step.kind
+        && !describe_changes(finally)
+            .replace("${", "$")
+            .contains(&format!("${name}"))
+    {
+        return false;
+    }
     steps_within(std::slice::from_ref(step)).all(is_plain) && !targets(step).is_disjoint(&targets(finally))
 }
 

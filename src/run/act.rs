@@ -6,7 +6,6 @@ use std::time::Duration;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::measure::CUT;
-use super::resume::repeated::RepeatedBlock;
 use crate::check::Origin;
 use crate::diagnostic::Spanned;
 use crate::evaluate::{ExecutionTarget, error_summary};
@@ -312,9 +311,6 @@ impl Executor<'_> {
             if self.options.step {
                 self.ask_first(context, act).await?;
             }
-        }
-        if let Some(file) = &act.output_file {
-            Box::pin(RepeatedBlock(self).protect_saved_file(context, file)).await?;
         }
         self.record(EventKind::StepStarted {
             place: place.clone(),

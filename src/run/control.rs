@@ -141,13 +141,13 @@ impl Executor<'_> {
                 if fails(other) && !fails(taken) && !self.plan.program.origin(context.span).is_standard() {
                     let mut held = condition.clone();
                     if truth == Truth::No {
-                        *held = Spanned::new(
-                            Expression::Not(Box::new(Spanned::new(
-                                Expression::Group(condition.clone()),
-                                condition.span,
-                            ))),
-                            condition.span,
-                        );
+                        if matches!(
+                            held.node,
+                            Expression::And(..) | Expression::Or(..) | Expression::Compare { .. }
+                        ) {
+                            held.node = Expression::Group(held.clone());
+                        }
+                        held.node = Expression::Not(held.clone());
                     }
                     self.remember_guard(context, &Spanned::new(Test::Condition(held), condition.span));
                 }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use super::act::Act;
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
+use super::resume::repeated::RepeatedBlock;
 use crate::journal::RunFailureKind;
 use crate::messages;
 use crate::syntax::CommandCall;
@@ -44,6 +45,9 @@ impl Executor<'_> {
         let Some(Value::Path(path)) = named("output-file", Type::Path).await? else {
             return Ok(());
         };
+        RepeatedBlock(self)
+            .protect_saved_file(context, Path::new(&*path))
+            .await?;
         act.output_file = Some(Path::new(&*path).into());
         if let Some(Value::Text(mode)) = named("mode", Type::String).await? {
             // What is not known is private.

@@ -73,10 +73,12 @@ pub(super) fn find_guards(body: &StmtSeq, text: &str) -> HashMap<Range<usize>, b
             }
             Command::Compound(CompoundCommand::If(branch)) => {
                 let further = branch.elif_branches.iter().map(|(test, body)| (test, body));
-                for (test, body) in further.chain([(&branch.condition, &branch.then_branch)]) {
-                    if block_fails(body) || branch.else_branch.as_ref().is_some_and(block_fails) {
+                let mut rest_fails = branch.else_branch.as_ref().is_some_and(block_fails);
+                for (test, body) in further.rev().chain([(&branch.condition, &branch.then_branch)]) {
+                    if block_fails(body) || rest_fails {
                         conditions.extend(test.last().map(|it| (it, !block_fails(body))));
                     }
+                    rest_fails &= block_fails(body);
                 }
             }
             _ => {}
@@ -151,12 +153,14 @@ impl ArithmeticChecks<'_, '_> {
             };
             let bare = written.trim_matches('"');
             let is_whole = ["$?", "$#", "${#"].iter().any(|it| bare.starts_with(it));
-            if is_whole || !(is_variable_name(bare) || bare.contains(['$', '`'])) || bare.ends_with(":-}") {
+            if is_whole || !(is_variable_name(bare) || bare.contains(['$', '`'])) {
                 continue;
             }
             let note = format!("_qa{}", at.start);
             let mut trial = String::new();
-            let mut read = vec![format!("\"${note}\"")];
+            // With `${n:-}`, the author expects an empty text.
+            let default = if bare.ends_with(":-}") { ":-0" } else { "" };
+            let mut read = vec![format!("\"${{{note}{default}}}\"")];
             if let Some(inner) = bare.strip_prefix("$((") {
                 read = read_variables(inner);
                 if is_repeatable(inner) && !names_status(self.site.statement.span.slice(self.text)) {
@@ -167,7 +171,8 @@ impl ArithmeticChecks<'_, '_> {
             }
             values.extend(read.iter().map(|it| format!(" ${{{note}+{it}}}")));
             notes += &format!(" {note}");
-            let quote = if bare == written { "" } else { "\"" };
+            let is_quoted = written.len() == bare.len() + 2 && !bare.contains('"');
+            let quote = if is_quoted { "\"" } else { "" };
             let (before, after) = (format!("{trial}{quote}${{{note}="), format!("}}{quote}"));
             wrappings.push(Wrapping { at, before, after });
         }
@@ -175,7 +180,12 @@ impl ArithmeticChecks<'_, '_> {
             let reactions = self.reactions(true);
             // The last command has the status of the test, and so runs an `ERR` trap once.
             let after = format!(" && :; _qn $? {reactions}{values} && :; unset{notes}; [ $_qs = 0 ]; }}");
-            let before = "{ ".to_owned();
+            // A recursive call inherits the notes of its caller.
+            let before = if names_status(&self.text[at.clone()]) {
+                "{ ".to_owned()
+            } else {
+                format!("{{ unset{notes}; ")
+            };
             wrappings.push(Wrapping { at, before, after });
         }
         wrappings
@@ -190,6 +200,14 @@ impl ArithmeticChecks<'_, '_> {
         }
         let values = read_variables(expression).join(" ");
         if !values.is_empty() {
+            // Afterwards, the variable would be a number in any case.
+            if is_tried
+                && ["++", "--", "+=", "-=", "*=", "/="]
+                    .iter()
+                    .any(|it| expression.contains(it))
+            {
+                before += &format!("_qn 0 - - {} {values}; ", Reaction::Stop.word());
+            }
             let compares = expression.contains(['<', '>', '!']) || expression.contains("==");
             after = format!(
                 " && :; _qn $? {} {values} && :; [ $_qs = 0 ]; }}",
@@ -200,11 +218,18 @@ impl ArithmeticChecks<'_, '_> {
     }
 
     fn expansions(&self, find_extent: impl Fn() -> Option<Range<usize>>) -> Option<Wrapping> {
+        static VARIABLE_DIVISOR: LazyLock<Regex> =
+            LazyLock::new(|| Regex::new("[/%] *[^ 1-9]").expect("it is tested"));
         let statement = self.site.statement;
         let all = arithmetic_text(statement, self.text);
         let written = statement.span.slice(self.text);
         // In `a=1 b=$((a + 1))`, the variable is not set yet.
-        if all.is_empty() || names_status(written) || assignments(statement).len() > 1 {
+        let sets_first =
+            assignments(statement).len() > 1 || written.contains(":=") || written.starts_with("eval ");
+        let reads_status = names_status(if self.site.is_call { self.text } else { written });
+        // Only the end of a subshell lets a command handle such an error.
+        let is_handled = self.site.in_subshell && (self.site.fate == Fate::Handled || self.site.is_condition);
+        if all.is_empty() || sets_first || reads_status || is_handled {
             return None;
         }
         let mut checks = String::new();
@@ -213,8 +238,12 @@ impl ArithmeticChecks<'_, '_> {
             checks += &format!("_qn 0 {} {values}; ", self.reactions(false));
         }
         // A fork in each turn of a loop is only worth it for an error that the variables do not show.
-        if is_repeatable(&all) && (all.contains(['/', '%']) || (values.is_empty() && all.contains('$'))) {
+        if is_repeatable(&all)
+            && (VARIABLE_DIVISOR.is_match(&all) || (values.is_empty() && all.contains('$')))
+        {
             let expansions = String::from_iter(all.split(';').skip(1).map(|it| format!(" $(({it}))")));
+            // Other shells end at such an error.
+            checks += "[ -z \"${BASH-}\" ] || ";
             checks += &try_first(&format!(":{expansions}"));
         }
         if checks.is_empty() {
@@ -245,12 +274,17 @@ impl ArithmeticChecks<'_, '_> {
         let goes_on_at = self.goes_on_at.or(is_final.then_some(!site.is_denied));
         let [empty, mut octal, other] = match goes_on_at.filter(|_| is_test) {
             Some(_) if self.is_question && is_final => [Reaction::Stop; 3],
+            // The caller may take a `return 1` for a no.
+            Some(answer) if self.text.contains("return") && site.fate != Fate::Handled => {
+                [Reaction::StopAt(answer), Reaction::StopAt(answer), Reaction::Stop]
+            }
             Some(answer) => [Reaction::StopAt(answer); 3],
             None if is_test && site.fate == Fate::Handled => [warn; 3],
             None if is_test => [warn, warn, Reaction::Stop],
             None => [warn, Reaction::Stop, Reaction::Stop],
         };
-        if MEANS_OCTAL.is_match(site.statement.span.slice(self.text)) {
+        let has_modes = ["%o", "$(umask"].iter().any(|it| self.text.contains(it));
+        if (has_modes && !is_test) || MEANS_OCTAL.is_match(site.statement.span.slice(self.text)) {
             octal = Reaction::Accept;
         }
         [empty, octal, other].map(Reaction::word).join(" ")
@@ -270,14 +304,12 @@ fn is_repeatable(expression: &str) -> bool {
 fn read_variables(expression: &str) -> Vec<String> {
     /// A name, and the sign that may assign it.
     static NAME: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"(?:\$\{?|\b)([A-Za-z_]\w*)\}? *(==|=)?|\$\{?([1-9])").expect("it is tested")
+        Regex::new(r"(?:\$\{?|\b)([A-Za-z_]\w*)\}? *(==|=)?|\$\{?([1-9][0-9]*)").expect("it is tested")
     });
-    /// What is read in a different way, or not always.
+    /// Substitutions, expansions with an operator, items of arrays, and numbers with a base.
     static OPAQUE: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(
-            r"\$\((?s:.*)\)|`(?s:.*)`|\$\{\w*[^\w}][^}]*\}|[$\w{]+\[.*\]\}?|\w+#[$\w{}]+|(\?|\|\|)[^;]*",
-        )
-        .expect("it is tested")
+        Regex::new(r"\$\((?s:.*)\)|`(?s:.*)`|\$\{\w*[^\w}][^}]*\}|[$\w{]+\[.*\]\}?|\w+#[$\w{}]+")
+            .expect("it is tested")
     });
     /// Beside another operand, a variable holds an operator or a part of a number.
     static ADJACENT: LazyLock<Regex> =

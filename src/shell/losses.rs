@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use regex::Regex;
-use shuck_ast::{BinaryOp, Command, Stmt};
+use shuck_ast::{BinaryOp, Command, Stmt, StmtSeq};
 
 use super::WARNING_MARK;
 use super::fate::{Fate, LossKind};
@@ -59,7 +59,7 @@ pub(crate) fn find_losses(text: &str) -> Losses {
         {
             statuses.losses.entry(LossKind::SilencedError).or_insert(*start);
         }
-        if loses_status_at_exit(statement, text) {
+        if loses_status_at_exit(statement, &body, text) {
             statuses.losses.entry(LossKind::Trap).or_insert(*start);
         }
     }
@@ -73,7 +73,7 @@ pub(crate) fn find_losses(text: &str) -> Losses {
 }
 
 /// Whether a statement sets an `EXIT` trap whose failure the shell ignores. One that only tidies up does not count.
-fn loses_status_at_exit(statement: &Stmt, text: &str) -> bool {
+fn loses_status_at_exit(statement: &Stmt, whole: &StmtSeq, text: &str) -> bool {
     static ERREXIT: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"\bset ([-+]\w+ )*[-+](\w*e|o errexit)").expect("it is tested"));
     let [code, signals @ ..] = &written_arguments(statement, text)[..] else {
@@ -87,17 +87,25 @@ fn loses_status_at_exit(statement: &Stmt, text: &str) -> bool {
         .strip_prefix(['\'', '"'])
         .and_then(|it| it.strip_suffix(['\'', '"']))
         .unwrap_or(code);
+    let has_pipe = code.contains('|') && !code.contains("||");
+    let functions = whole.iter().filter_map(|it| match &it.command {
+        Command::Function(function) => Some(function.span.slice(text)),
+        _ => None,
+    });
+    let code = &Vec::from_iter(functions.chain([code])).join("\n");
     let Ok(body) = parse_strictly(code) else {
         return false;
     };
     let statuses = follow_statuses(&body, code);
-    if !statuses.pipelines.is_empty() && !text.contains("pipefail") && !code.contains("||") {
+    // A run checks the pipes of a function.
+    if has_pipe && !statuses.pipelines.is_empty() && !text.contains("pipefail") {
         return true;
     }
     !ERREXIT.is_match(text)
         && statuses.sites.values().any(|site| {
             let name = wrapped_program(site.statement, code).unwrap_or_default();
             matches!(site.fate, Fate::Final | Fate::Lost(..))
+                && !site.is_call
                 && may_fail(site.statement, code)
                 && !is_test(site.statement, code)
                 && !["kill", "rm", "rmdir"].contains(&name.as_str())

@@ -961,6 +961,10 @@ fn silenced_error_and_failed_trap_are_reported() {
     for (lost, used) in [
         ("! grep -qs x f", "test ! -e f || ! grep -q x f"),
         ("! diff f g 2>/dev/null", "! pgrep x 2>/dev/null"),
+        (
+            "c() { fails; }; trap c EXIT; fine",
+            "c() { rm -f t; }; trap c EXIT; fine",
+        ),
         ("trap fails EXIT && fine", "trap 'rm -f t' EXIT && fine"),
         ("trap 'fails; rm t' 0 && fine", "trap 'fails || true' 0 && fine"),
         (

@@ -78,6 +78,14 @@ fn own_handling_of_a_missing_number_still_runs() {
         ("[[ $v -eq 0644 ]]\n[ $((v & 7)) = 4 ]\nsave x", "0644", true),
         ("[ $((10#$v)) = 10 ]\nsave x", "010", true),
         ("[ $((2 $v 3)) = 6 ]\nsave x", "*", true),
+        ("[[ \"$v\"000 -gt 100 ]]\nsave x", "5", true),
+        ("n=$(echo $((10 / v))) || save x", "0", true),
+        ("if ! (: $((v + 1))) 2>/dev/null; then save x; fi", "1.5", true),
+        (
+            "f() { [ $1 != -1 ] || { save y; return; }; if [[ $1 -gt 0 && -n $(f $(($1 - 1))) ]]; then :; fi; }\nf $v\nsave x",
+            "1",
+            true,
+        ),
         ("[ $((0x$v)) = 255 ]\nsave x", "ff", true),
         (
             "for v in 1 2; do if [[ $v -eq 2 ]]; then save x; fi; done",
@@ -87,5 +95,22 @@ fn own_handling_of_a_missing_number_still_runs() {
     ] {
         let (found, context) = run(&host, code, value);
         assert_eq!(found, (succeeds, Some("[x]".to_owned())), "{context}");
+    }
+}
+
+#[test]
+fn word_for_a_number_chooses_no_branch() {
+    let host = Host::new("dash", Way::Run);
+    for code in [
+        "if [[ ${v:-} -gt 90 ]]; then exit 1; fi",
+        "if (( 1 > 5 || v > 90 )); then exit 1; fi",
+        "if (( v-- > 10 )); then exit 1; fi",
+        "full() { if [[ $v -gt 90 ]]; then return 0; else return 1; fi; }\nif full; then exit 1; fi",
+        "if [[ $v -gt 90 ]]; then :; elif [[ -d . ]]; then :; else exit 1; fi",
+    ] {
+        for value in ["null", "95.5"] {
+            let (found, context) = run(&host, &format!("{code}\nsave x"), value);
+            assert_eq!(found, (false, None), "{context}");
+        }
     }
 }
