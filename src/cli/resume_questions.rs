@@ -202,6 +202,12 @@ impl Confirmations<'_> {
                 return Ok(None);
             }
         }
+        if self.answers.yes && !self.is_dry_run && !anew.is_empty() {
+            let hosts = NodeSet::from_iter(anew.iter().filter_map(|it| Some(it.node()?.into())));
+            say(&format!(
+                "warning: the failed block starts over on {hosts}, because its cleanup has run\n"
+            ));
+        }
         for reverted in interrupted.reverted_steps(plan, names) {
             let steps = Vec::from_iter(reverted.set_up.iter().map(|(_, words)| words.as_str())).join("; ");
             let (kind, then) = match (&reverted.doubted, steps.is_empty()) {

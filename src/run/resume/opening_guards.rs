@@ -53,6 +53,20 @@ impl Executor<'_> {
         !state.changed_bodies.contains(body) && !self.plan.program.origin(context.span).is_standard()
     }
 
+    /// Whether a resume stands between the last finished change of a block and its own first one.
+    fn opens_the_rest(&self, context: &ExecutionContext) -> bool {
+        let (Some(past), Some(replay)) = (self.resume.past(), self.resume.replay()) else {
+            return false;
+        };
+        if context.is_caught || context.is_hook || context.is_cleanup {
+            return false;
+        }
+        !self.plan.program.origin(context.span).is_standard()
+            && past.is_resumed()
+            && !self.resume.comparison.has_changed.get()
+            && !replay.has_changes_left(&context.turn.changing_body.clone().unwrap_or_default())
+    }
+
     pub(in crate::run) fn pass_change(&self, context: &ExecutionContext) {
         let mut state = self.state.borrow_mut();
         state.has_changed = true;
@@ -73,7 +87,10 @@ impl Executor<'_> {
     }
 
     pub(in crate::run) fn remember_value(&self, context: &mut ExecutionContext, name: &str, value: &Value) {
-        if !self.is_opening(context) || !self.resume.past().is_some_and(|past| past.is_stored) {
+        let is_after_changes = !self.is_opening(context);
+        if (is_after_changes && !self.opens_the_rest(context))
+            || !self.resume.past().is_some_and(|past| past.is_stored)
+        {
             return;
         }
         context.opening_value = Some(Rc::new(OpeningValue {
@@ -83,6 +100,7 @@ impl Executor<'_> {
             frame: context.frame.clone(),
             body: context.turn.changing_body.clone(),
             is_replayed: self.is_replaying(),
+            is_after_changes,
             previous: context.opening_value.take(),
         }));
     }
@@ -93,8 +111,10 @@ impl Executor<'_> {
         if self.is_noted(guard, VALUES_CHANGED_AT_THE_END) && !self.options.asks_on_failure {
             return Vec::new();
         }
-        let counts =
-            |value: &OpeningValue| guard.is_before_all_changes || value.body.as_ref() == guard.body();
+        let counts = |value: &OpeningValue| {
+            value.is_after_changes == guard.is_after_changes
+                && (guard.is_before_all_changes || value.body.as_ref() == guard.body())
+        };
         find_definitions(
             self.plan,
             guard.context.opening_value.as_deref(),
@@ -104,16 +124,22 @@ impl Executor<'_> {
     }
 
     pub(in crate::run) fn remember_guard(&self, context: &ExecutionContext, test: &Spanned<Test>) {
-        if !self.is_opening(context) {
+        let is_after_changes = !self.is_opening(context);
+        if is_after_changes && !self.opens_the_rest(context) {
             return;
         }
         let mut guard = OpeningGuard {
             context: context.clone(),
             test: test.clone(),
-            is_replayed: self.is_replaying(),
+            is_replayed: self.is_replaying() && !is_after_changes,
+            is_after_changes,
             is_before_all_changes: !self.state.borrow().has_changed,
         };
         guard.is_replayed |= self.definitions_of(&guard).iter().any(Definition::is_replayed);
+        // Its own probes have just been asked again.
+        if is_after_changes && !guard.is_replayed {
+            return;
+        }
         Rc::make_mut(&mut self.state.borrow_mut().opening_guards).push(guard);
     }
 
@@ -162,6 +188,7 @@ impl Executor<'_> {
                 continue;
             }
             let when = match guard.body() {
+                _ if guard.is_after_changes => "the unfinished step",
                 Some(_) => "the host's block",
                 None => "the run",
             };
@@ -220,7 +247,8 @@ impl Executor<'_> {
         );
         let is_of_the_work = |it: &OpeningGuard| it.body().is_some() || !self.definitions_of(it).is_empty();
         let is_wanted = |guard: &OpeningGuard| {
-            (!guard.is_replayed || comparison.has_measured_guards.get())
+            !guard.is_after_changes
+                && (!guard.is_replayed || comparison.has_measured_guards.get())
                 && (is_own || (!is_silent && is_of_the_work(guard)))
         };
         for (guard, there, measured) in self.measure_guards(is_wanted).await {

@@ -10,7 +10,7 @@ use crate::syntax::{CommandCall, Tree, Variable, Written, find_all};
 use crate::transport::StepPath;
 use crate::value::Value;
 
-/// A `let` before the first change.
+/// A `let` before the first change, or after the last one that has finished.
 #[derive(Debug)]
 pub(in crate::run) struct OpeningValue {
     pub name: String,
@@ -20,6 +20,7 @@ pub(in crate::run) struct OpeningValue {
     /// The host's block that it opens, unless it opens the run.
     pub body: Option<StepPath>,
     pub is_replayed: bool,
+    pub is_after_changes: bool,
     pub previous: Option<Rc<OpeningValue>>,
 }
 

@@ -69,6 +69,8 @@ pub(in crate::run) struct OpeningGuard {
     pub is_replayed: bool,
     /// Whether the run had changed nothing yet, on any host.
     pub is_before_all_changes: bool,
+    /// Whether it opens only what is left to do, and uses a `let` that stands there, too.
+    pub is_after_changes: bool,
 }
 
 impl OpeningGuard {

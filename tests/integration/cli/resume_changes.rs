@@ -433,3 +433,35 @@ fn resume_checks_an_opening_if_that_fails() {
         place.run(&["resume"]).ends(0);
     }
 }
+
+#[test]
+fn resume_measures_the_value_of_the_last_guard_again() {
+    let guard = r#"let before = probe "cat app.conf"; run "echo new >app.conf"; let role = probe "cat role"
+        require ($role is "replica" and $before is "old")"#;
+    let place = after_failure("last-guard", &format!("on a < {guard}; FAIL; FINISH >"));
+    place.write("role", "primary\n");
+    place.run(&["resume", "--yes"]).ends(9);
+    place.run(&["resume", "--yes"]).ends(9);
+    place.write("role", "replica\n");
+    place.run(&["resume"]).ends(0);
+    assert!(read(&place, "finished").is_some());
+}
+
+#[test]
+fn cleanup_before_the_failure_repeats_nothing() {
+    let work = r#"finally < run "rm -f tmp" >; run "echo x >>log""#;
+    for (earlier, failure) in [
+        ("backup".to_owned(), "FAIL"),
+        ("backup".to_owned(), r#"probe "test -e fine""#),
+        (format!("for _i in [1] < {work} >"), "FAIL"),
+        (format!(r#"try < {work}; run "false" >"#), "FAIL"),
+    ] {
+        let place = after_failure(
+            "early-cleanup",
+            &format!("verb backup < {work} >; on a < {earlier}; {failure}; FINISH >"),
+        );
+        place.run(&["resume"]).ends(0);
+        assert_eq!(read(&place, "log").as_deref(), Some("x\n"), "{earlier}");
+        assert!(read(&place, "finished").is_some(), "{earlier}");
+    }
+}
