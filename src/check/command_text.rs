@@ -350,7 +350,7 @@ impl Checker<'_, '_> {
                 at,
             });
         }
-        if placement.may_reach_shell
+        if (placement.may_reach_shell || (placement.is_program && matches!(kind, Type::List(_))))
             && placement.hazard.is_none()
             && !is_plain
             && provenance != Provenance::Written

@@ -331,6 +331,7 @@ impl Checker<'_, '_> {
         let two = self.infer(right);
         if *one == Type::Node && two.is_list_of_texts() {
             note_use(self, Use::NodeName, right);
+            note_node_text(self, operator.span, one, (right, &Type::String));
         }
         let fine = match &two {
             Type::Any => true,

@@ -14,7 +14,8 @@ use super::shell_variables::find_hidden_value;
 use super::value_flow::inside;
 use crate::diagnostic::Span;
 use crate::shell::{
-    LossKind, find_script_files, is_script, needs_bash, place_values, reads_program, sh_reads_program,
+    LossKind, find_script_files, is_script, needs_bash, place_values, reads_program, relays_input,
+    sh_reads_program,
 };
 use crate::syntax::{CommandCall, Expression, Template, TemplatePart, Variable};
 use crate::value::{Hazard, Type};
@@ -65,6 +66,15 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
         programs
             .saved_inputs
             .extend(files.filled.into_iter().map(|it| (it, input.span)));
+        if relays_input(&text) {
+            let may_need_quotes = match &input.node {
+                Expression::Text(lines) => read_program(checker, lines).unquoted().next().is_some(),
+                _ => true,
+            };
+            if may_need_quotes {
+                checker.warn_misleading(Misreading::ReachesSecondShell, input.span);
+            }
+        }
         return;
     }
     let Expression::Text(program) = &input.node else {

@@ -138,10 +138,23 @@ fn find_matches(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
     let template = read_template(written).map_err(bad)?;
     let regex = template.regex().map_err(bad)?;
     let rows: Vec<Row> = if is_strict(arguments).map_err(bad)? {
+        // Without a word of its own, a template fits almost any rest of a line.
+        let mut texts = written
+            .split('{')
+            .map(|it| it.rsplit('}').next().unwrap_or_default());
+        let has_word = texts.any(|it| it.contains(|it: char| it.is_ascii_alphabetic()));
+        let has_second_record = |rest: &str| {
+            let next = rest.trim_start_matches([' ', '\t', ',', ';', '|']);
+            has_word && next != rest && regex.find(next).is_some_and(|it| it.start() == 0)
+        };
         let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
         lines
             .map(|line| match regex.captures(line) {
-                Some(found) if found.get(0).is_some_and(|all| all.start() == 0) => {
+                Some(found)
+                    if found
+                        .get(0)
+                        .is_some_and(|all| all.start() == 0 && !has_second_record(&line[all.end()..])) =>
+                {
                     read_match(&template, &found, line)
                 }
                 _ => unknown_row(&template, messages::unexpected_line(&show_line(line))),
@@ -290,7 +303,9 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
         }
         let (before, after) = (&text[..part.start()], &text[part.end()..]);
         let all = found.get(0).map_or(part.range(), |it| it.range());
-        if all.end == part.end() && is_next_key(&before[all.start..], &text[part.start()..]) {
+        if (all.end == part.end() || part.as_str().contains([':', '=']))
+            && is_next_key(&before[all.start..], &text[part.start()..])
+        {
             return Value::unknown(messages::next_key(&column.name));
         }
         let is_number = !matches!(column.kind, Type::Bool | Type::Choice(_));

@@ -68,7 +68,7 @@ pub use power::find_power_command;
 pub(crate) use power::{is_elsewhere, reboots_now, takes_down};
 pub(crate) use programs::{ProgramCall, find_program_calls};
 pub(crate) use read::read_command;
-pub(crate) use scripts::{find_script_files, is_script};
+pub(crate) use scripts::{find_script_files, is_script, relays_input};
 pub(crate) use services::{killed, managed};
 pub(crate) use text::{CommandText, NODE, UNKNOWN, is_mark};
 pub(crate) use variables::{

@@ -59,6 +59,21 @@ pub(crate) fn find_script_files(text: &CommandText) -> ScriptFiles {
     found
 }
 
+/// Whether a command puts words of its input into the program of a second shell, as `xargs ssh HOST rm` does.
+pub(crate) fn relays_input(text: &CommandText) -> bool {
+    let mut fed = CommandText::default();
+    fed.add_text("echo ", Span::default());
+    fed.add_value(None, Span::default());
+    fed.add_text(
+        &format!(" | {{\n{}\n}}", text.text().replace(is_mark, "x")),
+        Span::default(),
+    );
+    let reread = read_command(&fed).reread_values;
+    fed.marks()
+        .iter()
+        .any(|(mark, ..)| reread.contains(mark) || reread.contains(&derived_mark(*mark)))
+}
+
 /// Whether a shell will read a file: a command runs it, or its name says so. A value may name a file of settings
 /// that a command sources.
 pub(crate) fn is_script(file: &str, run: &[String]) -> bool {

@@ -1008,6 +1008,11 @@ fn value_behind_a_wrapper_or_in_a_moved_script_is_reported() {
     );
     steps.extend(
         [
+            r#"let c = [save $v]; run "ssh m $c""#,
+            r#"run "xargs -I{} sh -c 'save {}'" input="$v\n""#,
+            r#"run "while read -r n; do ssh m save \"\$n\" || exit; done" input="$v\n""#,
+            r#"run "xargs ssh m save" input="$v\n""#,
+            r#"run "echo $v | sed 's/^/save /' | sh""#,
             r#"let r = [ssh m]; run "$r save $v""#,
             r#"run "echo V=$v >e.tmp && mv e.tmp e"; run ". ./e && fine""#,
             r#"run "sed -i s/80/$v/ e"; run ". ./e && fine""#,
@@ -1030,5 +1035,24 @@ fn value_behind_a_wrapper_or_in_a_moved_script_is_reported() {
         "$SUDO save %v",
     ] {
         assert!(!is_reported(&format!("run {}", quoted(code))), "{code}");
+    }
+}
+
+#[test]
+fn control_character_breaks_no_quotes_of_a_script() {
+    let host = Host::new("dash", Way::Script);
+    host.write("code", "x; touch executed #");
+    for control in '\x01'..='\x1f' {
+        host.write("value", &format!("a{control}b"));
+        let ran = host.run(r#"let v = probe "cat value"; let w = probe "cat code"; run "save $v $w""#);
+        let whole = ran
+            .status
+            .success()
+            .then(|| format!("[a{control}b][x; touch executed #]"));
+        assert_eq!(
+            (host.take("saved"), host.take("executed")),
+            (whole, None),
+            "{control:?}"
+        );
     }
 }

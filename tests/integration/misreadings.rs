@@ -10,6 +10,26 @@ use crate::support::program;
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
     (
+        "a lag=0 b lag=9",
+        r#"$v | match "{n} lag={l: int}" strict=yes | get l"#,
+        None,
+    ),
+    (
+        "a lag=0 b ok",
+        r#"$v | match "{n} lag={l: int}" strict=yes | get l"#,
+        Some(r#"[0]"#),
+    ),
+    (
+        "a 0 b 9",
+        r#"$v | match "{n} {l: int}" strict=yes | get l"#,
+        Some(r#"[0]"#),
+    ),
+    (
+        "  Host: \n  User: repl\n  Port: 1",
+        r#"$v | match "Host: {h: string}\n" | get h"#,
+        None,
+    ),
+    (
         "lag 1 234 567 bytes",
         r#"$v | match "lag {n: int}" | get n"#,
         None,
@@ -5162,6 +5182,10 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"on a < let l = probe "id" | lines; if $node not in $l < run "save x" > >"#,
+        r#"fact l: nodes < probe "id" | lines >; on a < if $node not in l < run "save x" > >"#,
+    ),
     (
         r#"on a < run "cat" input="""\timing\nselect 1;\n""" >"#,
         r#"on a < run "cat" input="""\\timing\nselect 1;\n""" >"#,

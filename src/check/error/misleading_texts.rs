@@ -212,7 +212,7 @@ impl Misreading {
             ),
             Self::TextAsNode => (
                 "if this text is `null`, or a name or address that the inventory lacks, it differs from every node",
-                "declare a fact of type `node`, or test it first: `require ($name in all_nodes)`; to compare the spelling of a host name, write `\"$node\"`",
+                "declare a fact of type `node` or `nodes`, or test it first: `require ($name in all_nodes)`; to compare the spelling of a host name, write `\"$node\"`",
             ),
             Self::ExpandedByFirstShell => (
                 "quorate removes the backslash before `$`, so the first shell expands this, not the second one",

@@ -15,6 +15,16 @@ pub(super) fn follow_values(reader: &mut Reader<'_>, words: &[Word], incoming: O
     if let Some(script) = script_file(words).and_then(|it| reader.files.get(it)).cloned() {
         note_values(reader, &script);
     }
+    let is_edited = reader
+        .commands
+        .last()
+        .and_then(|it| it.words.first())
+        .is_some_and(|it| it[0] == "sed");
+    if let Some(text) =
+        incoming.filter(|_| is_edited && matches!(behind(words)[..], [WrappedCommand::Input(_)]))
+    {
+        note_values(reader, &format!("x {text}"));
+    }
     let words = Vec::from_iter(words.iter().map(|it| it[0].as_str()));
     match (&words[..], incoming) {
         (["read" | "mapfile" | "readarray", variables @ ..], Some(text)) => {

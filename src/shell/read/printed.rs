@@ -27,7 +27,9 @@ pub(super) fn printed(commands: &[Simple], fed_by: &[usize]) -> Option<String> {
 }
 
 /// Programs that pass on the words of their input.
-const FILTERS: [&str; 9] = ["cat", "grep", "head", "sort", "tac", "tail", "tee", "tr", "uniq"];
+const FILTERS: [&str; 11] = [
+    "cat", "cut", "grep", "head", "sed", "sort", "tac", "tail", "tee", "tr", "uniq",
+];
 
 /// A text with the values that reach the input of a command, also through filters such as `sort`.
 pub(super) fn incoming_values(commands: &[Simple], fed_by: &[usize], input: &[String]) -> Option<String> {

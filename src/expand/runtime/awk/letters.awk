@@ -93,5 +93,6 @@ function control_code(letter,    code) {
 # Quotes a text so that a shell reads it as exactly one word.
 function quote(text) {
     if (text ~ "^[A-Za-z0-9%+,./:=@_^-]+$") return text
-    return "'" replace_all(text, "'", "'\\''") "'"
+    # The byte 034 separates the forms of a command, so the shell makes it.
+    return "'" replace_all(replace_all(text, "'", "'\\''"), "\034", "'\"$(printf '\\034')\"'") "'"
 }
