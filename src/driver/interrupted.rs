@@ -214,7 +214,7 @@ impl Interrupted {
         let mut blocks = Vec::new();
         for (_, entry) in self.account.entries.iter().rev() {
             match entry {
-                Entry::Resumed(_) if self.past.exit_code() == Some(1) => return blocks,
+                Entry::Resumed(_) if matches!(self.past.exit_code(), Some(1 | 4)) => return blocks,
                 Entry::Happened(record) => match &record.what {
                     EventKind::NodeEnded {
                         path,

@@ -201,20 +201,17 @@ fn may_be_set_up(step: &Step, finally: &Step) -> bool {
                     | StepKind::Outage { .. }
             )
     };
-    // Later steps rely on a value, so only its use by the `finally` shows that it is gone.
-    if let StepKind::Let { name, .. } = &step.kind
-        && !describe_changes(finally)
-            .replace("${", "$")
-            .contains(&format!("${name}"))
-    {
-        return false;
-    }
     steps_within(std::slice::from_ref(step)).all(is_plain) && !targets(step).is_disjoint(&targets(finally))
 }
 
 /// Such changes directly before a `finally`, or else the one after it.
 fn find_set_up(steps: &[Step], finally: usize) -> Vec<usize> {
-    let belongs = |at: &usize| may_be_set_up(&steps[*at], &steps[finally]);
+    // Later steps rely on a value, so it is made again only if the `finally` uses it.
+    let cleanup = describe_changes(&steps[finally]).replace("${", "$");
+    let belongs = |at: &usize| match &steps[*at].kind {
+        StepKind::Let { name, .. } if !cleanup.contains(&format!("${name}")) => false,
+        _ => may_be_set_up(&steps[*at], &steps[finally]),
+    };
     let changes = |at: &usize| steps[*at].acts() && !matches!(steps[*at].kind, StepKind::Confirm { .. });
     let is_cleanup = |at: &usize| is_cleanup(&steps[*at]);
     let mut before: Vec<usize> = (0..finally)

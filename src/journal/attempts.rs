@@ -19,8 +19,6 @@ pub(crate) struct Attempts {
     pub first_values: HashMap<StepPath, String>,
     /// The changes that were begun and not finished, and the steps at which reverted blocks have failed.
     failed_at: BTreeSet<StepPath>,
-    /// For each host's block: the place in the journal of the `run` that is to be tried again.
-    pub(super) continues_at: HashMap<StepPath, usize>,
     /// The kept probes that a change has followed, in blocks that start over.
     pub read_before_change: BTreeSet<StepPath>,
     /// The status and output of the probes that are asked again.
@@ -39,10 +37,6 @@ impl Attempts {
     pub(super) fn forget(&mut self, row: &Row) {
         if row.may_have_changed() && !row.path.is_cleanup() {
             self.failed_at.insert(row.path.clone());
-            if row.path.keyword() == "run" && !row.path.parts().any(|it| it.starts_with("hooks of ")) {
-                self.continues_at
-                    .extend(row.bodies.first().map(|it| (it.clone(), row.order)));
-            }
         }
         if let What::Command(command) = &row.what
             && let (false, Fate::Replied(Reply::Ran { status, output, .. })) = (command.acts, &command.fate)

@@ -38,18 +38,11 @@ impl RunHistory {
             .filter(|row| matches!(row.what, What::CleaningUp { .. }))
         {
             let outermost = row.bodies.iter().find(|body| ended.contains(*body)).cloned();
-            // The cleanup of a verb, a turn or a `try` that ended before the failure is a finished step like any other.
-            let is_earlier = |body: &StepPath| {
-                let continues_at = self.aftermath.attempts.continues_at.get(body);
-                continues_at.is_some_and(|it| *it > row.order)
-                    || (row.what
-                        == What::CleaningUp {
-                            is_after_failure: false,
-                        }
-                        && row.path.parent() != *body)
-            };
+            // The `finally` of a verb or a turn that has succeeded is a finished step like any other.
+            let is_after_success =
+                matches!(row.what, What::CleaningUp { is_after_failure } if !is_after_failure);
             match outermost {
-                Some(body) if is_earlier(&body) => {}
+                Some(body) if is_after_success && row.path.parent() != body => {}
                 Some(body) if !found.bodies.contains(&body) => found.bodies.push(body),
                 Some(_) => {}
                 None if row.bodies.iter().any(|body| self.is_over(body)) => {}

@@ -448,13 +448,13 @@ fn resume_measures_the_value_of_the_last_guard_again() {
 }
 
 #[test]
-fn cleanup_before_the_failure_repeats_nothing() {
+fn finally_after_a_success_repeats_nothing() {
     let work = r#"finally < run "rm -f tmp" >; run "echo x >>log""#;
     for (earlier, failure) in [
         ("backup".to_owned(), "FAIL"),
         ("backup".to_owned(), r#"probe "test -e fine""#),
         (format!("for _i in [1] < {work} >"), "FAIL"),
-        (format!(r#"try < {work}; run "false" >"#), "FAIL"),
+        (format!("try < {work} >"), "FAIL"),
     ] {
         let place = after_failure(
             "early-cleanup",
@@ -464,4 +464,38 @@ fn cleanup_before_the_failure_repeats_nothing() {
         assert_eq!(read(&place, "log").as_deref(), Some("x\n"), "{earlier}");
         assert!(read(&place, "finished").is_some(), "{earlier}");
     }
+}
+
+#[test]
+fn resume_does_not_go_on_without_what_a_cleanup_has_removed() {
+    let (make, remove, work) = (
+        r#"run "touch f""#,
+        r#"run "rm f""#,
+        r#"FAIL; run "cp f finished || true""#,
+    );
+    let place = after_failure(
+        "caught-undo",
+        &format!("on a < {make}; try < undo < {remove} >; FAIL >; {work} >"),
+    );
+    place.run(&["resume", "--yes"]).ends(0);
+    assert!(read(&place, "finished").is_some());
+
+    let runbook = format!("let _made = on a < {make} >; finally < on a < {remove} > >; on a < {work} >");
+    after_failure("unnamed-set-up", &runbook)
+        .run(&["resume", "--yes"])
+        .ends(8);
+}
+
+#[test]
+fn block_that_a_stored_value_refuses_can_start_over() {
+    let runbook = r#"verb v < finally < run "touch x" >; run "touch y" >
+        on a < FAIL; v; let role = run "cat role"; require ($role is "primary"); FINISH >"#;
+    let place = after_failure("refused-value", runbook);
+    place.run(&["resume"]).ends(4);
+    place.write("role", "primary\n");
+    place.run(&["resume"]).ends(4);
+    place
+        .run(&["resume", "--answer", "repeat-failed-block=yes"])
+        .ends(0);
+    assert!(read(&place, "finished").is_some());
 }
