@@ -142,7 +142,11 @@ fn find_matches(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
         let mut texts = written
             .split('{')
             .map(|it| it.rsplit('}').next().unwrap_or_default());
-        let has_word = texts.any(|it| it.contains(|it: char| it.is_ascii_alphabetic()));
+        let has_word = texts.any(|it| {
+            it.as_bytes()
+                .windows(3)
+                .any(|it| it.iter().all(|it| it.is_ascii_lowercase() || *it == b'='))
+        });
         let has_second_record = |rest: &str| {
             let next = rest.trim_start_matches([' ', '\t', ',', ';', '|']);
             has_word && next != rest && regex.find(next).is_some_and(|it| it.start() == 0)
@@ -303,7 +307,7 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
         }
         let (before, after) = (&text[..part.start()], &text[part.end()..]);
         let all = found.get(0).map_or(part.range(), |it| it.range());
-        if (all.end == part.end() || part.as_str().contains([':', '=']))
+        if text[part.end()..all.end].trim().is_empty()
             && is_next_key(&before[all.start..], &text[part.start()..])
         {
             return Value::unknown(messages::next_key(&column.name));

@@ -19,8 +19,8 @@ use super::fate::{Fate, LossKind, Site};
 use super::hoisting::hoistable;
 use super::interpreter::{interpreter_test, may_be_own_script, script_test};
 use super::outcome::{
-    is_bash_test, is_strict_test, looks_for_program, may_fail, may_fail_in_pipe, may_misprint, opened_file,
-    silences_errors, tells_trouble_from_no,
+    is_bash_test, is_strict_test, looks_for_program, looks_for_trouble, may_fail, may_fail_in_pipe,
+    may_misprint, opened_file, silences_errors, tells_trouble_from_no,
 };
 use super::pipefail::{
     Wrapping, doubts_answer, find_cut_off_parts, is_one_command, pipe_checks, reads_last_argument,
@@ -187,7 +187,7 @@ fn add_checks(
                 rewriter.needs_signal |= site.in_subshell || is_bash_test(site.statement);
                 rewriter.wrappings.extend(found);
             }
-            rewriter.check(*start, site)?;
+            rewriter.check(*start, site, arithmetic.goes_on_at == Some(false))?;
             if tests_scripts
                 && let Some(before) = script_test(*start, site, text)
                 && let Some(at) = extent(site.statement, text)
@@ -270,7 +270,8 @@ impl Rewriter<'_> {
             )
     }
 
-    fn check(&mut self, start: usize, site: &Site<'_>) -> Option<()> {
+    /// With `fails_at_yes`, the statement is a guard of the text that its no passes.
+    fn check(&mut self, start: usize, site: &Site<'_>, fails_at_yes: bool) -> Option<()> {
         let (statement, text) = (site.statement, self.text);
         if is_bash_test(statement) && statement.redirects.is_empty() {
             return Some(());
@@ -374,6 +375,7 @@ impl Rewriter<'_> {
             (false, _) => "; }".to_owned(),
             _ if is_cd => format!(" || _q 126 {what}; }}"),
             _ if is_strict_test(statement, text)
+                || (fails_at_yes && !site.in_subshell && looks_for_trouble(statement, text))
                 || (site.is_denied
                     && tells_trouble_from_no(statement, text)
                     && !silences_errors(statement, text)) =>

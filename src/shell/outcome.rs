@@ -75,6 +75,18 @@ pub(super) fn silences_errors(statement: &Stmt, source: &str) -> bool {
         || (is_grep && has_option(&written_arguments(statement, source), 's'))
 }
 
+/// Whether an error would hide what a guard looks for: `grep ERROR missing`, or `[ $empty != ok ]`.
+pub(super) fn looks_for_trouble(statement: &Stmt, source: &str) -> bool {
+    let arguments = written_arguments(statement, source);
+    let is_known = match wrapped_program(statement, source).as_deref() {
+        Some("[" | "test") => {
+            arguments.get(1) == Some(&"!=") && !matches!(arguments.get(2), Some(&("''" | "\"\"")))
+        }
+        name => name.is_some_and(|it| it.ends_with("grep")),
+    };
+    is_known && !silences_errors(statement, source)
+}
+
 /// `[[ ]]` or `(( ))`
 pub(super) fn is_bash_test(statement: &Stmt) -> bool {
     matches!(

@@ -449,6 +449,8 @@ fn nothing_runs_after_what_could_not_run() {
         "if [[ -n a && ! \"$(echo 95%)\" -lt 90 ]]; then save y; fi\nsave x",
         "v=95.5\nif (( v > 90 )); then exit 0; fi\nsave x",
         "! grep -q x missing",
+        "if grep -q ERROR missing; then exit 1; fi\nsave x",
+        "v=\n[ $v != ok ] && exit 1\nsave x",
     ];
     for (name, host) in Host::all() {
         for code in codes {
@@ -470,6 +472,7 @@ fn checks_leave_working_tests_alone() {
         "v=1 && if (( v++ == 1 )) && (( v == 2 )); then save x; fi",
         "v=9.5 && { [[ $v -gt 90 ]] || save x; }",
         "! grep -q x missing && save x",
+        "if grep -qs x missing || grep -q x escaped || [ $UNSET != '' ]; then exit 1; else save x; fi",
         "if ! grep -q x missing; then save x; fi",
         "save x && ! grep -qs x missing",
         "x=$(cat escaped) && echo \"$x\" >out && cmp escaped out && save x",

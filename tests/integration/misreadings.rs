@@ -10,6 +10,16 @@ use crate::support::program;
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
     (
+        "sda 20G used 5G",
+        r#"$v | match "{n} {l: int}G" strict=yes | get l"#,
+        Some(r#"[20]"#),
+    ),
+    (
+        "Hosts:\n n1: up",
+        r#"$v | match "Hosts: {n} {s}" | get n"#,
+        Some(r#"[n1:]"#),
+    ),
+    (
         "a lag=0 b lag=9",
         r#"$v | match "{n} lag={l: int}" strict=yes | get l"#,
         None,

@@ -111,7 +111,7 @@ function letters_before(at, most) {
 
 # One row for each line that is not blank; it is unknown unless the line begins with the template, and has no second record.
 function rows_of_lines(text,    lines, count, at, rows, end, row, has_word) {
-    for (at = 1; at <= piece_count; at++) if (piece_kind[at] == "=" && piece_text[at] ~ /[A-Za-z]/) has_word = 1
+    for (at = 1; at <= piece_count; at++) if (piece_kind[at] == "=" && piece_text[at] ~ /[a-z=][a-z=][a-z=]/) has_word = 1
     count = text_lines(text, lines)
     for (at = 1; at <= count; at++) {
         match_text = trim(lines[at])
@@ -175,7 +175,7 @@ function next_start(at,    found) {
 # The value of a matched field, converted to its type.
 function read_field_value(piece,    text, v) {
     text = substr(match_text, field_start[piece], field_end[piece] - field_start[piece])
-    if ((piece == piece_count || text ~ /[:=]/) && piece > 2 && piece_text[piece - 2] ~ /[:=]$/ && piece_kind[piece - 2] == "=" && letters_before(field_start[piece], 200) ~ /[:=][ \t\r]*\n[ \t]*$/ && substr(match_text, field_start[piece], 200) " " ~ /^[A-Za-z][-A-Za-z0-9_. ]*(:| =)[ \t\r\n]/)
+    if ((piece == piece_count || (piece + 1 == piece_count && piece_text[piece_count] ~ /^[ \t\r\n]+$/)) && piece > 2 && piece_text[piece - 2] ~ /[:=]$/ && piece_kind[piece - 2] == "=" && letters_before(field_start[piece], 200) ~ /[:=][ \t\r]*\n[ \t]*$/ && substr(match_text, field_start[piece], 200) " " ~ /^[A-Za-z][-A-Za-z0-9_. ]*(:| =)[ \t\r\n]/)
         return "?" @next_key(field_name[piece])
     if ((piece == 1 && is_number_kind(field_kind[piece]) && goes_on_before(field_start[piece])) || (piece == piece_count && is_number_kind(field_kind[piece]) && goes_on_after(field_end[piece])))
         return "?" @part_of_longer(show_line(text))
