@@ -63,6 +63,13 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
         return;
     };
     if !reads_program(&text) && !files.runs_input {
+        if let Expression::Text(script) = &input.node
+            && let Some(line) = script.with_placeholder("x").lines().next()
+            && line.starts_with("#!")
+            && line.split(' ').any(|it| it.ends_with("sh"))
+        {
+            programs.run_files.extend(files.filled.iter().cloned());
+        }
         programs
             .saved_inputs
             .extend(files.filled.into_iter().map(|it| (it, input.span)));

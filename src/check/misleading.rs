@@ -349,8 +349,17 @@ fn find_in_calls(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
     }
     for call in find_all::<CommandCall>(root) {
         let command = hints.text_at(call.command.span).filter(is_quoted);
-        if command.is_some_and(|it| GLUED_LINE.is_match(it)) {
+        if command.is_some_and(|it| {
+            GLUED_LINE.is_match(it)
+                || (!it.contains(['\'', '<']) && GLUED_LINE.is_match(&it.replace("\\\\\n", "\\\n")))
+        }) {
             found.push(Misreading::GluedLine.at(call.command.span));
+        }
+        if hints
+            .text_at(call.command.span)
+            .is_some_and(|it| !it.contains("<<") && OWN_FILE.is_match(it))
+        {
+            found.push(Misreading::NoScriptFile.at(call.command.span));
         }
         if command.is_some_and(loses_nesting) {
             found.push(Misreading::LostIndentation.at(call.command.span));
@@ -443,6 +452,10 @@ static ESCAPE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\[nrt\n]").expec
 /// An escape that is meant for the reader of a document: in its own quotes, in a Windows path, or as a command of psql.
 static FOREIGN_ESCAPE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"[ =:(]("[^"\n]*\\[nrt][^"\n]*"|'[^'\n]*\\[nrt][^'\n]*')[\s,;)}]|\b[A-Z]:\\[nrt][a-z]|\\timing\b|\n *\\t( on| off)?\n"#).expect("it is tested")
+});
+/// A script that asks whether it is run as a file, or starts that file again.
+static OWN_FILE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"BASH_SOURCE|\(return[ 0]*2>|\bexec [^\n']*\$0[\\" ]+\$@"#).expect("it is tested")
 });
 /// `sed '/port/a\timeout'`, whose `\t` is not meant as a tab, or such a text with lines that a `\` would join.
 static SED_TEXT: LazyLock<Regex> = LazyLock::new(|| {

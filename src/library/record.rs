@@ -19,6 +19,7 @@ pub(super) struct TextField {
     /// Whether the separator alone stands before the next field, and whether that field is a number.
     precedes_field: bool,
     precedes_number: bool,
+    precedes_version: bool,
     /// Whether a colon also stands alone before it or after the next field.
     is_repeated: bool,
     /// The first word of a template that ends with this field and its separator.
@@ -50,6 +51,7 @@ pub(super) fn find_text_fields(parts: &[Part<'_>]) -> Vec<TextField> {
             separator,
             precedes_field: next.is_some(),
             precedes_number: next.is_some_and(|it| matches!(it.kind, Some(Type::Int | Type::Number))),
+            precedes_version: next.is_some_and(|it| it.kind == Some(Type::Version)),
             is_repeated: [text_at(index.wrapping_sub(1)), text_at(index + 3)].contains(&":"),
             key: text_at(0)
                 .split([' ', '\t', '\n'])
@@ -87,6 +89,10 @@ impl TextField {
         let Some((_, last)) = cell.rsplit_once(separator) else {
             return false;
         };
+        // In `openssl-1.1.1-14`, the name has taken the version and left the release.
+        if separator == '-' && self.precedes_version {
+            return last.starts_with(|it: char| it.is_ascii_digit()) && last.contains('.');
+        }
         if !"\"',;|&:/".contains(separator) || (separator == ':' && OWN_COLONS.is_match(cell)) {
             return false;
         }

@@ -218,6 +218,8 @@ impl ArithmeticChecks<'_, '_> {
     }
 
     fn expansions(&self, find_extent: impl Fn() -> Option<Range<usize>>) -> Option<Wrapping> {
+        static NOUNSET: LazyLock<Regex> =
+            LazyLock::new(|| Regex::new(r"\bset (-\w+ )*-\w*u|-o nounset").expect("it is tested"));
         static VARIABLE_DIVISOR: LazyLock<Regex> =
             LazyLock::new(|| Regex::new("[/%] *[^ 1-9]").expect("it is tested"));
         let statement = self.site.statement;
@@ -233,7 +235,11 @@ impl ArithmeticChecks<'_, '_> {
             return None;
         }
         let mut checks = String::new();
-        let values = read_variables(&all).join(" ");
+        let mut values = read_variables(&all).join(" ");
+        // The `set -u` of dash does not reach into arithmetic.
+        if NOUNSET.is_match(self.text) {
+            values = values.replace("-0}", "-}");
+        }
         if !values.is_empty() {
             checks += &format!("_qn 0 {} {values}; ", self.reactions(false));
         }

@@ -165,14 +165,13 @@ fn add_checks(
     }
     let pipes = rewriter.wrappings.len();
     if checks != StatusChecks::None {
-        for at in find_cut_off_parts(&body, text)
-            .iter()
-            .filter_map(|it| extent(it, text))
-        {
-            let (before, after) = ("{ ".to_owned(), "; exit $(($? == 141 ? 0 : $?)); }".to_owned());
-            rewriter.wrappings.push(Wrapping { at, before, after });
-        }
         let guards = find_guards(&body, text);
+        for (part, after) in find_cut_off_parts(&body, text, &guards) {
+            let before = "{ ".to_owned();
+            rewriter
+                .wrappings
+                .extend(extent(part, text).map(|at| Wrapping { at, before, after }));
+        }
         for ((start, end), site) in &statuses.sites {
             let arithmetic = ArithmeticChecks {
                 site,

@@ -3,15 +3,17 @@
 //! `set -o pipefail` is missing from many an `sh`, and counts it as a failure when `head` closes a pipe. So each part
 //! reports its status on a spare descriptor, and a last command exits with the first bad one.
 
+use std::collections::HashMap;
 use std::ops::Range;
 
 use shuck_ast::{Command, Stmt, StmtSeq};
 
+use super::WARNING_MARK;
 use super::fate::{Fate, LossyPipeline};
 use super::outcome::only_answers;
 use super::read::parse_strictly;
 use super::status::follow_statuses;
-use super::tree::{all_statements, flatten, is_pipe, program_name};
+use super::tree::{all_statements, flatten, is_pipe, program_name, range};
 use crate::value::StatusChecks;
 
 /// The status of a program that SIGPIPE has ended.
@@ -183,8 +185,13 @@ fn doubt_of_answer(pipeline: &LossyPipeline, checks: StatusChecks, count: usize)
     ]
 }
 
-/// The commands before a `grep -q` under `pipefail`. A match ends them with SIGPIPE, which would turn its yes into a no.
-pub(super) fn find_cut_off_parts<'t>(body: &'t StmtSeq, text: &str) -> Vec<&'t Stmt> {
+/// The commands before a `grep -q` under `pipefail`, each with what follows it. A match may end them with SIGPIPE, which
+/// turns the yes into a no. That must not pass a guard; elsewhere the no stays, because a change may have been cut off.
+pub(super) fn find_cut_off_parts<'t>(
+    body: &'t StmtSeq,
+    text: &str,
+    guards: &HashMap<Range<usize>, bool>,
+) -> Vec<(&'t Stmt, String)> {
     let mut found = Vec::new();
     if !text.contains("pipefail") || text.contains("PIPESTATUS") || text.contains("141") {
         return found;
@@ -194,7 +201,16 @@ pub(super) fn find_cut_off_parts<'t>(body: &'t StmtSeq, text: &str) -> Vec<&'t S
             && is_pipe(pipe.op)
             && only_answers(&pipe.right, text)
         {
-            flatten(&pipe.left, &mut found, &mut Vec::new());
+            let is_denied = statement.negated && range(statement.span).end >= text.trim_end().len();
+            let reaction = if is_denied || guards.get(&range(pipe.right.span)) == Some(&false) {
+                "_qs=0".to_owned()
+            } else {
+                format!("echo '{WARNING_MARK}a pipe was closed early, which pipefail takes for a no' >&2")
+            };
+            let after = format!("; _qs=$?; [ $_qs != {PIPE_CLOSED} ] || {reaction}; exit $_qs; }}");
+            let mut parts = Vec::new();
+            flatten(&pipe.left, &mut parts, &mut Vec::new());
+            found.extend(parts.into_iter().map(|it| (it, after.clone())));
         }
     }
     found

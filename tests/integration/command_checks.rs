@@ -1016,6 +1016,7 @@ fn value_behind_a_wrapper_or_in_a_moved_script_is_reported() {
             r#"run "while read -r n; do ssh m save \"\$n\" || exit; done" input="$v\n""#,
             r#"run "xargs ssh m save" input="$v\n""#,
             r#"run "echo $v | sed 's/^/save /' | sh""#,
+            r##"run "cat >hook" input="#!/bin/sh\nsave $v\n""##,
             r#"let r = [ssh m]; run "$r save $v""#,
             r#"run "echo V=$v >e.tmp && mv e.tmp e"; run ". ./e && fine""#,
             r#"run "sed -i s/80/$v/ e"; run ". ./e && fine""#,

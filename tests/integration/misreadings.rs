@@ -10,6 +10,16 @@ use crate::support::program;
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
     (
+        "openssl-1.1.1-14.el8",
+        r#"$v | match "{n}-{v: version}" | get v"#,
+        None,
+    ),
+    (
+        "my-app-1.1.1",
+        r#"$v | match "{n}-{v: version}" | get v"#,
+        Some(r#"[1.1.1]"#),
+    ),
+    (
         "sda 20G used 5G",
         r#"$v | match "{n} {l: int}G" strict=yes | get l"#,
         Some(r#"[20]"#),
@@ -1227,8 +1237,12 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
-        r#"on a < run "set -euo pipefail; if seq 200000 | cat | grep -q 5; then save yes; else save no; fi" >"#,
-        Some(r#"[yes]"#),
+        r#"on a < run "set -euo pipefail; seq 200000 | tee o | grep -q 5 || exit 1; save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "set -euo pipefail; if seq 200000 | cat | grep -q 5; then exit 1; fi; save x" >"#,
+        None,
     ),
     (
         r#"on a < run "set -euo pipefail; if fails | grep -q word; then save yes; else save no; fi" >"#,
@@ -5192,6 +5206,20 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"on a < run 'if [[ "${BASH_SOURCE[0]}" == "$0" ]]; then fine; fi' >"#,
+        r#"on a < run "fine" >"#,
+    ),
+    (
+        r#"on a < run 'exec flock l "$0" "$@"' >"#,
+        r#"on a < run "exec flock l fine" >"#,
+    ),
+    (
+        r#"on a < run "save a\\
+  b" >"#,
+        r#"on a < run "save a \\
+  b" >"#,
+    ),
     (
         r#"on a < let l = probe "id" | lines; if $node not in $l < run "save x" > >"#,
         r#"fact l: nodes < probe "id" | lines >; on a < if $node not in l < run "save x" > >"#,

@@ -114,3 +114,19 @@ fn word_for_a_number_chooses_no_branch() {
         }
     }
 }
+
+#[test]
+fn misspelled_variable_under_set_u_is_reported() {
+    let host = Host::new("dash", Way::Run);
+    for (name, is_reported) in [("DAYS", false), ("DAY", true)] {
+        host.write(
+            "it.runbook",
+            &format!("on a < run 'set -eu; DAYS=7; save $(({name} * 24))' >"),
+        );
+        let ran = host.finish(
+            crate::support::program(),
+            &["run", "it.runbook", "--format", "json"],
+        );
+        assert_eq!(told(&ran).contains("\"caught\""), is_reported, "{}", told(&ran));
+    }
+}

@@ -89,6 +89,7 @@ pub(in crate::check) enum Misreading {
     FactAsColumn,
     ComparedWithItself,
     IgnoredInterpreter,
+    NoScriptFile,
     ComputedUnit,
     TouchesSyntax,
     NestedList,

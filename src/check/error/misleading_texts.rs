@@ -374,6 +374,10 @@ impl Misreading {
                 "this probe does not wait for its background job, and may lose that job's output",
                 "end the command with `wait`, or redirect the job's output",
             ),
+            Self::NoScriptFile => (
+                "this script looks for its own file, but a command has none, so it may do nothing",
+                "call its main function directly, or `copy` the script and run that file",
+            ),
             Self::IgnoredInterpreter => (
                 "the options of a `#!` line have no effect in a command",
                 "set them on the next line, as in `set -eu`",

@@ -147,6 +147,7 @@ function is_overrun(piece, text,    separator, last, at, opening, precedes_field
     separator = substr(piece_text[piece + 1], 1, 1)
     if (piece_text[piece + 1] == "\t" && (piece + 2) in field_name && substr(match_text, field_end[piece] - 1, 3) ~ /^[^:]\t\t/) return 1
     if (separator == "\t") return piece_kind[piece] == "lazy" && substr(match_text, field_end[piece], 4096) ~ /^ +[^ \t\n][^\t\n]*\t/
+    if (piece_text[piece + 1] == "-" && (piece + 2) in field_name && field_kind[piece + 2] == "v") return text ~ /-[0-9][^-]*[.][^-]*$/
     if (!index(text, separator) || !index("\"\047,;|&:/", separator)) return 0
     if (separator == ":" && text ~ /^\/?[[]|^v[12]:|:\/\/|[0-9][0-9]:[0-9][0-9]:[0-9][0-9]|^[0-9][0-9]?:[0-9][0-9]$|^\/?[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*(%.*)?$/) return 0
     for (at = length(text); substr(text, at, 1) != separator; at--);
