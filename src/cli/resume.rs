@@ -81,18 +81,19 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     {
         return Ok(Exit::Run(8));
     }
-    let Some(mut anew) = confirmations.ask_for_anew(&interrupted, (&plan, &step_names), &left_out)? else {
+    let Some(mut to_repeat) = confirmations.ask_for_anew(&interrupted, (&plan, &step_names), &left_out)?
+    else {
         return Ok(Exit::Run(8));
     };
-    if !confirmations.ask_for_redirected(&interrupted, &step_names, &anew)? {
+    if !confirmations.ask_for_redirected(&interrupted, &step_names, &to_repeat)? {
         return Ok(Exit::Run(8));
     }
     // An edit may be the way out.
     if changes.told.is_empty() {
-        let Some(stuck) = confirmations.ask_for_stuck(&interrupted, &left_out, &anew)? else {
+        let Some(stuck) = confirmations.ask_for_stuck(&interrupted, &left_out, &to_repeat)? else {
             return Ok(Exit::Run(8));
         };
-        anew.extend(stuck);
+        to_repeat.extend(stuck);
     }
     let opening = interrupted.opening();
     let options = RunOptions {
@@ -112,10 +113,10 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     }
     tell_where(&interrupted, &left_out);
     if flags.dry_run {
-        list_done_steps(&interrupted, &anew);
+        list_done_steps(&interrupted, &to_repeat);
     }
     let continuation = Continuation {
-        anew,
+        anew: to_repeat,
         left_out,
         is_dry_run: flags.dry_run,
     };
@@ -390,11 +391,12 @@ fn tell_where(interrupted: &Interrupted, left_out: &NodeSet) {
 }
 
 /// Shows, host by host, the changes that a resume does not repeat.
-fn list_done_steps(interrupted: &Interrupted, anew: &[StepPath]) {
+fn list_done_steps(interrupted: &Interrupted, to_repeat: &[StepPath]) {
     let (past, mut steps) = (interrupted.past(), BTreeMap::<Option<&String>, Vec<&str>>::new());
     let open = past.open_acts();
-    let is_done =
-        |path: &StepPath| !anew.iter().any(|it| path.is_in(it)) && !open.iter().any(|it| it.path == *path);
+    let is_done = |path: &StepPath| {
+        !to_repeat.iter().any(|it| path.is_in(it)) && !open.iter().any(|it| it.path == *path)
+    };
     for (path, node) in past.changes().filter(|(path, _)| is_done(path)) {
         steps.entry(node).or_default().extend(path.parts().next_back());
     }

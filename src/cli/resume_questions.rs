@@ -93,9 +93,9 @@ impl Confirmations<'_> {
         &self,
         interrupted: &Interrupted,
         names: &StepNames,
-        anew: &[StepPath],
+        to_repeat: &[StepPath],
     ) -> Result<bool, Stop> {
-        let Some(step) = interrupted.find_redirected(names, anew) else {
+        let Some(step) = interrupted.find_redirected(names, to_repeat) else {
             return Ok(true);
         };
         let text = format!(
@@ -109,11 +109,11 @@ impl Confirmations<'_> {
         &self,
         interrupted: &Interrupted,
         left_out: &NodeSet,
-        anew: &[StepPath],
+        to_repeat: &[StepPath],
     ) -> Result<Option<Vec<StepPath>>, Stop> {
         let mut stuck = interrupted.stuck_blocks();
         stuck.retain(|body| {
-            !anew.contains(body) && !body.node().is_some_and(|it| left_out.contains(&it.into()))
+            !to_repeat.contains(body) && !body.node().is_some_and(|it| left_out.contains(&it.into()))
         });
         for block in &stuck {
             let text = format!(
@@ -170,10 +170,10 @@ impl Confirmations<'_> {
             left_out.contains(&node.into())
                 || interrupted.past().aftermath.left_out.contains_key(&node.into())
         };
-        let mut anew = interrupted.taken_back().bodies;
-        anew.retain(|body| !body.node().is_some_and(is_left_out));
+        let mut to_repeat = interrupted.taken_back().bodies;
+        to_repeat.retain(|body| !body.node().is_some_and(is_left_out));
         let mut warned = HashSet::new();
-        for (number, block) in (1..).zip(&anew) {
+        for (number, block) in (1..).zip(&to_repeat) {
             let reverted = interrupted.reverted_outside(block, plan, names);
             if let Some(reverted) = reverted.as_ref().filter(|it| !it.is_likely)
                 && warned.insert(reverted.cleanup.clone())
@@ -202,8 +202,8 @@ impl Confirmations<'_> {
                 return Ok(None);
             }
         }
-        if self.answers.yes && !self.is_dry_run && !anew.is_empty() {
-            let hosts = NodeSet::from_iter(anew.iter().filter_map(|it| Some(it.node()?.into())));
+        if self.answers.yes && !self.is_dry_run && !to_repeat.is_empty() {
+            let hosts = NodeSet::from_iter(to_repeat.iter().filter_map(|it| Some(it.node()?.into())));
             say(&format!(
                 "warning: the failed block starts over on {hosts}, because its cleanup has run\n"
             ));
@@ -228,8 +228,8 @@ impl Confirmations<'_> {
             )? {
                 return Ok(None);
             }
-            anew.extend(reverted.set_up.into_iter().map(|(path, _)| path));
+            to_repeat.extend(reverted.set_up.into_iter().map(|(path, _)| path));
         }
-        Ok(Some(anew))
+        Ok(Some(to_repeat))
     }
 }

@@ -117,7 +117,7 @@ impl Interrupted {
     }
 
     /// A finished command that has a different input or file now. Hosts that have finished the failed block keep theirs.
-    pub(crate) fn find_redirected(&self, names: &StepNames, anew: &[StepPath]) -> Option<&StepPath> {
+    pub(crate) fn find_redirected(&self, names: &StepNames, to_repeat: &[StepPath]) -> Option<&StepPath> {
         let past = self.past();
         let is_left_as_it_is = |path: &StepPath| {
             path.bodies()
@@ -125,7 +125,7 @@ impl Interrupted {
         };
         past.kept_steps().find(|path| {
             names.redirected.iter().any(|it| lies_in(path, it))
-                && !anew.iter().any(|it| path.is_in(it))
+                && !to_repeat.iter().any(|it| path.is_in(it))
                 && !is_left_as_it_is(path)
         })
     }
