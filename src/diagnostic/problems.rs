@@ -149,6 +149,11 @@ impl Problems {
         self.found.iter().any(Problem::is_error)
     }
 
+    /// Whether the text ends inside a bracket or a string, whatever else is wrong with it.
+    pub(crate) fn has_incomplete(&self) -> bool {
+        self.found.iter().any(|problem| problem.incomplete)
+    }
+
     /// Whether all that is wrong could be repaired by more text.
     pub fn is_incomplete(&self) -> bool {
         !self.found.is_empty() && self.found.iter().all(|problem| problem.incomplete)

@@ -106,6 +106,8 @@ pub(super) struct Conversation {
     pub done: Vec<Done>,
     /// Whether the line that `:save` takes for the source of `$_` has indeed given it.
     pub is_last_repeatable: bool,
+    /// The indentation of the last statement, if it was rejected.
+    pub rejected_at: Option<usize>,
     pub is_over: bool,
 }
 
@@ -179,10 +181,16 @@ pub fn converse(project: Project, manner: PromptOptions) -> Result<(), ProjectEr
         is_refusal_shown: false,
         done: Vec::new(),
         is_last_repeatable: false,
+        rejected_at: None,
         is_over: false,
     };
     conversation.hold();
     Ok(())
+}
+
+pub(super) fn indentation(text: &str) -> usize {
+    let blanks = text.chars().take_while(|it| [' ', '\t'].contains(it));
+    blanks.map(|it| if it == ' ' { 1 } else { 8 }).sum()
 }
 
 impl Conversation {
@@ -331,6 +339,11 @@ impl Conversation {
             return;
         }
         self.remember(line);
+        // One space only keeps a line out of the history.
+        if self.rejected_at.is_some_and(|it| indentation(line) > it + 1) {
+            return say!("not run: this line is indented below a statement with an error");
+        }
+        self.rejected_at = None;
         self.known().suggestion = None;
         let mut letters = text.chars();
         let first = letters.next();

@@ -19,7 +19,7 @@ use rustyline::{ColorMode, CompletionType, Config, Context, Editor, ExternalPrin
 use super::command_table::COMMANDS;
 use super::highlight::highlight;
 use super::prompt::StateRow;
-use super::session::{Background, is_unfinished};
+use super::session::{Background, has_open_script, is_open};
 use super::shell_line::{continues, is_shell_line};
 use crate::complete::Vocabulary;
 use crate::complete::word::{complete, file_start};
@@ -128,7 +128,11 @@ impl LineEditor {
         let read = loop {
             match tell(self.lines.readline(prompt)) {
                 // Whoever wants to get out of an open statement does not want to end the session.
-                Read::Line(line) if !text.is_empty() && ["exit", "quit"].contains(&line.trim()) => {
+                Read::Line(line)
+                    if !text.is_empty()
+                        && !has_open_script(&text)
+                        && ["exit", "quit"].contains(&line.trim_end()) =>
+                {
                     break Read::Interrupted;
                 }
                 Read::End if !text.is_empty() => break Read::Interrupted,
@@ -247,7 +251,7 @@ impl Advice {
     pub fn complain(&self, line: &str) -> Option<String> {
         let is_ended = line.ends_with(|letter: char| letter.is_whitespace() || ">)\"'".contains(letter));
         let text = format!("{}{line}", self.open);
-        if !is_ended || line.trim().is_empty() || is_for_prompt(&text) || is_unfinished(&text) {
+        if !is_ended || line.trim().is_empty() || is_for_prompt(&text) || is_open(&text) {
             return None;
         }
         let line = text.as_str();

@@ -15,6 +15,7 @@ mod outside;
 mod page;
 mod person;
 mod prompt;
+mod recorders;
 mod runbook;
 pub(crate) mod session;
 mod shell_line;

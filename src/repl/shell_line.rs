@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::session::{Background, is_unfinished};
+use super::session::{Background, is_open};
 use crate::complete::Vocabulary;
 use crate::inventory::{Inventory, NodeSet};
 use crate::shell::{comes_apart, is_complete, is_known_program, is_pipe, only_looks};
@@ -269,7 +269,7 @@ pub(super) fn continues(text: &str, vocabulary: &Vocabulary) -> bool {
             ];
             !is_complete(&command) && endings.iter().any(|end| is_complete(&format!("{command}{end}")))
         }
-        None => is_unfinished(text),
+        None => is_open(text),
     }
 }
 

@@ -1,28 +1,29 @@
-use std::cell::{Cell, RefCell};
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::io::stdout;
 use std::rc::Rc;
 use std::time::Duration;
 
-use super::conversation::{Conversation, Refusal};
+use super::conversation::{Conversation, Refusal, indentation};
 use super::editor::Read;
 use super::idle::WithIdle;
 use super::page::print_paged;
+use super::recorders::{FailedNodes, WithFailed, WithHeld, WithoutLast, describe_held, name_all_failed};
 use super::session::{CheckedLine, Done, HIDDEN_STATUS, JournaledLine, SessionEvent};
 use super::speech::{say, write_out};
 use crate::diagnostic::{SourceMap, Span};
 use crate::driver::write_now;
-use crate::inventory::{NodeSet, name_node};
+use crate::inventory::NodeSet;
 use crate::journal::{
-    Event, EventKind, OverriddenFinding, Recorder, RunFailure, RunFailureKind, StepPlace, StepResult,
-    WithOverridden,
+    Event, EventKind, OverriddenFinding, RunFailure, RunFailureKind, StepPlace, WithOverridden,
 };
-use crate::plan::{Plan, Step, StepId};
+use crate::plan::{Plan, Step, StepId, StepKind};
 use crate::preview::{PreviewContext, preview_plan, write_preview};
 use crate::project::{check_overrides, drop_overridden};
 use crate::rehearsal::describe_passed_over;
 use crate::report::{Detail, LiveReport, LiveView, ReportStyle, neutralise_text};
 use crate::run::{Ending, RunOptions, SessionState};
+use crate::syntax::SimpleWord;
 use crate::transport::{Answer, Answers, Decision, InTurn, QuestionKind, StepPath, read_answer};
 
 impl Conversation {
@@ -33,6 +34,7 @@ impl Conversation {
         }
         self.warn_of_differences(text);
         let Some((line, dropped)) = self.read(text) else {
+            self.rejected_at = Some(indentation(text));
             return;
         };
         self.note_nodes(text);
@@ -137,7 +139,9 @@ impl Conversation {
         };
         let report = self.report(line.sources(), None, Detail::Quiet);
         let failed = FailedNodes::default();
+        let is_note = |step: &&Step| matches!(step.kind, StepKind::Simple(SimpleWord::Note, _));
         let mut report = WithHeld {
+            notes: plan.all_steps().filter(is_note).map(|step| step.id).collect(),
             inner: WithFailed {
                 inner: WithoutLast(report),
                 failed: Rc::clone(&failed),
@@ -284,6 +288,13 @@ impl Conversation {
             None if acts && outcome == Done::WELL => say!("{}", self.paint.good(outcome)),
             None if acts => say!("{}", self.paint.notable(outcome)),
             None => {}
+        }
+        if ending.failure.is_some()
+            && let Some(StepKind::Let { name, .. }) = plan.steps.last().map(|it| &it.kind)
+            && name != SessionState::LAST
+            && self.session.session_state().value(name).is_some()
+        {
+            say!("  `${name}` keeps its earlier value");
         }
         if ending.failure.is_some() && self.person.decided.get() != Some(Decision::Undo) {
             let stopped = self.session.session_state().stopped();
@@ -455,126 +466,5 @@ impl Conversation {
         };
         let at = Duration::ZERO;
         line.note(Event { at, what });
-    }
-}
-
-/// The nodes that failed, by what was said of them.
-type FailedNodes = Rc<RefCell<BTreeMap<String, NodeSet>>>;
-
-/// Remembers which nodes have failed alike.
-struct WithFailed<R> {
-    inner: R,
-    failed: FailedNodes,
-}
-
-impl<R: Recorder> Recorder for WithFailed<R> {
-    fn record(&mut self, event: &Event) {
-        if let EventKind::NodeEnded {
-            node,
-            result: StepResult::RunFailure(failure),
-            ..
-        } = &event.what
-        {
-            let mut failed = self.failed.borrow_mut();
-            failed
-                .entry(failure.message.clone())
-                .or_default()
-                .insert(node.clone());
-        }
-        self.inner.record(event);
-    }
-
-    fn pass(&mut self, at: Duration) {
-        self.inner.pass(at);
-    }
-}
-
-/// The failure that ends a statement, with all nodes on which the same went wrong.
-fn name_all_failed(failure: &RunFailure, failed: &FailedNodes) -> RunFailure {
-    match failed.borrow().get(&failure.message) {
-        Some(nodes) if nodes.len() > 1 && failure.node.is_some() => RunFailure {
-            message: format!("{nodes}: {}", failure.message),
-            node: None,
-            ..failure.clone()
-        },
-        _ => failure.clone(),
-    }
-}
-
-/// Passes on all but the value of a line, which is shown by itself.
-struct WithoutLast<R>(R);
-
-impl<R: Recorder> Recorder for WithoutLast<R> {
-    fn record(&mut self, event: &Event) {
-        let is_last = matches!(&event.what, EventKind::Named { name, .. } if name == SessionState::LAST);
-        if !is_last {
-            self.0.record(event);
-        }
-    }
-
-    fn pass(&mut self, at: Duration) {
-        self.0.pass(at);
-    }
-}
-
-/// Remembers which guards hold, on which nodes, and which nodes are acted on.
-struct WithHeld<R> {
-    inner: R,
-    /// The guards in words of the script, in which `$node` is the node in hand.
-    held: BTreeMap<String, NodeSet>,
-    acted_on: NodeSet,
-    acts: bool,
-    /// The nodes that the limit leaves out.
-    left_out: NodeSet,
-    /// The steps that would be passed over on a node, each with the reason.
-    passed_over: Vec<String>,
-}
-
-/// A guard that holds: of one node by its name.
-fn describe_held(what: &str, nodes: &NodeSet) -> String {
-    let name = nodes.to_string();
-    let text = match nodes.len() {
-        0 => format!("`{what}`"),
-        1 => format!("`{}`", name_node(what, &name)),
-        _ => format!("`{what}` on {name}"),
-    };
-    neutralise_text(&text)
-}
-
-impl<R: Recorder> Recorder for WithHeld<R> {
-    fn record(&mut self, event: &Event) {
-        match &event.what {
-            EventKind::Asked {
-                place,
-                what,
-                holds: Some(true),
-                shown_only: false,
-                ..
-            } => {
-                let nodes = self.held.entry(what.clone()).or_default();
-                place.node.iter().for_each(|node| nodes.insert(node.clone()));
-            }
-            EventKind::NodesChosen { left_out, .. } => self.left_out.insert_all(left_out),
-            EventKind::PassedOver {
-                place: StepPlace { node: Some(node), .. },
-                what,
-                why,
-            } => self
-                .passed_over
-                .push(format!("{node}: {what} would be skipped: {why}")),
-            EventKind::HeldBack { place, .. } => {
-                self.acts = true;
-                place
-                    .node
-                    .iter()
-                    .for_each(|node| self.acted_on.insert(node.clone()));
-            }
-            _ => {}
-        }
-        self.inner.record(event);
-    }
-
-    fn pass(&mut self, at: Duration) {
-        self.inner.pass(at);
     }
 }

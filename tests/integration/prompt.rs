@@ -642,7 +642,7 @@ fn start_on_local_node(folder: &Path) -> Terminal {
     let inventory = format!("name = \"prompt{name}\"\n[nodes.a]\nconnection = \"local\"\n");
     fs::write(folder.join("cluster.toml"), inventory).expect("the folder is writable");
     let words = ["repl", "-i", "cluster.toml", "--yes"];
-    Terminal::start((300, 200), folder, &words, &[("NO_COLOR", "1")])
+    Terminal::start((600, 200), folder, &words, &[("NO_COLOR", "1")])
 }
 
 fn type_lines<'l>(terminal: &mut Terminal, lines: impl Iterator<Item = &'l str>) {
@@ -650,7 +650,7 @@ fn type_lines<'l>(terminal: &mut Terminal, lines: impl Iterator<Item = &'l str>)
     for line in lines {
         terminal.wait("the prompt", |terminal| {
             let (at, before) = terminal.cursor();
-            Some(at) > row && before.trim_end().ends_with('>')
+            Some(at) > row && before.trim_end().ends_with(['>', '…'])
         });
         row = Some(terminal.cursor().0);
         terminal.press(&format!("{line}\r"));
@@ -747,4 +747,46 @@ fn value_of_an_earlier_line_draws_the_warnings_of_a_runbook() {
         let (_, screen) = terminal.end();
         assert!(screen.contains(code), "{screen}");
     }
+}
+
+#[test]
+fn no_line_of_a_block_with_a_mistake_runs() {
+    let mistakes = [
+        "require (1 == 2)",
+        "require 1 > 2",
+        "require (no))",
+        "require (no) && fail",
+        "require `false`",
+        "requir (no)",
+    ];
+    let change = r#"on a < run "touch harm" >"#;
+    let mut blocks = Vec::new();
+    for indentation in ["", "  "] {
+        blocks.extend(mistakes.map(|it| format!("on a <\n{indentation}{it}\n{indentation}{change}\n>")));
+        blocks.push(format!("if 1 == 2 <\n{indentation}{change}\n>"));
+    }
+    blocks.push(format!("if (1 is 2)\n  {change}\n\n  {change}\n>"));
+    blocks.push(format!("on a <\n  exit\n  {change}\n>"));
+    blocks.push(format!("on a <\n  require (1 >\n  {change}\n>"));
+    blocks
+        .push("on a < run \"\"\"\nset -e\ntest \"\\$PWD\" != '\"'\ntouch script\nexit\n\"\"\" >".to_owned());
+    let folder = TempDir::new().expect("a folder");
+    let mut terminal = start_on_local_node(folder.path());
+    type_lines(
+        &mut terminal,
+        blocks.iter().flat_map(|it| it.lines()).chain([":quit"]),
+    );
+    let (_, screen) = terminal.end();
+    assert!(!folder.path().join("harm").exists(), "{screen}");
+    assert!(folder.path().join("script").exists(), "{screen}");
+}
+
+#[test]
+fn preview_prints_no_note_of_a_branch_that_is_not_taken() {
+    let folder = TempDir::new().expect("a folder");
+    let mut terminal = start_on_local_node(folder.path());
+    let line = r#"on a < let n = probe "expr 7000 + 1"; run "true"; if (succeeds "false") < note "$n" > >"#;
+    type_lines(&mut terminal, [line, ":quit"].into_iter());
+    let (_, screen) = terminal.end();
+    assert!(!screen.contains("note: 7001"), "{screen}");
 }

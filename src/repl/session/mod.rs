@@ -22,6 +22,7 @@ pub use io::{JournaledLine, Shells};
 pub(super) use line::HIDDEN_STATUS;
 pub use line::{Background, CheckedLine};
 pub use reading::is_unfinished;
+pub(super) use reading::{has_open_script, is_open};
 pub use save::{Done, DoneKind, Saved};
 
 use crate::complete::Vocabulary;

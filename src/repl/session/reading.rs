@@ -8,6 +8,20 @@ pub fn is_unfinished(text: &str) -> bool {
     problems.is_incomplete()
 }
 
+/// Whether the next line belongs to `text`. A mistake must not end a block, or its other lines would run on their own.
+pub(in crate::repl) fn is_open(text: &str) -> bool {
+    let mut problems = Problems::new();
+    parse_script(text, 0, &mut problems);
+    let expects_more = text.contains('\n') || !text.trim_end().ends_with('>');
+    problems.is_incomplete()
+        || (problems.has_incomplete() && expects_more)
+        || (problems.has_errors() && has_open_script(text))
+}
+
+pub(in crate::repl) fn has_open_script(text: &str) -> bool {
+    text.matches(r#"""""#).count() % 2 == 1
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
