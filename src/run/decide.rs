@@ -51,7 +51,9 @@ impl Executor<'_> {
             is_unknown: failure.kind == RunFailureKind::Unknown,
         };
         let decision = match recorded {
-            None if may_ask && self.is_for_a_person(context, failure) => self.io.person.decide(&asked).await,
+            None if may_ask && self.is_for_a_person(context, failure) => {
+                Box::pin(self.ask_person(context, &asked)).await
+            }
             recorded => recorded,
         };
         let Some(decision) = decision else {
@@ -85,6 +87,28 @@ impl Executor<'_> {
                 self.decided.set(Some(decision));
                 Err(interrupt)
             }
+        }
+    }
+
+    /// Asks until the answer is no `retry` past a guard that has stopped holding without the person's knowledge.
+    async fn ask_person(&self, context: &ExecutionContext, failure: &Failure) -> Option<Decision> {
+        let (mut asked, mut reported) = (failure.clone(), Vec::new());
+        loop {
+            let decision = self.io.person.decide(&asked).await?;
+            if decision != Decision::Retry {
+                return Some(decision);
+            }
+            self.end_reading(context);
+            self.state.borrow_mut().epoch += 1;
+            let lapsed = self.find_lapsed_guards(context).await;
+            if lapsed.iter().all(|it| reported.contains(it)) {
+                return Some(decision);
+            }
+            asked.message = self.masked(format!(
+                "the step was not repeated, because a guard before it no longer holds: {}. A second `retry` ignores that",
+                lapsed.join(", ")
+            ));
+            reported = lapsed;
         }
     }
 

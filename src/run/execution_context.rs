@@ -73,6 +73,8 @@ pub(super) struct ExecutionContext {
     pub next_waits: Vec<Rc<NextWait>>,
     /// The last `let` that has come before the first change of the run, or of a host's block.
     pub opening_value: Option<Rc<OpeningValue>>,
+    /// The last `let` since a change, if a person may ask for a `retry`.
+    pub recent_value: Option<Rc<OpeningValue>>,
     /// In a simulation: what is noted about the replies of the current measurement.
     pub replies: Option<Rc<Replies>>,
 }

@@ -297,6 +297,9 @@ impl Executor<'_> {
                     outcome => break outcome?,
                 }
             };
+            if self.options.asks_on_failure {
+                self.resume.recent_guards.pass(context, step);
+            }
             if self.resume.failures_in(path).next().is_some() {
                 Box::pin(self.end_failed_step(context, step)).await?;
             }

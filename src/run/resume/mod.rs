@@ -5,6 +5,7 @@ pub(super) mod journaled;
 pub(super) mod left_out;
 mod opening_guards;
 pub(super) mod opening_values;
+mod recent_guards;
 pub(super) mod repeated;
 mod restore;
 pub(super) mod resumed;
@@ -28,6 +29,7 @@ pub(super) struct Resume<'w> {
     /// What the journal had when this attempt began.
     past: Option<Rc<RunHistory>>,
     comparison: StateComparison,
+    pub recent_guards: recent_guards::RecentGuards,
 }
 
 impl<'w> Resume<'w> {

@@ -87,22 +87,27 @@ impl Executor<'_> {
     }
 
     pub(in crate::run) fn remember_value(&self, context: &mut ExecutionContext, name: &str, value: &Value) {
-        let is_after_changes = !self.is_opening(context);
-        if (is_after_changes && !self.opens_the_rest(context))
-            || !self.resume.past().is_some_and(|past| past.is_stored)
-        {
-            return;
+        let link = |context: &ExecutionContext, is_after_changes, previous| {
+            Some(Rc::new(OpeningValue {
+                name: name.to_owned(),
+                value: value.clone(),
+                step: context.step,
+                frame: context.frame.clone(),
+                body: context.turn.changing_body.clone(),
+                is_replayed: self.is_replaying(),
+                is_after_changes,
+                previous,
+            }))
+        };
+        if self.options.asks_on_failure {
+            context.recent_value = link(context, true, context.recent_value.clone());
         }
-        context.opening_value = Some(Rc::new(OpeningValue {
-            name: name.to_owned(),
-            value: value.clone(),
-            step: context.step,
-            frame: context.frame.clone(),
-            body: context.turn.changing_body.clone(),
-            is_replayed: self.is_replaying(),
-            is_after_changes,
-            previous: context.opening_value.take(),
-        }));
+        let is_after_changes = !self.is_opening(context);
+        if (!is_after_changes || self.opens_the_rest(context))
+            && self.resume.past().is_some_and(|past| past.is_stored)
+        {
+            context.opening_value = link(context, is_after_changes, context.opening_value.clone());
+        }
     }
 
     /// The `let` statements that are measured again for a guard. Those of the whole run say how things were before the
@@ -124,6 +129,9 @@ impl Executor<'_> {
     }
 
     pub(in crate::run) fn remember_guard(&self, context: &ExecutionContext, test: &Spanned<Test>) {
+        if self.options.asks_on_failure {
+            self.resume.recent_guards.add(context, test);
+        }
         let is_after_changes = !self.is_opening(context);
         if is_after_changes && !self.opens_the_rest(context) {
             return;
@@ -217,6 +225,33 @@ impl Executor<'_> {
             self.ask_about(&there, difference).await?;
         }
         Ok(())
+    }
+
+    /// Describes the guards of a failed step, and those that open its block, that no longer hold.
+    pub(in crate::run) async fn find_lapsed_guards(&self, context: &ExecutionContext) -> Vec<String> {
+        if context.is_hook || context.is_cleanup {
+            return Vec::new();
+        }
+        let mut guards = self.resume.recent_guards.before(context);
+        let opening = Rc::clone(&self.state.borrow().opening_guards);
+        let is_own = |it: &&OpeningGuard| it.body().is_some() && it.covers(&context.path);
+        for guard in opening.iter().filter(is_own) {
+            if !guards.iter().any(|it| it.context.path == guard.context.path) {
+                guards.push(guard.clone());
+            }
+        }
+        let mut lapsed = Vec::new();
+        for (guard, _, measured) in self.measure_each(guards.iter()).await {
+            if !measured.verdict.holds() && self.explain_by_own_service(&guard, &measured).is_none() {
+                let node = guard.context.node().map(|it| format!(" on {it}"));
+                lapsed.push(format!(
+                    "`{}`{}",
+                    describe_test(&guard.test.node),
+                    node.unwrap_or_default()
+                ));
+            }
+        }
+        lapsed
     }
 
     /// Records which opening guards the run leaves false, so that a resume does not blame somebody else.
@@ -350,7 +385,14 @@ impl Executor<'_> {
         is_wanted: impl Fn(&OpeningGuard) -> bool,
     ) -> Vec<(OpeningGuard, ExecutionContext, Measurement)> {
         let guards = Rc::clone(&self.state.borrow().opening_guards);
-        let measured = stream::iter(guards.iter().filter(|it| is_wanted(it))).map(async |guard| {
+        self.measure_each(guards.iter().filter(|it| is_wanted(it))).await
+    }
+
+    async fn measure_each(
+        &self,
+        guards: impl Iterator<Item = &OpeningGuard>,
+    ) -> Vec<(OpeningGuard, ExecutionContext, Measurement)> {
+        let measured = stream::iter(guards).map(async |guard| {
             let mut there = guard.context.clone();
             (there.path, there.is_kept) = (there.path.comparing(), false);
             // The member that the next step takes down has its token already, and must not count as down.

@@ -78,4 +78,8 @@ impl OpeningGuard {
     pub fn body(&self) -> Option<&StepPath> {
         self.context.turn.changing_body.as_ref()
     }
+
+    pub fn covers(&self, step: &StepPath) -> bool {
+        self.body().is_none_or(|body| step.is_in(body))
+    }
 }
