@@ -14,7 +14,7 @@ use super::given::{begins_with_home, parts_given_to};
 use super::input::judge_input_values;
 use super::input_programs::judge_program;
 use super::listed_words::constant_text;
-use super::misleading_shell::{misread_command, misread_value};
+use super::misleading_shell::{misread_command, misread_value, prints_json};
 use super::passed_command::{judge_use, place_all};
 use super::pasted_escapes::misread_escapes;
 use super::scope::{Provenance, Role};
@@ -415,6 +415,7 @@ impl Checker<'_, '_> {
         placement.refuses_pattern = placement.names_file
             && is_text
             && self.may_name_several(variable, kind, provenance, placement.may_be_missing);
+        placement.refuses_bool = *kind == Type::Any && prints_json(text);
         // A mask may be shown.
         placement.refuses_mask &=
             placement.echo != Echo::Plain || text.replace(">&2", "").contains(['>', '|']);

@@ -15,7 +15,7 @@ use super::value_flow::inside;
 use crate::diagnostic::Span;
 use crate::shell::{
     LossKind, find_script_files, is_script, needs_bash, place_values, reads_program, relays_input,
-    sh_reads_program,
+    sh_reads_program, shell_options,
 };
 use crate::syntax::{CommandCall, Expression, Template, TemplatePart, Variable};
 use crate::value::{Hazard, Type};
@@ -89,7 +89,8 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
         return;
     };
     let read = read_program(checker, program);
-    let mut warnings = Vec::from_iter(find_lost_status(read.text.text(), input.span));
+    let with_options = format!("{}{}", shell_options(&text), read.text.text());
+    let mut warnings = Vec::from_iter(find_lost_status(&with_options, input.span));
     let unquoted = read.values.iter().filter(|it| it.may_need_quotes);
     warnings.extend(unquoted.map(|it| warn_of_argument((it.name.clone(), it.at))));
     // The command may hand such a variable on, as in `env name=$name sh`.

@@ -7,7 +7,7 @@ use regex::Regex;
 use super::error::misleading::Misreading;
 use crate::shell::{
     CommandText, expands_unset, has_doubtful_echo, has_escape, has_open_document, has_unawaited_output,
-    kills_checked_pipe, may_evaluate_braces, may_read_check, may_skip_errexit, needs_bash,
+    kills_checked_pipe, may_evaluate_braces, may_read_check, may_skip_errexit, needs_bash, pipes_into_job,
     redirects_timed_errors,
 };
 use crate::value::{Echo, Placement, Type, names_several};
@@ -28,9 +28,9 @@ static WANTS_TRUE: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
-/// A comparison with 1 or 0, a `case` for one of these, or a `printf` that makes JSON.
+/// A comparison with 1 or 0, or a `case` for one of these.
 static WANTS_OTHER_TRUTH: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"\p{Co} [=!]?= ['"]?[01]\b|\bcase \p{Co} in\s+[\w|]*\b(true|false|0|1)\b|": *%s[,}]"#)
+    Regex::new(r#"\p{Co} [=!]?= ['"]?[01]\b|\bcase \p{Co} in\s+[\w|]*\b(true|false|0|1)\b"#)
         .expect("it is tested")
 });
 
@@ -92,6 +92,9 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
     }
     if may_skip_errexit(text) {
         return Some(Misreading::ConditionalErrexit);
+    }
+    if pipes_into_job(text) {
+        return Some(Misreading::InputInBackground);
     }
     if kills_checked_pipe(text) {
         return Some(Misreading::KilledCheck);
@@ -204,6 +207,13 @@ pub(super) fn misread_value(
     let is_misread = is_tested
         || placement.is_statement
         || WANTS_TRUE.is_match(command)
-        || (WANTS_OTHER_TRUTH.is_match(command) && !words.any(|it| it == "yes" || it == "no"));
+        || ((WANTS_OTHER_TRUTH.is_match(command) || prints_json(command))
+            && !words.any(|it| it == "yes" || it == "no"));
     (is_truth && is_misread).then_some(Misreading::BoolAsYes)
+}
+
+/// Whether a `printf` puts an argument into JSON without quotes.
+pub(super) fn prints_json(command: &str) -> bool {
+    static BARE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r#"": *%s *[,}]"#).expect("it is tested"));
+    BARE.is_match(command) && !command.contains("yes")
 }

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use super::checker::Checker;
 use super::command_use::CommandUse;
 use super::error::misleading::Misreading;
+use super::listed_words::{constant_text, listed_words};
 use super::program::FactDefinition;
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
@@ -25,7 +26,21 @@ pub(super) fn place_all(
     values: &Values<'_>,
     is_question: bool,
 ) -> Vec<(Span, Placement)> {
-    let mut placements = place_values(text);
+    // The default of a list may start a second shell.
+    let mut with_defaults = text.clone();
+    for (variable, _, at) in values.iter().filter(|it| matches!(it.1, Type::List(_))) {
+        let parameter = checker
+            .declared
+            .parameters
+            .iter()
+            .find(|it| it.name == variable.name.node);
+        if let Some(words) =
+            parameter.and_then(|it| listed_words(it.default.as_ref()?, &constant_text, &|_| None))
+        {
+            with_defaults.set_value(*at, words.to_vec());
+        }
+    }
+    let mut placements = place_values(&with_defaults);
     let by_place =
         HashMap::<Span, _>::from_iter(values.iter().map(|(variable, kind, at)| (*at, (*variable, kind))));
     let marks = text.marks();

@@ -262,6 +262,7 @@ impl Context<'_> {
     ) -> Result<Counted, Stop> {
         let rows = match self.evaluate(frame, table)? {
             Value::Table(table) => table,
+            Value::List(items) if items.is_empty() => Arc::default(),
             Value::Row(row) => Arc::new(Table {
                 columns: row.columns.clone(),
                 rows: vec![(*row).clone()],

@@ -139,6 +139,7 @@ pub(super) fn placed(
         (placement.refuses_options, 'z'),
         (placement.refuses_wildcard, 'h'),
         (placement.refuses_mask, 'm'),
+        (placement.refuses_bool, 'y'),
         (placement.is_unquoted, 'x'),
         (placement.refuses_backslash, 'k'),
         (placement.is_loop && placement.needs_text, 'f'),

@@ -331,3 +331,19 @@ pub(super) fn is_next_key(matched: &str, rest: &str) -> bool {
     let [empty_value, key] = &*PATTERNS;
     empty_value.is_match(matched) && key.is_match(rest)
 }
+
+/// Whether a field has left its own line for the next record. A continuation is indented further, or follows a comma.
+pub(super) fn begins_next_record(before: &str) -> bool {
+    let unindented = before.trim_end_matches([' ', '\t']);
+    let Some(above) = unindented.strip_suffix('\n') else {
+        return false;
+    };
+    let line = above.rsplit('\n').next().unwrap_or_default();
+    let indentation = line.len() - line.trim_start_matches([' ', '\t']).len();
+    before.len() - unindented.len() <= indentation && !line.trim_end().ends_with(',')
+}
+
+/// The `5000` of `registry:5000/app`.
+pub(super) fn is_port(before: &str, digits: &str, after: &str) -> bool {
+    before.ends_with(':') && !digits.contains('.') && after.starts_with('/')
+}

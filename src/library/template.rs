@@ -6,10 +6,11 @@ use std::sync::Arc;
 use regex::{Captures, Regex};
 
 use super::boundaries::{
-    begins_inside_word, begins_spaced_size, ends_inside_word, ends_path, ends_spaced_size,
-    follows_dotted_word, follows_larger_unit, goes_on_after, goes_on_after_sign, goes_on_before,
-    goes_on_before_sign, goes_on_with_thousands, has_prefix, is_below_line, is_exponent, is_grouped,
-    is_in_thousands, is_joined, is_next_key, is_numbered, is_prerelease, precedes_smaller_unit,
+    begins_inside_word, begins_next_record, begins_spaced_size, ends_inside_word, ends_path,
+    ends_spaced_size, follows_dotted_word, follows_larger_unit, goes_on_after, goes_on_after_sign,
+    goes_on_before, goes_on_before_sign, goes_on_with_thousands, has_prefix, is_below_line, is_exponent,
+    is_grouped, is_in_thousands, is_joined, is_next_key, is_numbered, is_port, is_prerelease,
+    precedes_smaller_unit,
 };
 use super::error::{accept_none, keep_lines_first, show_line};
 use super::record::{TextField, find_text_fields};
@@ -97,6 +98,7 @@ struct Template {
     has_open_start: bool,
     has_open_end: bool,
     is_lone_size: bool,
+    has_line_break: bool,
     text_fields: Vec<TextField>,
     /// Whether a space follows the first field.
     has_word_after_start: bool,
@@ -312,6 +314,9 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
         {
             return Value::unknown(messages::next_key(&column.name));
         }
+        if !template.has_line_break && !before[all.start..].trim().is_empty() && begins_next_record(before) {
+            return Value::unknown(messages::ambiguous(&messages::next_record(&column.name)));
+        }
         let is_number = !matches!(column.kind, Type::Bool | Type::Choice(_));
         let [at_start, at_end] = template.separators;
         let is_cut_before = goes_on_before(before)
@@ -322,7 +327,8 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
         // In `2/5 up`, the word belongs to both numbers.
         let is_denominator = is_number && template.has_word_after_start && is_below_line(before);
         let is_cut_after = goes_on_after(after)
-            || (column.kind == Type::Version && is_prerelease(after))
+            || (column.kind == Type::Version
+                && (is_prerelease(after) || is_port(before, part.as_str(), after)))
             || (column.kind == Type::Duration && precedes_smaller_unit(part.as_str(), after))
             || (!is_number && is_joined(after.chars()))
             || (is_number && is_grouped(after.chars(), at_end));
@@ -498,6 +504,7 @@ fn compile_template(written: &str) -> Result<Template, String> {
         separators: [separator(Some(1)), separator(parts.len().checked_sub(2))],
         has_word_after_start: matches!(parts.get(1), Some(Part::Text(it)) if it.starts_with(' ')),
         is_lone_size: parts.len() == 1 && columns[0].kind == Type::Size,
+        has_line_break: written.contains('\n'),
         text_fields: find_text_fields(&parts),
         has_open_start: is_number(parts.first()),
         has_open_end: is_number(parts.last()),

@@ -37,9 +37,10 @@ pub(super) static TIMESTAMP: Filter = Filter {
 static SECONDS: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^([0-9]{1,11})(?:\.[0-9]+)?$").expect("it is a regular expression"));
 
-/// `261228`, `20261228` and `2026122803` are dates, not times in 1970 or 2034.
+/// `261228`, `20261228`, `2026122803` and `2612280300` are dates, not times in 1970, 2034 or 2052.
 static COMPACT_DATE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"^(.{6}|.{8}|20..(0[1-9]|1[0-2])[0-3].[0-2].)$").expect("it is a regular expression")
+    Regex::new(r"^(.{6}|.{8}|20..(0[1-9]|1[0-2])[0-3].[0-2].|[23].(0[1-9]|1[0-2])[0-3].[0-2].[0-5].)$")
+        .expect("it is a regular expression")
 });
 
 /// Narrower than what jiff parses, so that the awk form can accept exactly the same.

@@ -52,6 +52,7 @@ messages! {
     nothing_like(template) = "no text that fits the pattern `{template}`";
     no_line_with(separator) = "no line that contains `{separator}`";
     next_key(name) = "`{name}` has no value on its line, and the next line begins with another key; read such lines with `pairs \":\"`";
+    next_record(name) = "`{name}` has no value on its line; read each line alone with `strict=yes`, or write `\\n` for the line break";
     inside_word(text) = "`{text}` matches only part of a longer word; `| known` skips such lines, and a field for the rest of the word accepts them";
     part_of_longer(text) = "`{text}` matches only part of a longer word";
     overrun_column(text) = "the field `{text}` does not end where its column does; name every column of the line, or use `csv`, `pairs` or `json` if one may be empty";

@@ -235,11 +235,22 @@ impl ArithmeticChecks<'_, '_> {
             return None;
         }
         let mut checks = String::new();
-        let mut values = read_variables(&all).join(" ");
-        // The `set -u` of dash does not reach into arithmetic.
+        let mut values = read_variables(&all);
+        // The `set -u` of dash does not reach into arithmetic. A counter may rely on that; any other name is no number.
         if NOUNSET.is_match(self.text) {
-            values = values.replace("-0}", "-}");
+            for value in &mut values {
+                let name = value.trim_start_matches("\"${").trim_end_matches("-0}\"");
+                let mut uses = self.text.split(name).skip(1);
+                let is_assigned = uses.any(|it| it.trim_start_matches([' ', '+', '-']).starts_with('='));
+                let unset = if is_assigned || self.text.contains("set +u") {
+                    ""
+                } else {
+                    name
+                };
+                *value = format!("\"${{{name}-{unset}}}\"");
+            }
         }
+        let values = values.join(" ");
         if !values.is_empty() {
             checks += &format!("_qn 0 {} {values}; ", self.reactions(false));
         }

@@ -32,6 +32,19 @@ pub(crate) fn reads_input_in_background(text: &str) -> bool {
     !readers.is_empty() && readers.iter().all(has_no_input)
 }
 
+/// Whether a pipe feeds a block with a background job. The check of that pipe leaves the job no input, even in bash.
+pub(crate) fn pipes_into_job(text: &str) -> bool {
+    let Some(body) = text.contains('&').then(|| parse_strictly(text).ok()).flatten() else {
+        return false;
+    };
+    let checked = follow_statuses(&body, text).pipelines;
+    all_statements(&body).iter().any(|(it, _)| {
+        matches!(&it.command, Command::Binary(pipe) if checked.range(range(it.span)).next().is_some()
+            && !pipe.right.span.slice(text).contains('<')
+            && has_job_for_bash(it, text))
+    })
+}
+
 /// Whether a `kill` may get the `$!` of a checked pipe, which is the id of the check and not of the last program.
 pub(crate) fn kills_checked_pipe(text: &str) -> bool {
     let mut words = text.split(|it: char| !it.is_alphanumeric());

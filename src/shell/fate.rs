@@ -39,6 +39,8 @@ pub(crate) enum LossKind {
     SilencedError,
     /// What runs at the shell's exit.
     Trap,
+    /// A message, a cleanup or a `!` comes between a failure and the `exit` or `$?` for it.
+    Overwritten,
 }
 
 /// What becomes of a command's status.

@@ -7,7 +7,7 @@ use regex::Regex;
 use shuck_ast::Command;
 
 use super::fate::Site;
-use super::outcome::{may_fail, names_status};
+use super::outcome::{may_fail, names_status, tests_for_program};
 use super::pipefail::reads_last_argument;
 use super::tree::{assignments, here_documents, program_name, substitutions};
 
@@ -20,7 +20,7 @@ pub(super) fn hoistable(site: &Site<'_>, text: &str) -> Vec<Range<usize>> {
             .iter()
             .any(|it| !matches!(it.command, Command::Simple(_)) || may_fail(it, text))
     });
-    if !can_fail || !matches!(statement.command, Command::Simple(_)) {
+    if !can_fail || tests_for_program(statement, text) || !matches!(statement.command, Command::Simple(_)) {
         return Vec::new();
     }
     let documents = here_documents(statement).map(|it| it.body.span);

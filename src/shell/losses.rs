@@ -9,6 +9,7 @@ use super::WARNING_MARK;
 use super::fate::{Fate, LossKind};
 use super::instrument::instrument;
 use super::outcome::{is_test, may_fail, silences_errors, tells_trouble_from_no, wrapped_program};
+use super::overwritten::find_overwritten_status;
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::status::follow_statuses;
@@ -62,6 +63,9 @@ pub(crate) fn find_losses(text: &str) -> Losses {
         if loses_status_at_exit(statement, &body, text) {
             statuses.losses.entry(LossKind::Trap).or_insert(*start);
         }
+    }
+    if let Some(at) = find_overwritten_status(&body, text) {
+        statuses.losses.insert(LossKind::Overwritten, at);
     }
     let checks_do_not_fit = instrument(text, true, StatusChecks::Question).is_none();
     Losses {

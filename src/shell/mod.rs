@@ -7,6 +7,7 @@
 mod acting;
 mod arithmetic;
 mod background;
+mod backups;
 mod bash;
 mod behind;
 mod clients;
@@ -27,6 +28,7 @@ mod looking;
 mod losses;
 mod options;
 mod outcome;
+mod overwritten;
 mod pipefail;
 mod plain;
 mod position;
@@ -46,7 +48,10 @@ mod tree;
 mod variables;
 
 pub(crate) use acting::{find_change, find_unseen_statements, operands};
-pub(crate) use background::{has_unawaited_output, kills_checked_pipe, reads_input_in_background};
+pub(crate) use background::{
+    has_unawaited_output, kills_checked_pipe, pipes_into_job, reads_input_in_background,
+};
+pub(crate) use backups::{find_backups, names_file};
 pub(crate) use bash::{BASH_TEXT, may_evaluate_braces, needs_bash, redirects_timed_errors};
 pub(crate) use behind::{SSH_VALUED, WrappedCommand, behind, own_name};
 pub(crate) use clients::{ClientRule, names_client};
@@ -68,7 +73,7 @@ pub use power::find_power_command;
 pub(crate) use power::{is_elsewhere, reboots_now, takes_down};
 pub(crate) use programs::{ProgramCall, find_program_calls};
 pub(crate) use read::read_command;
-pub(crate) use scripts::{find_script_files, is_script, relays_input};
+pub(crate) use scripts::{find_script_files, is_script, relays_input, shell_options};
 pub(crate) use services::{killed, managed};
 pub(crate) use text::{CommandText, NODE, UNKNOWN, is_mark};
 pub(crate) use variables::{

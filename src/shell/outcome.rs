@@ -341,6 +341,13 @@ pub(super) fn looks_for_program(statement: &Stmt, source: &str) -> bool {
     }
 }
 
+/// `[ -x "$(command -v jq)" ]`, where the empty output of a failure is the answer.
+pub(super) fn tests_for_program(statement: &Stmt, source: &str) -> bool {
+    let all = substitutions(statement);
+    let mut inner = all.iter().flat_map(|(_, it)| it.body.iter());
+    !all.is_empty() && is_test(statement, source) && inner.all(|it| looks_for_program(it, source))
+}
+
 /// Whether the first thing that a statement does is to look at the status before it.
 pub(super) fn reads_status(statement: &Stmt, source: &str) -> bool {
     let mut first = statement;

@@ -120,6 +120,7 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         }
         placement.may_reach_shell = reread.contains(&derived_mark(mark))
             || passed_on.contains(&mark)
+            || passed_on.contains(&derived_mark(mark))
             || (before.ends_with('=') && ARRAY_DECLARATION.is_match(before));
         let is_unquotable = matches!(placement.hazard, Some(Hazard::HereDocument(_) | Hazard::Quotes));
         let is_descriptor = reread.contains(&mark)

@@ -47,7 +47,7 @@ pub(crate) fn find_script_files(text: &CommandText) -> ScriptFiles {
         pipes_into_shell |=
             !command.fed_by.is_empty() && matches!(behind(&command.words)[..], [WrappedCommand::Input(_)]);
     }
-    let is_input = |run: &String| run == "/dev/stdin" || found.filled.iter().any(|it| is_same_file(it, run));
+    let is_input = |run: &String| run == "/dev/stdin" || found.filled.iter().any(|it| is_same_file(run, it));
     found.runs_input = (copies_input && pipes_into_shell) || found.run.iter().any(is_input);
     for (file, content) in reading.files.iter().filter(|(_, it)| it.contains(UNKNOWN)) {
         let marks = text.marks().into_iter();
@@ -74,6 +74,23 @@ pub(crate) fn relays_input(text: &CommandText) -> bool {
         .any(|(mark, ..)| reread.contains(mark) || reread.contains(&derived_mark(*mark)))
 }
 
+/// The options of the shell that reads a command's input, as a first line of its program.
+pub(crate) fn shell_options(text: &CommandText) -> String {
+    let mut commands = read_command(text).commands.into_iter();
+    let Some(shell) = commands.rfind(|it| matches!(behind(&it.words)[..], [WrappedCommand::Input(_)])) else {
+        return String::new();
+    };
+    let words = Vec::from_iter(shell.words.iter().map(|it| it[0].as_str()));
+    if !["sh", "bash", "dash"].contains(&own_name(words[0])) {
+        return String::new();
+    }
+    let is_option = |it: &&&str| it.rfind('-') == Some(0) || ["errexit", "pipefail"].contains(it);
+    format!(
+        "set {}\n",
+        Vec::from_iter(words[1..].iter().take_while(is_option).copied()).join(" ")
+    )
+}
+
 /// Whether a shell will read a file: a command runs it, or its name says so. A value may name a file of settings
 /// that a command sources.
 pub(crate) fn is_script(file: &str, run: &[String]) -> bool {
@@ -83,12 +100,20 @@ pub(crate) fn is_script(file: &str, run: &[String]) -> bool {
         || run.iter().any(|it| is_same_file(it, file))
 }
 
-/// The commands may stand in different folders.
-fn is_same_file(one: &str, other: &str) -> bool {
-    if one.starts_with('/') && other.starts_with('/') {
-        return one == other;
-    }
-    own_name(one) == own_name(other)
+/// The commands may stand in different folders. `run` may be a pattern, as in `for f in conf.d/*; do . $f`.
+fn is_same_file(run: &str, file: &str) -> bool {
+    let fits = |(pattern, name): (&str, &str)| match pattern.split_once(['*', '?', '[']) {
+        Some((start, rest)) => {
+            name.starts_with(start) && name.ends_with(rest.rsplit(['*', '?', ']']).next().unwrap_or_default())
+        }
+        None => pattern == name,
+    };
+    let compared = if run.starts_with('/') && file.starts_with('/') {
+        usize::MAX
+    } else {
+        1 + usize::from(run.ends_with('*'))
+    };
+    run.rsplit('/').zip(file.rsplit('/')).take(compared).all(fits)
 }
 
 fn comparable(file: &str) -> String {

@@ -14,7 +14,7 @@ use super::options::Options;
 use super::outcome::{
     counts, ends_badly, find_unfollowed, is_bash_test, is_grep, is_selecting_loop, is_test, judges_json,
     may_fail, may_fail_early, may_fail_in_pipe, may_find_nothing, only_answers, part_may_fail, reads_status,
-    runs_for_each_file, waits_for_several,
+    runs_for_each_file, tests_for_program, waits_for_several,
 };
 use super::surroundings::Surroundings;
 use super::tree::{
@@ -316,6 +316,7 @@ impl<'t> Scan<'t> {
         for (index, (role, inner)) in all.iter().enumerate() {
             let own = match is_assignment && last == Some(index) {
                 true => around,
+                false if tests_for_program(statement, self.source) => around.with(Fate::Tested),
                 false => around.with(self.lost(LossKind::Substitution, inner.at.start)),
             };
             let is_bare =

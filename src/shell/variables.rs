@@ -14,6 +14,7 @@ use super::tree::{
     range, with_inner, words, written_arguments,
 };
 use super::{CommandText, is_mark, read_command};
+use crate::value::quote;
 
 /// The variables that a text sets in a loop, by `read`, or to something other than a value, and never expands.
 pub(crate) fn find_unread_variables(text: &str) -> Vec<String> {
@@ -311,12 +312,7 @@ pub(super) fn find_passed_on(statements: &[(&Stmt, bool)], text: &CommandText) -
             .strip_prefix("${")
             .and_then(|it| it.strip_suffix("[@]}"));
         let items = array.and_then(|it| source.split_once(&format!("{it}=("))?.1.split(')').next());
-        let listed = lone_mark(name)
-            .and_then(|it| text.value(it))
-            .filter(|it| it.len() > 1)
-            .unwrap_or_default()
-            .join(" ");
-        let mut items = items.unwrap_or(&listed).split_whitespace();
+        let mut items = items.unwrap_or_default().split_whitespace();
         if items.any(|it| own_name(it) == "ssh") {
             // The first argument is the host or the program.
             found.extend(arguments.iter().skip_while(|it| lone_mark(it).is_some()).copied());
@@ -342,6 +338,21 @@ pub(super) fn find_passed_on(statements: &[(&Stmt, bool)], text: &CommandText) -
                 found.push_str(value);
             }
         }
+    }
+    // A value may itself start the second shell, as `[sh "-c"]` does.
+    let mut spelled = source.to_owned();
+    for (mark, ..) in text.marks() {
+        let starts_shell =
+            |it: &String| ["ssh", "sh", "bash", "su", "runuser", "eval"].contains(&own_name(it));
+        if let Some(words) = text
+            .value(mark)
+            .filter(|it| it.len() > 1 && it.iter().any(starts_shell))
+        {
+            spelled = spelled.replace(mark, &Vec::from_iter(words.iter().map(|it| quote(it))).join(" "));
+        }
+    }
+    if spelled != source {
+        found.extend(read_command(&CommandText::given(&spelled, 0)).reread_values);
     }
     found.chars().filter(|it| is_mark(*it)).collect()
 }

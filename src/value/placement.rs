@@ -83,6 +83,8 @@ pub(crate) struct Placement {
     pub refuses_pattern: bool,
     /// Whether it may come from output in which quorate has replaced a secret.
     pub refuses_mask: bool,
+    /// Whether it may be a `true` from JSON that the command writes as JSON again.
+    pub refuses_bool: bool,
     /// Whether `echo` prints it in a value of type `command`, which may run where `echo` reads backslashes.
     pub refuses_backslash: bool,
     /// Whether it is data in a template of `match`.
@@ -160,6 +162,7 @@ impl Placement {
             || self.needs_one_line
             || self.needs_bare_line
             || self.refuses_mask
+            || self.refuses_bool
             || self.refuses_pattern
             || self.refuses_assignments
             || self.refuses_options
@@ -234,6 +237,7 @@ impl Placement {
                     text
                 });
             }
+            Value::Bool(_) if self.refuses_bool => return Err(messages::bool_in_json(&name)),
             Value::List(_) => value.flat_texts(),
             other if self.hazard == Some(Hazard::Arithmetic) && other.kind() == Type::Int => {
                 vec![other.plain().to_string()]

@@ -13,6 +13,7 @@ mod expanded_for_real;
 mod facts;
 mod failing_commands;
 mod failing_programs;
+mod failure_handlers;
 mod file_cycles;
 mod findings;
 mod first_drafts;

@@ -10,6 +10,48 @@ use crate::support::program;
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
     (
+        "  /dev/sdb\n  /dev/sdc vg0",
+        r#"$v | match "{pv} {vg}" | known | get vg"#,
+        None,
+    ),
+    (
+        "  LV Name  \n  VG Name vg0",
+        r#"$v | match "LV Name {e}" | get e"#,
+        None,
+    ),
+    (
+        "  LV Name\n    data",
+        r#"$v | match "LV Name {e}" | get e"#,
+        Some(r#"data"#),
+    ),
+    (
+        "  3 up,\n  4 down",
+        r#"$v | match "up, {n: int} down" | get n"#,
+        Some(r#"4"#),
+    ),
+    (
+        "  Name\n  data",
+        r#"$v | match "Name\n{e}" | get e"#,
+        Some(r#"data"#),
+    ),
+    (
+        "reg:5000/app:latest",
+        r#"$v | match "{n}:{r: version}" | get r"#,
+        None,
+    ),
+    (
+        "reg:5000/app:12",
+        r#"$v | match "{n}:{r: version}" | get r"#,
+        Some(r#"12"#),
+    ),
+    ("2405011200", r#"$v | timestamp"#, None),
+    ("[]", r#"$v | json | get name | count"#, Some(r#"0"#)),
+    (
+        "[]",
+        r#"(none of ($v | json) have state is "down")"#,
+        Some(r#"yes"#),
+    ),
+    (
         "openssl-1.1.1-14.el8",
         r#"$v | match "{n}-{v: version}" | get v"#,
         None,
@@ -1236,6 +1278,22 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < run 'if [ -x "$(command -v missing)" ]; then save y; else save n; fi' >"#,
+        Some(r#"[n]"#),
+    ),
+    (
+        r#"on a < let j = '{"on": true}' | json; run "printf '{\"on\": %s}' ${j.on} >o && save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < let j = '{"on": 5}' | json; run "printf '{\"on\": %s}' ${j.on} >o && save x" >"#,
+        Some("[x]"),
+    ),
+    (
+        r#"fact pods: table(name: string) < on any web < probe "echo []" | json > >; on a < let n = pods | get name | count; run "save $n" >"#,
+        Some("[0]"),
+    ),
     (
         r#"on a < run "set -euo pipefail; seq 200000 | tee o | grep -q 5 || exit 1; save x" >"#,
         None,
@@ -5206,6 +5264,22 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"on a < run 'set -e; dump | { cat >o & wait $!; }' >"#,
+        r#"on a < run 'set -e; dump | { exec 3<&0; cat >o <&3 & wait $!; }' >"#,
+    ),
+    (
+        r#"on a < let v = probe "cat v"; run "locked ssh db rm $v" >"#,
+        r#"on a < let v = probe "cat v"; run "apt-get download ssh curl jq $v" >"#,
+    ),
+    (
+        r#"on a < let v = probe "cat v"; let s = [sh "-c"]; run "$s 'rm '$v" >"#,
+        r#"on a < let v = probe "cat v"; let s = [sh job]; run "$s $v" >"#,
+    ),
+    (
+        r#"param s: string... = [ssh db]; on a < let v = probe "cat v"; run "timeout 5 $s rm $v" >"#,
+        r#"param s: string... = [nice]; on a < let v = probe "cat v"; run "$s ls $v" >"#,
+    ),
     (
         r#"on a < run 'if [[ "${BASH_SOURCE[0]}" == "$0" ]]; then fine; fi' >"#,
         r#"on a < run "fine" >"#,

@@ -116,9 +116,9 @@ fn word_for_a_number_chooses_no_branch() {
 }
 
 #[test]
-fn misspelled_variable_under_set_u_is_reported() {
+fn misspelled_variable_under_set_u_stops() {
     let host = Host::new("dash", Way::Run);
-    for (name, is_reported) in [("DAYS", false), ("DAY", true)] {
+    for (name, succeeds) in [("DAYS", true), ("DAY", false), ("count += 1", true)] {
         host.write(
             "it.runbook",
             &format!("on a < run 'set -eu; DAYS=7; save $(({name} * 24))' >"),
@@ -127,6 +127,6 @@ fn misspelled_variable_under_set_u_is_reported() {
             crate::support::program(),
             &["run", "it.runbook", "--format", "json"],
         );
-        assert_eq!(told(&ran).contains("\"caught\""), is_reported, "{}", told(&ran));
+        assert_eq!(ran.status.success(), succeeds, "{}", told(&ran));
     }
 }

@@ -261,6 +261,10 @@ impl ShellWarning {
                 "this passes if a file cannot be read, because its error is silenced",
                 "remove `2>` or `-s`; if the file may be missing, begin with `test ! -e FILE ||`",
             ),
+            LossKind::Overwritten => (
+                "this has status 0 even after a failure, because a later command or a `!` has replaced the status",
+                "name the status, as in `exit 1`, or save it first: `COMMAND || { rc=\\$?; …; exit \\$rc; }`",
+            ),
             LossKind::Trap => (
                 "the shell ignores a failure in this trap",
                 "move it into a `finally`, or begin with `set -eo pipefail;`; if it may fail, add `|| true`",

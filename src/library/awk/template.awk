@@ -173,11 +173,24 @@ function next_start(at,    found) {
     return found ? at + found - 1 : 0
 }
 
+# Whether a field has left its own line for the next record. A continuation is indented further, or follows a comma.
+function begins_next_record(at,    end, start) {
+    for (end = at; letters_before(end, 1) ~ /[ \t]/; end--);
+    if (letters_before(end, 1) != "\n") return 0
+    for (start = end - 1; start > 1 && letters_before(start, 1) != "\n"; start--);
+    return at - end <= run_end(start, "[ \t]") - start && substr(match_text, start, end - start) !~ /,[[:space:]]*$/
+}
+
 # The value of a matched field, converted to its type.
 function read_field_value(piece,    text, v) {
     text = substr(match_text, field_start[piece], field_end[piece] - field_start[piece])
     if ((piece == piece_count || (piece + 1 == piece_count && piece_text[piece_count] ~ /^[ \t\r\n]+$/)) && piece > 2 && piece_text[piece - 2] ~ /[:=]$/ && piece_kind[piece - 2] == "=" && letters_before(field_start[piece], 200) ~ /[:=][ \t\r]*\n[ \t]*$/ && substr(match_text, field_start[piece], 200) " " ~ /^[A-Za-z][-A-Za-z0-9_. ]*(:| =)[ \t\r\n]/)
         return "?" @next_key(field_name[piece])
+    if (piece > 2 && piece_kind[piece - 1] == "blanks" && !index(template_read, "\n") && begins_next_record(field_start[piece]))
+        return as_ambiguous(@next_record(field_name[piece]))
+    # The 5000 of registry:5000/app is a port.
+    if (piece == piece_count && field_kind[piece] == "v" && (letters_before(field_start[piece], 1) text substr(match_text, field_end[piece], 1)) ~ /^:[0-9]+\/$/)
+        return "?" @part_of_longer(show_line(text))
     if ((piece == 1 && is_number_kind(field_kind[piece]) && goes_on_before(field_start[piece])) || (piece == piece_count && is_number_kind(field_kind[piece]) && goes_on_after(field_end[piece])))
         return "?" @part_of_longer(show_line(text))
     if (piece == piece_count && piece_kind[piece] == "choice" && substr(match_text, field_end[piece], 2) ~ /^[-_][A-Za-z0-9]/)

@@ -12,7 +12,7 @@ function read_timestamp(text,    days, hour, minute, seconds, offset) {
     if (text ~ /^[0-9]+(\.[0-9]+)?$/) {
         sub(/\..*/, "", text)
         # Milliseconds must not pass for a time in the far future, nor a date such as 20261228 for seconds.
-        if (length(text) > 11 || length(text) == 6 || length(text) == 8 || text ~ /^20..(0[1-9]|1[0-2])[0-3].[0-2].$/) return ""
+        if (length(text) > 11 || length(text) == 6 || length(text) == 8 || text ~ /^(20..(0[1-9]|1[0-2])[0-3].[0-2].|[23].(0[1-9]|1[0-2])[0-3].[0-2].[0-5].)$/) return ""
         # BusyBox would read a leading zero as octal.
         sub(/^0+/, "", text)
         return sprintf("%.0f", text + 0)

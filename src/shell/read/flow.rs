@@ -10,6 +10,9 @@ use crate::shell::text::derived;
 use crate::shell::tree::{runs_computed_code, with_inner};
 use crate::shell::{Word, is_mark};
 
+/// Programs for which `ssh` is a service, a package or a pattern.
+const TAKES_NAMES: &str = "apt apt-get apt-mark dnf dpkg grep journalctl service systemctl ufw which yum";
+
 /// `incoming` has the values in the command's input.
 pub(super) fn follow_values(reader: &mut Reader<'_>, words: &[Word], incoming: Option<&str>) {
     if let Some(script) = script_file(words).and_then(|it| reader.files.get(it)).cloned() {
@@ -93,16 +96,30 @@ pub(super) fn hidden_programs(words: &[Word], wrappers: &[String]) -> Vec<String
             .map(|it| vec![it.to_owned()])
             .chain(rest.iter().cloned()),
     );
-    // For an unknown program, `ssh` may be a service or a package.
     let starts_shell = |pair: &[Word]| match own_name(&pair[0][0]) {
         "ssh" | "su" | "eval" => is_wrapper,
         "sh" | "bash" => pair[1][0].starts_with('-'),
         _ => false,
     };
-    let Some(start) = words.windows(2).position(starts_shell) else {
+    if let Some(start) = words.windows(2).position(starts_shell) {
+        return programs_behind(&words[start..]);
+    }
+    // For an unknown program, `ssh` may be a service or a package, so its values only draw a warning.
+    let start = words
+        .iter()
+        .position(|it| ["ssh", "su"].contains(&own_name(&it[0])));
+    let Some(start) = start.filter(|_| !TAKES_NAMES.split(' ').any(|it| it == own_name(name))) else {
         return Vec::new();
     };
-    match behind(&words[start..]).pop() {
+    Vec::from_iter(
+        programs_behind(&words[start..])
+            .iter()
+            .filter_map(|it| derived(it)),
+    )
+}
+
+fn programs_behind(words: &[Word]) -> Vec<String> {
+    match behind(words).pop() {
         Some(WrappedCommand::Text(texts, _)) => texts,
         Some(WrappedCommand::Elsewhere(_, text)) => vec![text],
         _ => Vec::new(),

@@ -2,6 +2,7 @@
 
 # Starts counting the rows of a table, a single row or an unknown value.
 function counted_start(table,    tag) {
+    if (table == "L") table = table_under("")
     tag = substr(table, 1, 1)
     if (tag == "!") return table
     if (!index("TR?", tag)) return "!f" @is_not(show(table), "a table")

@@ -46,6 +46,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
     list = substr(v, 1, 1) == "L" ? v : list_add("L", v)
     count = item_count(list)
     if (index(rules, "m") && has_mask(v)) return "!f" @masked_value(name)
+    if (index(rules, "y") && v ~ /^b/) return "!f" @bool_in_json(name)
     if (index(rules, "j") && count != 1) return "!f" @list_touches_text(name, count)
     if ((index(rules, "i") || (index(rules, "t") && !index(rules, "f"))) && v ~ /^L/ && show(v) == "") return "!f" @empty_in_path(name)
     if (index(rules, "l") && index(show(v), "\n")) return "!f" @lines_as_one_word(name)

@@ -1,0 +1,50 @@
+//! A handler of a failure may end the command with status 0. bash says whether it does.
+
+use std::process::Command;
+
+use crate::local_host::{Host, Way, quoted};
+use crate::support::program;
+
+const FRAMES: [&str; 10] = [
+    "fails || { HANDLER; }",
+    "if ! fails; then HANDLER; fi",
+    "if fails; then :; else HANDLER; fi",
+    "set +e; fails; if [ $? -ne 0 ]; then HANDLER; fi",
+    "die() { HANDLER; }; for n in 1 2; do fails || die; done",
+    "die() { HANDLER; }; main() { if ! fails; then die; fi; }; main",
+    "trap 'HANDLER' EXIT; fails",
+    "tidy() { HANDLER; }; trap tidy EXIT; fails",
+    "trap 'HANDLER' ERR; fails",
+    "tidy() { HANDLER; }; trap tidy ERR; fails",
+];
+
+const HANDLERS: [&str; 8] = [
+    "exit",
+    "exit $?",
+    "echo failed >&2; exit",
+    "echo failed; exit 1",
+    "rm -f lock; exit $?",
+    "rm -f lock; exit",
+    "rc=$?; echo failed; exit $rc",
+    "echo failed; rc=$?; exit $rc",
+];
+
+#[test]
+fn check_warns_of_exactly_the_handlers_that_hide_their_failure() {
+    let host = Host::new("bash", Way::Run);
+    let mut wrong = Vec::new();
+    for code in FRAMES
+        .map(|frame| HANDLERS.map(|it| frame.replace("HANDLER", it)))
+        .concat()
+    {
+        let code = format!("set -e; {code}");
+        let is_hidden = host.finish(Command::new("bash"), &["-c", &code]).status.success();
+        host.write("it.runbook", &format!("on a < run {} >", quoted(&code)));
+        let checked = host.finish(program(), &["check", "it.runbook"]);
+        let findings = String::from_utf8_lossy(&[checked.stdout, checked.stderr].concat()).into_owned();
+        if findings.contains("check::lost_status") != is_hidden {
+            wrong.push((code, is_hidden));
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
