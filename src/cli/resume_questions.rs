@@ -183,7 +183,7 @@ impl Confirmations<'_> {
                     reverted.cleanup
                 )));
             }
-            let (kind, text) = match reverted.filter(|it| it.is_likely) {
+            let (mut kind, mut text) = match reverted.filter(|it| it.is_likely) {
                 Some(reverted) => (
                     QuestionKind::Irreversible,
                     format!(
@@ -198,6 +198,12 @@ impl Confirmations<'_> {
                     ),
                 ),
             };
+            if let Some(backup) = interrupted.endangered_backup(block, plan, names) {
+                kind = QuestionKind::Irreversible;
+                text = format!(
+                    "the resume would overwrite `{backup}`; if that is a backup, move it away first. {text}"
+                );
+            }
             if !self.ask_as(kind, &format!("{}{number}", resume_names::REPEAT_UNDONE), &text)? {
                 return Ok(None);
             }

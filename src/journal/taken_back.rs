@@ -55,6 +55,18 @@ impl RunHistory {
         found
     }
 
+    /// The changes that were sent for a block, each with whether it has succeeded.
+    pub(crate) fn commands_in(&self, body: &StepPath) -> Vec<(&StepPath, &str, bool)> {
+        let rows = self
+            .rows()
+            .iter()
+            .filter(|row| row.may_have_changed() && row.path.is_in(body));
+        Vec::from_iter(rows.filter_map(|row| match &row.what {
+            What::Command(it) => Some((&row.path, it.command.as_str(), it.is_well == Some(true))),
+            _ => None,
+        }))
+    }
+
     /// The `undo` and `finally` blocks outside any node that the failure at the end of the run has brought about.
     pub(crate) fn last_cleanups(&self) -> Vec<StepPath> {
         // A parked run runs none, so its latest ones belong to a failure that was caught.

@@ -499,3 +499,68 @@ fn block_that_a_stored_value_refuses_can_start_over() {
         .ends(0);
     assert!(read(&place, "finished").is_some());
 }
+
+#[test]
+fn retry_checks_the_guards_of_its_step_again() {
+    let guards = [
+        r#"require ((probe "cat role") is "replica")"#,
+        r#"let role = probe "cat role"; require ($role is "replica")"#,
+        r#"if ((probe "cat role") is "primary") < fail "no" >"#,
+        r#"wait up to 5s until ((probe "cat role") is "replica")"#,
+    ];
+    let frames = [
+        "on a < GUARD; WORK >",
+        "on a < run \"true\"; GUARD; if yes < WORK > >",
+        "on b < GUARD >; on a < WORK >",
+    ];
+    let cases = [
+        ("replica", &["retry"][..], true),
+        ("primary", &["retry", "stop"], false),
+        ("primary", &["retry", "retry"], true),
+    ];
+    for runbook in frames
+        .map(|frame| guards.map(|it| frame.replace("GUARD", it)))
+        .concat()
+    {
+        for (role, answers, is_done) in cases {
+            let work = r#"run "test -e later && touch finished""#;
+            let place = after_failure("retry-guards", &runbook.replace("WORK", work));
+            let mut terminal = Terminal::start((200, 200), place.folder.path(), &["resume"], &[]);
+            for (count, answer) in answers.iter().enumerate() {
+                terminal.wait("a question", |it| it.screen().matches("stop]").count() > count);
+                place.write("role", role);
+                place.write("later", "");
+                terminal.press(&format!("{answer}\r"));
+            }
+            let (code, screen) = terminal.end();
+            assert_eq!(code == Some(0), is_done, "{runbook}\n{screen}");
+            assert_eq!(read(&place, "finished").is_some(), is_done, "{runbook}");
+        }
+    }
+}
+
+#[test]
+fn repeated_block_keeps_its_backup() {
+    let saves = [
+        ("cp app.conf kept", "kept", 8),
+        ("cd . && nice cp -a ./app.conf app.conf.1", "app.conf.1", 8),
+        ("sed -i.1 s/old/new/ app.conf", "app.conf.1", 8),
+        ("tar -cf kept app.conf", "kept", 8),
+        ("cat app.conf | sort > app.bak", "app.bak", 8),
+        ("test -e kept || cp app.conf kept", "kept", 0),
+        ("cp role kept", "kept", 0),
+    ];
+    for (save, file, code) in saves {
+        for cleanup in [r#"finally < note "over" >"#, r#"undo < run "rm -f flag" >"#] {
+            let runbook = format!(r#"on a < run "{save}"; {cleanup}; run "echo new > app.conf"; FAIL >"#);
+            let place = after_failure("kept-backup", &runbook);
+            let saved = read(&place, file).expect("the run has saved it");
+            place.run(&["resume", "--yes"]).ends(code);
+            assert_eq!(read(&place, file), Some(saved), "{runbook}");
+        }
+    }
+    let restored = r#"on a < run "cp app.conf kept"; undo < run "cp kept app.conf" >; run "echo new > app.conf"; FAIL >"#;
+    after_failure("kept-backup", restored)
+        .run(&["resume", "--yes"])
+        .ends(0);
+}
