@@ -5,7 +5,7 @@ use std::mem::discriminant;
 
 use super::Interrupted;
 use crate::plan::{Plan, Step, StepKind, StepNames, describe_step, identify_step, steps_within};
-use crate::shell::{find_backups, names_file};
+use crate::shell::{consumes_backup, find_backups};
 use crate::transport::StepPath;
 
 /// A `finally` that has run after the failure.
@@ -63,15 +63,24 @@ impl Interrupted {
     ) -> Option<String> {
         let commands = self.past().commands_in(body).into_iter();
         let (cleanups, work): (Vec<_>, Vec<_>) = commands.partition(|it| it.0.is_cleanup());
-        for (index, (path, command, has_succeeded)) in work.iter().enumerate() {
+        for (index, (path, command)) in work.iter().enumerate() {
             let step = locate(&plan.steps, &Vec::from_iter(path.parts()), names);
             let is_own = step.is_some_and(|(steps, at)| !plan.program.origin(steps[at].span).is_standard());
-            if !is_own || !has_succeeded || index + 1 == work.len() {
+            if !is_own {
                 continue;
             }
             let later = Vec::from_iter(work[index + 1..].iter().map(|it| it.1)).join("\n");
-            let mut backups = find_backups(command, &later).into_iter();
-            if let Some(backup) = backups.find(|file| !cleanups.iter().any(|it| names_file(it.1, file))) {
+            let mut backups = find_backups(command, &later)
+                .into_iter()
+                // An `if` around the step may look for the backup.
+                .filter(|file| {
+                    !path
+                        .parent()
+                        .parts()
+                        .any(|it| it.starts_with("if ") && it.contains(file))
+                });
+            if let Some(backup) = backups.find(|file| !cleanups.iter().any(|it| consumes_backup(it.1, file)))
+            {
                 return Some(backup);
             }
         }

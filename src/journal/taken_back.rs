@@ -55,14 +55,14 @@ impl RunHistory {
         found
     }
 
-    /// The changes that were sent for a block, each with whether it has succeeded.
-    pub(crate) fn commands_in(&self, body: &StepPath) -> Vec<(&StepPath, &str, bool)> {
+    /// The changes that were sent for a block.
+    pub(crate) fn commands_in(&self, body: &StepPath) -> Vec<(&StepPath, &str)> {
         let rows = self
             .rows()
             .iter()
             .filter(|row| row.may_have_changed() && row.path.is_in(body));
         Vec::from_iter(rows.filter_map(|row| match &row.what {
-            What::Command(it) => Some((&row.path, it.command.as_str(), it.is_well == Some(true))),
+            What::Command(it) => Some((&row.path, it.command.as_str())),
             _ => None,
         }))
     }

@@ -10,12 +10,27 @@ use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
 use crate::journal::{CaughtBy, EventKind, RunFailureKind};
 use crate::messages;
-use crate::plan::{PathParts, Step};
-use crate::syntax::{Expression, Test, Written, find_all};
+use crate::plan::{PathParts, Step, StepKind};
+use crate::syntax::{Expression, SimpleWord, Test, Written, find_all};
 use crate::value::{Truth, Value};
 
 const OTHER_STATUSES: &str =
     "`succeeds` takes only status 1 as a no; list others after the command, such as `no=[1 3]`";
+
+/// The guard that holds as long as a condition has this answer.
+fn as_guard(condition: &Written, answer: &Truth) -> Spanned<Test> {
+    let mut held = condition.clone();
+    if *answer == Truth::No {
+        if matches!(
+            held.node,
+            Expression::And(..) | Expression::Or(..) | Expression::Compare { .. }
+        ) {
+            held.node = Expression::Group(held.clone());
+        }
+        held.node = Expression::Not(held.clone());
+    }
+    Spanned::new(Test::Condition(held), condition.span)
+}
 
 impl Executor<'_> {
     pub(super) async fn name_value(
@@ -138,18 +153,17 @@ impl Executor<'_> {
                 };
                 RepeatedBlock(self).compare_branch(context, taken, other).await?;
                 // A resume checks `if … < fail … >` again, as it does a `require`.
-                if fails(other) && !fails(taken) && !self.plan.program.origin(context.span).is_standard() {
-                    let mut held = condition.clone();
-                    if truth == Truth::No {
-                        if matches!(
-                            held.node,
-                            Expression::And(..) | Expression::Or(..) | Expression::Compare { .. }
-                        ) {
-                            held.node = Expression::Group(held.clone());
-                        }
-                        held.node = Expression::Not(held.clone());
-                    }
-                    self.remember_guard(context, &Spanned::new(Test::Condition(held), condition.span));
+                let is_own = !self.plan.program.origin(context.span).is_standard();
+                let skips = |it: &Step| matches!(it.kind, StepKind::Simple(SimpleWord::Skip, _));
+                if is_own && fails(other) && !fails(taken) {
+                    self.remember_guard(context, &as_guard(condition, &truth));
+                } else if is_own
+                    && self.options.asks_on_failure
+                    && (taken.iter().any(Step::acts) || other.iter().any(skips))
+                {
+                    self.resume
+                        .recent_guards
+                        .add(context, &as_guard(condition, &truth));
                 }
                 self.sequence(context.clone(), taken, cleanups).await
             }

@@ -298,7 +298,9 @@ impl Executor<'_> {
                 }
             };
             if self.options.asks_on_failure {
-                self.resume.recent_guards.pass(context, step);
+                self.resume
+                    .recent_guards
+                    .pass(context, step, self.plan.program.origin(step.span));
             }
             if self.resume.failures_in(path).next().is_some() {
                 Box::pin(self.end_failed_step(context, step)).await?;

@@ -227,22 +227,23 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// Describes the guards of a failed step, and those that open its block, that no longer hold.
+    /// Describes the guards of a failed step, and the opening guards, that no longer hold.
     pub(in crate::run) async fn find_lapsed_guards(&self, context: &ExecutionContext) -> Vec<String> {
         if context.is_hook || context.is_cleanup {
             return Vec::new();
         }
         let mut guards = self.resume.recent_guards.before(context);
         let opening = Rc::clone(&self.state.borrow().opening_guards);
-        let is_own = |it: &&OpeningGuard| it.body().is_some() && it.covers(&context.path);
-        for guard in opening.iter().filter(is_own) {
+        for guard in opening.iter().filter(|it| it.covers(&context.path)) {
             if !guards.iter().any(|it| it.context.path == guard.context.path) {
                 guards.push(guard.clone());
             }
         }
         let mut lapsed = Vec::new();
         for (guard, _, measured) in self.measure_each(guards.iter()).await {
-            if !measured.verdict.holds() && self.explain_by_own_service(&guard, &measured).is_none() {
+            let is_excused = self.explain_by_own_service(&guard, &measured).is_some()
+                || (!guard.is_after_changes && self.explain_by_progress(context, &measured).is_some());
+            if !measured.verdict.holds() && !is_excused {
                 let node = guard.context.node().map(|it| format!(" on {it}"));
                 lapsed.push(format!(
                     "`{}`{}",
@@ -283,6 +284,8 @@ impl Executor<'_> {
         let is_of_the_work = |it: &OpeningGuard| it.body().is_some() || !self.definitions_of(it).is_empty();
         let is_wanted = |guard: &OpeningGuard| {
             !guard.is_after_changes
+                // Anything may have happened while the question about the failure waited.
+                && !(self.decided.get().is_some() && is_of_the_work(guard))
                 && (!guard.is_replayed || comparison.has_measured_guards.get())
                 && (is_own || (!is_silent && is_of_the_work(guard)))
         };

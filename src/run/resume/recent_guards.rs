@@ -3,10 +3,11 @@
 use std::cell::RefCell;
 
 use super::state_comparison::OpeningGuard;
+use crate::check::Origin;
 use crate::diagnostic::Spanned;
 use crate::plan::{Step, StepKind};
 use crate::run::execution_context::ExecutionContext;
-use crate::syntax::Test;
+use crate::syntax::{CommandCall, CompareOperator, Expression, Test};
 
 #[derive(Default)]
 pub(in crate::run) struct RecentGuards(RefCell<Vec<OpeningGuard>>);
@@ -28,10 +29,13 @@ impl RecentGuards {
     }
 
     /// Notes a step that has succeeded. The guards before a change have done their job.
-    pub fn pass(&self, context: &mut ExecutionContext, step: &Step) {
+    pub fn pass(&self, context: &mut ExecutionContext, step: &Step, origin: Origin) {
         let is_leaf = step.kind.bodies().iter().all(|it| it.is_empty());
         match &step.kind {
             StepKind::Wait { test, .. } if is_leaf => self.add(context, test),
+            StepKind::Command(call) if !call.acts && !origin.is_standard() && !call.has_local_file() => {
+                self.add(context, &as_guard(call))
+            }
             StepKind::Confirm { .. } | StepKind::Undo(..) | StepKind::Finally(_) => {}
             _ if step.acts() && is_leaf && !context.is_hook => {
                 context.recent_value = None;
@@ -45,4 +49,18 @@ impl RecentGuards {
         let guards = self.0.borrow();
         Vec::from_iter(guards.iter().filter(|it| it.covers(&context.path)).cloned())
     }
+}
+
+/// The guard that holds whenever a probe succeeds. Unlike `succeeds`, it keeps the probe's `expect=` and `ok=`.
+fn as_guard(call: &CommandCall) -> Spanned<Test> {
+    let at = call.command.span;
+    let written = |expression| Box::new(Spanned::new(expression, at));
+    let condition = Expression::Compare {
+        left: written(Expression::Group(written(Expression::Command(Box::new(
+            call.clone(),
+        ))))),
+        operator: Spanned::new(CompareOperator::Matches, at),
+        right: written(Expression::Regex("^".to_owned())),
+    };
+    Spanned::new(Test::Condition(written(condition)), at)
 }

@@ -507,6 +507,8 @@ fn retry_checks_the_guards_of_its_step_again() {
         r#"let role = probe "cat role"; require ($role is "replica")"#,
         r#"if ((probe "cat role") is "primary") < fail "no" >"#,
         r#"wait up to 5s until ((probe "cat role") is "replica")"#,
+        r#"if ((probe "cat role") is "primary") < skip "no" >"#,
+        r#"probe "grep -q replica role""#,
     ];
     let frames = [
         "on a < GUARD; WORK >",
@@ -548,6 +550,10 @@ fn repeated_block_keeps_its_backup() {
         ("tar -cf kept app.conf", "kept", 8),
         ("cat app.conf | sort > app.bak", "app.bak", 8),
         ("test -e kept || cp app.conf kept", "kept", 0),
+        ("test -f app.conf && cp app.conf{,.1} -p", "app.conf.1", 8),
+        ("dd if=app.conf of=app.conf-1", "app.conf-1", 8),
+        ("cp -b role app.conf", "app.conf~", 8),
+        ("mkdir -p d && cp -t d app.conf", "d/app.conf", 8),
         ("cp role kept", "kept", 0),
     ];
     for (save, file, code) in saves {
@@ -563,4 +569,21 @@ fn repeated_block_keeps_its_backup() {
     after_failure("kept-backup", restored)
         .run(&["resume", "--yes"])
         .ends(0);
+}
+
+#[test]
+fn guard_that_fails_during_a_question_is_not_blamed_on_the_run() {
+    for runbook in GUARDED {
+        let place = after_failure(
+            "late-guards",
+            &runbook.replace("WORK", r#"run "test -e later"; FINISH"#),
+        );
+        let mut terminal = Terminal::start((200, 200), place.folder.path(), &["resume"], &[]);
+        terminal.wait("a question", |it| it.screen().contains("stop]"));
+        place.write("role", "primary");
+        place.write("later", "");
+        terminal.press("stop\r");
+        terminal.end();
+        place.run(&["resume", "--yes"]).ends(9);
+    }
 }
