@@ -341,9 +341,12 @@ impl Conversation {
         self.remember(line);
         // One space only keeps a line out of the history.
         if self.rejected_at.is_some_and(|it| indentation(line) > it + 1) {
-            return say!("not run: this line is indented below a statement with an error");
+            return say!("not run: this line is indented below a statement that did not run");
         }
-        self.rejected_at = None;
+        // What is indented below `:plan` was not meant to run either.
+        if !text.starts_with('#') {
+            self.rejected_at = text.starts_with(":plan").then(|| indentation(line));
+        }
         self.known().suggestion = None;
         let mut letters = text.chars();
         let first = letters.next();

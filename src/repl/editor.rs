@@ -139,8 +139,12 @@ impl LineEditor {
                 Read::Line(line) => text.push_str(&line),
                 other => break other,
             }
-            let is_open = |advice: &Advice| continues(&text, &advice.knowledge().vocabulary);
-            if is_for_prompt(&text) || !self.lines.helper().is_some_and(is_open) {
+            let is_continued = |advice: &Advice| continues(&text, &advice.knowledge().vocabulary);
+            let goes_on = match text.trim_start().split_once(' ') {
+                Some((":plan" | ":expand", statement)) => is_open(statement),
+                _ => !is_for_prompt(&text) && self.lines.helper().is_some_and(is_continued),
+            };
+            if !goes_on {
                 break Read::Line(text);
             }
             text.push('\n');

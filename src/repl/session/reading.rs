@@ -12,7 +12,7 @@ pub fn is_unfinished(text: &str) -> bool {
 pub(in crate::repl) fn is_open(text: &str) -> bool {
     let mut problems = Problems::new();
     parse_script(text, 0, &mut problems);
-    let expects_more = text.contains('\n') || !text.trim_end().ends_with('>');
+    let expects_more = text.contains('\n') || !text.trim_end().ends_with(['>', ')']);
     problems.is_incomplete()
         || (problems.has_incomplete() && expects_more)
         || (problems.has_errors() && has_open_script(text))
