@@ -214,6 +214,10 @@ pub(super) fn misread_value(
 
 /// Whether a `printf` puts an argument into JSON without quotes.
 pub(super) fn prints_json(command: &str) -> bool {
-    static BARE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r#"": *%s *[,}]"#).expect("it is tested"));
-    BARE.is_match(command) && !command.contains("yes")
+    static BARE: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#"": *%s(\s|\\n)*[,}]"#).expect("it is tested"));
+    BARE.is_match(command)
+        && !command
+            .split(|it: char| !it.is_alphanumeric())
+            .any(|it| it == "yes")
 }

@@ -339,8 +339,7 @@ pub(super) fn begins_next_record(before: &str) -> bool {
         return false;
     };
     let line = above.rsplit('\n').next().unwrap_or_default();
-    let indentation = line.len() - line.trim_start_matches([' ', '\t']).len();
-    before.len() - unindented.len() <= indentation && !line.trim_end().ends_with(',')
+    line.starts_with(&before[unindented.len()..]) && !line.trim_end().ends_with(',')
 }
 
 /// The `5000` of `registry:5000/app`.

@@ -240,13 +240,7 @@ impl ArithmeticChecks<'_, '_> {
         if NOUNSET.is_match(self.text) {
             for value in &mut values {
                 let name = value.trim_start_matches("\"${").trim_end_matches("-0}\"");
-                let mut uses = self.text.split(name).skip(1);
-                let is_assigned = uses.any(|it| it.trim_start_matches([' ', '+', '-']).starts_with('='));
-                let unset = if is_assigned || self.text.contains("set +u") {
-                    ""
-                } else {
-                    name
-                };
+                let unset = if may_be_unset(self.text, name) { "" } else { name };
                 *value = format!("\"${{{name}-{unset}}}\"");
             }
         }
@@ -306,6 +300,16 @@ impl ArithmeticChecks<'_, '_> {
         }
         [empty, octal, other].map(Reaction::word).join(" ")
     }
+}
+
+/// Whether a text assigns a variable, or may read it without `set -u`.
+fn may_be_unset(text: &str, name: &str) -> bool {
+    static ASSIGNED: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"(\w+) *[-+|^]?=([^=]|$)|\+\w*u\b|\+o nounset|['"(]set -"#).expect("it is tested")
+    });
+    ASSIGNED
+        .captures_iter(text)
+        .any(|it| it.get(1).is_none_or(|it| it.as_str() == name))
 }
 
 fn try_first(code: &str) -> String {

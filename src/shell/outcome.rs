@@ -345,7 +345,10 @@ pub(super) fn looks_for_program(statement: &Stmt, source: &str) -> bool {
 pub(super) fn tests_for_program(statement: &Stmt, source: &str) -> bool {
     let all = substitutions(statement);
     let mut inner = all.iter().flat_map(|(_, it)| it.body.iter());
-    !all.is_empty() && is_test(statement, source) && inner.all(|it| looks_for_program(it, source))
+    !all.is_empty()
+        && all.iter().all(|(_, it)| !it.is_bare || is_bash_test(statement))
+        && is_test(statement, source)
+        && inner.all(|it| looks_for_program(it, source))
 }
 
 /// Whether the first thing that a statement does is to look at the status before it.

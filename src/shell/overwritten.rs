@@ -2,7 +2,7 @@
 
 use shuck_ast::{BinaryOp, BuiltinCommand, Command, CompoundCommand, Stmt, StmtSeq};
 
-use super::outcome::{is_test, may_fail, names_status, reads_status};
+use super::outcome::{is_bash_test, is_test, may_fail, names_status, reads_status};
 use super::read::parse_strictly;
 use super::tree::{all_statements, children, is_pipe, program_name, written_arguments};
 
@@ -37,7 +37,12 @@ pub(super) fn find_overwritten_status(body: &StmtSeq, text: &str) -> Option<usiz
         functions: &functions,
         depth: 0,
     };
-    search.block(&Vec::from_iter(body.iter()), Occasion::Usual)
+    // At the very end, `exit` changes nothing.
+    let is_end = |it: &&Stmt| matches!(&it.command, Command::Builtin(BuiltinCommand::Exit(exit)) if exit.code.is_none());
+    search.block(
+        &Vec::from_iter(body.iter().take_while(|it| !is_end(it))),
+        Occasion::Usual,
+    )
 }
 
 #[derive(Clone, Copy)]
@@ -81,6 +86,12 @@ impl Search<'_> {
             .unwrap_or_default();
         let follows_message = ["echo", "printf", "logger"].contains(&name.as_str())
             && before.is_some_and(|it| name == "logger" || !may_fail(it, self.text));
+        let follows_message = follows_message
+            || self.functions.iter().any(|(known, body)| {
+                let last = children(body).pop().and_then(|it| program_name(it, self.whole));
+                *known == name && matches!(last.as_deref(), Some("echo" | "printf" | "logger"))
+            })
+            || (occasion != Occasion::Usual && ["rm", "kill", "local", "set"].contains(&name.as_str()));
         let is_gone = match before {
             None => occasion == Occasion::TestedFailure,
             Some(_) => follows_message,
@@ -102,7 +113,7 @@ impl Search<'_> {
         match code.as_ref().map(|it| it.span.slice(self.text).trim_matches('"')) {
             _ if is_trap && !is_exit => false,
             Some("0") => is_trap && !before.is_some_and(|it| it.span.slice(self.text).contains("exit")),
-            Some("$?") => is_gone || follows_cleanup,
+            Some("$?" | "${?}") => is_gone || follows_cleanup,
             Some(_) => false,
             None if occasion == Occasion::ExitTrap => false,
             // A function prints its result and returns.
@@ -116,7 +127,9 @@ impl Search<'_> {
             let written = test.span.slice(self.text);
             let finds_failure =
                 names_status(written) && ["-ne", "!=", "-gt"].iter().any(|it| written.contains(it));
-            if finds_failure || test.negated {
+            let is_question =
+                is_bash_test(test) || matches!(program_name(test, self.text).as_deref(), Some("[" | "test"));
+            if finds_failure || (test.negated && !is_question) {
                 Occasion::TestedFailure
             } else {
                 Occasion::Usual
@@ -133,6 +146,8 @@ impl Search<'_> {
                 let right = match list.op {
                     BinaryOp::Or if is_plain(&list.left) => Occasion::Failure,
                     BinaryOp::Or => Occasion::Usual,
+                    // `|| { echo failed && exit; }`
+                    _ if occasion != Occasion::Usual && is_plain(&list.left) => Occasion::TestedFailure,
                     _ => after_yes(&list.left),
                 };
                 self.inside(&list.left, Occasion::Usual)

@@ -18,7 +18,10 @@ const FRAMES: [&str; 10] = [
     "tidy() { HANDLER; }; trap tidy ERR; fails",
 ];
 
-const HANDLERS: [&str; 8] = [
+const HANDLERS: [&str; 11] = [
+    "echo failed && exit",
+    "rm -f lock; rc=$?; exit $rc",
+    "echo failed; exit ${?}",
     "exit",
     "exit $?",
     "echo failed >&2; exit",

@@ -118,7 +118,13 @@ fn word_for_a_number_chooses_no_branch() {
 #[test]
 fn misspelled_variable_under_set_u_stops() {
     let host = Host::new("dash", Way::Run);
-    for (name, succeeds) in [("DAYS", true), ("DAY", false), ("count += 1", true)] {
+    for (name, succeeds) in [
+        ("DAYS", true),
+        ("DAY", false),
+        ("AYS", false),
+        ("DAY == 0", false),
+        ("count += 1", true),
+    ] {
         host.write(
             "it.runbook",
             &format!("on a < run 'set -eu; DAYS=7; save $(({name} * 24))' >"),

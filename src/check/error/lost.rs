@@ -263,7 +263,7 @@ impl ShellWarning {
             ),
             LossKind::Overwritten => (
                 "this has status 0 even after a failure, because a later command or a `!` has replaced the status",
-                "name the status, as in `exit 1`, or save it first: `COMMAND || { rc=\\$?; …; exit \\$rc; }`",
+                "write `exit 1` or `exit 0`, or save the status first: `COMMAND || { rc=\\$?; …; exit \\$rc; }`",
             ),
             LossKind::Trap => (
                 "the shell ignores a failure in this trap",

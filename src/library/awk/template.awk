@@ -178,7 +178,7 @@ function begins_next_record(at,    end, start) {
     for (end = at; letters_before(end, 1) ~ /[ \t]/; end--);
     if (letters_before(end, 1) != "\n") return 0
     for (start = end - 1; start > 1 && letters_before(start, 1) != "\n"; start--);
-    return at - end <= run_end(start, "[ \t]") - start && substr(match_text, start, end - start) !~ /,[[:space:]]*$/
+    return substr(match_text, start, at - end) == substr(match_text, end, at - end) && substr(match_text, start, end - start) !~ /,[[:space:]]*$/
 }
 
 # The value of a matched field, converted to its type.

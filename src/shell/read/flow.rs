@@ -11,7 +11,8 @@ use crate::shell::tree::{runs_computed_code, with_inner};
 use crate::shell::{Word, is_mark};
 
 /// Programs for which `ssh` is a service, a package or a pattern.
-const TAKES_NAMES: &str = "apt apt-get apt-mark dnf dpkg grep journalctl service systemctl ufw which yum";
+const TAKES_NAMES: &str =
+    "apt apt-get apt-mark dnf dpkg find grep journalctl logger service systemctl ufw which yum";
 
 /// `incoming` has the values in the command's input.
 pub(super) fn follow_values(reader: &mut Reader<'_>, words: &[Word], incoming: Option<&str>) {
@@ -107,7 +108,7 @@ pub(super) fn hidden_programs(words: &[Word], wrappers: &[String]) -> Vec<String
     // For an unknown program, `ssh` may be a service or a package, so its values only draw a warning.
     let start = words
         .iter()
-        .position(|it| ["ssh", "su"].contains(&own_name(&it[0])));
+        .position(|it| ["ssh", "su", "runuser"].contains(&own_name(&it[0])) && !it[0].contains("etc/"));
     let Some(start) = start.filter(|_| !TAKES_NAMES.split(' ').any(|it| it == own_name(name))) else {
         return Vec::new();
     };
