@@ -8,7 +8,7 @@ use super::error::misleading::Misreading;
 use crate::shell::{
     CommandText, expands_unset, has_doubtful_echo, has_escape, has_open_document, has_unawaited_output,
     kills_checked_pipe, may_evaluate_braces, may_read_check, may_skip_errexit, needs_bash, pipes_into_job,
-    redirects_timed_errors,
+    redirects_timed_errors, rolls_back,
 };
 use crate::value::{Echo, Placement, Type, names_several};
 
@@ -72,6 +72,10 @@ static SEVERAL_PROCESSES: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
+/// `mkdir new && cd new`
+static FINAL_CD: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"\S\s*(&&|;|\n)\s*cd [^\s;&|)']+\s*$").expect("it is tested"));
+
 /// `{1..VALUE}`
 static BRACED_RANGE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\{(\p{Co}\.\.[\w\p{Co}]+|\w+\.\.\p{Co})\}").expect("it is tested"));
@@ -92,6 +96,12 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
     }
     if may_skip_errexit(text) {
         return Some(Misreading::ConditionalErrexit);
+    }
+    if rolls_back(command) {
+        return Some(Misreading::RollbackInShell);
+    }
+    if !is_probe && FINAL_CD.is_match(text) && text.matches("cd ").count() == 1 {
+        return Some(Misreading::FinalCd);
     }
     if pipes_into_job(text) {
         return Some(Misreading::InputInBackground);

@@ -172,7 +172,8 @@ impl Checker<'_, '_> {
             .iter()
             .any(|it| matches!(it, Pipeline { .. } | Quantified { .. }));
         let has_command = parts.iter().any(|it| matches!(it, Command(_) | Succeeds(_)));
-        if *items != Type::Nodes && (is_nested || !has_command) {
+        let is_text = matches!(condition.node, Expression::Text(_));
+        if *items != Type::Nodes && !is_text && (is_nested || !has_command) {
             return;
         }
         let asks = has_command

@@ -51,7 +51,7 @@ pub(crate) use acting::{find_change, find_unseen_statements, operands};
 pub(crate) use background::{
     has_unawaited_output, kills_checked_pipe, pipes_into_job, reads_input_in_background,
 };
-pub(crate) use backups::{consumes_backup, find_backups};
+pub(crate) use backups::{consumes_backup, find_backups, rolls_back};
 pub(crate) use bash::{BASH_TEXT, may_evaluate_braces, needs_bash, redirects_timed_errors};
 pub(crate) use behind::{SSH_VALUED, WrappedCommand, behind, own_name};
 pub(crate) use clients::{ClientRule, names_client};

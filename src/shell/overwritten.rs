@@ -24,6 +24,13 @@ const DEEPEST_CALL: usize = 2;
 
 /// The offset of the statement that reads the wrong status.
 pub(super) fn find_overwritten_status(body: &StmtSeq, text: &str) -> Option<usize> {
+    // Each step has a shell of its own.
+    if body
+        .first()
+        .is_some_and(|it| reads_status(it, text) && !it.span.slice(text).contains(['\'', '\\', '(', '`']))
+    {
+        return Some(0);
+    }
     let mut functions = Vec::new();
     for (statement, _) in all_statements(body) {
         if let Command::Function(function) = &statement.command {

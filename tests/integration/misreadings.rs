@@ -5265,6 +5265,18 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"on a < run "verify || { cp f.bak f; exit 1; }" >"#,
+        r#"on a < run "cp f f.bak && edit f || { cp f.bak f; exit 1; }" >"#,
+    ),
+    (
+        r#"on a < run "mkdir x && cd x"; run "make" >"#,
+        r#"on a < run "mkdir x && cd x && make && cd .." >"#,
+    ),
+    (
+        r#"on a < let t = on web < probe "id" >; show ($t | each "server $node") >"#,
+        r#"on a < show (web | each "$node to $it") >"#,
+    ),
+    (
         r#"on a < run 'set -e; dump | { cat >o & wait $!; }' >"#,
         r#"on a < run 'set -e; dump | { exec 3<&0; cat >o <&3 & wait $!; }' >"#,
     ),

@@ -262,7 +262,7 @@ impl ShellWarning {
                 "remove `2>` or `-s`; if the file may be missing, begin with `test ! -e FILE ||`",
             ),
             LossKind::Overwritten => (
-                "this has status 0 even after a failure, because a later command or a `!` has replaced the status",
+                "the status here is 0 even after a failure: a later command, a `!` or a new step has replaced it",
                 "write `exit 1` or `exit 0`, or save the status first: `COMMAND || { rc=\\$?; …; exit \\$rc; }`",
             ),
             LossKind::Trap => (

@@ -80,6 +80,8 @@ pub(in crate::check) enum Misreading {
     RepeatedClause,
     GluedLine,
     LostIndentation,
+    RollbackInShell,
+    FinalCd,
     EarlyValue,
     EmptyInJoinedPath,
     VanishingList,

@@ -318,6 +318,14 @@ impl Misreading {
                 "in single quotes, `$` stays a part of this file's name",
                 "use double quotes, and write `\\$` for the sign itself",
             ),
+            Self::RollbackInShell => (
+                "this command reverts an earlier step when it fails, and a resume would still count that step as done",
+                "move the rollback into an `undo`",
+            ),
+            Self::FinalCd => (
+                "this `cd` ends with its command, and the next step starts in the usual folder",
+                "put `cd … &&` before each command that needs it",
+            ),
             Self::LostIndentation => (
                 "the lines after the first lose their common indentation",
                 "begin the text on the line after its quote",
