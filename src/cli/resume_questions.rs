@@ -99,7 +99,7 @@ impl Confirmations<'_> {
             return Ok(true);
         };
         let text = format!(
-            "`{step}` has run with a different input or file, and the resume would not run it again. To have it run, change its command too, for example by adding a comment. Count it as done?"
+            "`{step}` has run with different input or arguments, and the resume would not run it again. Do that by hand, or add a comment to its command so that it counts as new. Count it as done?"
         );
         self.ask_as(QuestionKind::Irreversible, resume_names::COUNT_AS_DONE, &text)
     }
@@ -217,9 +217,16 @@ impl Confirmations<'_> {
         for reverted in interrupted.reverted_steps(plan, names) {
             let steps = Vec::from_iter(reverted.set_up.iter().map(|(_, words)| words.as_str())).join("; ");
             let (kind, then) = match (&reverted.doubted, steps.is_empty()) {
-                (Some(step), _) => (
+                (Some(step), repeats_nothing) => {
+                    let question = if repeats_nothing { "Continue?".to_owned() } else { format!("Repeat `{steps}` and continue?") };
+                    (
+                        QuestionKind::Irreversible,
+                        format!("this may have reverted `{step}`, which the resume does not repeat, so do that by hand if the rest needs it. {question}"),
+                    )
+                }
+                (None, false) if reverted.has_other_work => (
                     QuestionKind::Irreversible,
-                    format!("this may have reverted `{step}`, which the resume does not repeat, so do that by hand if the rest needs it. Continue?"),
+                    format!("this seems to revert only a part of `{steps}`. Repeat all of that and continue?"),
                 ),
                 (None, true) => (
                     QuestionKind::Confirm,
@@ -233,6 +240,11 @@ impl Confirmations<'_> {
                 &format!("the runbook's `finally` block ran `{}`; {then}", reverted.finally),
             )? {
                 return Ok(None);
+            }
+            if self.answers.yes && !self.is_dry_run && !steps.is_empty() {
+                say(&neutralise_text(&format!(
+                    "warning: `{steps}` runs again, because the runbook's `finally` has run\n"
+                )));
             }
             to_repeat.extend(reverted.set_up.into_iter().map(|(path, _)| path));
         }

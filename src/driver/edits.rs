@@ -117,16 +117,20 @@ impl Interrupted {
     }
 
     /// A finished command that has a different input or file now. Hosts that have finished the failed block keep theirs.
-    pub(crate) fn find_redirected(&self, names: &StepNames, to_repeat: &[StepPath]) -> Option<&StepPath> {
+    pub(crate) fn find_redirected(&self, names: &StepNames, to_repeat: &[StepPath]) -> Option<String> {
         let past = self.past();
         let is_left_as_it_is = |path: &StepPath| {
             path.bodies()
                 .any(|body| past.has_ended_well(&body) && past.is_unfinished(&body.parent()))
         };
-        past.kept_steps().find(|path| {
-            names.redirected.iter().any(|it| lies_in(path, it))
-                && !to_repeat.iter().any(|it| path.is_in(it))
-                && !is_left_as_it_is(path)
+        let mut kept = past
+            .kept_steps()
+            .filter(|path| !to_repeat.iter().any(|it| path.is_in(it)));
+        kept.find_map(|path| {
+            let step = names.redirected.iter().find(|it| lies_in(path, it))?;
+            // A replaced step runs, unless its host has finished the block.
+            let runs = names.removed.contains(step) && !past.is_on_finished_host(path);
+            step.last().filter(|_| !runs && !is_left_as_it_is(path)).cloned()
         })
     }
 

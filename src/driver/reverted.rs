@@ -13,8 +13,10 @@ pub(crate) struct Reverted {
     pub finally: String,
     /// The steps that it belongs to, with their words.
     pub set_up: Vec<(StepPath, String)>,
-    /// If it has none: a step further up that works on the same hosts.
+    /// A finished step that it may have reverted, and that is not among those.
     pub doubted: Option<String>,
+    /// Whether those steps also do work that it does not seem to revert.
+    pub has_other_work: bool,
 }
 
 /// A cleanup that has run, and the finished step of an earlier block that it may have reverted.
@@ -26,6 +28,13 @@ pub(crate) struct RevertedOutside {
 
 impl Interrupted {
     pub(crate) fn reverted_steps(&self, plan: &Plan, names: &StepNames) -> Vec<Reverted> {
+        let mut seen = HashSet::new();
+        let changes = self.past().changes().map(|(path, _)| path);
+        let changes = changes.filter(|path| {
+            !self.reverted.is_empty() && !path.is_cleanup() && seen.insert(path.without_nodes())
+        });
+        let located = changes.filter_map(|path| locate(&plan.steps, &Vec::from_iter(path.parts()), names));
+        let finished = Vec::from_iter(located.flat_map(|(steps, at)| own_commands(plan, &steps[at])));
         let found = self.reverted.iter().filter_map(|path| {
             let (steps, index) = locate(&plan.steps, &Vec::from_iter(path.parts()), names)?;
             let paths: Vec<StepPath> = names
@@ -37,18 +46,50 @@ impl Interrupted {
                 !self.past().is_unfinished(&paths[*at])
                     && self.past().changes().any(|(it, _)| it.is_in(&paths[*at]))
             };
-            let set_up = find_set_up(steps, index).into_iter().filter(is_done);
-            let doubted = (0..index)
+            let commands = |at: usize| own_commands(plan, &steps[at]);
+            let cleanups = commands(index);
+            let is_alike = |command: &String| cleanups.iter().any(|it| likeness(it, command) > 0);
+            let is_unlike = |at: &usize| !commands(*at).is_empty() && !commands(*at).iter().any(is_alike);
+            let (above, below) = find_set_up(steps, index);
+            let mut set_up = if above.is_empty() {
+                Vec::from_iter(below)
+            } else {
+                above
+            };
+            // The place of a step only suggests that it is the set-up. If its words disagree, a person decides.
+            let is_explained = cleanups
+                .iter()
+                .all(|cleanup| finished.iter().any(|it| likeness(cleanup, it) > 0));
+            let mut dropped = None;
+            if is_explained && !cleanups.is_empty() {
+                dropped = set_up.extract_if(.., |at| is_unlike(at)).filter(is_done).last();
+                if set_up.is_empty() {
+                    set_up.extend(below.filter(|at| !is_unlike(at)));
+                }
+            }
+            set_up.retain(is_done);
+            let repeated = Vec::from_iter(set_up.iter().flat_map(|at| commands(*at)));
+            let is_opaque = repeated.is_empty() && !set_up.is_empty();
+            let missed = cleanups
+                .iter()
+                .find_map(|it| find_missed(it, &repeated, &finished));
+            let distant = (0..index)
                 .rev()
                 .filter(is_done)
                 .find(|at| may_be_set_up(&steps[*at], &steps[index]) && !is_cleanup(&steps[*at]))
-                .filter(|_| set_up.clone().next().is_none());
+                .filter(|_| set_up.is_empty());
             Some(Reverted {
-                doubted: doubted.map(|at| describe_changes(&steps[at])),
+                doubted: missed
+                    .filter(|_| !is_opaque)
+                    .cloned()
+                    .or(dropped.or(distant).map(|at| describe_changes(&steps[at]))),
+                has_other_work: repeated.len() > cleanups.len() && !repeated.iter().all(is_alike),
                 finally: describe_changes(&steps[index]),
-                set_up: set_up
-                    .map(|at| (paths[at].clone(), describe_changes(&steps[at])))
-                    .collect(),
+                set_up: Vec::from_iter(
+                    set_up
+                        .iter()
+                        .map(|at| (paths[*at].clone(), describe_changes(&steps[*at]))),
+                ),
             })
         });
         found.collect()
@@ -101,17 +142,29 @@ impl Interrupted {
             let (steps, index) = locate(&plan.steps, &Vec::from_iter(path.parts()), names)?;
             Some(&steps[index])
         };
-        let is_own_command = |step: &&Step| {
-            matches!(step.kind, StepKind::Command(_))
-                && step.acts()
-                && !plan.program.origin(step.span).is_standard()
-        };
+        let is_own_command = |step: &&Step| is_own_command(plan, step);
         let changes = Vec::from_iter(self.past().changes());
         let cleanups = changes
             .iter()
             .filter(|(path, _)| path.is_in(body) && path.is_cleanup());
         let work = changes_without_cleanups(std::slice::from_ref(find(&body.parent())?));
         let work = Vec::from_iter(work.iter().map(|step| describe_step(&step.kind)));
+        // An `undo` may revert the hosts that have finished, too.
+        for (path, node) in cleanups.clone() {
+            let Some(node) = node.filter(|it| self.past().has_ended_well(&body.parent().on(it))) else {
+                continue;
+            };
+            let is_delegated = changes
+                .iter()
+                .any(|(it, at)| it.is_in(body) && !it.is_cleanup() && *at == Some(node));
+            if !is_delegated {
+                return Some(RevertedOutside {
+                    cleanup: describe_step(&find(path)?.kind),
+                    step: format!("on {node} < {} >", work.first()?),
+                    is_likely: true,
+                });
+            }
+        }
         let is_earlier = |path: &StepPath| !path.is_in(&body.parent()) && !path.is_cleanup();
         let mut seen = HashSet::new();
         let earlier = changes.iter().map(|(path, _)| *path);
@@ -170,12 +223,6 @@ fn changes_without_cleanups(steps: &[Step]) -> Vec<&Step> {
 
 /// How many of their words two commands share, in percent. Options do not count, and the same program or node is not enough.
 fn likeness(one: &str, other: &str) -> usize {
-    let words_of = |text| -> Vec<&str> {
-        let words = str::split(text, |it: char| it.is_whitespace() || "\"'<>|&;=".contains(it));
-        // The first word is `run`.
-        let words = words.skip(1).map(|word| word.trim_end_matches(['/', '*']));
-        Vec::from_iter(words.filter(|word| !word.is_empty() && !word.starts_with('-')))
-    };
     let (one, other) = (words_of(one), words_of(other));
     let is_telling = |word: &&str| *word != "$node" || one.first() == other.first();
     if !one
@@ -238,8 +285,8 @@ fn may_be_set_up(step: &Step, finally: &Step) -> bool {
     steps_within(std::slice::from_ref(step)).all(is_plain) && !targets(step).is_disjoint(&targets(finally))
 }
 
-/// Such changes directly before a `finally`, or else the one after it.
-fn find_set_up(steps: &[Step], finally: usize) -> Vec<usize> {
+/// Such changes directly before a `finally`, and the one after it.
+fn find_set_up(steps: &[Step], finally: usize) -> (Vec<usize>, Option<usize>) {
     // Later steps rely on a value, so it is made again only if the `finally` uses it.
     let cleanup = describe_changes(&steps[finally]).replace("${", "$");
     let belongs = |at: &usize| match &steps[*at].kind {
@@ -254,15 +301,48 @@ fn find_set_up(steps: &[Step], finally: usize) -> Vec<usize> {
         .take_while(|at| !is_cleanup(at) && belongs(at))
         .collect();
     before.reverse();
-    match before.is_empty() {
-        true => (finally + 1..steps.len())
-            .filter(changes)
-            .find(|at| !is_cleanup(at))
-            .filter(belongs)
-            .into_iter()
-            .collect(),
-        false => before,
-    }
+    let after = (finally + 1..steps.len())
+        .filter(changes)
+        .find(|at| !is_cleanup(at));
+    (before, after.filter(belongs))
+}
+
+/// The finished command that a cleanup seems to revert, if it is not among the repeated ones.
+fn find_missed<'c>(cleanup: &str, repeated: &[String], finished: &'c [String]) -> Option<&'c String> {
+    let known = repeated.iter().map(|it| likeness(cleanup, it)).max().unwrap_or(0);
+    let words = words_of(cleanup);
+    // `rm -r stage` also reverts each step that has put something there.
+    let fills_folder = |command: &str| {
+        let target = words_of(command).pop().unwrap_or_default();
+        cleanup.contains("rm -")
+            && words
+                .iter()
+                .any(|it| target.starts_with(it) && command.contains(&format!("{it}/")))
+    };
+    let is_closer = |command: &str| {
+        likeness(cleanup, command) > known && (known == 0 || words_of(command).first() == words.first())
+    };
+    let others = finished.iter().filter(|it| !repeated.contains(it));
+    others
+        .filter(|it| is_closer(it) || fills_folder(it))
+        .max_by_key(|it| likeness(cleanup, it))
+}
+
+/// The changing commands in a step that the runbook's author has written.
+fn own_commands(plan: &Plan, step: &Step) -> Vec<String> {
+    let commands = steps_within(std::slice::from_ref(step)).filter(|it| is_own_command(plan, it));
+    Vec::from_iter(commands.map(|it| describe_step(&it.kind)))
+}
+
+fn is_own_command(plan: &Plan, step: &Step) -> bool {
+    matches!(step.kind, StepKind::Command(_)) && step.acts() && !plan.program.origin(step.span).is_standard()
+}
+
+fn words_of(command: &str) -> Vec<&str> {
+    let words = command.split(|it: char| it.is_whitespace() || "\"'<>|&;=".contains(it));
+    // The first word is `run`.
+    let words = words.skip(1).map(|word| word.trim_end_matches(['/', '*']));
+    Vec::from_iter(words.filter(|word| !word.is_empty() && !word.starts_with('-')))
 }
 
 fn describe_changes(step: &Step) -> String {

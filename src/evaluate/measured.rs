@@ -93,6 +93,8 @@ pub struct Measured {
     memo: Rc<Memo>,
     /// Whether the evaluation is inside a block `as root`, which also covers the facts that it calls.
     pub(super) as_root: Cell<bool>,
+    /// The standard error of a runbook's probe that has succeeded without output.
+    pub(crate) unread_errors: RefCell<String>,
 }
 
 /// Answers a probe while the evaluation waits.
@@ -155,6 +157,7 @@ impl Measured {
     /// Nothing measured yet; `memo` knows what the same replies have come to before.
     pub fn with(memo: &Rc<Memo>) -> Measured {
         Measured {
+            unread_errors: RefCell::default(),
             replies: RefCell::default(),
             source: None,
             facts: RefCell::default(),

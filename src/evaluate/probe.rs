@@ -49,6 +49,9 @@ impl Context<'_> {
                     }
                     .into());
                 }
+                if status == 0 && output.is_empty() && ask.command.is_own {
+                    self.measured.unread_errors.borrow_mut().push_str(&errors);
+                }
                 let output = output.strip_suffix('\n').unwrap_or(&output);
                 if let Some(Value::Regex(pattern)) = self.named(frame, &call.named, "expect", &Type::Regex)? {
                     let expected = crate::library::read_regex(&pattern).expect("the checker has read it");

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use foldhash::HashMap;
+use foldhash::{HashMap, HashSet};
 
 use super::row::{Fate, OperationKey, Row, What};
 use super::{EventKind, Reply, StepResult};
@@ -23,6 +23,8 @@ pub(crate) struct Attempts {
     pub read_before_change: BTreeSet<StepPath>,
     /// The status and output of the probes that are asked again.
     first_replies: HashMap<OperationKey, (i32, String)>,
+    /// The probes whose no is kept, because a failed change has followed them.
+    kept_answers: HashSet<OperationKey>,
 }
 
 impl Attempts {
@@ -49,6 +51,36 @@ impl Attempts {
             if !self.first_replies.contains_key(&key) || self.failures_in(&row.path).next().is_none() {
                 self.first_replies.insert(key, (*status, output.clone()));
             }
+        }
+    }
+
+    /// Keeps the no of `let had = succeeds …`. The run has gone on with it, so that probe has not failed.
+    /// `failed` has the later changes that have failed.
+    pub(super) fn keep_answer(&mut self, row: &mut Arc<Row>, failed: &[StepPath]) -> bool {
+        let is_no = matches!(&row.what, What::Command(it) if it.is_kept && !it.acts && it.is_well.is_none()
+                && matches!(it.fate, Fate::Replied(Reply::Ran { status: 1..126, .. })));
+        // A block inside a `let` only looks, so any later change has used its answer.
+        let body = row
+            .bodies
+            .iter()
+            .rfind(|it| !it.parts().any(|it| it.starts_with("let ")));
+        if !is_no || !failed.iter().any(|it| body.is_none_or(|body| it.is_in(body))) {
+            return false;
+        }
+        self.kept_answers.insert(row.key());
+        if let What::Command(command) = &mut Arc::make_mut(row).what {
+            command.is_well = Some(true);
+        }
+        true
+    }
+
+    /// Earlier versions asked such a probe again. Then the last row, their reply, replaces the kept one.
+    pub(super) fn replace_answer(&mut self, rows: &mut Vec<Arc<Row>>) {
+        let Some(last) = rows.last().filter(|_| !self.kept_answers.is_empty()).cloned() else {
+            return;
+        };
+        if self.kept_answers.remove(&last.key()) {
+            rows.retain(|row| row.order == last.order || row.path != last.path || row.key() != last.key());
         }
     }
 
@@ -102,5 +134,13 @@ impl Attempts {
         self.failed_at.retain(|path| !path.is_in(body));
         self.failed_at
             .extend(work.next_back().map(|row| row.path.clone()));
+        // What an `undo` has reverted is unfinished too, even if its `if` now finds nothing to do.
+        let is_undo =
+            |row: &&&Arc<Row>| matches!(row.what, What::CleaningUp { .. }) && row.path.keyword() == "undo";
+        let undone = rows
+            .iter()
+            .filter(is_undo)
+            .filter(|row| row.path.parent() != *body);
+        self.failed_at.extend(undone.map(|row| row.path.clone()));
     }
 }

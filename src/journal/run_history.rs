@@ -419,6 +419,7 @@ impl RunHistory {
             }
         }
         self.add(order, replied.at_ms, path, What::Command(command));
+        self.aftermath.attempts.replace_answer(&mut self.rows);
     }
 
     fn take_settled(&mut self, settled: &Settled) {
@@ -491,10 +492,11 @@ impl RunHistory {
         };
         let cleaned = bodies_of(|what| matches!(what, What::CleaningUp { .. }));
         let mut later = Later::new(cleaned, bodies_of(What::is_deed));
-        let mut kept = Vec::with_capacity(self.rows.len());
+        let (mut kept, mut failed) = (Vec::with_capacity(self.rows.len()), Vec::new());
         self.is_pruned = true;
         for mut row in std::mem::take(&mut self.rows).into_iter().rev() {
-            if !later.keeps(&row) {
+            if !later.keeps(&row) && !self.aftermath.attempts.keep_answer(&mut row, &failed) {
+                failed.extend(row.may_have_changed().then(|| row.path.clone()));
                 // Without a change that is forgotten now, other rows may be forgotten next time.
                 self.is_pruned &= !row.what.is_deed();
                 self.aftermath.attempts.forget(&row);

@@ -28,6 +28,7 @@ messages! {
     holds_for(length) = "it has held for {length} of the required";
     must_hold_for() = "the condition is met now, but must stay met for another";
     waited_unmeasured(length, guard, why) = "waited {length} for `{guard}`, which cannot be checked: {why}";
+    wait_interrupted(what) = "interrupted while waiting for `{what}`";
     waited_in_vain(length, guard, why) = "timed out after {length} waiting for `{guard}`: {why}";
     while_is_unknown(state, why) = "{state}; its `as long as` condition cannot be checked ({why})";
     wait_is_pointless(guard, why) = "its `as long as` condition, `{guard}`, is false ({why})";

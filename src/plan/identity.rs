@@ -103,6 +103,15 @@ impl StepNames {
                 .filter(|it| !matches.contains(&Some(*it)))
                 .map(names_of),
         );
+        // Two calls of a verb share their inner steps, so a finished block with an edited `copy` still looks the same.
+        if !around.is_empty() && !(edit.is_unfinished)(around) {
+            let is_replaced = |former: &usize| {
+                let mut added = new.iter().zip(&matches).filter(|(_, it)| it.is_none());
+                !matches.contains(&Some(*former)) && added.any(|(it, _)| is_same_verb(&old[*former], it))
+            };
+            next.redirected
+                .extend((0..old.len()).filter(is_replaced).map(names_of));
+        }
         for ((step, former), plain) in new.iter().zip(matches).zip(plain) {
             let Some(former) = former else {
                 // A name of its own keeps it from taking the results of a step that was deleted.
@@ -178,6 +187,10 @@ fn describe_data(step: &Step) -> BTreeMap<&str, String> {
         .filter(|(name, _)| name.node == "input" || name.node.ends_with("-file"));
     data.map(|(name, value)| (name.node.as_str(), describe(&value.node)))
         .collect()
+}
+
+fn is_same_verb(old: &Step, new: &Step) -> bool {
+    matches!((&old.kind, &new.kind), (StepKind::Verb { name: one, .. }, StepKind::Verb { name: other, .. }) if one == other && new.acts())
 }
 
 fn whole_text(step: &Step) -> String {

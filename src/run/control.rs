@@ -44,7 +44,7 @@ impl Executor<'_> {
             .compare_added_value(context, name, value)
             .await?;
         // After a question about this value, the next resume must see what a person has repaired.
-        let first = RepeatedBlock(self).first_value(context, value);
+        let first = RepeatedBlock(self).first_value(context, name, value);
         let inner = match first {
             Some(_) => self.watching(context, value),
             None => self.watching(&context.keeping_replies(), value),

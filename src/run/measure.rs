@@ -9,14 +9,16 @@ use super::evaluation_cache::EvaluationCache;
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
 use crate::diagnostic::Spanned;
-use crate::evaluate::{Ask, Context, EvaluateError, Frame, Groups, Mask, Measured, Reply, Stop, describe};
+use crate::evaluate::{
+    Ask, Context, EvaluateError, Frame, Groups, Mask, Measured, Reply, Stop, describe, error_summary,
+};
 use crate::inventory::NodeSet;
-use crate::journal::{RunFailure, RunFailureKind, RunHistory};
+use crate::journal::{EventKind, RunFailure, RunFailureKind, RunHistory};
 use crate::messages;
 use crate::plan::SHORTEST_SECRET;
 use crate::syntax::{Expression, Tree};
 use crate::transport::{Outcome, Purpose, Request, TransportError};
-use crate::value::{Secret, Type, Value, masked_facts};
+use crate::value::{CommandLine, Secret, Type, Value, masked_facts};
 
 /// Why a value is unknown of which only the beginning was kept: half a table is not the cluster's state.
 pub(super) const CUT: &str = "it printed more than 1 MB, the limit for a value";
@@ -97,7 +99,7 @@ impl Executor<'_> {
     pub(super) fn keep_dry(
         &self,
         context: &ExecutionContext,
-        question: &crate::value::CommandLine,
+        question: &CommandLine,
     ) -> Result<(), Interrupt> {
         if !self.is_dry_run() || !question.has_given_command || !question.is_own {
             return Ok(());
@@ -139,7 +141,9 @@ impl Executor<'_> {
             masks: &round.masks,
             measured,
         };
-        evaluate(&evaluator, &context.frame)
+        let result = evaluate(&evaluator, &context.frame);
+        self.note_unread_errors(context, &measured.unread_errors.take());
+        result
     }
 
     /// Remembers what was measured last, in case something is refused for it.
@@ -328,6 +332,17 @@ impl Executor<'_> {
                 Reply::Silent(why)
             }
             Err(TransportError::HeldBack) => Reply::Silent("held back".to_owned()),
+        }
+    }
+
+    /// `nginx -v` and `docker logs` answer on standard error. An operator sees that in a shell, and expects it in the value.
+    pub(super) fn note_unread_errors(&self, context: &ExecutionContext, errors: &str) {
+        if !errors.trim().is_empty() && self.unread_errors.borrow_mut().insert(context.span) {
+            let text = messages::only_standard_error(&error_summary(errors, ""));
+            self.record(EventKind::Note {
+                place: context.place(),
+                text,
+            });
         }
     }
 

@@ -324,7 +324,7 @@ impl Executor<'_> {
         match select(pin!(waiting), pin!(end)).await {
             Either::Left((done, _)) => Ok(done),
             Either::Right(_) => {
-                let message = format!("interrupted while waiting for `{what}`");
+                let message = messages::wait_interrupted(&what);
                 Err(context.fail(RunFailureKind::Interrupted, message))
             }
         }

@@ -179,6 +179,18 @@ fn a_signal_lets_the_nodes_in_hand_be_finished() {
 }
 
 #[test]
+fn ctrl_c_ends_a_wait_without_its_else() {
+    let runbook = r#"on a < undo < run "touch $folder/undone" >
+        wait up to 30s until ((probe "echo looking >&2") is "up") else < run "touch $folder/forced" > >"#;
+    in_each_shell(runbook, |folder, mut started| {
+        started.hear("looking");
+        started.signal("INT");
+        assert_eq!(started.end().code, Some(130));
+        assert!(folder.join("undone").exists() && !folder.join("forced").exists());
+    });
+}
+
+#[test]
 fn a_second_signal_breaks_off() {
     for shell in SHELLS {
         let folder = tempfile::tempdir().expect("a folder can be made");

@@ -1,8 +1,8 @@
-//! A handler of a failure may end the command with status 0. bash says whether it does.
+//! Failures that end with status 0: in a handler that loses the status, or as a mere message.
 
 use std::process::Command;
 
-use crate::local_host::{Host, Way, quoted};
+use crate::local_host::{Host, Way, quoted, told};
 use crate::support::program;
 
 const FRAMES: [&str; 10] = [
@@ -44,10 +44,25 @@ fn check_warns_of_exactly_the_handlers_that_hide_their_failure() {
         let is_hidden = host.finish(Command::new("bash"), &["-c", &code]).status.success();
         host.write("it.runbook", &format!("on a < run {} >", quoted(&code)));
         let checked = host.finish(program(), &["check", "it.runbook"]);
-        let findings = String::from_utf8_lossy(&[checked.stdout, checked.stderr].concat()).into_owned();
-        if findings.contains("check::lost_status") != is_hidden {
+        if told(&checked).contains("check::lost_status") != is_hidden {
             wrong.push((code, is_hidden));
         }
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[test]
+fn answer_on_standard_error_is_shown() {
+    for (block, is_shown) in [
+        ("if (probe ASK) matches /7/ < note \"old\" >", true),
+        ("let v = probe ASK; note \"$v\"", true),
+        ("require (succeeds ASK)", false),
+    ] {
+        for way in [Way::Run, Way::Script] {
+            let block = block.replace("ASK", "\"expr 70000 + 1 >&2\"");
+            let ran = Host::new("dash", way).run_with("", &block, &[]);
+            assert!(ran.status.success(), "{}", told(&ran));
+            assert_eq!(told(&ran).contains("70001"), is_shown, "{way:?} {block}");
+        }
+    }
 }

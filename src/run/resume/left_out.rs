@@ -2,10 +2,11 @@
 
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
-use crate::journal::RunFailureKind;
+use crate::journal::{EventKind, RunFailureKind};
 use crate::plan::{Step, StepKind};
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
+use crate::transport::{Question, QuestionKind};
 
 pub(in crate::run) const LEFT_OUT: &str = "left out by --skip";
 
@@ -40,6 +41,38 @@ impl Executor<'_> {
         };
         matches!(step.kind, StepKind::Undo(..) | StepKind::Finally(_))
             && context.left_out.as_ref().is_some_and(has_begun)
+    }
+
+    /// Whether a skipped host skips a later block too. That may rely on the skipped work, or may bring the host back.
+    pub(in crate::run) async fn skips_again(&self, context: &ExecutionContext, node: &NodeName) -> bool {
+        if let Some(past) = self.resume.past() {
+            let has_changes = past.changes().any(|(path, _)| path.is_in(&context.path));
+            if has_changes || past.has_ended_well(&context.path) {
+                return !has_changes;
+            }
+        }
+        if context.is_cleanup {
+            return false;
+        }
+        let text = format!("{node} was skipped after a failure, and this block would change it");
+        let mut there = context.clone();
+        there.path = context.path.comparing();
+        if !self.options.asks_on_failure {
+            self.record(EventKind::Note {
+                place: there.place(),
+                text,
+            });
+            return false;
+        }
+        let question = Question {
+            kind: QuestionKind::Confirm,
+            name: "include-skipped".to_owned(),
+            text: format!("{text}. Run it on {node} anyway?"),
+            node: Some(node.clone()),
+            rehearsed_as: None,
+            path: there.path.clone(),
+        };
+        self.question(&there, question).await.is_err()
     }
 
     /// Stops counting the services of a skipped host as down if somebody has brought them back.

@@ -12,9 +12,10 @@ pub(super) mod resumed;
 pub(super) mod settle;
 pub(super) mod state_comparison;
 
+use std::cell::RefCell;
 use std::rc::Rc;
 
-use crate::inventory::NodeName;
+use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{Replay, RunHistory, SharedReplies};
 use crate::plan::{Step, StepNames};
 use crate::transport::{Outcome, Request, StepPath};
@@ -29,6 +30,8 @@ pub(super) struct Resume<'w> {
     /// What the journal had when this attempt began.
     past: Option<Rc<RunHistory>>,
     comparison: StateComparison,
+    /// The hosts that a person has skipped after a failure.
+    pub skipped: RefCell<NodeSet>,
     pub recent_guards: recent_guards::RecentGuards,
 }
 

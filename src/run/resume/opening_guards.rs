@@ -285,7 +285,7 @@ impl Executor<'_> {
         let is_wanted = |guard: &OpeningGuard| {
             !guard.is_after_changes
                 // Anything may have happened while the question about the failure waited.
-                && !(self.decided.get().is_some() && is_of_the_work(guard))
+                && (self.decided.get().is_none() || !is_of_the_work(guard))
                 && (!guard.is_replayed || comparison.has_measured_guards.get())
                 && (is_own || (!is_silent && is_of_the_work(guard)))
         };

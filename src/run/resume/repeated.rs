@@ -9,10 +9,10 @@ use super::resumed::Difference;
 use super::state_comparison::{MEASURED_AGAIN, STATE_DIFFERS};
 use crate::evaluate::describe;
 use crate::library::show_line;
-use crate::plan::{Step, StepKind, StepNames};
+use crate::plan::{Step, StepKind, StepNames, steps_within};
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
-use crate::syntax::{CommandCall, Expression, SimpleWord, Written, find_all};
+use crate::syntax::{CommandCall, Expression, SimpleWord, Variable, Written, find_all};
 use crate::transport::StepPath;
 
 /// What differs each time that it is measured.
@@ -24,7 +24,7 @@ pub(in crate::run) struct RepeatedBlock<'e, 'w>(pub &'e Executor<'w>);
 
 impl<'e> RepeatedBlock<'e, '_> {
     /// The value that this `let` had in the earlier attempt, unless it differs each time anyway.
-    pub fn first_value(&self, context: &ExecutionContext, written: &Written) -> Option<&'e str> {
+    pub fn first_value(&self, context: &ExecutionContext, name: &str, written: &Written) -> Option<&'e str> {
         let first = self
             .0
             .resume
@@ -33,7 +33,13 @@ impl<'e> RepeatedBlock<'e, '_> {
             .attempts
             .first_values
             .get(&context.path)?;
-        measures_state(written).then_some(first)
+        // A cleanup that names the value has removed what it stood for, such as a snapshot, so a new one is expected.
+        let steps = self.0.plan.all_steps();
+        let cleanups = steps.filter(|it| matches!(it.kind, StepKind::Undo(..) | StepKind::Finally(_)));
+        let is_used_up = cleanups.flat_map(|it| steps_within(std::slice::from_ref(it))).any(|step| {
+            matches!(&step.kind, StepKind::Command(call) if find_all::<Variable>(call).iter().any(|it| it.name.node == name))
+        });
+        (measures_state(written) && !(has_run(written) && is_used_up)).then_some(first)
     }
 
     /// Asks before a `let` that an edit has put above finished changes measures their result.
@@ -52,6 +58,7 @@ impl<'e> RepeatedBlock<'e, '_> {
             .next_back()
             .is_some_and(StepNames::is_added_name)
             || !measures_state(written)
+            || has_run(written)
             || past.has_reached(&context.path)
             || past.is_on_finished_host(&context.path)
             || !replay.has_changes_left(&context.path.body())
@@ -215,9 +222,15 @@ impl<'e> RepeatedBlock<'e, '_> {
         let Some(failed) = failures.find(|it| **it != context.path && is_left_out(it)) else {
             return Ok(());
         };
-        let found = format!(
-            "`{failed}` did not finish, and may have changed what is measured here: the resume would leave out that step and the rest of its {part}"
-        );
+        let found = if failed.is_cleanup() {
+            format!(
+                "the resume would leave out a {part} of `{within}`, although its work was undone after the failure"
+            )
+        } else {
+            format!(
+                "`{failed}` did not finish, and may have changed what is measured here: the resume would leave out that step and the rest of its {part}"
+            )
+        };
         // After an edit, the journal may have changes of the very part that is left out.
         if self.is_standard(context)
             || self.has_gone_on(context, |it| it.is_in(&context.path) && is_left_out(it))
@@ -274,9 +287,12 @@ impl<'e> RepeatedBlock<'e, '_> {
     }
 }
 
+fn has_run(written: &Written) -> bool {
+    find_all::<CommandCall>(written).iter().any(|it| it.acts)
+}
+
 /// Whether a value reads what a change can alter.
 fn measures_state(written: &Written) -> bool {
-    let acts = find_all::<CommandCall>(written).iter().any(|it| it.acts);
     // A value that is only computed differs because another one does.
     let measures = find_all::<Expression>(written).iter().any(|it| {
         matches!(
@@ -289,7 +305,7 @@ fn measures_state(written: &Written) -> bool {
                 | Expression::Locally(_)
         )
     });
-    measures && !acts && !VOLATILE.is_match(&describe(&written.node))
+    measures && !VOLATILE.is_match(&describe(&written.node))
 }
 
 /// Whether a body has a `fail` of its own, so that a good run does not take it.

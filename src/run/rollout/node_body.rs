@@ -56,7 +56,15 @@ impl Executor<'_> {
                 .is_some_and(|past| past.aftermath.leaves_out(&node, &path));
         let (began, skipped) = (self.now(), inner.clone());
         inner.left_out = is_left_out.then(|| path.clone()).or(inner.left_out);
-        let mut outcome = self.scoped(inner, &on.body).await;
+        let was_skipped = is_outermost && !is_left_out && self.resume.skipped.borrow().contains(&node);
+        let mut outcome = if was_skipped
+            && on.body.iter().any(Step::acts)
+            && Box::pin(self.skips_again(&inner, &node)).await
+        {
+            Err(Interrupt::Skipped("skipped after its earlier failure".to_owned()))
+        } else {
+            self.scoped(inner, &on.body).await
+        };
         if let Some(comparison) =
             Comparison::of(self, &skipped).filter(|_| outcome.is_ok() && context.node() != Some(&node))
         {
@@ -79,6 +87,7 @@ impl Executor<'_> {
             Err(Interrupt::RunFailure(_)) => self.given_up.borrow_mut().insert(node.clone()),
             Err(Interrupt::GivenUp(_)) => {
                 self.given_up.borrow_mut().insert(node.clone());
+                self.resume.skipped.borrow_mut().insert(node.clone());
                 if self.is_runbook {
                     Box::pin(self.release_skipped(&skipped, &node)).await;
                 }

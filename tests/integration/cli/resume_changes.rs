@@ -587,3 +587,101 @@ fn guard_that_fails_during_a_question_is_not_blamed_on_the_run() {
         place.run(&["resume", "--yes"]).ends(9);
     }
 }
+
+#[test]
+fn resume_has_the_set_up_and_repeats_no_other_work_or_it_asks() {
+    let steps = [
+        r#"on a < run "echo x >>once" >"#,
+        r#"on a < run "touch flag" >"#,
+        r#"finally < on a < run "rm -f flag" > >"#,
+    ];
+    let orders = [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]];
+    let mut resumed = 0;
+    for order in orders {
+        let apart =
+            order.map(|it| steps[it]).join("; ") + r#"; on a < FAIL; run "ls flag >finished || true" >"#;
+        for runbook in [apart.replace("\" >; on a <", "\";"), apart] {
+            let place = after_failure("set-up-orders", &runbook);
+            place.run(&["resume", "--yes"]);
+            assert_eq!(read(&place, "once").as_deref(), Some("x\n"), "{runbook}");
+            assert_ne!(read(&place, "finished").as_deref(), Some(""), "{runbook}");
+            resumed += usize::from(read(&place, "finished").is_some());
+        }
+    }
+    assert!(resumed >= 3, "a set-up beside its `finally` needs no question");
+}
+
+#[test]
+fn no_of_a_let_survives_a_step_that_failed_halfway() {
+    for start in [
+        r#"on a < let had = succeeds "test -e app""#,
+        r#"let had = locally < succeeds "test -e app" >; on a < note "x""#,
+        r#"let had = on any b < succeeds "test -e app" >; on a < note "x""#,
+    ] {
+        let work = r#"run "touch app && test -e later"; if not $had < FINISH > >"#;
+        let place = after_failure("kept-no", &format!("{start}; {work}"));
+        place.run(&["resume"]).ends(1);
+        place.write("later", "");
+        place.run(&["resume"]).ends(0);
+        assert!(read(&place, "finished").is_some(), "{start}");
+    }
+}
+
+#[test]
+fn resume_asks_after_an_undo_on_finished_hosts() {
+    let runbook = r#"on a + b < undo < on each host of a + b < run "rm -f v.$host" > >; run "touch v.$node"; run "test $node = a -o -e fine" >"#;
+    after_failure("undo-everywhere", runbook)
+        .run(&["resume", "--yes"])
+        .ends(8);
+}
+
+#[test]
+fn repeated_block_asks_before_it_loses_undone_work_or_a_value() {
+    for work in [
+        r#"if not (succeeds "test -d app") < run "mkdir app"; copy "app.conf" to "app/conf" >"#,
+        r#"if not (succeeds "test -d app") < run "mkdir app"; undo < run "rm -f app/x" >; run "touch app/x" >"#,
+        r#"copy "role" to "other"; let old = run "cat app.conf"; run "echo new >app.conf"; note "$old""#,
+    ] {
+        let place = after_failure("undone-work", &format!("on a < {work}; FAIL >"));
+        place.run(&["resume", "--yes"]).ends(9);
+        place
+            .run(&["resume", "--yes", "--answer", "measured-again=yes"])
+            .ends(0);
+    }
+}
+
+#[test]
+fn resume_asks_about_an_edit_of_a_finished_copy() {
+    let place = after_failure(
+        "edited-copy",
+        r#"on a < copy "role" to "other" mode=644 >; on a < FAIL >"#,
+    );
+    place.write(
+        "a.runbook",
+        read(&place, "a.runbook")
+            .expect("it is there")
+            .replace("644", "600"),
+    );
+    place.run(&["resume", "--yes", "--accept-changes"]).ends(8);
+}
+
+#[test]
+fn later_block_asks_before_it_changes_a_skipped_host() {
+    let runbook = r#"on a + b < run "test $node = b" >; on a + b < run "touch on-$node" >; on b < run "test -e later" >"#;
+    for answer in ["yes", "no"] {
+        let place = after_failure("skipped-host", runbook);
+        let mut terminal = Terminal::start((200, 200), place.folder.path(), &["resume"], &[]);
+        for (question, count, keys) in [
+            ("stop]", 1, "skip"),
+            ("[yes/no]", 1, answer),
+            ("stop]", 2, "stop"),
+        ] {
+            terminal.wait(question, |it| it.screen().matches(question).count() >= count);
+            terminal.press(&format!("{keys}\r"));
+        }
+        terminal.end();
+        place.write("later", "");
+        place.run(&["resume", "--yes"]).ends(0);
+        assert_eq!(read(&place, "on-a").is_some(), answer == "yes");
+    }
+}

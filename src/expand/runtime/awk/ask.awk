@@ -93,7 +93,18 @@ function probe_value(place, command, limit, ok, expected,    why) {
     if (expected != "" && failed(expected = as_pattern(expected))) return expected
     if (expected != "" && !is_match(answer_out, expected))
         return trim(answer_err) != "" ? "!f" complaint() : "!f" @probe_output_differs(answer_command, answer_place, written_pattern(expected)) (complains() ? "; " @its_output() said_last() : "")
+    if (answer_out == "" && answer_status == 0 && trim(answer_err) != "") note_unread_errors()
     return "t" answer_out
+}
+
+# Says once for each expression that a probe has answered on standard error.
+function note_unread_errors(    path) {
+    path = ENVIRON["QUORATE_WORK"] "/unread." ENVIRON["QUORATE_QUESTION"]
+    if (read_lines(path) != "") return
+    print "noted" > path
+    close(path)
+    print "  note: " @only_standard_error(said_last()) | "cat >&2"
+    close("cat >&2")
 }
 
 # Whether a command succeeds. `no` lists the exit statuses that mean no, separated by spaces.

@@ -306,7 +306,14 @@ tries_again() {
     retries="$((attempt + 1));$times;$failed_before;$pause ${retries#* }"
     if [ "$pause" -gt 0 ]; then sleep "$pause"; fi
     begins_nothing_more && return 1
-    return 0
+    may_wait "attempt $((attempt + 1)) of $times"
+}
+
+# Fails after Ctrl-C. A cleanup waits to its end, and so does a stop that the cluster has yet to notice.
+may_wait() {
+    [ -e "$work/stopping" ] && [ ! -e "$work/unattended" ] && [ -z "$cleaning" ] || return 0
+    [ -z "${awaits_stop-}" ] || return 0 # if after_stop
+    halt interrupted "@wait_interrupted($1)"
 }
 
 end_retry() {

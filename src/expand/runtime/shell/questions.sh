@@ -318,6 +318,7 @@ poll_until() {
             if [ "$truth" = u ]; then since='' waited_for="@while_is_unknown($waited_for, $reason)"; fi
             reason=$waited_for
         fi
+        may_wait "$2" || return 1
         if [ "$now" -ge "$wait_end" ] || [ -n "$blind$broken" ]; then
             if [ "$now" -ge "${deadline:-$((now + 1))}" ]; then : >"$work/timed_out.$node"; fi # if begin_within
             in_words "$((now - began))"
@@ -343,6 +344,7 @@ poll_until() {
         if [ -n "$held_for" ] && [ "$(($4 - held_for))" -lt "$pause" ]; then pause=$(($4 - held_for)); fi
         if [ "$((wait_end - now))" -lt "$pause" ]; then pause=$((wait_end - now)); fi
         sleep "$pause"
+        may_wait "$2" || return 1
         slept=$((${held_for:-0} + pause))
     done
 }

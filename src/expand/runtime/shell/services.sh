@@ -526,8 +526,9 @@ after_stop() {
         let_notice "$1"
         return
     fi
-    has_noticed=yes
-    hook_after_stop "$1" || return 1
+    has_noticed=yes awaits_stop=yes
+    hook_after_stop "$1" || { awaits_stop='' && return 1; }
+    awaits_stop=''
     about_service "$1"
     if [ -e "$work/tokens/$key@$node" ]; then
         read -r _ _ token_body token_fact _ <"$work/tokens/$key@$node"
