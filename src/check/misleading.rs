@@ -11,7 +11,7 @@ use super::findings::Findings;
 use super::hints::Hints;
 use super::listed_words::constant_text;
 use super::misleading_order::{collect_own, find_in_blocks};
-use super::output_files::{find_overwritten_in_loops, fixed_ending};
+use super::output_files::{find_overwritten_in_loops, find_shared_transfers, fixed_ending};
 use super::repeated_probes::find_repeated_probes;
 use super::scope::Scope;
 use super::skipped_lines::find_skipped_lines;
@@ -328,6 +328,18 @@ fn find_in_waits(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
 
 fn find_in_calls(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
     let is_quoted = |it: &&str| it.starts_with('"');
+    let shared = find_all::<On>(root).into_iter().flat_map(find_shared_transfers);
+    found.extend(shared.map(|at| Misreading::SharedLocalFile.at(at)));
+    for statement in find_all::<Statement>(root) {
+        if let Statement::Let { name, value } = statement
+            && let (Expression::Command(call), Some(text)) = (&value.node, hints.text_at(value.span))
+            && option(call, "ok").is_some()
+            && (["rc", "ret", "exit-code"].contains(&name.node.as_str()) || text.contains("grep -q"))
+            && !text.contains("echo ")
+        {
+            found.push(Misreading::OutputAsStatus.at(value.span));
+        }
+    }
     // A named text or an argument may become an input, too.
     let named = find_all::<Statement>(root).into_iter().flat_map(|it| match it {
         Statement::Let { value, .. } => vec![value.span],

@@ -61,6 +61,11 @@ pub(super) fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
         let ends_with_failure = always_fails(block, &failing);
         let last_change = block.iter().rposition(|it| acts(it));
         for statement in &block[..last_change.unwrap_or(0)] {
+            if let Statement::For { body, .. } = &statement.node
+                && let Some(last) = body.last().filter(|it| matches!(it.node, Statement::Finally(_)))
+            {
+                found.push(Misreading::FinallyInTurn.at(last.span));
+            }
             if let Statement::On(on) = &statement.node {
                 found.extend(find_idle_skip(&on.body).map(|it| Misreading::SkipOfNothing.at(it)));
             }

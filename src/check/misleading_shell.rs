@@ -72,6 +72,12 @@ static SEVERAL_PROCESSES: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
+/// `cp -i` without a pipe that answers it.
+static INTERACTIVE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"(^|[;&\n])\s*(sudo )?(cp|mv|rm|ln)( -\w+)* (-[a-z]*i[a-eg-z]*|--interactive) ")
+        .expect("it is tested")
+});
+
 /// `mkdir new && cd new`
 static FINAL_CD: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\S\s*(&&|;|\n)\s*cd [^\s;&|)']+\s*$").expect("it is tested"));
@@ -96,6 +102,9 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
     }
     if may_skip_errexit(text) {
         return Some(Misreading::ConditionalErrexit);
+    }
+    if INTERACTIVE.is_match(text) {
+        return Some(Misreading::AsksNobody);
     }
     if rolls_back(command) {
         return Some(Misreading::RollbackInShell);

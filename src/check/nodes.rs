@@ -172,7 +172,7 @@ impl Checker<'_, '_> {
             .iter()
             .any(|it| matches!(it, Pipeline { .. } | Quantified { .. }));
         let has_command = parts.iter().any(|it| matches!(it, Command(_) | Succeeds(_)));
-        let is_text = matches!(condition.node, Expression::Text(_));
+        let is_text = matches!(&condition.node, Expression::Text(text) if text.parts.len() > 1);
         if *items != Type::Nodes && !is_text && (is_nested || !has_command) {
             return;
         }

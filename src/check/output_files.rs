@@ -1,10 +1,11 @@
-//! Finds an `output-file=` that every node, or every turn of a loop, would overwrite.
+//! Finds a local file that every node, or every turn of a loop, would overwrite.
 
 use std::collections::BTreeSet;
 
+use super::listed_words::constant_text;
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{
-    Block, CommandCall, Expression, On, Statement, TemplatePart, Tree, Variable, Verb, find_all,
+    Block, CommandCall, Expression, Mode, On, Statement, TemplatePart, Tree, Variable, Verb, find_all,
 };
 
 /// Most calls that are followed from one verb into the next.
@@ -54,6 +55,46 @@ pub(super) fn find_overwritten_in_loops(root: &dyn Tree) -> Vec<Span> {
         // A later step of the turn may read the file.
         let last = body.last().filter(|it| calls_saving_verb(&it.node, &find_verb));
         found.extend(last.map(|it| it.span));
+    }
+    found
+}
+
+/// A second `fetch` to the same place, and a `copy` of a file that hosts write in parallel.
+pub(super) fn find_shared_transfers(on: &On) -> Vec<Span> {
+    let is_parallel = on.mode.as_ref().is_some_and(|it| it.node != Mode::Serially);
+    let (mut found, mut fetched, mut written) = (Vec::new(), Vec::new(), Vec::new());
+    for statement in &on.body {
+        match &statement.node {
+            Statement::Locally(body) => {
+                // It may have moved the fetched file away.
+                fetched.clear();
+                let changes = find_all::<CommandCall>(body).into_iter().filter(|it| it.acts);
+                for part in changes.flat_map(|it| find_all::<TemplatePart>(it)) {
+                    if let TemplatePart::Text(text) = part {
+                        written.extend(text.split([' ', '>', '=', '\n']));
+                    }
+                }
+            }
+            Statement::Verb(call) => {
+                let named = call.arguments.named.iter().map(|it| &it.1);
+                let files = Vec::from_iter(
+                    call.arguments
+                        .positional
+                        .iter()
+                        .chain(named)
+                        .map(|it| constant_text(&it.node)),
+                );
+                match (call.name.node.as_str(), &files[..]) {
+                    ("copy", [Some(file), ..]) if is_parallel && written.contains(&file.as_str()) => {
+                        found.push(statement.span)
+                    }
+                    ("fetch", _) if fetched.contains(&files) => found.push(statement.span),
+                    ("fetch", _) if !files.contains(&None) => fetched.push(files),
+                    _ => {}
+                }
+            }
+            _ => {}
+        }
     }
     found
 }

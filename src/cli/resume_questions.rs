@@ -226,7 +226,7 @@ impl Confirmations<'_> {
                 }
                 (None, false) if reverted.has_other_work => (
                     QuestionKind::Irreversible,
-                    format!("this seems to revert only a part of `{steps}`. Repeat all of that and continue?"),
+                    format!("this may not have reverted all of `{steps}`. Repeat all of that and continue?"),
                 ),
                 (None, true) => (
                     QuestionKind::Confirm,

@@ -1,9 +1,10 @@
 //! Finds the finished steps that a `finally` or an `undo` has reverted, and that the rest of the run may need.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 use std::mem::discriminant;
 
 use super::Interrupted;
+use super::likeness::{find_missed, has_other_work, likeness, removes_target, seems_reverted};
 use crate::plan::{Plan, Step, StepKind, StepNames, describe_step, identify_step, steps_within};
 use crate::shell::{consumes_backup, find_backups};
 use crate::transport::StepPath;
@@ -35,6 +36,8 @@ impl Interrupted {
         });
         let located = changes.filter_map(|path| locate(&plan.steps, &Vec::from_iter(path.parts()), names));
         let finished = Vec::from_iter(located.flat_map(|(steps, at)| own_commands(plan, &steps[at])));
+        let parts = self.past().changes().flat_map(|(path, _)| path.parts());
+        let copies = BTreeSet::from_iter(parts.filter(|it| it.starts_with("copy ")));
         let found = self.reverted.iter().filter_map(|path| {
             let (steps, index) = locate(&plan.steps, &Vec::from_iter(path.parts()), names)?;
             let paths: Vec<StepPath> = names
@@ -46,33 +49,24 @@ impl Interrupted {
                 !self.past().is_unfinished(&paths[*at])
                     && self.past().changes().any(|(it, _)| it.is_in(&paths[*at]))
             };
-            let commands = |at: usize| own_commands(plan, &steps[at]);
-            let cleanups = commands(index);
-            let is_alike = |command: &String| cleanups.iter().any(|it| likeness(it, command) > 0);
-            let is_unlike = |at: &usize| !commands(*at).is_empty() && !commands(*at).iter().any(is_alike);
-            let (above, below) = find_set_up(steps, index);
-            let mut set_up = if above.is_empty() {
-                Vec::from_iter(below)
-            } else {
-                above
-            };
-            // The place of a step only suggests that it is the set-up. If its words disagree, a person decides.
-            let is_explained = cleanups
+            let cleanups = own_commands(plan, &steps[index]);
+            let [set_up, dropped] = choose_set_up(plan, steps, index, &finished)
+                .map(|it| Vec::from_iter(it.into_iter().filter(is_done)));
+            let inner = || set_up.iter().flat_map(|at| steps_within(&steps[*at..=*at]));
+            let repeated = Vec::from_iter(set_up.iter().flat_map(|at| own_commands(plan, &steps[*at])));
+            // A `let` is only picked if the `finally` uses it.
+            let unnamed = set_up
                 .iter()
-                .all(|cleanup| finished.iter().any(|it| likeness(cleanup, it) > 0));
-            let mut dropped = None;
-            if is_explained && !cleanups.is_empty() {
-                dropped = set_up.extract_if(.., |at| is_unlike(at)).filter(is_done).last();
-                if set_up.is_empty() {
-                    set_up.extend(below.filter(|at| !is_unlike(at)));
-                }
-            }
-            set_up.retain(is_done);
-            let repeated = Vec::from_iter(set_up.iter().flat_map(|at| commands(*at)));
+                .filter(|at| !matches!(steps[**at].kind, StepKind::Let { .. }));
+            let unnamed = Vec::from_iter(unnamed.flat_map(|at| own_commands(plan, &steps[*at])));
+            // The verb of a standard module has no words to compare.
             let is_opaque = repeated.is_empty() && !set_up.is_empty();
             let missed = cleanups
                 .iter()
                 .find_map(|it| find_missed(it, &repeated, &finished));
+            let lost_copy = copies.iter().find(|copy| {
+                removes_target(copy, &cleanups) && !inner().any(|it| identify_step(&it.kind) == **copy)
+            });
             let distant = (0..index)
                 .rev()
                 .filter(is_done)
@@ -82,8 +76,13 @@ impl Interrupted {
                 doubted: missed
                     .filter(|_| !is_opaque)
                     .cloned()
-                    .or(dropped.or(distant).map(|at| describe_changes(&steps[at]))),
-                has_other_work: repeated.len() > cleanups.len() && !repeated.iter().all(is_alike),
+                    .or(lost_copy.map(ToString::to_string))
+                    .or(dropped
+                        .last()
+                        .copied()
+                        .or(distant)
+                        .map(|at| describe_changes(&steps[at]))),
+                has_other_work: has_other_work(&unnamed, &cleanups),
                 finally: describe_changes(&steps[index]),
                 set_up: Vec::from_iter(
                     set_up
@@ -157,7 +156,7 @@ impl Interrupted {
             let is_delegated = changes
                 .iter()
                 .any(|(it, at)| it.is_in(body) && !it.is_cleanup() && *at == Some(node));
-            if !is_delegated {
+            if !is_delegated && !path.as_str().contains(">>") {
                 return Some(RevertedOutside {
                     cleanup: describe_step(&find(path)?.kind),
                     step: format!("on {node} < {} >", work.first()?),
@@ -221,21 +220,6 @@ fn changes_without_cleanups(steps: &[Step]) -> Vec<&Step> {
     found
 }
 
-/// How many of their words two commands share, in percent. Options do not count, and the same program or node is not enough.
-fn likeness(one: &str, other: &str) -> usize {
-    let (one, other) = (words_of(one), words_of(other));
-    let is_telling = |word: &&str| *word != "$node" || one.first() == other.first();
-    if !one
-        .iter()
-        .skip(1)
-        .any(|word| other.contains(word) && is_telling(word))
-    {
-        return 0;
-    }
-    let [one, other] = [one, other].map(HashSet::<&str>::from_iter);
-    100 * one.intersection(&other).count() / one.union(&other).count()
-}
-
 /// The block that has the step with this path, and its place there. Parts that name a turn or an attempt are skipped.
 fn locate<'p>(steps: &'p [Step], parts: &[&str], names: &StepNames) -> Option<(&'p [Step], usize)> {
     let (first, rest) = parts.split_first()?;
@@ -285,6 +269,30 @@ fn may_be_set_up(step: &Step, finally: &Step) -> bool {
     steps_within(std::slice::from_ref(step)).all(is_plain) && !targets(step).is_disjoint(&targets(finally))
 }
 
+/// The set-up of a `finally`, and the steps that stand in its place although their words do not fit.
+fn choose_set_up(plan: &Plan, steps: &[Step], finally: usize, finished: &[String]) -> [Vec<usize>; 2] {
+    let cleanups = own_commands(plan, &steps[finally]);
+    let (mut set_up, below) = find_set_up(steps, finally);
+    if set_up.is_empty() {
+        set_up.extend(below);
+    }
+    let has_match = |cleanup: &String| finished.iter().any(|it| likeness(cleanup, it) > 0);
+    if cleanups.is_empty() || !cleanups.iter().all(has_match) {
+        return [set_up, Vec::new()];
+    }
+    let fits = |at: &usize| {
+        let commands = own_commands(plan, &steps[*at]);
+        matches!(steps[*at].kind, StepKind::Let { .. })
+            || commands.is_empty()
+            || commands.iter().any(|it| seems_reverted(it, &cleanups))
+    };
+    let dropped = Vec::from_iter(set_up.extract_if(.., |at| !fits(at)));
+    if set_up.is_empty() {
+        set_up.extend(below.filter(fits));
+    }
+    [set_up, dropped]
+}
+
 /// Such changes directly before a `finally`, and the one after it.
 fn find_set_up(steps: &[Step], finally: usize) -> (Vec<usize>, Option<usize>) {
     // Later steps rely on a value, so it is made again only if the `finally` uses it.
@@ -307,27 +315,6 @@ fn find_set_up(steps: &[Step], finally: usize) -> (Vec<usize>, Option<usize>) {
     (before, after.filter(belongs))
 }
 
-/// The finished command that a cleanup seems to revert, if it is not among the repeated ones.
-fn find_missed<'c>(cleanup: &str, repeated: &[String], finished: &'c [String]) -> Option<&'c String> {
-    let known = repeated.iter().map(|it| likeness(cleanup, it)).max().unwrap_or(0);
-    let words = words_of(cleanup);
-    // `rm -r stage` also reverts each step that has put something there.
-    let fills_folder = |command: &str| {
-        let target = words_of(command).pop().unwrap_or_default();
-        cleanup.contains("rm -")
-            && words
-                .iter()
-                .any(|it| target.starts_with(it) && command.contains(&format!("{it}/")))
-    };
-    let is_closer = |command: &str| {
-        likeness(cleanup, command) > known && (known == 0 || words_of(command).first() == words.first())
-    };
-    let others = finished.iter().filter(|it| !repeated.contains(it));
-    others
-        .filter(|it| is_closer(it) || fills_folder(it))
-        .max_by_key(|it| likeness(cleanup, it))
-}
-
 /// The changing commands in a step that the runbook's author has written.
 fn own_commands(plan: &Plan, step: &Step) -> Vec<String> {
     let commands = steps_within(std::slice::from_ref(step)).filter(|it| is_own_command(plan, it));
@@ -336,13 +323,6 @@ fn own_commands(plan: &Plan, step: &Step) -> Vec<String> {
 
 fn is_own_command(plan: &Plan, step: &Step) -> bool {
     matches!(step.kind, StepKind::Command(_)) && step.acts() && !plan.program.origin(step.span).is_standard()
-}
-
-fn words_of(command: &str) -> Vec<&str> {
-    let words = command.split(|it: char| it.is_whitespace() || "\"'<>|&;=".contains(it));
-    // The first word is `run`.
-    let words = words.skip(1).map(|word| word.trim_end_matches(['/', '*']));
-    Vec::from_iter(words.filter(|word| !word.is_empty() && !word.starts_with('-')))
 }
 
 fn describe_changes(step: &Step) -> String {

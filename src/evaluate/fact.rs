@@ -119,12 +119,6 @@ impl Context<'_> {
                 let table = Arc::try_unwrap(table).unwrap_or_else(|shared| (*shared).clone());
                 Ok(Value::Table(Arc::new(table.convert(columns, &find))))
             }
-            (Value::List(items), Type::Table(columns)) if items.is_empty() => {
-                Ok(Value::Table(Arc::new(Table {
-                    columns: Arc::new(columns.clone()),
-                    ..Table::default()
-                })))
-            }
             (Value::Row(row), Type::Table(columns)) => {
                 let table = Table {
                     columns: row.columns.clone(),

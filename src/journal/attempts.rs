@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use foldhash::{HashMap, HashSet};
+use foldhash::HashMap;
 
 use super::row::{Fate, OperationKey, Row, What};
 use super::{EventKind, Reply, StepResult};
@@ -19,12 +19,10 @@ pub(crate) struct Attempts {
     pub first_values: HashMap<StepPath, String>,
     /// The changes that were begun and not finished, and the steps at which reverted blocks have failed.
     failed_at: BTreeSet<StepPath>,
-    /// The kept probes that a change has followed, in blocks that start over.
+    /// The kept commands that a change has followed, and that a resume sends again.
     pub read_before_change: BTreeSet<StepPath>,
     /// The status and output of the probes that are asked again.
     first_replies: HashMap<OperationKey, (i32, String)>,
-    /// The probes whose no is kept, because a failed change has followed them.
-    kept_answers: HashSet<OperationKey>,
 }
 
 impl Attempts {
@@ -54,33 +52,23 @@ impl Attempts {
         }
     }
 
-    /// Keeps the no of `let had = succeeds …`. The run has gone on with it, so that probe has not failed.
-    /// `failed` has the later changes that have failed.
-    pub(super) fn keep_answer(&mut self, row: &mut Arc<Row>, failed: &[StepPath]) -> bool {
-        let is_no = matches!(&row.what, What::Command(it) if it.is_kept && !it.acts && it.is_well.is_none()
-                && matches!(it.fate, Fate::Replied(Reply::Ran { status: 1..126, .. })));
-        // A block inside a `let` only looks, so any later change has used its answer.
-        let body = row
-            .bodies
-            .iter()
-            .rfind(|it| !it.parts().any(|it| it.starts_with("let ")));
-        if !is_no || !failed.iter().any(|it| body.is_none_or(|body| it.is_in(body))) {
-            return false;
-        }
-        self.kept_answers.insert(row.key());
-        if let What::Command(command) = &mut Arc::make_mut(row).what {
-            command.is_well = Some(true);
-        }
-        true
-    }
-
-    /// Earlier versions asked such a probe again. Then the last row, their reply, replaces the kept one.
-    pub(super) fn replace_answer(&mut self, rows: &mut Vec<Arc<Row>>) {
-        let Some(last) = rows.last().filter(|_| !self.kept_answers.is_empty()).cloned() else {
+    /// The no of `let had = succeeds …` is forgotten like a failed probe. If one of the `failed` changes has followed it,
+    /// the next attempt compares its answer with this one.
+    pub(super) fn note_answer(&mut self, row: &Row, failed: &[StepPath]) {
+        if !matches!(&row.what, What::Command(it) if it.is_kept && !it.acts) {
             return;
-        };
-        if self.kept_answers.remove(&last.key()) {
-            rows.retain(|row| row.order == last.order || row.path != last.path || row.key() != last.key());
+        }
+        let is_followed = |path: &StepPath| failed.iter().any(|it| it.is_in(&path.body()));
+        if is_followed(&row.path) {
+            self.read_before_change.insert(row.path.clone());
+        }
+        let blocks = [
+            row.bodies.first().cloned().unwrap_or_default(),
+            StepPath::default(),
+        ];
+        let mut named = blocks.iter().filter_map(|it| self.named.get(it)).flatten();
+        if let Some((path, _, value)) = named.find(|(path, ..)| row.path.is_in(path) && is_followed(path)) {
+            self.first_values.insert(path.clone(), value.clone());
         }
     }
 
@@ -93,7 +81,7 @@ impl Attempts {
 
     pub(super) fn take(&mut self, order: usize, event: &EventKind<impl Sized>) {
         match event {
-            EventKind::Named { place, value, .. } if place.node.is_some() && value != MASK => {
+            EventKind::Named { place, value, .. } if value != MASK => {
                 let outermost = place.path.bodies().next().unwrap_or_default();
                 let named = self.named.entry(outermost).or_default();
                 named.push((place.path.clone(), order, value.clone()));
@@ -128,7 +116,7 @@ impl Attempts {
         }
         let earlier = work
             .clone()
-            .filter(|row| row.order < last_change.order && row.is_kept() && !row.is_weighty());
+            .filter(|row| row.order < last_change.order && row.is_kept());
         self.read_before_change
             .extend(earlier.map(|row| row.path.clone()));
         self.failed_at.retain(|path| !path.is_in(body));

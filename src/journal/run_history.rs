@@ -419,7 +419,6 @@ impl RunHistory {
             }
         }
         self.add(order, replied.at_ms, path, What::Command(command));
-        self.aftermath.attempts.replace_answer(&mut self.rows);
     }
 
     fn take_settled(&mut self, settled: &Settled) {
@@ -495,7 +494,8 @@ impl RunHistory {
         let (mut kept, mut failed) = (Vec::with_capacity(self.rows.len()), Vec::new());
         self.is_pruned = true;
         for mut row in std::mem::take(&mut self.rows).into_iter().rev() {
-            if !later.keeps(&row) && !self.aftermath.attempts.keep_answer(&mut row, &failed) {
+            if !later.keeps(&row) {
+                self.aftermath.attempts.note_answer(&row, &failed);
                 failed.extend(row.may_have_changed().then(|| row.path.clone()));
                 // Without a change that is forgotten now, other rows may be forgotten next time.
                 self.is_pruned &= !row.what.is_deed();

@@ -92,10 +92,6 @@ fn get_column(value: Value, arguments: &FilterArguments) -> Result<Value, Filter
         return Ok(unknown);
     }
     let name = arguments.text(0).unwrap_or_default();
-    // JSON writes a table without rows as `[]`.
-    if matches!(&value, Value::List(items) if items.is_empty()) {
-        return Ok(value);
-    }
     if let Some(absent) = arguments.named(ABSENT) {
         return get_or(value, name, absent);
     }

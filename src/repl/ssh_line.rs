@@ -63,9 +63,10 @@ pub(super) fn find_differences(text: &str, inventory: &Inventory) -> Vec<Differe
 /// A word that is quoted twice, or a quoted operator. A command in one pair of quotes does lose that pair.
 fn find_second_quotes(command: &str) -> Option<String> {
     static QUOTED: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#" ("'[^"]*'"|'"[^']*"'|\\[|<>&'"]\S*|\\\\\S*|['"][|<>]+['"]|\S*/\\\*\S*)|'[^']*'|"(?:[^"\\]|\\.)*""#).expect("it is tested")
+        Regex::new(r#" ("'[^"]*'"|'"[^']*"'|\\[|<>&;'"]\S*|\\\\\S*|['"][|<>;]+['"]|\S*/\\\*\S*)|'[^']*'|"(?:[^"\\]|\\.)*""#).expect("it is tested")
     });
-    let word = QUOTED.captures_iter(command).find_map(|it| it.get(1))?;
+    let mut words = QUOTED.captures_iter(command).filter_map(|it| it.get(1));
+    let word = words.find(|it| it.as_str() != r"\;" || !command.contains("-exec"))?;
     Some(word.as_str().to_owned())
 }
 
@@ -149,6 +150,7 @@ mod tests {
             (r"ssh w1 ls /tmp/\*.log", Some(Quotes(r"/tmp/\*.log".into()))),
             (r#"ssh w1 "grep 'a \| b' f""#, None),
             (r"ssh w1 find d -name \*.log", None),
+            (r"ssh w1 touch a \; touch b", Some(Quotes(r"\;".into()))),
             ("ssh w1 rm -f '/d/*.log'", Some(Quotes("'/d/*.log'".into()))),
             (r#"ssh w1 rm -f "*.log""#, Some(Quotes(r#""*.log""#.into()))),
             ("ssh w1 ls '~/x'", Some(Quotes("'~/x'".into()))),

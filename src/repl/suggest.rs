@@ -1,5 +1,5 @@
 use super::session::Background;
-use super::shell_line::{Destination, is_shell_line, without_following};
+use super::shell_line::{Destination, is_shell_line, split_word, without_following};
 use crate::complete::Vocabulary;
 use crate::diagnostic::nearest;
 use crate::inventory::NodeSet;
@@ -104,14 +104,15 @@ pub(super) fn suggest_statement(
 
 /// `ssh node5` and `ssh node5 uptime`: what must check for it, and what is meant.
 fn open_by_ssh(text: &str, node: &str) -> Vec<(String, String)> {
-    let mut words = text.split_whitespace().skip(1);
-    let host = words
+    let (login, command) = split_word(split_word(text).1);
+    let host = login
+        .rsplit('@')
         .next()
-        .map_or(node, |host| host.rsplit('@').next().unwrap_or(host));
-    let command = words.collect::<Vec<&str>>().join(" ");
+        .filter(|it| !it.is_empty())
+        .unwrap_or(node);
     match command.is_empty() {
         true => vec![(format!("on {host} < probe \"true\" >"), format!(":shell {host}"))],
-        false => send_to_node(&command, host)
+        false => send_to_node(command, host)
             .into_iter()
             .map(|meant| (meant.clone(), meant))
             .collect(),

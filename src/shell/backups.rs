@@ -27,7 +27,7 @@ pub(crate) fn find_backups(text: &str, later: &str) -> Vec<String> {
         let is_followed = !later.is_empty() || index + 1 < commands.len();
         let saved =
             saved_by_option(&words).or_else(|| saved_by_name(command, text, later).filter(|_| is_followed));
-        found.extend(saved.filter(|it| !tested.contains(&it.as_str())));
+        found.extend(saved.filter(|it| !command.manner.is_conditional || !tested.contains(&it.as_str())));
     }
     found.retain(|it| !(it.contains(is_mark) && UNIQUE_NAME.is_match(text)));
     Vec::from_iter(found.iter().map(|it| it.replace(is_mark, "*")))
@@ -46,7 +46,7 @@ fn saved_by_option(words: &[&str]) -> Option<String> {
     Some(format!("{}{suffix}", words.last()?))
 }
 
-/// Whatever the program, a backup is named after its original, or says what it is. So is a copy of what changes later.
+/// A backup is named after its original, says what it is, or is a copy of what changes later.
 fn saved_by_name(command: &Simple, text: &str, later: &str) -> Option<String> {
     let words = words_of(command);
     let program = own_name(words[0]);
@@ -61,7 +61,12 @@ fn saved_by_name(command: &Simple, text: &str, later: &str) -> Option<String> {
         .filter(|it| !it.starts_with('-') || it.contains('='));
     let mut files =
         Vec::from_iter(operands.filter_map(|it| Some(it.rsplit('=').next()?.trim_end_matches('/'))));
-    let mut outputs = command.writes.iter().map(|it| it[0].as_str());
+    let copies = ["cp", "dd", "install", "mv", "rsync"].contains(&program);
+    let mut outputs = command
+        .writes
+        .iter()
+        .map(|it| it[0].as_str())
+        .filter(|it| !copies && !it.ends_with(".log"));
     let output = outputs.find(|it| it.len() > 1 && !it.starts_with("/dev/") && !text.contains(">>"));
     files.extend(output);
     let option = words.windows(2).find(|it| match program {
@@ -70,21 +75,22 @@ fn saved_by_name(command: &Simple, text: &str, later: &str) -> Option<String> {
         _ => ["-f", "-o"].contains(&it[0]) && program.contains("dump"),
     });
     let target = option.map(|it| it[1]).or(files.last().copied())?;
-    files.retain(|it| *it != target && it.len() > 1);
+    files.retain(|it| ![target, ".", ""].contains(it));
     let extends = |file: &&str| {
         let suffix = own_name(target).strip_prefix(own_name(file));
         suffix.is_some_and(|it| it.starts_with(['.', '-', '_', '~']))
     };
     let changes_later = |file: &&str| {
-        later
-            .split([' ', '\n', '>'])
-            .any(|it| it.starts_with(file) && !it.starts_with(target))
+        later.split([' ', '\n', '>']).any(|it| {
+            it.strip_prefix(file)
+                .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        })
     };
-    let is_copy = ["cp", "mv", "rsync"].contains(&program) || option.is_some();
-    let is_backup = files.iter().any(extends)
+    let is_copy = copies || option.is_some();
+    let is_backup = (files.iter().any(extends) && (is_copy || program == "cat" || names_backup(target)))
         || (is_copy && (names_backup(target) || files.iter().any(changes_later)))
         || ((output.is_some() || option.is_some() || words.contains(&"save")) && names_backup(text));
-    let is_draft = [".new", ".tmp", ".log"].iter().any(|it| target.ends_with(it));
+    let is_draft = later.contains(&format!("mv {target} ")) || target.ends_with(".new");
     (is_backup && !is_draft).then(|| target.to_owned())
 }
 

@@ -22,17 +22,17 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
     (
         "  LV Name\n    data",
         r#"$v | match "LV Name {e}" | get e"#,
-        Some(r#"data"#),
+        Some("[data]"),
     ),
     (
         "  3 up,\n  4 down",
         r#"$v | match "up, {n: int} down" | get n"#,
-        Some(r#"4"#),
+        Some("[4]"),
     ),
     (
         "  Name\n  data",
         r#"$v | match "Name\n{e}" | get e"#,
-        Some(r#"data"#),
+        Some("[data]"),
     ),
     (
         "reg:5000/app:latest",
@@ -42,14 +42,13 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
     (
         "reg:5000/app:12",
         r#"$v | match "{n}:{r: version}" | get r"#,
-        Some(r#"12"#),
+        Some("[12]"),
     ),
     ("2405011200", r#"$v | timestamp"#, None),
-    ("[]", r#"$v | json | get name | count"#, Some(r#"0"#)),
     (
         "[]",
-        r#"(none of ($v | json) have state is "down")"#,
-        Some(r#"yes"#),
+        r#"(none of ($v | json) have state is "down" or none)"#,
+        Some("[yes]"),
     ),
     (
         "openssl-1.1.1-14.el8",
@@ -1289,10 +1288,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
         r#"on a < let j = '{"on": 5}' | json; run "printf '{\"on\": %s}' ${j.on} >o && save x" >"#,
         Some("[x]"),
-    ),
-    (
-        r#"fact pods: table(name: string) < on any web < probe "echo []" | json > >; on a < let n = pods | get name | count; run "save $n" >"#,
-        Some("[0]"),
     ),
     (
         r#"on a < run "set -euo pipefail; seq 200000 | tee o | grep -q 5 || exit 1; save x" >"#,
@@ -5264,6 +5259,26 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"on a < run "cp -pi new conf" >"#,
+        r#"on a < run "cp -p new conf" >"#,
+    ),
+    (
+        r#"on a < for x in [1 2] < run "off $x"; finally < run "up $x" > >; run "work" >"#,
+        r#"on a < for x in [1 2] < finally < run "up $x" >; run "off $x" >; run "work" >"#,
+    ),
+    (
+        r#"on a < let rc = run "verify" ok=[0 1]; show $rc >"#,
+        r#"on a < let n = probe "grep -c x f" ok=[0 1]; show $n >"#,
+    ),
+    (
+        r#"on each h of web in parallel < locally < run "echo $h >gen" >; copy "gen" to "/etc/x" >"#,
+        r#"on each h of web serially < locally < run "echo $h >gen" >; copy "gen" to "/etc/x" >"#,
+    ),
+    (
+        r#"on a < fetch "/etc/x" to "b"; run "edit"; fetch "/etc/x" to "b" >"#,
+        r#"on a < fetch "/etc/x" to "b"; run "edit"; fetch "/etc/x" to "c" >"#,
+    ),
     (
         r#"on a < run "verify || { cp f.bak f; exit 1; }" >"#,
         r#"on a < run "cp f f.bak && edit f || { cp f.bak f; exit 1; }" >"#,

@@ -322,6 +322,22 @@ impl Misreading {
                 "this command reverts an earlier step when it fails, and a resume would still count that step as done",
                 "move the rollback into an `undo`",
             ),
+            Self::AsksNobody => (
+                "with `-i`, this command asks a question that nobody can answer, and then leaves the file as it is",
+                "remove the `-i`",
+            ),
+            Self::FinallyInTurn => (
+                "this `finally` runs at the end of its turn, before the steps below the loop",
+                "write one `finally` above the loop, with a loop inside it",
+            ),
+            Self::OutputAsStatus => (
+                "this value is the command's output, not its exit status",
+                "use `succeeds`, or end the command with `; echo \\$?`",
+            ),
+            Self::SharedLocalFile => (
+                "a parallel host or an earlier `fetch` writes the same local file, so one version is lost",
+                "give each its own name, for example with `$node`",
+            ),
             Self::FinalCd => (
                 "this `cd` ends with its command, and the next step starts in the usual folder",
                 "put `cd … &&` before each command that needs it",

@@ -4,8 +4,6 @@ function filter_get(value, column, absent, or_none,    tag, place, outer) {
     if (failed(value)) return value
     if (failed(column) || is_unknown(column)) return column
     if (failed(absent) || is_unknown(absent)) return absent
-    # JSON writes a table without rows as [].
-    if (value == "L") return value
     tag = substr(value, 1, 1)
     if (tag != "T" && tag != "R") return not_taken("get", @table_or_row(), value)
     place = find_column(header_of(value), argument_text(column))

@@ -1,12 +1,13 @@
 //! Hosts that the operator leaves out with `resume --skip`, or skips after a failure. Budgets still count them.
 
+use super::state_comparison::INCLUDE_SKIPPED;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
-use crate::journal::{EventKind, RunFailureKind};
+use crate::journal::RunFailureKind;
 use crate::plan::{Step, StepKind};
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
-use crate::transport::{Question, QuestionKind};
+use crate::transport::{Answer, Question, QuestionKind};
 
 pub(in crate::run) const LEFT_OUT: &str = "left out by --skip";
 
@@ -43,36 +44,48 @@ impl Executor<'_> {
             && context.left_out.as_ref().is_some_and(has_begun)
     }
 
-    /// Whether a skipped host skips a later block too. That may rely on the skipped work, or may bring the host back.
-    pub(in crate::run) async fn skips_again(&self, context: &ExecutionContext, node: &NodeName) -> bool {
-        if let Some(past) = self.resume.past() {
-            let has_changes = past.changes().any(|(path, _)| path.is_in(&context.path));
-            if has_changes || past.has_ended_well(&context.path) {
-                return !has_changes;
-            }
+    /// Asks before a later block changes a skipped host. It may rely on the skipped work, or may bring the host back.
+    pub(in crate::run) async fn include_skipped(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+    ) -> Result<(), Interrupt> {
+        let skipped = Interrupt::Skipped("skipped after its earlier failure".to_owned());
+        let past = self.resume.past();
+        let has_begun = past.is_some_and(|it| it.changes().any(|(path, _)| path.is_in(&context.path)));
+        if has_begun || context.is_cleanup {
+            return Ok(());
         }
-        if context.is_cleanup {
-            return false;
+        if past.is_some_and(|it| it.has_ended_well(&context.path)) {
+            return Err(skipped);
         }
-        let text = format!("{node} was skipped after a failure, and this block would change it");
-        let mut there = context.clone();
-        there.path = context.path.comparing();
-        if !self.options.asks_on_failure {
-            self.record(EventKind::Note {
-                place: there.place(),
-                text,
-            });
-            return false;
+        if self.is_dry_run() {
+            return Ok(());
         }
+        let found = format!("{node} was skipped after a failure, and this block would change it");
         let question = Question {
-            kind: QuestionKind::Confirm,
-            name: "include-skipped".to_owned(),
-            text: format!("{text}. Run it on {node} anyway?"),
+            // `--yes` must not overrule the person who has skipped the host.
+            kind: if self.options.asks_on_failure {
+                QuestionKind::Confirm
+            } else {
+                QuestionKind::Irreversible
+            },
+            name: INCLUDE_SKIPPED.to_owned(),
+            text: format!("{found}. Run it on {node} anyway?"),
             node: Some(node.clone()),
             rehearsed_as: None,
-            path: there.path.clone(),
+            path: context.path.comparing(),
         };
-        self.question(&there, question).await.is_err()
+        let answer = self.io.person.ask(&question).await;
+        self.state.borrow_mut().epoch += 1;
+        self.end_reading(context);
+        match answer {
+            Answer::Yes => Ok(()),
+            Answer::No if !self.is_stopping(context) => Err(skipped),
+            _ => Err(context.fail(RunFailureKind::Parked, found).with_help(format!(
+                "resume with --answer {INCLUDE_SKIPPED}=yes, or with --skip {node}"
+            ))),
+        }
     }
 
     /// Stops counting the services of a skipped host as down if somebody has brought them back.

@@ -37,7 +37,7 @@ impl<'e> RepeatedBlock<'e, '_> {
         let steps = self.0.plan.all_steps();
         let cleanups = steps.filter(|it| matches!(it.kind, StepKind::Undo(..) | StepKind::Finally(_)));
         let is_used_up = cleanups.flat_map(|it| steps_within(std::slice::from_ref(it))).any(|step| {
-            matches!(&step.kind, StepKind::Command(call) if find_all::<Variable>(call).iter().any(|it| it.name.node == name))
+            matches!(&step.kind, StepKind::Command(call) if !describe(&call.command.node).contains("echo ") && find_all::<Variable>(call).iter().any(|it| it.name.node == name))
         });
         (measures_state(written) && !(has_run(written) && is_used_up)).then_some(first)
     }
@@ -127,7 +127,7 @@ impl<'e> RepeatedBlock<'e, '_> {
         let (Some(past), Some(_)) = (resume.past(), resume.failures_in(&context.path).next()) else {
             return Ok(());
         };
-        if fails(other) {
+        if fails(other) && resume.chooses_again(&context.path) {
             return Ok(());
         }
         let has = |steps: &[Step], failed: &StepPath| self.has(context, steps, failed);
@@ -171,9 +171,12 @@ impl<'e> RepeatedBlock<'e, '_> {
         context: &ExecutionContext,
         body: &[Step],
     ) -> Result<(), Interrupt> {
-        let is_left_out = |failed: &StepPath| {
-            self.has(context, body, failed) && !self.has_come_near(context, failed) && !fails(body)
-        };
+        // A rollback before a `fail` has reverted finished steps, unless these have run again.
+        if fails(body) && self.0.resume.chooses_again(&context.path) {
+            return Ok(());
+        }
+        let is_left_out =
+            |failed: &StepPath| self.has(context, body, failed) && !self.has_come_near(context, failed);
         self.ask_if_left_out(context, &context.path, is_left_out, "block")
             .await
     }
@@ -187,6 +190,7 @@ impl<'e> RepeatedBlock<'e, '_> {
                 }
                 Ok(())
             }
+            StepKind::Try(_, otherwise) => self.compare_unfinished(context, otherwise).await,
             StepKind::On(on) if !on.any && self.0.resume.chooses_again(&context.path) => {
                 let is_left_out = |failed: &StepPath| !self.has_come_near(context, failed);
                 self.ask_if_left_out(context, &context.path, is_left_out, "block")

@@ -24,9 +24,17 @@ pub(super) const OWN_WORK: &str = "own-work";
 pub(in crate::run) const OUT_OF_ORDER: &str = "out-of-order";
 /// Whether a resume may go on with another value, or by another branch.
 pub(super) const MEASURED_AGAIN: &str = "measured-again";
+/// Whether a later block may change a host that a person has skipped.
+pub(super) const INCLUDE_SKIPPED: &str = "include-skipped";
 /// The questions that quorate adds to those of a runbook.
-pub(crate) const RESUME_QUESTIONS: [&str; 5] =
-    [STOP_AGAIN, START_AGAIN, OWN_WORK, OUT_OF_ORDER, MEASURED_AGAIN];
+pub(crate) const RESUME_QUESTIONS: [&str; 6] = [
+    STOP_AGAIN,
+    START_AGAIN,
+    OWN_WORK,
+    OUT_OF_ORDER,
+    MEASURED_AGAIN,
+    INCLUDE_SKIPPED,
+];
 
 /// How far a resume has compared its journal with the hosts.
 #[derive(Default)]

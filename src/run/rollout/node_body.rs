@@ -57,13 +57,14 @@ impl Executor<'_> {
         let (began, skipped) = (self.now(), inner.clone());
         inner.left_out = is_left_out.then(|| path.clone()).or(inner.left_out);
         let was_skipped = is_outermost && !is_left_out && self.resume.skipped.borrow().contains(&node);
-        let mut outcome = if was_skipped
-            && on.body.iter().any(Step::acts)
-            && Box::pin(self.skips_again(&inner, &node)).await
-        {
-            Err(Interrupt::Skipped("skipped after its earlier failure".to_owned()))
+        let included = if was_skipped && on.body.iter().any(Step::acts) {
+            Box::pin(self.include_skipped(&inner, &node)).await
         } else {
-            self.scoped(inner, &on.body).await
+            Ok(())
+        };
+        let mut outcome = match included {
+            Ok(()) => self.scoped(inner, &on.body).await,
+            Err(interrupt) => Err(interrupt),
         };
         if let Some(comparison) =
             Comparison::of(self, &skipped).filter(|_| outcome.is_ok() && context.node() != Some(&node))

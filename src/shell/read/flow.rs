@@ -81,7 +81,7 @@ pub(super) fn runs_arguments(body: &Stmt, source: &str) -> bool {
 }
 
 /// The programs of second shells behind a wrapper that quorate does not know, as in `$SUDO sh -c …` or `retry ssh …`.
-pub(super) fn hidden_programs(words: &[Word], wrappers: &[String]) -> Vec<String> {
+pub(super) fn hidden_programs(words: &[Word], functions: &[(String, bool)]) -> Vec<String> {
     let Some((name, rest)) = words.split_first().filter(|_| behind(words).is_empty()) else {
         return Vec::new();
     };
@@ -89,8 +89,9 @@ pub(super) fn hidden_programs(words: &[Word], wrappers: &[String]) -> Vec<String
     if ["echo", "printf", ":"].contains(&name.as_str()) {
         return Vec::new();
     }
+    let function = functions.iter().rfind(|it| it.0 == *name);
     let is_wrapper =
-        name.is_empty() || name.contains(' ') || name.ends_with(is_mark) || wrappers.contains(name);
+        name.is_empty() || name.contains(' ') || name.ends_with(is_mark) || function.is_some_and(|it| it.1);
     // The shell splits a variable such as `SSH='ssh host'`.
     let words = Vec::from_iter(
         name.split(' ')
@@ -109,7 +110,9 @@ pub(super) fn hidden_programs(words: &[Word], wrappers: &[String]) -> Vec<String
     let start = words
         .iter()
         .position(|it| ["ssh", "su", "runuser"].contains(&own_name(&it[0])) && !it[0].contains("etc/"));
-    let Some(start) = start.filter(|_| !TAKES_NAMES.split(' ').any(|it| it == own_name(name))) else {
+    let Some(start) =
+        start.filter(|_| function.is_none() && !TAKES_NAMES.split(' ').any(|it| it == own_name(name)))
+    else {
         return Vec::new();
     };
     Vec::from_iter(

@@ -54,7 +54,7 @@ pub(crate) fn read_command(text: &CommandText) -> Reading {
         dialect: Dialect::Sh,
         is_tried: false,
         is_in_trap: false,
-        wrappers: Vec::new(),
+        functions: Vec::new(),
         host: None,
         manner: Manner::default(),
         within: None,
@@ -142,8 +142,8 @@ struct Reader<'t> {
     is_tried: bool,
     /// The statuses of a trap are judged with the text that sets it.
     is_in_trap: bool,
-    /// The functions that may run their arguments.
-    wrappers: Vec<String>,
+    /// Each function, and whether it may run its arguments.
+    functions: Vec<(String, bool)>,
     host: Option<Rc<str>>,
     manner: Manner,
     /// Where the command stands whose text is read; none in the text itself.
@@ -211,11 +211,10 @@ impl Reader<'_> {
                 Vec::new()
             }
             Command::Function(function) => {
-                if runs_arguments(&function.body, source) {
-                    let names = function.header.entries.iter();
-                    self.wrappers
-                        .extend(names.map(|it| it.word.span.slice(source).to_owned()));
-                }
+                let is_wrapper = runs_arguments(&function.body, source);
+                let names = function.header.entries.iter();
+                self.functions
+                    .extend(names.map(|it| (it.word.span.slice(source).to_owned(), is_wrapper)));
                 self.manner.is_conditional = true;
                 self.statement(&function.body, source, &[]);
                 Vec::new()
@@ -425,7 +424,7 @@ impl Reader<'_> {
         };
         self.manner.is_detached |= detaches;
         let takes_words = words.first().is_some_and(|name| own_name(&name[0]) == "xargs");
-        for program in hidden_programs(&words, &self.wrappers) {
+        for program in hidden_programs(&words, &self.functions) {
             self.note_program(&program, &at);
         }
         let printed = printed(&self.commands, &fed_by);

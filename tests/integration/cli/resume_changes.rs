@@ -554,7 +554,8 @@ fn repeated_block_keeps_its_backup() {
         ("dd if=app.conf of=app.conf-1", "app.conf-1", 8),
         ("cp -b role app.conf", "app.conf~", 8),
         ("mkdir -p d && cp -t d app.conf", "d/app.conf", 8),
-        ("cp role kept", "kept", 0),
+        ("cp -v app.conf app.conf.tmp >out 2>err.log", "app.conf.tmp", 8),
+        ("cp role kept && true nginx nginx-common", "kept", 0),
     ];
     for (save, file, code) in saves {
         for cleanup in [r#"finally < note "over" >"#, r#"undo < run "rm -f flag" >"#] {
@@ -612,7 +613,7 @@ fn resume_has_the_set_up_and_repeats_no_other_work_or_it_asks() {
 }
 
 #[test]
-fn no_of_a_let_survives_a_step_that_failed_halfway() {
+fn resume_asks_if_the_failed_step_has_changed_the_no_of_a_let() {
     for start in [
         r#"on a < let had = succeeds "test -e app""#,
         r#"let had = locally < succeeds "test -e app" >; on a < note "x""#,
@@ -620,8 +621,10 @@ fn no_of_a_let_survives_a_step_that_failed_halfway() {
     ] {
         let work = r#"run "touch app && test -e later"; if not $had < FINISH > >"#;
         let place = after_failure("kept-no", &format!("{start}; {work}"));
-        place.run(&["resume"]).ends(1);
         place.write("later", "");
+        place.run(&["resume", "--yes"]).ends(9);
+        place.run(&["resume", "--yes"]).ends(9);
+        std::fs::remove_file(place.folder.path().join("app")).expect("the failed step made it");
         place.run(&["resume"]).ends(0);
         assert!(read(&place, "finished").is_some(), "{start}");
     }
@@ -684,4 +687,48 @@ fn later_block_asks_before_it_changes_a_skipped_host() {
         place.run(&["resume", "--yes"]).ends(0);
         assert_eq!(read(&place, "on-a").is_some(), answer == "yes");
     }
+}
+
+#[test]
+fn folder_that_a_finally_has_removed_does_not_come_back_empty() {
+    let (make, remove) = (
+        r#"on a < run "mkdir st" >"#,
+        r#"finally < on a < run "rm -rf st" > >"#,
+    );
+    let work = r#"on a < FAIL; run "ls st >seen" >"#;
+    for fill in [
+        r#"run "cp role st/role""#,
+        r#"run "cp role st""#,
+        r#"copy "role" to "st/role""#,
+    ] {
+        let place = after_failure("staging", &format!("{make}; on a < {fill} >; {remove}; {work}"));
+        place.run(&["resume", "--yes"]).ends(0);
+        assert_eq!(read(&place, "seen").as_deref(), Some("role\n"));
+        let place = after_failure("staging", &format!("{make}; {remove}; on a < {fill} >; {work}"));
+        place.run(&["resume", "--yes"]).ends(8);
+    }
+}
+
+#[test]
+fn resume_asks_before_it_forgets_a_half_done_rollback() {
+    let rollback = r#"< run "echo old >app.conf && test -e fine"; fail "rolled back" >"#;
+    for choice in [
+        "try < FAIL > else",
+        r#"try < probe "test -e fine" > else"#,
+        r#"wait up to 1s until (succeeds "test -e fine") else"#,
+        r#"if not (succeeds "test -e fine")"#,
+    ] {
+        let runbook = format!(r#"on a < run "echo new >app.conf"; {choice} {rollback} >"#);
+        after_failure("half-rollback", &runbook)
+            .run(&["resume", "--yes"])
+            .ends(9);
+    }
+}
+
+#[test]
+fn repeated_block_keeps_the_output_file_of_a_run() {
+    let runbook = r#"on a < run "cat app.conf" output-file=kept; finally < run "true" >; run "echo new >app.conf"; FAIL >"#;
+    let place = after_failure("kept-output", runbook);
+    place.run(&["resume", "--yes"]).ends(9);
+    assert_eq!(read(&place, "kept").as_deref(), Some("old\n"));
 }

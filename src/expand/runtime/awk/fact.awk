@@ -4,7 +4,6 @@
 function conform(v, columns, fact,    tag, rows, cells, at) {
     tag = substr(v, 1, 1)
     if (tag == "!" || tag == "?") return v
-    if (v == "L") return convert_table(table_under(""), columns)
     if (tag == "T" && fact != "" && is_foreign(v, columns)) {
         # If no node answers, `on` has no columns to give, only the reasons.
         split(v, rows, "\036")
