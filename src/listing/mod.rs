@@ -3,6 +3,7 @@
 //! The interpreter runs the plan on a simulated cluster, and decides the order and the branches. Each step is then
 //! worded for the inventory's own hosts, with a variable for whatever the run has measured.
 
+mod checks;
 mod layout;
 mod line;
 mod variables;
@@ -189,6 +190,12 @@ impl<'p> Listing<'p> {
         self.end_lets(path);
         let scope = self.variables.hide(path, &whole);
         self.scopes.insert(path.clone(), whole);
+        if self.is_own(step) {
+            for check in checks::implied_checks(&self.words, &scope, step) {
+                let check = self.variables.mention(path, &check);
+                self.add(path, &scope, Item::Comment(check));
+            }
+        }
         let program = &self.plan.program;
         let (origin, is_api) = (program.origin(step.span), program.is_summarised(step.span));
         let text = |written: &Spanned<Expression>| self.words.message(&scope, written);

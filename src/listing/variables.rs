@@ -14,7 +14,7 @@ use crate::preview::PreviewBuilder;
 use crate::shell::{as_typed, needs_bash};
 use crate::syntax::{Arguments, CommandCall, Expression, TemplatePart, Variable, find_all};
 use crate::transport::StepPath;
-use crate::value::{Value, quote};
+use crate::value::{Echo, Value, quote};
 
 /// Something that the run measures.
 #[derive(Default)]
@@ -46,6 +46,8 @@ pub(super) struct Variables {
     pub unread: Vec<usize>,
     /// Variables in the current command that must not be empty.
     required: Vec<String>,
+    /// Whether the current command gives a measured text to `echo`, which reads backslashes in dash.
+    echoes_value: bool,
     /// The variables of each block; `None` for one that is known beforehand.
     bindings: HashMap<(StepPath, String), Option<usize>>,
     /// Which statement has taken each name of the shell.
@@ -138,17 +140,35 @@ impl Variables {
                 Line::new(it.command.as_str(), it.command.runs_as_root(scope.as_root)),
             )
         });
-        let inputs = inputs.into_iter().filter_map(|it| self.find(path, &it.name.node));
-        for finder in probes.chain(inputs.flat_map(|at| self.measured[at].finders.clone())) {
+        let mut earlier = Vec::new();
+        for input in inputs {
+            let Some(at) = self.find(path, &input.name.node) else {
+                continue;
+            };
+            let input = &mut self.measured[at];
+            // Sent again, a `run` would repeat its change, and a probe would see the changes since.
+            input.is_needed |= input.is_output;
+            if input.is_output {
+                earlier.push((
+                    None,
+                    Line::new(&format!("printf '%s\\n' {}", mark_text(&input.name)), false),
+                ));
+            } else {
+                earlier.extend(input.finders.clone());
+            }
+        }
+        for finder in probes.chain(earlier) {
             // One host shows what to ask the others.
             if !finders.iter().any(|it| it.1 == finder.1) {
                 finders.push(finder);
             }
         }
+        // Each call of a verb has its own variables, because its `finally` may run after the next call.
         let (base, statement) = (
             name.trim_start_matches('_').replace('-', "_"),
-            path.parts().next_back().unwrap_or_default(),
+            path.without_nodes(),
         );
+        let statement = statement.as_str();
         let candidates = std::iter::once(base.clone()).chain((2..).map(|number| format!("{base}{number}")));
         let is_free = |it: &String| self.owners.get(it).is_none_or(|owner| owner == statement);
         let shell_name = candidates.into_iter().find(is_free).unwrap_or(base.clone());
@@ -205,12 +225,18 @@ impl Variables {
         if placement.is_some_and(|it| it.needs_text || it.needs_item || it.misreads_empty) {
             self.required.push(name.clone());
         }
-        match simulated {
-            _ if !is_sent => mark(&name),
+        self.echoes_value |= placement.is_some_and(|it| it.echo != Echo::Own);
+        let word = match simulated {
+            _ if !is_sent => return mark(&name),
             Some(Value::Int(_) | Value::Bool(_) | Value::Node(_)) => mark(&name),
             Some(Value::List(_) | Value::Nodes(_) | Value::Command(_)) => mark_words(&name),
             _ => mark_text(&name),
+        };
+        // Digits before `>` would be a descriptor.
+        if placement.is_some_and(|it| it.may_become_syntax) {
+            return format!("''{word}");
         }
+        word
     }
 
     /// The shell's name for a measured value.
@@ -298,20 +324,30 @@ impl Variables {
                     .trim()
                     .to_owned();
                 let is_own = !plan.program.origin(call.command.span).is_standard();
-                if is_own && !plan.inventory.is_simulated && needs_bash(line.as_str()) {
+                let needs_bash = std::mem::take(&mut self.echoes_value) || needs_bash(line.as_str());
+                if is_own && !plan.inventory.is_simulated && needs_bash {
                     text = format!("bash -c {}", quote_program(&text));
                 }
                 Line::new(&text, as_root)
             }
         };
+        let mut output = None;
         for (name, value) in &call.named {
             let mut text = || self.write_text(words, place, value, false);
             match name.node.as_str() {
                 "input" => line.before = format!("printf %s {} | ", text()),
                 "input-file" => line.read_from(&text()),
-                "output-file" => line.after.push_str(&format!(" >{}", text())),
+                "output-file" => output = Some(text()),
                 _ => {}
             }
+        }
+        match output {
+            // The shell would empty the file before the command reads it.
+            Some(file) if line.after == format!(" <{file}") => {
+                line.after += &format!(" >{file}.$$ && mv {file}.$$ {file}")
+            }
+            Some(file) => line.after += &format!(" >{file}"),
+            None => {}
         }
         self.require_values(line)
     }

@@ -14,6 +14,7 @@ use quorate::transport::{Answers, Io, Outcome, Purpose, Request, Transport, Tran
 use quorate::{InventoryChoice, Project, RunOptions};
 use regex::Regex;
 
+use crate::local_host::{Host, Way, told};
 use crate::support::{Finish, program};
 
 /// The runbooks that need parameters, or another cluster than their usual one.
@@ -309,4 +310,65 @@ fn a_refused_runbook_is_not_listed() {
         ))
         .finish();
     assert_eq!((output.status.code(), &output.stdout[..]), (Some(4), &[][..]));
+}
+
+fn list_for(host: &Host, runbook: &str) -> String {
+    host.write("it.runbook", runbook);
+    let listed = host.finish(program(), &["expand", "--plain", "it.runbook"]);
+    assert!(listed.status.success(), "{}", told(&listed));
+    String::from_utf8_lossy(&listed.stdout).into_owned()
+}
+
+#[test]
+fn typed_listing_does_what_the_runbook_says() {
+    for (runbook, saved) in [
+        (r#"on a < let x = probe "echo 1"; run "echo $x>saved" >"#, "1\n"),
+        (
+            r#"on a < let x = probe "fold text"; run "echo $x >saved" >"#,
+            "a\\tb\n",
+        ),
+        (
+            r#"on a < let x = run "save once"; let y = "${x}a"; run "true $y" >"#,
+            "[once]",
+        ),
+        (
+            r#"on a < run "cat" input-file=text output-file=text; run "fold text >saved" >"#,
+            "a\\tb",
+        ),
+        (
+            r#"verb tune(key: string) < undo with caller; let old = probe "basename $key"; finally < run "save $old" >; run "true" >
+            on a < tune x; tune y >"#,
+            "[y][x]",
+        ),
+    ] {
+        let host = Host::new("dash", Way::Run);
+        host.write("text", "a\\tb");
+        let typed = Vec::from_iter(list_for(&host, runbook).lines().skip(2)).join("\n");
+        host.finish(
+            Command::new("bash"),
+            &["-c", &format!("exec </dev/null\n{typed}")],
+        );
+        assert_eq!(host.take("saved").as_deref(), Some(saved), "{typed}");
+    }
+}
+
+#[test]
+fn listing_drops_no_check() {
+    for check in [
+        r#"if (probe "role") is "primary" < fail "no" >"#,
+        r#"let role = probe "role"; if $role is "primary" < skip "no" >"#,
+        r#"if (probe "role") is not "primary" < note "fine" > else < fail "no" >"#,
+        r#"probe "role" expect=/primary/"#,
+    ] {
+        let listing = list_for(
+            &Host::new("dash", Way::Run),
+            &format!(r#"on a < {check}; run "wipe" >"#),
+        );
+        assert!(
+            listing
+                .lines()
+                .any(|it| it.starts_with("# check:") && it.contains("primary")),
+            "{listing}"
+        );
+    }
 }
