@@ -78,6 +78,10 @@ static INTERACTIVE: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
+/// `[ $used > 90 ]`
+static SIGN_IN_TEST: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(^|[\s;&|\[])\[ [^\[\]\n]* [<>] ?[0-9]{1,7} \]").expect("it is tested"));
+
 /// `mkdir new && cd new`
 static FINAL_CD: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\S\s*(&&|;|\n)\s*cd [^\s;&|)']+\s*$").expect("it is tested"));
@@ -88,6 +92,9 @@ static BRACED_RANGE: LazyLock<Regex> =
 
 pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<Misreading> {
     let text = command.text();
+    if SIGN_IN_TEST.is_match(text) {
+        return Some(Misreading::SignInTest);
+    }
     if IGNORED_INTERPRETER.is_match(text) {
         return Some(Misreading::IgnoredInterpreter);
     }
@@ -239,4 +246,13 @@ pub(super) fn prints_json(command: &str) -> bool {
         && !command
             .split(|it: char| !it.is_alphanumeric())
             .any(|it| it == "yes")
+}
+
+/// `succeeds "test -e f && echo yes || echo no"`
+pub(super) fn misread_question(text: &str) -> Option<Misreading> {
+    static FINAL_FALLBACK: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"^[^;\n]*\|\| *(true|echo [\w ]*)\s*$").expect("it is tested"));
+    FINAL_FALLBACK
+        .is_match(text)
+        .then_some(Misreading::AlwaysSucceeds)
 }

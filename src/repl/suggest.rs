@@ -110,6 +110,12 @@ fn open_by_ssh(text: &str, node: &str) -> Vec<(String, String)> {
         .next()
         .filter(|it| !it.is_empty())
         .unwrap_or(node);
+    let words = shlex::split(command).unwrap_or_default();
+    let command = if let [quoted] = &words[..] {
+        quoted
+    } else {
+        command
+    };
     match command.is_empty() {
         true => vec![(format!("on {host} < probe \"true\" >"), format!(":shell {host}"))],
         false => send_to_node(command, host)
@@ -290,6 +296,10 @@ mod tests {
             (
                 "tail -f /var/log/messages",
                 Some("on node2 < probe \"tail /var/log/messages\" >"),
+            ),
+            (
+                r#"ssh node3 "appctl 'a  b'""#,
+                Some(r#"on node3 < run "appctl 'a  b'" >"#),
             ),
             ("rm /tmp/x", Some("on node2 < run \"rm /tmp/x\" >")),
             (

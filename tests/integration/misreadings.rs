@@ -5260,6 +5260,14 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"on a < require (succeeds "test -e f && echo yes || echo no") >"#,
+        r#"on a < require (succeeds "test -e f || test -e g") >"#,
+    ),
+    (
+        r#"on a < run 'n=$(used) && [ $n > 90 ] && tidy' >"#,
+        r#"on a < run 'n=$(used) && [ $n -gt 90 ] && tidy' >"#,
+    ),
+    (
         r#"on a < run "cp -pi new conf" >"#,
         r#"on a < run "cp -p new conf" >"#,
     ),

@@ -338,6 +338,14 @@ impl Misreading {
                 "a parallel host or an earlier `fetch` writes the same local file, so one version is lost",
                 "give each its own name, for example with `$node`",
             ),
+            Self::AlwaysSucceeds => (
+                "this command succeeds whatever it prints, so the condition always holds",
+                "leave out the `||` and what follows it",
+            ),
+            Self::SignInTest => (
+                "`>` and `<` do not compare numbers here: they redirect in `[ ]`, and compare letters in `[[ ]]`",
+                "write `-gt` or `-lt`",
+            ),
             Self::FinalCd => (
                 "this `cd` ends with its command, and the next step starts in the usual folder",
                 "put `cd … &&` before each command that needs it",
