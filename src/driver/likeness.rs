@@ -8,7 +8,7 @@ pub(super) fn seems_reverted(command: &str, cleanups: &[String]) -> bool {
         .any(|it| likeness(it, command) > 0 || removes_folder_of(it, command))
 }
 
-/// Whether some of `commands` seem to be no set-up. `lb disable` and `lb enable` share only their program.
+/// Whether some of `commands` do not look like set-up. `lb disable` and `lb enable` share only their program.
 pub(super) fn has_other_work(commands: &[String], cleanups: &[String]) -> bool {
     let has_counterpart = |command: &str| {
         commands.len() <= cleanups.len()

@@ -52,7 +52,7 @@ impl Attempts {
         }
     }
 
-    /// The no of `let had = succeeds …` is forgotten like a failed probe. If one of the `failed` changes has followed it,
+    /// A false `let had = succeeds …` is forgotten like a failed probe. If one of the `failed` changes has followed it,
     /// the next attempt compares its answer with this one.
     pub(super) fn note_answer(&mut self, row: &Row, failed: &[StepPath]) {
         if !matches!(&row.what, What::Command(it) if it.is_kept && !it.acts) {

@@ -1,4 +1,4 @@
-//! What a run would check in a step that is no `require`. The person who types the listing must do that instead.
+//! What a run would check in a step other than `require`. The person who types the listing must do that instead.
 
 use crate::evaluate::describe;
 use crate::plan::resolve::Scope;

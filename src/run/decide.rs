@@ -90,7 +90,7 @@ impl Executor<'_> {
         }
     }
 
-    /// Asks until the answer is no `retry` past a guard that has stopped holding without the person's knowledge.
+    /// Asks what to do. If a guard no longer holds at a `retry`, tells the person and asks again.
     async fn ask_person(&self, context: &ExecutionContext, failure: &Failure) -> Option<Decision> {
         let (mut asked, mut reported) = (failure.clone(), Vec::new());
         loop {

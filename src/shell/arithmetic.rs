@@ -236,7 +236,7 @@ impl ArithmeticChecks<'_, '_> {
         }
         let mut checks = String::new();
         let mut values = read_variables(&all);
-        // The `set -u` of dash does not reach into arithmetic. A counter may rely on that; any other name is no number.
+        // The `set -u` of dash does not reach into arithmetic. A counter may rely on that; any other name is a typo.
         if NOUNSET.is_match(self.text) {
             for value in &mut values {
                 let name = value.trim_start_matches("\"${").trim_end_matches("-0}\"");

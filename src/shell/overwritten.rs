@@ -19,7 +19,7 @@ enum Occasion {
     ExitTrap,
 }
 
-/// Most functions that are followed into each other.
+/// How deep nested calls are followed.
 const DEEPEST_CALL: usize = 2;
 
 /// The offset of the statement that reads the wrong status.
