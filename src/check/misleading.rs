@@ -488,7 +488,10 @@ fn option<'c>(call: &'c CommandCall, name: &str) -> Option<&'c Spanned<Expressio
 }
 
 fn has_no_value(statement: &Statement) -> bool {
-    use Statement::{For, If, Let, Require, Simple, Wait};
+    use Statement::{Confirm, Finally, For, If, Let, Require, Simple, Wait};
+    if let Statement::Verb(call) = statement {
+        return ["pause", "fetch"].contains(&call.name.node.as_str());
+    }
     matches!(
         statement,
         For { .. }
@@ -496,6 +499,8 @@ fn has_no_value(statement: &Statement) -> bool {
             | Let { .. }
             | Require { .. }
             | Wait { .. }
+            | Confirm { .. }
+            | Finally(_)
             | Simple(SimpleWord::Note | SimpleWord::Show, _)
     )
 }

@@ -78,6 +78,11 @@ static INTERACTIVE: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
+/// `migrate | tee log | grep -q OK`
+static CUT_LOG: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"\| *tee [^|;&\n]+\| *(head\b|grep( -\w+)* -\w*[qm])").expect("it is tested")
+});
+
 /// `[ $used > 90 ]`
 static SIGN_IN_TEST: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(^|[\s;&|\[])\[ [^\[\]\n]* [<>] ?[0-9]{1,7} \]").expect("it is tested"));
@@ -92,6 +97,9 @@ static BRACED_RANGE: LazyLock<Regex> =
 
 pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<Misreading> {
     let text = command.text();
+    if CUT_LOG.is_match(text) && !text.contains("pipefail") {
+        return Some(Misreading::CutLog);
+    }
     if SIGN_IN_TEST.is_match(text) {
         return Some(Misreading::SignInTest);
     }

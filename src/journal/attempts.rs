@@ -130,5 +130,10 @@ impl Attempts {
             .filter(is_undo)
             .filter(|row| row.path.parent() != *body);
         self.failed_at.extend(undone.map(|row| row.path.clone()));
+        // An `undo` of the whole block may have reverted the work of any branch.
+        if rows.iter().filter(is_undo).any(|row| row.path.parent() == *body) {
+            let nested = work.filter(|row| row.is_weighty() && row.path.parent() != *body);
+            self.failed_at.extend(nested.map(|row| row.path.clone()));
+        }
     }
 }

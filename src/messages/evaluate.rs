@@ -23,7 +23,7 @@ messages! {
     not_words(name) = "`${name}` is a row or a table, and no text; name one of its fields inside the braces";
     object_beside_json() = "one side is JSON text, and the other has been parsed; apply `| json` to both, or to neither";
     matches_no_json(pattern) = "/{pattern}/ is written for JSON, but this value has been parsed; compare a field, or match the output before `| json`";
-    only_standard_error(said) = "a probe's value is empty, because it wrote only to standard error; add `2>&1` to read that{said}";
+    only_standard_error(said) = "a command's value is empty, because it wrote only to standard error; add `2>&1` to read that{said}";
     bool_in_json(name) = "`${name}` is a boolean, and would arrive as `yes` or `no`, which is not JSON; write the JSON in `input=`";
     masked_value(name) = "`{name}` has `***` where the host may have printed a secret, so it would not arrive unchanged; edit the text on the host, or pass the secret itself";
     through_login_shell(name) = "`sudo -i` and `sudo -s` would change `{name}`, because it has a `$` or a line break; leave out that option, or pass it as `input=`";

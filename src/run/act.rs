@@ -367,7 +367,7 @@ impl Executor<'_> {
             ),
             Err(_) => Default::default(),
         };
-        let gives_value = act.purpose == Purpose::Probe && context.is_kept && act.output_file.is_none();
+        let gives_value = context.is_kept && act.output_file.is_none();
         if gives_value && status == Some(0) && output.is_empty() && act.command.is_own {
             self.note_unread_errors(context, &errors);
         }

@@ -102,7 +102,8 @@ fn needs_bash_for(text: &str, is_whole: bool) -> bool {
         return is_bash_call(&words[0], &Vec::from_iter(words[1..].iter().map(String::as_str)));
     }
     let first_line = text.lines().next().unwrap_or_default();
-    if first_line.starts_with("#!") && first_line.contains("bash") {
+    let reads_file_in_document = text.split_once("<<").is_some_and(|it| it.1.contains("$(<"));
+    if reads_file_in_document || (first_line.starts_with("#!") && first_line.contains("bash")) {
         return true;
     }
     let Ok(body) = parse_strictly(text) else {

@@ -56,6 +56,7 @@ fn answer_on_standard_error_is_shown() {
     for (block, is_shown) in [
         ("if (probe ASK) matches /7/ < note \"old\" >", true),
         ("let v = probe ASK; note \"$v\"", true),
+        ("let v = run ASK; note \"$v\"", true),
         ("require (succeeds ASK)", false),
     ] {
         for way in [Way::Run, Way::Script] {

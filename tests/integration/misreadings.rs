@@ -46,11 +46,6 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
     ),
     ("2405011200", r#"$v | timestamp"#, None),
     (
-        "[]",
-        r#"(none of ($v | json) have state is "down" or none)"#,
-        Some("[yes]"),
-    ),
-    (
         "openssl-1.1.1-14.el8",
         r#"$v | match "{n}-{v: version}" | get v"#,
         None,
@@ -1277,6 +1272,14 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < let v = probe "echo []"; require (none of ($v | json) have state is "down" or none); run "save x" >"#,
+        Some(r#"[x]"#),
+    ),
+    (
+        r#"on a < run "echo 7 >id && xargs save <<EOF\nid=\$(<id)\nEOF" >"#,
+        Some(r#"[id=7]"#),
+    ),
     (
         r#"on a < run 'if [ -x "$(command -v missing)" ]; then save y; else save n; fi' >"#,
         Some(r#"[n]"#),
@@ -5259,6 +5262,18 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"fact ready: bool < succeeds "one"; succeeds "two" >; on a < require (ready) >"#,
+        r#"fact ready: bool < (succeeds "one") and (succeeds "two") >; on a < require (ready) >"#,
+    ),
+    (
+        r#"let id = on any web < run "snap"; pause 1s >; show $id"#,
+        r#"let id = on any web < pause 1s; run "snap" >; show $id"#,
+    ),
+    (
+        r#"on a < run "migrate | tee log | grep -q OK" >"#,
+        r#"on a < run "migrate >log && grep -q OK log" >"#,
+    ),
     (
         r#"on a < require (succeeds "test -e f && echo yes || echo no") >"#,
         r#"on a < require (succeeds "test -e f || test -e g") >"#,

@@ -82,6 +82,8 @@ pub(in crate::check) enum Misreading {
     LostIndentation,
     RollbackInShell,
     FinalCd,
+    DroppedValue,
+    CutLog,
     AlwaysSucceeds,
     SignInTest,
     AsksNobody,

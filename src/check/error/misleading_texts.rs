@@ -346,6 +346,14 @@ impl Misreading {
                 "`>` and `<` do not compare numbers here: they redirect in `[ ]`, and compare letters in `[[ ]]`",
                 "write `-gt` or `-lt`",
             ),
+            Self::DroppedValue => (
+                "a block has the value of its last statement, so this result is dropped",
+                "join the conditions with `and`",
+            ),
+            Self::CutLog => (
+                "the last part closes this pipe early, which ends the programs before it and cuts the file short",
+                "write the file first, and search it afterwards",
+            ),
             Self::FinalCd => (
                 "this `cd` ends with its command, and the next step starts in the usual folder",
                 "put `cd … &&` before each command that needs it",

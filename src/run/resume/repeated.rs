@@ -232,7 +232,7 @@ impl<'e> RepeatedBlock<'e, '_> {
             )
         } else {
             format!(
-                "`{failed}` did not finish, and may have changed what is measured here: the resume would leave out that step and the rest of its {part}"
+                "`{failed}` did not finish or was undone, and may have changed what is measured here: the resume would leave out that step and the rest of its {part}"
             )
         };
         // After an edit, the journal may have changes of the very part that is left out.

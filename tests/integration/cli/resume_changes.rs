@@ -643,6 +643,7 @@ fn repeated_block_asks_before_it_loses_undone_work_or_a_value() {
     for work in [
         r#"if not (succeeds "test -d app") < run "mkdir app"; copy "app.conf" to "app/conf" >"#,
         r#"if not (succeeds "test -d app") < run "mkdir app"; undo < run "rm -f app/x" >; run "touch app/x" >"#,
+        r#"undo < run "rm -f app/x" >; if not (succeeds "test -d app") < run "mkdir app"; run "touch app/x" >"#,
         r#"copy "role" to "other"; let old = run "cat app.conf"; run "echo new >app.conf"; note "$old""#,
     ] {
         let place = after_failure("undone-work", &format!("on a < {work}; FAIL >"));
