@@ -19,6 +19,9 @@ use crate::value::StatusChecks;
 /// The status of a program that SIGPIPE has ended.
 const PIPE_CLOSED: u8 = 141;
 
+/// With `TMOUT`, the `read` of bash would time out, even in the middle of a line.
+const NO_TIMEOUT: &str = "${TMOUT:+${BASH_VERSION:+-t9999999}}";
+
 /// Most places that are tried as the end of one pipeline.
 const MOST_ENDS: usize = 500;
 
@@ -141,9 +144,9 @@ pub(super) fn pipe_checks<'p>(
             let mut after = format!(" ) {statuses}>&- {output}>&-; exit ) ");
             if number == count {
                 let [note_answer, doubt, stop] = doubt_of_answer(pipeline, checks, count);
-                // The command may have made any name of its own read-only. With `TMOUT`, bash's `read` times out.
+                // The command may have made any name of its own read-only.
                 after += &format!(
-                    ">&{output} ) | {open}( _qn=0 _qx=0 _ql={count}; while IFS=' ' read -r _qj _qv || [ $? -gt 128 ]; do \
+                    ">&{output} ) | {open}( _qn=0 _qx=0 _ql={count}; while IFS=' ' read {NO_TIMEOUT} -r _qj _qv || [ $? -gt 128 ]; do \
                      [ -n \"$_qv\" ] || continue; {note_answer}_qn=$((_qn+1)); \
                      [ $_qv = 0 ] || [ $_qv = {PIPE_CLOSED} -a $_qj -lt {last_closer} ] || [ $_qj -gt $_ql ] || _ql=$_qj _qx=$_qv; done; \
                      [ $_qn = {count} ] || _qx=126; {doubt}exit $_qx ){close}; {stop}{report}}} {output}>&1 "
