@@ -81,7 +81,8 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     {
         return Ok(Exit::Run(8));
     }
-    let Some(mut to_repeat) = confirmations.ask_for_anew(&interrupted, (&plan, &step_names), &left_out)?
+    let Some(mut to_repeat) =
+        confirmations.ask_what_to_repeat(&interrupted, (&plan, &step_names), &left_out)?
     else {
         return Ok(Exit::Run(8));
     };
@@ -116,7 +117,7 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
         list_done_steps(&interrupted, &to_repeat);
     }
     let continuation = Continuation {
-        anew: to_repeat,
+        to_repeat,
         left_out,
         is_dry_run: flags.dry_run,
     };

@@ -160,7 +160,7 @@ impl Confirmations<'_> {
     }
 
     /// The blocks and steps that start again because an `undo` or `finally` has run; `None` if somebody objects.
-    pub fn ask_for_anew(
+    pub fn ask_what_to_repeat(
         &self,
         interrupted: &Interrupted,
         (plan, names): (&Plan, &StepNames),

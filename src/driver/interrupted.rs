@@ -52,7 +52,7 @@ pub struct Changes {
 #[derive(Default)]
 pub(crate) struct Continuation {
     /// Blocks and steps that start again, because what they did was taken back.
-    pub anew: Vec<StepPath>,
+    pub to_repeat: Vec<StepPath>,
     /// `--skip`
     pub left_out: NodeSet,
     /// Nothing is written to the journal.
@@ -371,7 +371,7 @@ impl Interrupted {
 
     /// Takes the run up again: from now on it is alive, and what is written belongs to it.
     ///
-    /// `anew` are blocks that are begun anew, since what they did was taken back.
+    /// `to_repeat` lists the blocks that start over because their work was undone.
     ///
     /// # Errors
     ///
@@ -380,14 +380,13 @@ impl Interrupted {
         self,
         project: &Project,
         changes: &Changes,
-        anew: &[StepPath],
+        to_repeat: &[StepPath],
     ) -> Result<JournaledRun, ProjectError> {
-        let anew = anew.to_vec();
         self.reopen_with(
             project,
             changes,
             &Continuation {
-                anew,
+                to_repeat: to_repeat.to_vec(),
                 ..Continuation::default()
             },
         )
@@ -427,7 +426,7 @@ impl Interrupted {
                 texts: changes.has_texts.then(|| project.texts()),
                 inventory: changes.has_inventory.then(|| project.describe_inventory()),
             }));
-            for block in self.reverted.iter().chain(&continuation.anew) {
+            for block in self.reverted.iter().chain(&continuation.to_repeat) {
                 journal.push(&Entry::BegunAnew(BegunAnew {
                     when: write_now(),
                     who: who.clone(),

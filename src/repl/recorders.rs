@@ -73,7 +73,7 @@ impl<R: Recorder> Recorder for WithoutLast<R> {
 /// Remembers which guards hold, on which nodes, and which nodes are acted on.
 pub(super) struct WithHeld<R> {
     pub inner: R,
-    /// The guards in words of the script, in which `$node` is the node in hand.
+    /// The guards as the runbook writes them, with `$node` for the current node.
     pub held: BTreeMap<String, NodeSet>,
     pub acted_on: NodeSet,
     pub acts: bool,
@@ -85,7 +85,7 @@ pub(super) struct WithHeld<R> {
     pub passed_over: Vec<String>,
 }
 
-/// A guard that holds: of one node by its name.
+/// Describes a guard that holds. For a single node, its name replaces `$node`.
 pub(super) fn describe_held(what: &str, nodes: &NodeSet) -> String {
     let name = nodes.to_string();
     let text = match nodes.len() {

@@ -64,7 +64,7 @@ impl Executor<'_> {
         }
         let found = format!("{node} was skipped after a failure, and this block would change it");
         let question = Question {
-            // `--yes` must not overrule the person who has skipped the host.
+            // `--yes` must not override the operator's decision to skip the host.
             kind: if self.options.asks_on_failure {
                 QuestionKind::Confirm
             } else {
