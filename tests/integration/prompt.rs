@@ -758,6 +758,8 @@ fn no_line_of_a_block_with_a_mistake_runs() {
         "require (no) && fail",
         "require `false`",
         "requir (no)",
+        "run \"date\" > file",
+        "run \"date\" >>file 2>&1",
     ];
     let change = r#"on a < run "touch harm" >"#;
     let mut blocks = Vec::new();

@@ -15,7 +15,24 @@ pub(in crate::repl) fn is_open(text: &str) -> bool {
     let expects_more = text.contains('\n') || !text.trim_end().ends_with(['>', ')']);
     problems.is_incomplete()
         || (problems.has_incomplete() && expects_more)
-        || (problems.has_errors() && has_open_script(text))
+        || (problems.has_errors() && (has_open_script(text) || has_open_block(text)))
+}
+
+/// Goes by the layout alone, because the parser takes the `>` of `run "date" > file` for the end of a block.
+fn has_open_block(text: &str) -> bool {
+    let lines = || text.lines().map(str::trim);
+    let closes = |line: &str| {
+        let trailing = line
+            .rsplit(|it| it != '>' && it != ' ')
+            .next()
+            .unwrap_or_default();
+        let unmatched = trailing
+            .matches('>')
+            .count()
+            .saturating_sub(line.matches(" < ").count());
+        unmatched.max(usize::from(line.starts_with('>')))
+    };
+    lines().filter(|it| it.ends_with('<')).count() > lines().map(closes).sum()
 }
 
 pub(in crate::repl) fn has_open_script(text: &str) -> bool {
