@@ -323,6 +323,9 @@ impl Checker<'_, '_> {
             None => Argument::Other,
         };
         self.scope.flow.arguments.push((parameter.span, argument));
+        if parameter.is_rest && origin(value, &self.scope) == Some(Origin::Output) {
+            self.warn_misleading(Misreading::OutputAsItem, value.span);
+        }
         let usage = self.scope.origins.get(&parameter.span).copied();
         super::text_edges::note_passed_edges(self, value, parameter.span);
         super::traced_values::note_argument(self, value, parameter);

@@ -14,7 +14,9 @@ use super::given::{begins_with_home, parts_given_to};
 use super::input::judge_input_values;
 use super::input_programs::judge_program;
 use super::listed_words::constant_text;
-use super::misleading_shell::{misread_command, misread_question, misread_value, prints_json};
+use super::misleading_shell::{
+    misread_change, misread_command, misread_question, misread_value, prints_json,
+};
 use super::passed_command::{judge_use, place_all};
 use super::pasted_escapes::misread_escapes;
 use super::scope::{Provenance, Role};
@@ -282,6 +284,7 @@ impl Checker<'_, '_> {
         if !hides_value && !is_standard {
             note_shell_variables(self, text.text(), at);
             if let Some(misreading) = misread_command(&text, purpose == Purpose::Look("`probe`"))
+                .or_else(|| misread_change(text.text()).filter(|_| purpose == Purpose::Act))
                 .or_else(|| misread_question(text.text()).filter(|_| self.usage.is_test))
                 .or_else(|| misread_escapes(self.declared.hints.text_at(at)?, text.text()))
             {

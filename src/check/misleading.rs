@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
+use super::block_values::find_lost_values;
 use super::error::misleading::{Misleading, Misreading};
 use super::findings::Findings;
 use super::hints::Hints;
@@ -204,6 +205,7 @@ pub(super) fn find_inline<T: Tree>(root: &dyn Tree) -> Vec<&T> {
 pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut Findings) {
     let mut found = Vec::new();
     find_in_expressions(root, hints, &mut found);
+    find_lost_values(root, &mut found);
     find_in_waits(root, hints, &mut found);
     find_in_blocks(root, &mut found);
     find_in_calls(root, hints, &mut found);
@@ -234,9 +236,6 @@ fn find_in_expressions(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleadin
         };
         if let Expression::On(on) = &written.node {
             found.extend(find_first_answer(on, hints));
-        }
-        if let Some(last) = last.filter(|it| has_no_value(&it.node)) {
-            found.push(Misreading::ValueOfLastStep.at(last.span));
         }
         if let Expression::On(on) = &written.node {
             let mut own = Vec::new();
@@ -485,24 +484,6 @@ static GLUED_LINE: LazyLock<Regex> =
 fn option<'c>(call: &'c CommandCall, name: &str) -> Option<&'c Spanned<Expression>> {
     let (_, value) = call.named.iter().find(|(known, _)| known.node == name)?;
     Some(value)
-}
-
-fn has_no_value(statement: &Statement) -> bool {
-    use Statement::{Confirm, Finally, For, If, Let, Require, Simple, Wait};
-    if let Statement::Verb(call) = statement {
-        return ["pause", "fetch"].contains(&call.name.node.as_str());
-    }
-    matches!(
-        statement,
-        For { .. }
-            | If { otherwise: None, .. }
-            | Let { .. }
-            | Require { .. }
-            | Wait { .. }
-            | Confirm { .. }
-            | Finally(_)
-            | Simple(SimpleWord::Note | SimpleWord::Show, _)
-    )
 }
 
 /// `1..3` or `1-3`

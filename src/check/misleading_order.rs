@@ -7,14 +7,9 @@ use super::denied::acts;
 use super::error::misleading::{Misleading, Misreading};
 use super::findings::Findings;
 use crate::diagnostic::{Span, Spanned};
-use crate::syntax::{Block, Expression, Fact, On, SimpleWord, Statement, Tree, Verb, find_all};
+use crate::syntax::{Block, On, SimpleWord, Statement, Tree, Verb, find_all};
 
 pub(super) fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
-    found.extend(
-        find_dropped_values(root)
-            .into_iter()
-            .map(|at| Misreading::DroppedValue.at(at)),
-    );
     // A verb that skips its own change may be meant to return. One that only looks is a test for its caller.
     let (mut skipping, mut returning) = (HashSet::new(), HashSet::new());
     let mut failing = HashSet::new();
@@ -85,22 +80,6 @@ pub(super) fn find_in_blocks(root: &dyn Tree, found: &mut Vec<Misleading>) {
             }
         }
     }
-}
-
-/// The expressions before the last statement of a block that gives a value.
-fn find_dropped_values(root: &dyn Tree) -> Vec<Span> {
-    let facts = find_all::<Fact>(root).into_iter().map(|it| &it.body);
-    let blocks = find_all::<Expression>(root)
-        .into_iter()
-        .filter_map(|it| match it {
-            Expression::On(on) => Some(&on.body),
-            Expression::Locally(body) => Some(body),
-            _ => None,
-        });
-    let earlier = facts.chain(blocks).flat_map(|it| it.iter().rev().skip(1));
-    // A filter such as `only` may stand there for its error.
-    let dropped = earlier.filter(|it| matches!(&it.node, Statement::Value(value) if !matches!(value.node, Expression::Pipeline { .. })));
-    Vec::from_iter(dropped.map(|it| it.span))
 }
 
 /// Whether a block ends with a `fail`, or with one of these verbs, which do.

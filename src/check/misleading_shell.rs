@@ -7,8 +7,8 @@ use regex::Regex;
 use super::error::misleading::Misreading;
 use crate::shell::{
     CommandText, expands_unset, has_doubtful_echo, has_escape, has_open_document, has_unawaited_output,
-    kills_checked_pipe, may_evaluate_braces, may_read_check, may_skip_errexit, needs_bash, pipes_into_job,
-    redirects_timed_errors, rolls_back,
+    kills_checked_pipe, may_cut_off_change, may_evaluate_braces, may_read_check, may_skip_errexit,
+    needs_bash, pipes_into_job, redirects_timed_errors,
 };
 use crate::value::{Echo, Placement, Type, names_several};
 
@@ -78,11 +78,6 @@ static INTERACTIVE: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
-/// `migrate | tee log | grep -q OK`
-static CUT_LOG: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"\| *tee [^|;&\n]+\| *(head\b|grep( -\w+)* -\w*[qm])").expect("it is tested")
-});
-
 /// `[ $used > 90 ]`
 static SIGN_IN_TEST: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(^|[\s;&|\[])\[ [^\[\]\n]* [<>] ?[0-9]{1,7} \]").expect("it is tested"));
@@ -97,9 +92,6 @@ static BRACED_RANGE: LazyLock<Regex> =
 
 pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<Misreading> {
     let text = command.text();
-    if CUT_LOG.is_match(text) && !text.contains("pipefail") {
-        return Some(Misreading::CutLog);
-    }
     if SIGN_IN_TEST.is_match(text) {
         return Some(Misreading::SignInTest);
     }
@@ -120,9 +112,6 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
     }
     if INTERACTIVE.is_match(text) {
         return Some(Misreading::AsksNobody);
-    }
-    if rolls_back(command) {
-        return Some(Misreading::RollbackInShell);
     }
     if !is_probe && FINAL_CD.is_match(text) && text.matches("cd ").count() == 1 {
         return Some(Misreading::FinalCd);
@@ -254,6 +243,10 @@ pub(super) fn prints_json(command: &str) -> bool {
         && !command
             .split(|it: char| !it.is_alphanumeric())
             .any(|it| it == "yes")
+}
+
+pub(super) fn misread_change(text: &str) -> Option<Misreading> {
+    may_cut_off_change(text).then_some(Misreading::ClosedPipe)
 }
 
 /// `succeeds "test -e f && echo yes || echo no"`

@@ -6,6 +6,7 @@
 
 mod argument_flow;
 mod arguments;
+mod block_values;
 mod bypass;
 mod checker;
 mod collect;

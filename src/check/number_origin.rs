@@ -24,6 +24,8 @@ pub(super) enum Origin {
     Joined,
     /// A column of rows whose type only the run knows.
     Column,
+    /// The whole output of a command.
+    Output,
     /// A text whose lines have lost their indentation.
     Trimmed,
     /// A size or duration whose unit quorate chooses.

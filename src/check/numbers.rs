@@ -192,7 +192,8 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
             let mut origins = items.iter().filter_map(|it| origin(it, scope));
             return origins.find(|it| matches!(it, Origin::Pattern | Origin::ComputedUnit));
         }
-        Expression::Command(call) => return lists_on_one_line(call).then_some(Origin::Joined),
+        Expression::Command(call) if lists_on_one_line(call) => return Some(Origin::Joined),
+        Expression::Command(_) => return Some(Origin::Output),
         Expression::Literal(literal) => {
             // Both readings of `5.0` agree with everything.
             let is_fraction = literal.value().decimal()?.scale() > 0 && literal.value().is_untyped();

@@ -198,6 +198,17 @@ impl Confirmations<'_> {
                     ),
                 ),
             };
+            let finished = interrupted.finished_commands(block, plan, names);
+            if !finished.is_empty() && interrupted.past().keeps_work(block) {
+                kind = QuestionKind::Irreversible;
+                text = format!("no cleanup has reverted the finished work. {text}");
+            }
+            let list = String::from_iter(finished.iter().map(|it| format!("  {it}\n")));
+            if !list.is_empty() && warned.insert(list.clone()) {
+                say(&neutralise_text(&format!(
+                    "these finished steps run again if their block starts over; `--mark done STEP NODE WHY` prevents that:\n{list}"
+                )));
+            }
             if let Some(backup) = interrupted.endangered_backup(block, plan, names) {
                 kind = QuestionKind::Irreversible;
                 text = format!(
@@ -213,6 +224,19 @@ impl Confirmations<'_> {
             say(&format!(
                 "warning: the failed block starts over on {hosts}, because its cleanup has run\n"
             ));
+        }
+        let mut rollbacks = interrupted.inline_rollbacks(plan, names);
+        rollbacks.retain(|(path, _)| {
+            !to_repeat.iter().any(|it| path.is_in(it))
+                && !path.bodies().any(|it| it.node().is_some_and(is_left_out))
+        });
+        if let Some((_, rollback)) = rollbacks.first() {
+            let text = format!(
+                "the failed command may have reverted earlier steps with `{rollback}`, and the resume does not repeat them. If it has, start a new run. Count them as done?"
+            );
+            if !self.ask_as(QuestionKind::Irreversible, resume_names::COUNT_AS_DONE, &text)? {
+                return Ok(None);
+            }
         }
         for reverted in interrupted.reverted_steps(plan, names) {
             let steps = Vec::from_iter(reverted.set_up.iter().map(|(_, words)| words.as_str())).join("; ");

@@ -37,6 +37,8 @@ pub struct Interrupted {
     is_imported: bool,
     /// The `finally` blocks outside any node that have run after its failure. `past` has forgotten them.
     pub(super) reverted: Vec<StepPath>,
+    /// The same for those on nodes that have reverted nothing.
+    idle_cleanups: Vec<StepPath>,
 }
 
 /// What is different from what the run was begun with.
@@ -136,7 +138,7 @@ impl Interrupted {
             texts = resumption.texts.clone().unwrap_or(texts);
             inventory = resumption.inventory.clone().unwrap_or(inventory);
         }
-        Ok(Interrupted {
+        let mut interrupted = Interrupted {
             account,
             past,
             texts,
@@ -145,7 +147,14 @@ impl Interrupted {
             given_away: None,
             is_imported: false,
             reverted,
-        })
+            idle_cleanups: Vec::new(),
+        };
+        let failed = Vec::from_iter(interrupted.failed_changes().into_iter().map(|it| it.0));
+        interrupted.idle_cleanups = interrupted.past.idle_cleanups(&failed);
+        for cleanup in &interrupted.idle_cleanups {
+            interrupted.past.begin_anew(cleanup);
+        }
+        Ok(interrupted)
     }
 
     /// What it was begun with.
@@ -207,6 +216,21 @@ impl Interrupted {
     /// Blocks on nodes whose undo has run: they are begun anew, or the run is not taken up.
     pub fn taken_back(&self) -> TakenBack {
         self.past.taken_back()
+    }
+
+    /// The changes since the last resume that the next one sends again, as it does those that have failed.
+    pub(super) fn failed_changes(&self) -> Vec<(StepPath, &str)> {
+        let mut found = Vec::new();
+        for (order, (_, entry)) in self.account.entries.iter().enumerate().rev() {
+            match entry {
+                Entry::Resumed(_) => break,
+                Entry::Replied(it) if it.acts && !self.past.replays_entry(order) => {
+                    found.push((StepPath::read(&it.path), it.command.as_str()));
+                }
+                _ => {}
+            }
+        }
+        found
     }
 
     /// The blocks whose failure the last resume has only replayed, so that the next one would fail in the same way.
@@ -426,7 +450,12 @@ impl Interrupted {
                 texts: changes.has_texts.then(|| project.texts()),
                 inventory: changes.has_inventory.then(|| project.describe_inventory()),
             }));
-            for block in self.reverted.iter().chain(&continuation.to_repeat) {
+            for block in self
+                .reverted
+                .iter()
+                .chain(&self.idle_cleanups)
+                .chain(&continuation.to_repeat)
+            {
                 journal.push(&Entry::BegunAnew(BegunAnew {
                     when: write_now(),
                     who: who.clone(),

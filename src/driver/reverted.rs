@@ -6,7 +6,7 @@ use std::mem::discriminant;
 use super::Interrupted;
 use super::likeness::{find_missed, has_other_work, likeness, removes_target, seems_reverted};
 use crate::plan::{Plan, Step, StepKind, StepNames, describe_step, identify_step, steps_within};
-use crate::shell::{consumes_backup, find_backups};
+use crate::shell::{consumes_backup, find_backups, find_rollback};
 use crate::transport::StepPath;
 
 /// A `finally` that has run after the failure.
@@ -92,6 +92,38 @@ impl Interrupted {
             })
         });
         found.collect()
+    }
+
+    /// The runbook's own commands that have finished in `body`, each once.
+    pub(crate) fn finished_commands(&self, body: &StepPath, plan: &Plan, names: &StepNames) -> Vec<String> {
+        let mut found = Vec::new();
+        for path in self.past().finished_in(body) {
+            if let Some((steps, at)) = locate(&plan.steps, &Vec::from_iter(path.parts()), names)
+                && is_own_command(plan, &steps[at])
+                && !found.contains(&describe_step(&steps[at].kind))
+            {
+                found.push(describe_step(&steps[at].kind));
+            }
+        }
+        found
+    }
+
+    /// The failed commands that may have reverted a finished step, each with the change in its handler.
+    pub(crate) fn inline_rollbacks(&self, plan: &Plan, names: &StepNames) -> Vec<(StepPath, String)> {
+        let mut found = Vec::new();
+        for (path, command) in self.failed_changes() {
+            let step = locate(&plan.steps, &Vec::from_iter(path.parts()), names);
+            if !path.is_cleanup()
+                && step.is_none_or(|(steps, at)| is_own_command(plan, &steps[at]))
+                && self
+                    .past()
+                    .changes()
+                    .any(|(it, _)| it.is_in(&path.body()) || !it.is_in(&path.body().parent()))
+            {
+                found.extend(find_rollback(command).map(|it| (path, it)));
+            }
+        }
+        found
     }
 
     /// A backup that a repetition of `body` would replace with the changed state, because no cleanup has restored it.

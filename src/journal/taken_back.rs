@@ -16,6 +16,16 @@ pub struct TakenBack {
     pub bodies: Vec<StepPath>,
 }
 
+/// The `undo` and `finally` blocks that have begun in a host's block.
+#[derive(Default)]
+struct BegunCleanups {
+    finallys: Vec<StepPath>,
+    has_undo: bool,
+    has_changed: bool,
+    /// Whether all steps of the block had succeeded.
+    follow_success: bool,
+}
+
 impl RunHistory {
     /// The blocks whose undo or finally has run to its end after something went wrong.
     pub fn taken_back(&self) -> TakenBack {
@@ -65,6 +75,61 @@ impl RunHistory {
             What::Command(it) => Some((&row.path, it.command.as_str())),
             _ => None,
         }))
+    }
+
+    /// The commands of a block that have succeeded, and that nobody has marked as done.
+    pub(crate) fn finished_in(&self, body: &StepPath) -> Vec<&StepPath> {
+        let rows = self.rows().iter().filter(|row| {
+            row.path.is_in(body)
+                && !row.path.is_cleanup()
+                && matches!(&row.what, What::Command(it) if it.acts && it.is_success())
+                && !self.is_finished(&row.path, row.node().map(String::as_str))
+        });
+        Vec::from_iter(rows.map(|row| &row.path))
+    }
+
+    /// Whether the work of a block still stands although its cleanups have run: an `undo` has finished no change, or
+    /// the only failure was that of a `finally`.
+    pub(crate) fn keeps_work(&self, body: &StepPath) -> bool {
+        let cleanups = self.cleanups_in(body);
+        if cleanups.has_undo {
+            !cleanups.has_changed
+        } else {
+            cleanups.follow_success
+        }
+    }
+
+    /// The `finally` blocks of hosts on which no cleanup has reverted anything that the rest of the block needs. Once they
+    /// are forgotten, such a host continues at its failed step. `failed` are the changes that the history has dropped.
+    pub(crate) fn idle_cleanups(&self, failed: &[StepPath]) -> Vec<StepPath> {
+        let mut found = Vec::new();
+        for body in self.taken_back().bodies {
+            let cleanups = self.cleanups_in(&body);
+            let has_tried = failed.iter().any(|it| it.is_in(&body) && it.is_cleanup());
+            if cleanups.finallys.iter().all(|it| it.parent() == body)
+                && !cleanups.has_undo
+                && !cleanups.has_changed
+                && (cleanups.follow_success || !has_tried)
+            {
+                found.extend(cleanups.finallys);
+            }
+        }
+        found
+    }
+
+    fn cleanups_in(&self, body: &StepPath) -> BegunCleanups {
+        let mut found = BegunCleanups::default();
+        for row in self.rows().iter().filter(|row| row.path.is_in(body)) {
+            match row.what {
+                What::CleaningUp { is_after_failure } if row.path.keyword() == "finally" => {
+                    found.follow_success |= !is_after_failure && row.path.parent() == *body;
+                    found.finallys.push(row.path.clone());
+                }
+                What::CleaningUp { .. } => found.has_undo = true,
+                _ => found.has_changed |= row.path.is_cleanup() && row.may_have_changed(),
+            }
+        }
+        found
     }
 
     /// The `undo` and `finally` blocks outside any node that the failure at the end of the run has brought about.

@@ -101,29 +101,6 @@ pub(crate) fn consumes_backup(cleanup: &str, file: &str) -> bool {
     cleanup.contains(stem) && commands.iter().any(|it| !is_bystander(&words_of(it)))
 }
 
-/// Whether a text puts back a backup that an earlier step has made, and then fails.
-pub(crate) fn rolls_back(text: &CommandText) -> bool {
-    let source = text.text();
-    if !["exit", "false", "ERR"].iter().any(|it| source.contains(it)) || !names_backup(source) {
-        return false;
-    }
-    let commands = read_command(text).commands;
-    let mut named = Vec::new();
-    for command in &commands {
-        let words = words_of(command);
-        if let ["cp" | "mv", .., from, to] = words[..] {
-            let handles_failure = command.manner.is_conditional && !named.is_empty();
-            if handles_failure && names_backup(from) && !names_backup(to) && !named.contains(&from) {
-                return !source.contains("-i.");
-            }
-        }
-        if words.first() != Some(&"sudo") {
-            named.extend(words);
-        }
-    }
-    false
-}
-
 fn words_of(command: &Simple) -> Vec<&str> {
     Vec::from_iter(command.words.iter().map(|it| it[0].as_str()))
 }

@@ -393,6 +393,7 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
             letters.contains(['e', 'E'])
                 || letters.matches('n').count() > 1
                 || (is_option(first) && first != "-n")
+                || (first.starts_with('$') && arguments[1..].concat().contains("\\x"))
         }
         // dash looks up only the first name, and takes any file with a path for a program.
         "command" if letters.contains(['v', 'V']) => {
@@ -444,6 +445,8 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
             is_computed
                 || format.starts_with(is_mark)
                 || !is_portable_format(format)
+                // For the code of `"'é"`, dash takes the first byte.
+                || operands[1.min(operands.len())..].iter().any(|it| it.starts_with("\"'"))
                 || (format.contains("%b") && !words.all(|it| is_written(it) && is_portable_format(it)))
         }
         _ => BUILT_INS.contains(&name),

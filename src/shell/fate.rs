@@ -83,6 +83,8 @@ pub(super) struct Site<'t> {
     /// Whether it calls a function of the text, or is all that an `if` asks.
     pub is_call: bool,
     pub is_condition: bool,
+    /// Whether its output is taken, or its status chooses what runs next.
+    pub is_query: bool,
     /// Whether a `!` turns its failure into the success of the text.
     pub is_denied: bool,
 }

@@ -547,7 +547,7 @@ impl Rewriter<'_> {
 }
 
 /// Where a statement stands, with its redirections and without a `!`.
-fn extent(statement: &Stmt, text: &str) -> Option<Range<usize>> {
+pub(super) fn extent(statement: &Stmt, text: &str) -> Option<Range<usize>> {
     let redirects = statement.redirects.iter().map(|it| range(it.span));
     if !matches!(statement.command, Command::Simple(_)) {
         let end = redirects.map(|it| it.end).max()?;

@@ -43,6 +43,7 @@ pub(super) fn find_overwritten_status(body: &StmtSeq, text: &str) -> Option<usiz
         whole: text,
         functions: &functions,
         depth: 0,
+        arguments: 0,
     };
     // At the very end, `exit` changes nothing.
     let is_end = |it: &&Stmt| matches!(&it.command, Command::Builtin(BuiltinCommand::Exit(exit)) if exit.code.is_none());
@@ -59,6 +60,8 @@ struct Search<'t> {
     whole: &'t str,
     functions: &'t [(&'t str, &'t Stmt)],
     depth: usize,
+    /// How many positional parameters there are at most.
+    arguments: usize,
 }
 
 impl Search<'_> {
@@ -117,7 +120,12 @@ impl Search<'_> {
         };
         let is_trap = matches!(occasion, Occasion::ErrorTrap | Occasion::ExitTrap);
         let follows_cleanup = occasion != Occasion::Usual && before.is_some();
-        match code.as_ref().map(|it| it.span.slice(self.text).trim_matches('"')) {
+        let is_missing = |word: &&str| {
+            let number = word.strip_prefix('$').map(|it| it.trim_matches(['{', '}']));
+            number.is_some_and(|it| it.parse().is_ok_and(|it: usize| it > self.arguments))
+        };
+        let code = code.as_ref().map(|it| it.span.slice(self.text));
+        match code.filter(|it| !is_missing(it)).map(|it| it.trim_matches('"')) {
             _ if is_trap && !is_exit => false,
             Some("0") => is_trap && !before.is_some_and(|it| it.span.slice(self.text).contains("exit")),
             Some("$?" | "${?}") => is_gone || follows_cleanup,
@@ -195,7 +203,13 @@ impl Search<'_> {
             ..*self
         };
         if let Some((_, body)) = self.functions.iter().find(|it| it.0 == name) {
-            return inner.inside(body, occasion);
+            let given = written_arguments(statement, self.text);
+            let arguments = if given.concat().contains('@') {
+                usize::MAX
+            } else {
+                given.len()
+            };
+            return Search { arguments, ..inner }.inside(body, occasion);
         }
         let ("trap", [code, signals @ ..]) = (name.as_str(), &written_arguments(statement, self.text)[..])
         else {

@@ -290,6 +290,7 @@ impl<'t> Scan<'t> {
             is_captured: false,
             is_call,
             is_condition: around.is_condition,
+            is_query: around.is_substituted || around.chooses,
             is_denied: false,
         });
         site.in_subshell |= around.in_subshell;

@@ -18,7 +18,8 @@ const FRAMES: [&str; 10] = [
     "tidy() { HANDLER; }; trap tidy ERR; fails",
 ];
 
-const HANDLERS: [&str; 11] = [
+const HANDLERS: [&str; 12] = [
+    "echo failed; exit $2",
     "echo failed && exit",
     "rm -f lock; rc=$?; exit $rc",
     "echo failed; exit ${?}",
@@ -66,4 +67,46 @@ fn answer_on_standard_error_is_shown() {
             assert_eq!(told(&ran).contains("70001"), is_shown, "{way:?} {block}");
         }
     }
+}
+
+#[test]
+fn check_warns_of_exactly_the_pipes_that_cut_a_change_short() {
+    let readers = [
+        "head -1",
+        "grep -q 1",
+        "grep -m1 1",
+        "grep 1 | head -n 2",
+        "sed 2q",
+        "awk '/1/ { exit }'",
+        "while read -r n; do break; done",
+        "tail -n +2 | head -1",
+        "grep -c 1",
+        "sed -n 1p",
+        "awk 'END { exit !NR }'",
+        "tail -5 | head -1",
+        "sort | grep -q 1",
+    ];
+    let host = Host::new("bash", Way::Run);
+    let mut wrong = Vec::new();
+    for writer in [
+        "seq 200000 | tee log",
+        "./work",
+        "{ seq 200000 && echo 200000 >log; }",
+    ] {
+        for reader in readers {
+            let code = format!("{writer} | {reader}");
+            host.write("work", "seq 200000 && echo 200000 >log");
+            let trial = format!("chmod +x work; rm -f log; {code}; grep -q 200000 log");
+            let is_cut = !host
+                .finish(Command::new("bash"), &["-c", &trial])
+                .status
+                .success();
+            host.write("it.runbook", &format!("on a < run {} >", quoted(&code)));
+            let checked = host.finish(program(), &["check", "it.runbook"]);
+            if told(&checked).contains("check::misleading") != is_cut {
+                wrong.push((code, is_cut));
+            }
+        }
+    }
+    assert_eq!(wrong, []);
 }

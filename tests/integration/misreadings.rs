@@ -5263,6 +5263,18 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"verb v() < run "id"; note "x" >; let x = on any a < v >; note $x"#,
+        r#"let x = on any a < run "id" >; note $x"#,
+    ),
+    (
+        r#"verb v() < run "id"; note "x" >; let x = on any a < within 1m < v > >; note $x"#,
+        r#"let x = on any a < within 1m < run "id" > >; note $x"#,
+    ),
+    (
+        r#"verb v() < run "id"; note "x" >; let x = on any a < try < run "make" > else < v > >; note $x"#,
+        r#"let x = on any a < try < run "make" > else < run "id" > >; note $x"#,
+    ),
+    (
         r#"fact ready: bool < succeeds "one"; succeeds "two" >; on a < require (ready) >"#,
         r#"fact ready: bool < (succeeds "one") and (succeeds "two") >; on a < require (ready) >"#,
     ),
@@ -5303,8 +5315,8 @@ const WHOLE_PAIRS: &[(&str, &str)] = &[
         r#"on a < fetch "/etc/x" to "b"; run "edit"; fetch "/etc/x" to "c" >"#,
     ),
     (
-        r#"on a < run "verify || { cp f.bak f; exit 1; }" >"#,
-        r#"on a < run "cp f f.bak && edit f || { cp f.bak f; exit 1; }" >"#,
+        r#"verb v(ids: string...) < for id in $ids < run "rec $id" > >; on a < let ids = probe "list"; v $ids >"#,
+        r#"verb v(ids: string...) < for id in $ids < run "rec $id" > >; on a < let ids = probe "list" | lines; v $ids >"#,
     ),
     (
         r#"on a < run "mkdir x && cd x"; run "make" >"#,
@@ -5766,7 +5778,7 @@ const WHOLE_PAIRS: &[(&str, &str)] = &[
     ),
     (
         r#"verb purge(l: string...) < run "purge $l" >; on a < purge (probe "id" | lines) >"#,
-        r#"verb purge(l: string...) < run "purge $l" >; on a < purge (probe "id") >"#,
+        r#"verb purge(l: string...) < run "purge $l" >; on a < purge [(probe "id")] >"#,
     ),
     (
         r#"on a < let l = probe "id" | lines; let m = $l; show ($m | count); run "find $l $m -delete" >"#,

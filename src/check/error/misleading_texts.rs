@@ -318,9 +318,9 @@ impl Misreading {
                 "in single quotes, `$` stays a part of this file's name",
                 "use double quotes, and write `\\$` for the sign itself",
             ),
-            Self::RollbackInShell => (
-                "this command reverts an earlier step when it fails, and a resume would still count that step as done",
-                "move the rollback into an `undo`",
+            Self::OutputAsItem => (
+                "this output becomes one item of the list, however many lines it has",
+                "add `| lines`; for one item, put it in `[ ]`",
             ),
             Self::AsksNobody => (
                 "with `-i`, this command asks a question that nobody can answer, and then leaves the file as it is",
@@ -350,9 +350,9 @@ impl Misreading {
                 "a block has the value of its last statement, so this result is dropped",
                 "join the conditions with `and`",
             ),
-            Self::CutLog => (
-                "the last part closes this pipe early, which ends the programs before it and cuts the file short",
-                "write the file first, and search it afterwards",
+            Self::ClosedPipe => (
+                "a part of this pipe stops reading early, which may kill the program before it halfway, unnoticed",
+                "use `expect=`, or save the output and search it afterwards; if the command only looks, use `probe`",
             ),
             Self::FinalCd => (
                 "this `cd` ends with its command, and the next step starts in the usual folder",

@@ -3,7 +3,7 @@
 use super::state_comparison::INCLUDE_SKIPPED;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
-use crate::journal::RunFailureKind;
+use crate::journal::{RunFailureKind, RunHistory};
 use crate::plan::{Step, StepKind};
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
@@ -17,6 +17,13 @@ impl Executor<'_> {
             .past
             .as_ref()
             .is_some_and(|past| past.aftermath.left_out.contains_key(node))
+    }
+
+    /// Whether `on any` tries a host last, because it was skipped. A choice that the journal has stays.
+    pub(in crate::run) fn avoids(&self, context: &ExecutionContext, node: &NodeName) -> bool {
+        let has_begun = |past: &RunHistory| past.has_reached(&context.path.on(node.as_str()));
+        (self.is_left_out_host(node) || self.resume.skipped.borrow().contains(node))
+            && !self.resume.past().is_some_and(has_begun)
     }
 
     /// Ends the block of such a host once the journal has no more changes of it.

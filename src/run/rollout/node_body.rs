@@ -56,7 +56,8 @@ impl Executor<'_> {
                 .is_some_and(|past| past.aftermath.leaves_out(&node, &path));
         let (began, skipped) = (self.now(), inner.clone());
         inner.left_out = is_left_out.then(|| path.clone()).or(inner.left_out);
-        let was_skipped = is_outermost && !is_left_out && self.resume.skipped.borrow().contains(&node);
+        let is_own_choice = is_outermost || (context.node().is_none() && !self.is_left_out_host(&node));
+        let was_skipped = is_own_choice && !is_left_out && self.resume.skipped.borrow().contains(&node);
         let included = if was_skipped && on.body.iter().any(Step::acts) {
             Box::pin(self.include_skipped(&inner, &node)).await
         } else {

@@ -558,7 +558,11 @@ fn repeated_block_keeps_its_backup() {
         ("cp role kept && true nginx nginx-common", "kept", 0),
     ];
     for (save, file, code) in saves {
-        for cleanup in [r#"finally < note "over" >"#, r#"undo < run "rm -f flag" >"#] {
+        for (cleanup, code) in [
+            (r#"finally < note "over" >"#, 0),
+            (r#"finally < run "rm -f flag" >"#, code),
+            (r#"undo < run "rm -f flag" >"#, code),
+        ] {
             let runbook = format!(r#"on a < run "{save}"; {cleanup}; run "echo new > app.conf"; FAIL >"#);
             let place = after_failure("kept-backup", &runbook);
             let saved = read(&place, file).expect("the run has saved it");
@@ -732,4 +736,82 @@ fn repeated_block_keeps_the_output_file_of_a_run() {
     let place = after_failure("kept-output", runbook);
     place.run(&["resume", "--yes"]).ends(9);
     assert_eq!(read(&place, "kept").as_deref(), Some("old\n"));
+}
+
+#[test]
+fn yes_does_not_repeat_work_that_no_cleanup_has_reverted() {
+    for (cleanup, last) in [
+        (r#"undo < note "call" >"#, "FAIL"),
+        (r#"undo < if no < run "rm log" > >"#, "FAIL"),
+        (r#"finally < run "touch tidy" >; finally < FAIL >"#, ""),
+    ] {
+        let runbook = format!("on a < {cleanup}\nrun \"echo x >>log\"\n{last} >");
+        let place = after_failure("unreverted", &runbook);
+        place.run(&["resume", "--yes"]).ends(8);
+        place.run(&["resume", "--mark", "done", "2", "a", "once"]).ends(0);
+        place.run(&["resume", "--yes"]).ends(0);
+        assert_eq!(read(&place, "log").as_deref(), Some("x\n"), "{runbook}");
+    }
+}
+
+#[test]
+fn resume_asks_exactly_if_the_failed_command_has_rolled_back() {
+    let frames = [
+        "test -e fine || { HANDLER; exit 1; }",
+        "test -e fine || (HANDLER && false)",
+        "if ! test -e fine; then HANDLER; exit 1; fi",
+        "back() { HANDLER; exit 1; }; test -e fine || back",
+        "trap 'HANDLER' ERR; test -e fine",
+        "back() { HANDLER; }; trap back ERR; test -e fine",
+    ];
+    let handlers = [
+        "cp role app.conf",
+        "echo old >app.conf",
+        "sed -i d app.conf",
+        "echo failed >&2",
+        "cat role",
+    ];
+    for code in frames
+        .map(|frame| handlers.map(|it| frame.replace("HANDLER", it)))
+        .concat()
+    {
+        let runbook = format!(r#"on a < run "echo new >app.conf"; run "set -e; {code}" >"#);
+        let place = after_failure("inline-rollback", &runbook);
+        if read(&place, "app.conf").as_deref() == Some("new\n") {
+            place.run(&["resume"]).ends(0);
+            continue;
+        }
+        place.run(&["resume", "--yes"]).ends(8);
+        place.run(&["resume", "--answer", "count-as-done=yes"]).ends(0);
+    }
+}
+
+#[test]
+fn on_any_prefers_a_host_that_was_not_skipped() {
+    let runbook = r#"on a + b < run "test $node = b" >; on any a + b < run "echo $node >>log" >; on b < run "test -e later" >"#;
+    let place = after_failure("any-skipped", runbook);
+    place.run(&["resume", "--skip", "a"]).ends(1);
+    place.write("later", "");
+    place.run(&["resume"]).ends(0);
+    assert_eq!(read(&place, "log").as_deref(), Some("b\n"));
+}
+
+#[test]
+fn finally_that_has_reverted_nothing_lets_the_block_continue() {
+    for (cleanup, last) in [
+        (r#"note "over""#, "FAIL; FINISH"),
+        (r#"probe "date""#, "FAIL; FINISH"),
+        (r#"if (succeeds "test -e fine") < FINISH >"#, "FAIL"),
+        ("FAIL; FINISH", ""),
+        (r#"require (succeeds "test -n x"); FAIL; FINISH"#, ""),
+    ] {
+        let runbook = format!("on a + b < finally < {cleanup} >\nrun \"echo $node >>log\"\n{last} >");
+        let place = after_failure("idle-finally", &runbook);
+        std::fs::remove_file(place.folder.path().join("fine")).expect("it was written");
+        place.run(&["resume"]).ends(1);
+        place.write("fine", "");
+        place.run(&["resume", "--skip", "b"]).ends(0);
+        assert_eq!(read(&place, "log").as_deref(), Some("a\n"), "{runbook}");
+        assert!(read(&place, "finished").is_some(), "{runbook}");
+    }
 }

@@ -1,0 +1,89 @@
+//! Finds the changes that a command makes because it is failing, as in `verify || { rollback; exit 1; }`.
+
+use shuck_ast::{BinaryOp, Command, CompoundCommand, Stmt};
+
+use super::instrument::extent;
+use super::only_looks;
+use super::outcome::{ends_badly, wrapped_program};
+use super::read::parse_strictly;
+use super::tree::{all_statements, with_inner, written_arguments};
+
+/// Programs that only report a failure.
+const MESSENGERS: [&str; 6] = ["", "local", "logger", "mail", "sendmail", "wall"];
+
+/// The first command of a failure handler that may change something.
+pub(crate) fn find_rollback(text: &str) -> Option<String> {
+    let body = parse_strictly(text).ok()?;
+    let statements = Vec::from_iter(all_statements(&body).into_iter().map(|(it, _)| it));
+    let find_function = |name: &str| {
+        statements.iter().find_map(|it| match &it.command {
+            Command::Function(function)
+                if function
+                    .header
+                    .entries
+                    .iter()
+                    .any(|it| it.word.span.slice(text) == name) =>
+            {
+                Some(&*function.body)
+            }
+            _ => None,
+        })
+    };
+    let mut handlers: Vec<(Vec<&Stmt>, bool)> = Vec::new();
+    for statement in &statements {
+        match &statement.command {
+            Command::Binary(list) if list.op == BinaryOp::Or => handlers.push((vec![&list.right], false)),
+            Command::Compound(CompoundCommand::If(choice)) => {
+                let further = choice.elif_branches.iter().map(|it| &it.1);
+                let branches = further.chain([&choice.then_branch]).chain(&choice.else_branch);
+                handlers.extend(branches.map(|it| (it.iter().collect(), false)));
+            }
+            _ if wrapped_program(statement, text).as_deref() == Some("trap") => {
+                let [code, signals @ ..] = &written_arguments(statement, text)[..] else {
+                    continue;
+                };
+                let code = shlex::split(code).unwrap_or_default().concat();
+                if !signals.contains(&"ERR") || code == "-" {
+                    continue;
+                }
+                if let Some(function) = code.split(' ').next().and_then(find_function) {
+                    handlers.push((vec![function], true));
+                } else if let Ok(inner) = parse_strictly(&code)
+                    && all_statements(&inner).iter().any(|(it, _)| may_revert(it, &code))
+                {
+                    return Some(code);
+                }
+            }
+            _ => {}
+        }
+    }
+    for (handler, is_trap) in handlers {
+        let mut commands = Vec::new();
+        for command in handler.iter().flat_map(|it| with_inner(it)) {
+            match wrapped_program(command, text).and_then(|it| find_function(&it)) {
+                Some(function) => commands.extend(with_inner(function)),
+                None => commands.push(command),
+            }
+        }
+        if (is_trap || commands.iter().any(|it| ends_badly(it, text)))
+            && let Some(change) = commands.iter().find(|it| may_revert(it, text))
+        {
+            return Some(command_of(change, text).to_owned());
+        }
+    }
+    None
+}
+
+fn may_revert(statement: &Stmt, text: &str) -> bool {
+    let Some(name) = wrapped_program(statement, text) else {
+        return false;
+    };
+    let command = command_of(statement, text);
+    let is_message = ["echo", "printf"].contains(&name.as_str())
+        && (statement.redirects.is_empty() || command.contains(">>") || command.contains(">&"));
+    !is_message && !MESSENGERS.contains(&name.as_str()) && !only_looks(command)
+}
+
+fn command_of<'t>(statement: &Stmt, text: &'t str) -> &'t str {
+    extent(statement, text).map_or(statement.span.slice(text), |at| &text[at])
+}
