@@ -220,8 +220,12 @@ impl Checker<'_, '_> {
         let help = self
             .findings
             .suggest(&name.node, known.iter().copied())
+            .filter(|_| name.node != "output-file")
             .unwrap_or_else(|| match known.as_slice() {
                 [] => "it takes no parameters; delete this argument".to_owned(),
+                known if known.contains(&"expect") && ["output-file", "as-root"].contains(&name.node.as_str()) => {
+                    format!("`{}=` works only on a command that is a step of its own, not on one that gives a value", name.node)
+                }
                 known if known.contains(&"as-root") && name.node.ends_with("user") => {
                     "to run a command as another user, begin it with `sudo -u NAME`".to_owned()
                 }

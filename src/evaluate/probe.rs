@@ -49,6 +49,9 @@ impl Context<'_> {
                     }
                     .into());
                 }
+                if errors.contains(crate::shell::OPEN_OUTPUT_MARK) {
+                    return Ok(Value::unknown(messages::output_left_open()));
+                }
                 if status == 0 && output.is_empty() && ask.command.is_own {
                     self.measured.unread_errors.borrow_mut().push_str(&errors);
                 }

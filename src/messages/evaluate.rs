@@ -15,6 +15,7 @@ messages! {
     ordered_pair() = "possible";
     unreadable(text, other) = "`{text}` cannot be compared with {other}, so it does not count as different";
     differs_in_wrapping(text) = "only quotes, blanks, line ends or colour codes around `{text}` make the difference; remove them with `| trim` or `match`";
+    output_left_open() = "the output may be incomplete, because a process of the command still has it open; add `2>&1 | cat` to wait for that process, or start it with `>/dev/null 2>&1`";
     matches_on_screen(pattern) = "colour codes or other invisible characters keep `{pattern}` from matching; ask the program for plain output";
     matches_a_line(pattern) = "/{pattern}/ matches one line of the text, but `^` and `$` mean the ends of all of it; to test each line, write `| lines | where it matches …`, and for the whole text `\\A` and `\\z`";
     not_unicode(name) = "`${name}` was read from output that is not UTF-8 or has a NUL, so it would not arrive unchanged; use the output within one command";

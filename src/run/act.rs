@@ -14,7 +14,7 @@ use crate::journal::{CaughtBy, EventKind, RunFailureKind, StepResult, before_cut
 use crate::library::Observation;
 use crate::messages;
 use crate::plan::{ServiceTarget, Step, describe_step};
-use crate::shell::{starts_units, take_warnings};
+use crate::shell::{OPEN_OUTPUT_MARK, starts_units, take_warnings};
 use crate::syntax::{CommandCall, Expression, TemplatePart, Test};
 use crate::transport::{Input, Outcome, Purpose, Question, QuestionKind, Request, TransportError};
 use crate::value::{CommandLine, Transfer, Type, Value};
@@ -140,6 +140,9 @@ impl Executor<'_> {
         self.state.borrow_mut().epoch += 1;
         match carried_out {
             Ok(Some(outcome)) if outcome.is_cut => Ok(Value::unknown(CUT)),
+            Ok(Some(outcome)) if outcome.errors.contains(OPEN_OUTPUT_MARK) => {
+                Ok(Value::unknown(messages::output_left_open()))
+            }
             Ok(Some(outcome)) => Ok(Value::text(
                 outcome.output.strip_suffix('\n').unwrap_or(&outcome.output),
             )),

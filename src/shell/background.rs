@@ -1,6 +1,6 @@
 //! Jobs that a command leaves running.
 
-use shuck_ast::{Command, CompoundCommand, Stmt, StmtTerminator};
+use shuck_ast::{Command, Stmt, StmtTerminator};
 
 use super::outcome::may_fail_in_pipe;
 use super::read::parse_strictly;
@@ -38,10 +38,19 @@ pub(crate) fn pipes_into_job(text: &str) -> bool {
         return false;
     };
     let checked = follow_statuses(&body, text).pipelines;
-    all_statements(&body).iter().any(|(it, _)| {
+    let statements = all_statements(&body);
+    let calls_job = |call: &Stmt| {
+        let name = program_name(call, text).unwrap_or_default();
+        statements.iter().any(|(it, _)| {
+            matches!(&it.command, Command::Function(function) if function.header.entries.iter().any(|it| it.word.span.slice(text) == name))
+                && !it.span.slice(text).contains('<')
+                && has_job_for_bash(it, text)
+        })
+    };
+    statements.iter().any(|(it, _)| {
         matches!(&it.command, Command::Binary(pipe) if checked.range(range(it.span)).next().is_some()
             && !pipe.right.span.slice(text).contains('<')
-            && has_job_for_bash(it, text))
+            && (has_job_for_bash(it, text) || calls_job(&pipe.right)))
     })
 }
 
@@ -68,9 +77,7 @@ pub(super) fn has_job_for_bash(statement: &Stmt, source: &str) -> bool {
     let may_feed = match &statement.command {
         Command::Function(_) => source.contains(" | ") || source.contains('<'),
         Command::Binary(list) => is_pipe(list.op),
-        Command::Compound(CompoundCommand::BraceGroup(_) | CompoundCommand::Subshell(_)) => {
-            !statement.redirects.is_empty() && source.contains('<')
-        }
+        Command::Compound(_) => !statement.redirects.is_empty() && source.contains('<'),
         _ => false,
     };
     // In a loop over lines, a job with input would take them away.

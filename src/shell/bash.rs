@@ -12,13 +12,13 @@ use shuck_ast::{
 };
 
 use super::background::has_job_for_bash;
-use super::dash::{may_give_other_status, may_match_parent};
+use super::dash::{captures_timing, may_give_other_status, may_match_parent, may_redirect_differently};
 use super::echo::{has_doubtful_echo, is_option};
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::tree::{
     all_statements, assignments, has_option, here_documents, operand, patterns, program_name,
-    runs_computed_code, with_inner, words, written_arguments,
+    runs_computed_code, words, written_arguments,
 };
 use super::{WARNING_MARK, is_mark};
 use crate::value::quote;
@@ -200,22 +200,6 @@ pub(crate) fn redirects_timed_errors(text: &str) -> bool {
     })
 }
 
-/// `{ time …; } 2>&1` is for bash's own `time`. dash starts the program, whose report has another form.
-fn captures_timing(statement: &Stmt, source: &str) -> bool {
-    let is_timed = |it: &Stmt| match &it.command {
-        // Only the program takes options.
-        Command::Compound(CompoundCommand::Time(time)) => time
-            .command
-            .as_ref()
-            .is_some_and(|it| !it.span.slice(source).starts_with('-')),
-        _ => false,
-    };
-    if is_timed(statement) {
-        return source.contains("TIMEFORMAT=");
-    }
-    statement.redirects.iter().any(|it| it.fd == Some(2)) && with_inner(statement).into_iter().any(is_timed)
-}
-
 /// Whether a statement is valid in dash, but has another result there for some data.
 fn may_differ_in_dash(statement: &Stmt, source: &str) -> bool {
     let name = program_name(statement, source).unwrap_or_default();
@@ -245,6 +229,7 @@ fn may_differ_in_dash(statement: &Stmt, source: &str) -> bool {
             .any(|it| it.span.slice(source).contains("$@"));
     runs_computed_code(statement, source)
         || may_give_other_status(statement, source)
+        || may_redirect_differently(statement, source)
         || has_job_for_bash(statement, source)
         || (name == "trap" && arguments.is_empty())
         || (["[", "test"].contains(&name.as_str()) && matches!(arguments[..], ["-o", ..] | ["!", "-o", ..]))
@@ -427,7 +412,9 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
         "type" => true,
         // dash counts files in blocks of 512 bytes, and has other letters for the rest.
         "ulimit" => {
-            !letters.ends_with(['n', 's', 'v', 't', 'l']) || letters.matches(char::is_lowercase).count() > 1
+            !letters.ends_with(['n', 's', 'v', 't', 'l'])
+                || letters.matches(char::is_lowercase).count() > 1
+                || operands.len() > 1
         }
         "trap" | "eval" => arguments.iter().any(|it| {
             let code = it
@@ -548,7 +535,7 @@ fn is_bash_part(part: &WordPartNode, source: &str) -> bool {
                 return true;
             }
             let mut names = text.split(|it: char| !it.is_alphanumeric() && it != '_');
-            ["**", "++", "--", "10#", "16#", "$(<", "["]
+            ["**", "++", "--", "10#", "16#", "$(<", "[", "${#"]
                 .iter()
                 .any(|it| text.contains(it))
                 || names.any(is_bash_variable)

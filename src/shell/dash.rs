@@ -3,11 +3,11 @@
 use std::sync::LazyLock;
 
 use regex::Regex;
-use shuck_ast::Stmt;
+use shuck_ast::{Command, CompoundCommand, Stmt};
 
 use super::is_mark;
 use super::outcome::opened_file;
-use super::tree::{program_name, written_arguments};
+use super::tree::{program_name, with_inner, written_arguments};
 
 /// A pattern for names with a leading dot, in a word without its quotes. A variable or a value may end with a slash.
 static DOT_PATTERN: LazyLock<Regex> =
@@ -45,4 +45,36 @@ pub(super) fn may_give_other_status(statement: &Stmt, source: &str) -> bool {
     (opens_file || ["cd", "command"].contains(&name.as_str()))
         && source.contains("$?")
         && TEST_FOR_ONE.is_match(source)
+}
+
+/// dash does not trim, split or expand a command's output that names a file, and it exits if a special built-in cannot
+/// open one.
+pub(super) fn may_redirect_differently(statement: &Stmt, source: &str) -> bool {
+    let is_special = matches!(program_name(statement, source).as_deref(), Some(":" | "exec"));
+    let is_output = |file: &str| {
+        let name = file.trim_matches(['$', '{', '}']);
+        let is_assigned = |value: &str| source.contains(&format!("{name}={value}"));
+        file.starts_with('$') && ["$(", "\"$(", "`"].into_iter().any(is_assigned) && !is_assigned("$(mktemp")
+    };
+    let mut files = statement
+        .redirects
+        .iter()
+        .filter_map(|it| opened_file(it, source));
+    files.any(|(file, _)| is_output(file) || (is_special && source.contains(&format!("{file} ||"))))
+}
+
+/// `{ time …; } 2>&1` is for bash's own `time`. dash starts the program, whose report has another form.
+pub(super) fn captures_timing(statement: &Stmt, source: &str) -> bool {
+    let is_timed = |it: &Stmt| match &it.command {
+        // Only the program takes options.
+        Command::Compound(CompoundCommand::Time(time)) => time
+            .command
+            .as_ref()
+            .is_some_and(|it| !it.span.slice(source).starts_with('-')),
+        _ => false,
+    };
+    if is_timed(statement) {
+        return source.contains("TIMEFORMAT=");
+    }
+    statement.redirects.iter().any(|it| it.fd == Some(2)) && with_inner(statement).into_iter().any(is_timed)
 }

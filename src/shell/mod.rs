@@ -93,7 +93,10 @@ use std::rc::Rc;
 pub(crate) const LONGEST: usize = (128 << 10) - 1;
 
 /// The prefix of the warnings that a checked command writes to standard error.
-const WARNING_MARK: &str = "quorate-warning: ";
+pub(crate) const WARNING_MARK: &str = "quorate-warning: ";
+
+/// Stands in the errors of a command whose output cannot be used, because more may have followed.
+pub(crate) const OPEN_OUTPUT_MARK: &str = "quorate-incomplete: ";
 
 /// A word of a command: all that it may be, one thing mostly. What is not known in it is a mark.
 pub(crate) type Word = Vec<String>;

@@ -39,6 +39,10 @@ static EVALUATION: LazyLock<Regex> = LazyLock::new(|| {
 static ARRAY_DECLARATION: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\b(declare|local|typeset) +-[aA] +\w+=$").expect("it is tested"));
 
+/// The start of `${name:OFFSET:LENGTH}`.
+static SUBSTRING: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"^\$\{\w+:([^-=+?}][^}]*)?$").expect("it is tested"));
+
 /// A value as the line number of a `sed` command, in a program without its quotes.
 static SED_ADDRESS: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"(^|[;{]) *([0-9]+,)?\p{Co}(,[0-9$+\p{Co}]+)?[ !]*[a-z={]").expect("it is tested")
@@ -152,7 +156,6 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
             && (!placement.is_joined
                 || (before.ends_with(" ^") && rest.chars().next().is_none_or(|it| it == ' ')));
         placement.may_be_evaluated = evaluates_text;
-        placement.is_pattern = before.trim_end().ends_with(" =~");
         let is_open = |opening: &str, closing: &str| before.rfind(opening) > before.rfind(closing);
         placement.is_glob = globs.contains(mark) || (is_open("${", "}") && before.ends_with(['%', '#']));
         placement.refuses_wildcard = placement.is_glob
@@ -160,7 +163,14 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
             && before.ends_with([' ', '\t', '\n', '|', '(', '%', '#']);
         placement.stands_among_operators = (is_open("${", "}") || is_open("[[ ", " ]]"))
             && placement.hazard.is_none()
-            && !placement.is_pattern;
+            && !before.trim_end().ends_with(" =~");
+        placement.is_pattern = [" ]]", " && ", " || ", "\n"]
+            .iter()
+            .all(|end| is_open(" =~ ", end))
+            && before.contains("[[");
+        if SUBSTRING.is_match(before.rfind("${").map_or("", |at| &before[at..])) {
+            placement.hazard.get_or_insert(Hazard::Arithmetic);
+        }
         placement.is_program = reading.whole_programs.contains(&mark);
         (at, placement)
     });

@@ -8,9 +8,6 @@ use super::tee::TeedStream;
 
 /// How much of a stream is kept, in bytes.
 const STREAM_LIMIT: usize = 1 << 20;
-/// Stands behind the errors of a command that left a process running which can still write to its output.
-pub(super) const LEFT_OPEN: &str = "[a process that this command started is still attached to its output and may die the next time it \
-                         prints; start that process with `>/dev/null 2>&1`]\n";
 /// How much of what came before the mark is kept, in bytes: enough to say why there was none.
 const NOISE_LIMIT: usize = 4096;
 

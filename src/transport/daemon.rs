@@ -1,6 +1,27 @@
 use super::{Purpose, Request};
 use crate::library::{RELAY_PROGRAM, may_leave_daemon};
+use crate::messages;
+use crate::shell::{OPEN_OUTPUT_MARK, WARNING_MARK};
 use crate::value::quote;
+
+/// Stands behind the errors of a command that left a process running which can still write to its output.
+const LEFT_OPEN: &str = "[a process that this command started is still attached to its output and may die the next time it \
+                         prints; start that process with `>/dev/null 2>&1`]\n";
+
+/// What follows the errors of a command whose output is still open after its end.
+pub(super) fn remark_on_open_output(request: &Request) -> String {
+    let is_saved = request.output_file.is_some();
+    let is_used =
+        request.command.is_own && (is_saved || request.is_kept || request.purpose == Purpose::Probe);
+    if is_used && (is_saved || is_relayed(request)) {
+        return format!("{WARNING_MARK}{}\n", messages::output_left_open());
+    }
+    if is_relayed(request) {
+        return String::new();
+    }
+    let mark = if is_used { OPEN_OUTPUT_MARK } else { "" };
+    format!("{mark}{LEFT_OPEN}")
+}
 
 /// Whether the output of a command goes through relays on its host.
 pub(super) fn is_relayed(request: &Request) -> bool {

@@ -8,8 +8,8 @@ use async_trait::async_trait;
 use nix::unistd::{User, geteuid, gethostname};
 use tokio::sync::OnceCell;
 
-use super::capture::{Capture, LEFT_OPEN};
-use super::daemon::{is_relayed, relay_output};
+use super::capture::Capture;
+use super::daemon::{is_relayed, relay_output, remark_on_open_output};
 use super::input::Pieces;
 use super::output::OutputFile;
 use super::passthrough::Ends;
@@ -108,8 +108,8 @@ impl LocalTransport {
         }
         let run = move || run_text(&text, input, streams, limit, &group);
         let mut ended = tokio::task::spawn_blocking(run).await;
-        if let (Ok(Ok((outcome, true))), false) = (&mut ended, is_relayed(request)) {
-            outcome.errors.push_str(LEFT_OPEN);
+        if let Ok(Ok((outcome, true))) = &mut ended {
+            outcome.errors.push_str(&remark_on_open_output(request));
         }
         drop(guard);
         let here = || "this machine".to_owned();

@@ -110,3 +110,40 @@ fn check_warns_of_exactly_the_pipes_that_cut_a_change_short() {
     }
     assert_eq!(wrong, []);
 }
+
+#[test]
+fn output_that_is_still_open_passes_no_guard() {
+    for way in [Way::Run, Way::Script] {
+        let host = Host::new("dash", way);
+        // The child holds the output until the test lets it go.
+        host.write("report", "echo fine; { cat gate; echo FAILED; } &");
+        host.finish(Command::new("mkfifo"), &["gate"]);
+        for (block, passes) in [
+            (r#"require (not ((probe "sh report") matches /FAILED/))"#, false),
+            (
+                r#"let o = probe "sh report"; require (not ($o matches /FAILED/))"#,
+                false,
+            ),
+            (
+                r#"let o = run "sh report"; require (not ($o matches /FAILED/))"#,
+                false,
+            ),
+            (
+                r#"if (probe "sh report" | lines | count) more than 1 < fail "no" >"#,
+                false,
+            ),
+            (r#"let o = run "sh report start"; require ($o is "fine")"#, true),
+            (r#"require (succeeds "sh report")"#, true),
+            (r#"run "sh report"; require ((probe "echo x") is "x")"#, true),
+        ] {
+            let ended = host.run_with("", &format!("{block}; run \"save x\""), &[]);
+            host.finish(Command::new("sh"), &["-c", ": <>gate"]);
+            assert_eq!(
+                host.take("saved").is_some(),
+                passes,
+                "{way:?} {block}: {}",
+                told(&ended)
+            );
+        }
+    }
+}

@@ -5237,6 +5237,7 @@ const PAIRS: &[(&str, &str)] = &[
         "let w = $v | trim; run \"tee file\" input=$w",
         r#"run "tee file" input="$v\n""#,
     ),
+    ("run \"[[ x =~ ^($v)- ]]\"", "run \"[[ x =~ ^a && x == $v ]]\""),
     ("run \"[[ x =~ $v ]]\"", "run \"p=$v && [[ x =~ \\$p ]]\""),
     (
         "let s = web; run \"for h in $s; do id || exit; done\"",
@@ -5262,6 +5263,10 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"on a < run 'load() { cat >out & wait $!; }; dump | load' >"#,
+        r#"on a < run 'load() { cat <&0 >out & wait $!; }; dump | load' >"#,
+    ),
     (
         r#"verb v() < run "id"; note "x" >; let x = on any a < v >; note $x"#,
         r#"let x = on any a < run "id" >; note $x"#,

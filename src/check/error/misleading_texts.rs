@@ -259,8 +259,8 @@ impl Misreading {
                 "write `(… | get KEY) or …`",
             ),
             Self::QuotedPattern => (
-                "quorate quotes this value, and bash then takes it for plain text, not for a pattern",
-                "assign it first: `pattern=$name && [[ … =~ \\$pattern ]]`",
+                "bash takes this value for plain text if it needs quotes, and otherwise for a pattern",
+                "assign it first: `pattern=$name && [[ … =~ \\$pattern ]]`; for plain text, put that variable in quotes",
             ),
             Self::FoldedSet => (
                 "a set of nodes is one word here, such as `db[1-2]`",
@@ -352,7 +352,7 @@ impl Misreading {
             ),
             Self::ClosedPipe => (
                 "a part of this pipe stops reading early, which may kill the program before it halfway, unnoticed",
-                "use `expect=`, or save the output and search it afterwards; if the command only looks, use `probe`",
+                "read all of it, as with `grep` without `-q`, or `sed -n 1,10p` for `head`; if the command only looks, use `probe`",
             ),
             Self::FinalCd => (
                 "this `cd` ends with its command, and the next step starts in the usual folder",

@@ -41,7 +41,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use tokio::sync::OnceCell;
 
-use super::daemon::{is_relayed, relay_output};
+use super::daemon::{is_relayed, relay_output, remark_on_open_output};
 use super::output::OutputFile;
 use super::passthrough::{Ends, Passthrough};
 use super::secret_settings::SecretSettings;
@@ -452,8 +452,8 @@ impl SshTransport {
             _ => command,
         };
         let command = in_its_shell(&request.command, command);
-        let (command, is_relayed) = (with_observer(request, command), is_relayed(request));
-        let command = if is_relayed {
+        let command = with_observer(request, command);
+        let command = if is_relayed(request) {
             relay_output(&command)
         } else {
             command
@@ -485,7 +485,7 @@ impl SshTransport {
                 let pieces = input.unwrap_or_default();
                 input = Some(pieces.behind(password, reply.output.when_begun()));
             }
-            reply.is_relayed = is_relayed;
+            reply.remark = remark_on_open_output(request);
             if let Some(path) = &request.output_file {
                 reply
                     .output

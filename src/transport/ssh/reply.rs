@@ -6,7 +6,7 @@ use super::failure::Lost;
 use super::text::MARK_BEGINS;
 use crate::inventory::NodeName;
 use crate::messages;
-use crate::transport::capture::{LEFT_OPEN, MarkedCapture};
+use crate::transport::capture::MarkedCapture;
 use crate::transport::tee::TeedStream;
 use crate::transport::{Outcome, Tee};
 
@@ -17,8 +17,8 @@ pub(super) struct Reply {
     pub status: Option<i32>,
     /// Whether both streams were read to their ends.
     pub is_complete: bool,
-    /// Whether relays on the host read on for a daemon that is left behind.
-    pub is_relayed: bool,
+    /// What follows the errors if they were not.
+    pub remark: String,
 }
 
 /// The longest line that is shown of what a start-up file printed, in letters.
@@ -32,7 +32,7 @@ impl Reply {
             errors: MarkedCapture::new(mark, TeedStream::new(tee, node)),
             status: None,
             is_complete: false,
-            is_relayed: false,
+            remark: String::new(),
         }
     }
 
@@ -69,8 +69,8 @@ impl Reply {
             let is_cut = self.output.is_cut();
             let mut outcome = Outcome::of(status, self.output.text(), self.errors.text());
             outcome.is_cut = is_cut;
-            if !self.is_complete && !self.is_relayed {
-                outcome.errors.push_str(LEFT_OPEN);
+            if !self.is_complete {
+                outcome.errors.push_str(&self.remark);
             }
             outcome.keep_file(self.output.keep_file(status));
             return Ok(outcome);

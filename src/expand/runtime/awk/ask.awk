@@ -37,7 +37,12 @@ function loses_nul(path) {
 
 # The output of a step, as a value.
 function step_output(path) {
-    return loses_nul(path) != "" ? "?" loses_nul(path) : "t" read_lines(path)
+    return output_loss(path) != "" ? "?" output_loss(path) : "t" read_lines(path)
+}
+
+# An error message if the output in a file cannot be read whole.
+function output_loss(path) {
+    return read_lines(path ".open") != "" ? @output_left_open() : loses_nul(path)
 }
 
 # Looks up a probe result, or requests it. Returns "" if it is available, otherwise an error. Sets `answer_status`,
@@ -77,7 +82,7 @@ function answer(place, command, limit,    seconds, number, path) {
 function read_answer(number,    path) {
     path = ENVIRON["QUORATE_LOOK"] "/" number
     answered[number] = read_lines(path ".status")
-    answered_loss[number] = answered[number] ~ /^[0-9]/ ? loses_nul(path ".out") : ""
+    answered_loss[number] = answered[number] ~ /^[0-9]/ ? output_loss(path ".out") : ""
     answered_out[number] = read_lines(path ".out")
     answered_err[number] = read_lines(path ".err")
 }

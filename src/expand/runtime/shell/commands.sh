@@ -43,6 +43,9 @@ act() {
     [ -z "$acting_for" ] || act_for_service "$acting_for" # if remember_state
     if [ -n "$looks" ]; then limit=${limit:-30}; else limit=${limit:-$act_limit}; fi
     carry_out "$1" "$2"
+    if [ -s "$answer.out.open" ] && [ -n "${output_file-}" ]; then say "warning: @output_left_open()" >&2; fi # if write_file
+    left_daemon='' # if keep_output
+    if [ -s "$answer.out.open" ] && may_leave_daemon "$2"; then left_daemon=yes; fi # if keep_output
     take_observation # if begin_observed
     as_root=${rooted:-$as_root} rooted='' # if as_login
     keep_file # if write_file
@@ -66,6 +69,7 @@ carry_out() {
     unless_broken_off
     answer=${answer_path:-$work/answer$body}
     : >"$answer.log"
+    : >"$answer.out.open"
     late=''
     prepare_command "$1" "$2"
     wrap_for_observer # if begin_observed
@@ -134,10 +138,30 @@ run_here() {
             exec timeout -k 1 "$2" sh -c "$3"
         ) >"$answer.1" 2>"$answer.2" 4<&-
         outcome=$?
-        unsaved=$(timeout 1 cat <&4)
+        seen=0 waited=0
+        until unsaved=$(timeout 1 cat <&4) || [ -n "$unsaved" ]; do awaits_output || break; done
     } 4<"$answer.end"
     if [ -n "$unsaved" ]; then outcome=unknown why=$unsaved; fi
     rm -f "$@"
+}
+
+# Whether to wait another second for output that is still open after its command has ended: only while a file grows.
+awaits_output() {
+    set -- "$seen"
+    seen=$(($(wc -c <"$answer.out"))) waited=$((waited + 1))
+    if [ -n "${output_file-}" ] && [ "$seen" != "$1" ] && [ "$waited" -lt "$limit" ]; then return 0; fi
+    echo yes >"$answer.out.open"
+    return 1
+}
+
+# Whether a command may leave a daemon behind: it makes changes and contains `start` or a background `&`. A false
+# positive costs a few milliseconds.
+may_leave_daemon() {
+    [ -z "$looks" ] || return 1
+    case $1 in
+    *start* | *[!\&\>\<]\&[!\&\>]* | *[!\&\>\<]\&) return 0 ;;
+    esac
+    return 1
 }
 
 # Whether a place is this machine.

@@ -178,6 +178,7 @@ words() {
 
 # Sets $last to the output of the last command, as a runbook value.
 keep_output() {
+    if [ -n "${left_daemon-}" ]; then say "warning: @output_left_open()" >&2 && : >"$answer.out.open"; fi
     ask_about "$answer.out" && evaluate output || return 1
     last=$value
 }

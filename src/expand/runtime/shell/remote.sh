@@ -19,16 +19,6 @@ wrap_command() {
     command="exec sh -c 'sh -c $handed; status=\$?; echo \"\$0 \$status\" >&2; exit \$status' $mark $(quote "$marked")"
 }
 
-# Whether a command may leave a daemon behind: it makes changes and contains `start` or a background `&`. A false
-# positive costs a few milliseconds.
-may_leave_daemon() {
-    [ -z "$looks" ] || return 1
-    case $1 in
-    *start* | *[!\&\>\<]\&[!\&\>]* | *[!\&\>\<]\&) return 0 ;;
-    esac
-    return 1
-}
-
 # Strips the markers from the output and sets $outcome to the exit status. Fails if the command did not start or did
 # not finish.
 take_marks() {
@@ -58,7 +48,8 @@ leave_daemons() {
     while kill -0 "$1"; do
         sleep 1
         if grep -q "$mark [0-9]" "$answer.err"; then
-            sleep 1
+            seen=0 waited=0
+            while sleep 1 && awaits_output; do :; done
             kill "$1"
             return 0
         fi
