@@ -99,6 +99,7 @@ pub(super) fn name_type(kind: &Type) -> String {
         Type::List(inner) => match &**inner {
             Type::Any => "a list".to_owned(),
             Type::String => "a list of strings".to_owned(),
+            Type::List(_) => "a list of lists".to_owned(),
             inner => {
                 let name = name_type(inner);
                 let name = name.strip_prefix("a ").unwrap_or(&name);

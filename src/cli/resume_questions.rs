@@ -172,6 +172,7 @@ impl Confirmations<'_> {
         };
         let mut to_repeat = interrupted.taken_back().bodies;
         to_repeat.retain(|body| !body.node().is_some_and(is_left_out));
+        let failed = interrupted.failed_changes();
         let mut warned = HashSet::new();
         for (number, block) in (1..).zip(&to_repeat) {
             let reverted = interrupted.reverted_outside(block, plan, names);
@@ -199,7 +200,7 @@ impl Confirmations<'_> {
                 ),
             };
             let finished = interrupted.finished_commands(block, plan, names);
-            if !finished.is_empty() && interrupted.past().keeps_work(block) {
+            if !finished.is_empty() && interrupted.past().keeps_work(block, &failed) {
                 kind = QuestionKind::Irreversible;
                 text = format!("no cleanup has reverted the finished work. {text}");
             }

@@ -37,8 +37,8 @@ pub struct Interrupted {
     is_imported: bool,
     /// The `finally` blocks outside any node that have run after its failure. `past` has forgotten them.
     pub(super) reverted: Vec<StepPath>,
-    /// The same for those on nodes that have reverted nothing.
-    idle_cleanups: Vec<StepPath>,
+    /// The same for those on nodes that have failed after their block had succeeded.
+    cleanups_to_retry: Vec<StepPath>,
 }
 
 /// What is different from what the run was begun with.
@@ -147,11 +147,11 @@ impl Interrupted {
             given_away: None,
             is_imported: false,
             reverted,
-            idle_cleanups: Vec::new(),
+            cleanups_to_retry: Vec::new(),
         };
-        let failed = Vec::from_iter(interrupted.failed_changes().into_iter().map(|it| it.0));
-        interrupted.idle_cleanups = interrupted.past.idle_cleanups(&failed);
-        for cleanup in &interrupted.idle_cleanups {
+        let failed = interrupted.failed_changes();
+        interrupted.cleanups_to_retry = interrupted.past.cleanups_to_retry(&failed);
+        for cleanup in &interrupted.cleanups_to_retry {
             interrupted.past.begin_anew(cleanup);
         }
         Ok(interrupted)
@@ -219,7 +219,7 @@ impl Interrupted {
     }
 
     /// The changes since the last resume that the next one sends again, as it does those that have failed.
-    pub(super) fn failed_changes(&self) -> Vec<(StepPath, &str)> {
+    pub(crate) fn failed_changes(&self) -> Vec<(StepPath, &str)> {
         let mut found = Vec::new();
         for (order, (_, entry)) in self.account.entries.iter().enumerate().rev() {
             match entry {
@@ -453,7 +453,7 @@ impl Interrupted {
             for block in self
                 .reverted
                 .iter()
-                .chain(&self.idle_cleanups)
+                .chain(&self.cleanups_to_retry)
                 .chain(&continuation.to_repeat)
             {
                 journal.push(&Entry::BegunAnew(BegunAnew {

@@ -111,7 +111,13 @@ impl Interrupted {
     /// The failed commands that may have reverted a finished step, each with the change in its handler.
     pub(crate) fn inline_rollbacks(&self, plan: &Plan, names: &StepNames) -> Vec<(StepPath, String)> {
         let mut found = Vec::new();
-        for (path, command) in self.failed_changes() {
+        // Of the failures in a block, all but the latest were caught.
+        let mut seen = HashSet::new();
+        for (path, command) in self
+            .failed_changes()
+            .into_iter()
+            .filter(|it| seen.insert(it.0.body()))
+        {
             let step = locate(&plan.steps, &Vec::from_iter(path.parts()), names);
             if !path.is_cleanup()
                 && step.is_none_or(|(steps, at)| is_own_command(plan, &steps[at]))

@@ -22,6 +22,8 @@ struct BegunCleanups {
     finallys: Vec<StepPath>,
     has_undo: bool,
     has_changed: bool,
+    /// Whether their last change has failed, which `has_changed` does not count.
+    has_failed: bool,
     /// Whether all steps of the block had succeeded.
     follow_success: bool,
 }
@@ -88,28 +90,22 @@ impl RunHistory {
         Vec::from_iter(rows.map(|row| &row.path))
     }
 
-    /// Whether the work of a block still stands although its cleanups have run: an `undo` has finished no change, or
-    /// the only failure was that of a `finally`.
-    pub(crate) fn keeps_work(&self, body: &StepPath) -> bool {
-        let cleanups = self.cleanups_in(body);
-        if cleanups.has_undo {
-            !cleanups.has_changed
-        } else {
-            cleanups.follow_success
-        }
+    /// Whether the work of a block still stands although its cleanups have run: they have sent no change, or the only
+    /// failure was that of a `finally`. `failed` are the changes that the history has dropped.
+    pub(crate) fn keeps_work(&self, body: &StepPath, failed: &[(StepPath, &str)]) -> bool {
+        let cleanups = self.cleanups_in(body, failed);
+        (cleanups.follow_success && !cleanups.has_undo) || !(cleanups.has_changed || cleanups.has_failed)
     }
 
-    /// The `finally` blocks of hosts on which no cleanup has reverted anything that the rest of the block needs. Once they
-    /// are forgotten, such a host continues at its failed step. `failed` are the changes that the history has dropped.
-    pub(crate) fn idle_cleanups(&self, failed: &[StepPath]) -> Vec<StepPath> {
+    /// The `finally` blocks whose first change has failed after their block had succeeded. Only they need to run again.
+    pub(crate) fn cleanups_to_retry(&self, failed: &[(StepPath, &str)]) -> Vec<StepPath> {
         let mut found = Vec::new();
         for body in self.taken_back().bodies {
-            let cleanups = self.cleanups_in(&body);
-            let has_tried = failed.iter().any(|it| it.is_in(&body) && it.is_cleanup());
+            let cleanups = self.cleanups_in(&body, failed);
             if cleanups.finallys.iter().all(|it| it.parent() == body)
-                && !cleanups.has_undo
-                && !cleanups.has_changed
-                && (cleanups.follow_success || !has_tried)
+                && cleanups.follow_success
+                && cleanups.has_failed
+                && !(cleanups.has_undo || cleanups.has_changed)
             {
                 found.extend(cleanups.finallys);
             }
@@ -117,8 +113,11 @@ impl RunHistory {
         found
     }
 
-    fn cleanups_in(&self, body: &StepPath) -> BegunCleanups {
-        let mut found = BegunCleanups::default();
+    fn cleanups_in(&self, body: &StepPath, failed: &[(StepPath, &str)]) -> BegunCleanups {
+        let mut found = BegunCleanups {
+            has_failed: failed.iter().any(|(it, _)| it.is_in(body) && it.is_cleanup()),
+            ..BegunCleanups::default()
+        };
         for row in self.rows().iter().filter(|row| row.path.is_in(body)) {
             match row.what {
                 What::CleaningUp { is_after_failure } if row.path.keyword() == "finally" => {

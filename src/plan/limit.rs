@@ -122,11 +122,15 @@ impl NodeLimit {
 
     /// The order in which `on any` tries nodes: those inside the limit first.
     pub fn by_preference<'n>(&self, nodes: &'n NodeSet) -> impl Iterator<Item = &'n NodeName> {
-        let is_inside = |node: &&NodeName| self.inside.as_ref().is_none_or(|limit| limit.contains(node));
+        let is_inside = |node: &&NodeName| self.includes(node);
         nodes
             .iter()
             .filter(is_inside)
             .chain(nodes.iter().filter(move |node| !is_inside(node)))
+    }
+
+    pub(crate) fn includes(&self, node: &NodeName) -> bool {
+        self.inside.as_ref().is_none_or(|limit| limit.contains(node))
     }
 }
 

@@ -208,7 +208,12 @@ fn reorder(text: &str) -> Vec<String> {
     }
     if let Some(rest) = text.strip_prefix("on ") {
         let mut meant = vec![format!("{text} < probe \"uptime\" >")];
-        if let Some((nodes, what)) = rest.trim().split_once(' ') {
+        let (_, mut what) = split_word(rest);
+        while let ("+" | "-" | "&", operand) = split_word(what) {
+            what = split_word(operand).1;
+        }
+        if !what.is_empty() {
+            let nodes = rest[..rest.len() - what.len()].trim();
             meant.push(format!("on {nodes} < {what} >"));
             meant.extend(send_to_node(what, nodes));
         }
@@ -322,6 +327,10 @@ mod tests {
             ),
             ("ssh node5", Some(":shell node5")),
             ("ssh root@node4 uptime", Some("on node4 < probe \"uptime\" >")),
+            (
+                "on mds_nodes - node3 uptime",
+                Some("on mds_nodes - node3 < probe \"uptime\" >"),
+            ),
             ("ssh nosuch", None),
             ("vim /etc/hosts", Some(":shell node2")),
             (

@@ -50,8 +50,12 @@ fn may_change(statement: &Stmt, text: &str, is_work: bool) -> bool {
         return false;
     };
     let command = text[at].replace(is_mark, "value");
+    let first = written_arguments(statement, text)
+        .first()
+        .map(|it| it.trim_start_matches('-'));
+    let asks = matches!(first, Some("help" | "list" | "show" | "status" | "version"));
     let reading = read_command(&CommandText::given(&command, 0));
-    find_change(&reading, &[]).is_some() || (is_work && !only_looks(&command))
+    find_change(&reading, &[]).is_some() || (is_work && !asks && !only_looks(&command))
 }
 
 fn stops_reading(part: &Stmt, text: &str) -> bool {
@@ -63,7 +67,8 @@ fn stops_reading(part: &Stmt, text: &str) -> bool {
                 .iter()
                 .any(|word| long.iter().any(|it| word.starts_with(it)));
     }
-    let program = arguments.join(" ");
+    // What stands between slashes is a pattern.
+    let program = Vec::from_iter(arguments.join(" ").split('/').step_by(2)).join(" ");
     let has_word = |code: &str, word| {
         code.split(|it: char| !it.is_alphabetic())
             .any(|it| it.eq_ignore_ascii_case(word))

@@ -6,10 +6,10 @@ use super::instrument::extent;
 use super::only_looks;
 use super::outcome::{ends_badly, wrapped_program};
 use super::read::parse_strictly;
-use super::tree::{all_statements, with_inner, written_arguments};
+use super::tree::{all_statements, last_in_brackets, with_inner, written_arguments};
 
-/// Programs that only report a failure.
-const MESSENGERS: [&str; 6] = ["", "local", "logger", "mail", "sendmail", "wall"];
+/// Commands that only report a failure, or change only their own shell.
+const MESSENGERS: [&str; 8] = ["", "local", "logger", "mail", "sendmail", "set", "trap", "wall"];
 
 /// The first command of a failure handler that may change something.
 pub(crate) fn find_rollback(text: &str) -> Option<String> {
@@ -36,7 +36,9 @@ pub(crate) fn find_rollback(text: &str) -> Option<String> {
             Command::Compound(CompoundCommand::If(choice)) => {
                 let further = choice.elif_branches.iter().map(|it| &it.1);
                 let branches = further.chain([&choice.then_branch]).chain(&choice.else_branch);
-                handlers.extend(branches.map(|it| (it.iter().collect(), false)));
+                // `if [ $status != 0 ]; then …; fi; exit $status`
+                let exits_later = text.contains("=$?") && body.last().is_some_and(|it| ends_badly(it, text));
+                handlers.extend(branches.map(|it| (it.iter().collect(), exits_later)));
             }
             _ if wrapped_program(statement, text).as_deref() == Some("trap") => {
                 let [code, signals @ ..] = &written_arguments(statement, text)[..] else {
@@ -57,7 +59,11 @@ pub(crate) fn find_rollback(text: &str) -> Option<String> {
             _ => {}
         }
     }
-    for (handler, is_trap) in handlers {
+    for (handler, follows_failure) in handlers {
+        let fails = handler.last().is_some_and(|last| {
+            let function = wrapped_program(last, text).and_then(|it| find_function(&it));
+            always_fails(function.unwrap_or(last), text)
+        });
         let mut commands = Vec::new();
         for command in handler.iter().flat_map(|it| with_inner(it)) {
             match wrapped_program(command, text).and_then(|it| find_function(&it)) {
@@ -65,7 +71,7 @@ pub(crate) fn find_rollback(text: &str) -> Option<String> {
                 None => commands.push(command),
             }
         }
-        if (is_trap || commands.iter().any(|it| ends_badly(it, text)))
+        if (follows_failure || fails)
             && let Some(change) = commands.iter().find(|it| may_revert(it, text))
         {
             return Some(command_of(change, text).to_owned());
@@ -74,13 +80,22 @@ pub(crate) fn find_rollback(text: &str) -> Option<String> {
     None
 }
 
+fn always_fails(statement: &Stmt, text: &str) -> bool {
+    let last = last_in_brackets(statement);
+    match &last.command {
+        Command::Binary(list) => list.op == BinaryOp::And && ends_badly(&list.right, text),
+        _ => ends_badly(last, text),
+    }
+}
+
 fn may_revert(statement: &Stmt, text: &str) -> bool {
     let Some(name) = wrapped_program(statement, text) else {
         return false;
     };
     let command = command_of(statement, text);
-    let is_message = ["echo", "printf"].contains(&name.as_str())
-        && (statement.redirects.is_empty() || command.contains(">>") || command.contains(">&"));
+    let is_logged = command.contains(">>") || command.contains("tee -a") || command.contains(">&2");
+    let is_message = ["date", "echo", "printf", "tee"].contains(&name.as_str())
+        && (is_logged || (statement.redirects.is_empty() && name != "tee"));
     !is_message && !MESSENGERS.contains(&name.as_str()) && !only_looks(command)
 }
 

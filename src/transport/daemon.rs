@@ -9,10 +9,11 @@ const LEFT_OPEN: &str = "[a process that this command started is still attached 
                          prints; start that process with `>/dev/null 2>&1`]\n";
 
 /// What follows the errors of a command whose output is still open after its end.
-pub(super) fn remark_on_open_output(request: &Request) -> String {
+pub(super) fn remark_on_open_output(request: &Request, may_be_stdout: bool) -> String {
     let is_saved = request.output_file.is_some();
-    let is_used =
-        request.command.is_own && (is_saved || request.is_kept || request.purpose == Purpose::Probe);
+    let is_used = may_be_stdout
+        && request.command.is_own
+        && (is_saved || request.is_kept || request.purpose == Purpose::Probe);
     if is_used && (is_saved || is_relayed(request)) {
         return format!("{WARNING_MARK}{}\n", messages::output_left_open());
     }

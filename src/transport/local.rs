@@ -108,8 +108,12 @@ impl LocalTransport {
         }
         let run = move || run_text(&text, input, streams, limit, &group);
         let mut ended = tokio::task::spawn_blocking(run).await;
-        if let Ok(Ok((outcome, true))) = &mut ended {
-            outcome.errors.push_str(&remark_on_open_output(request));
+        if let Ok(Ok((outcome, is_open))) = &mut ended
+            && is_open.contains(&true)
+        {
+            outcome
+                .errors
+                .push_str(&remark_on_open_output(request, is_open[0]));
         }
         drop(guard);
         let here = || "this machine".to_owned();
@@ -175,14 +179,14 @@ impl Transport for LocalTransport {
     }
 }
 
-/// Runs a text in `sh`: its outcome, and whether something still holds its output.
+/// Runs a text in `sh`: its outcome, and whether something still holds its output and its errors.
 fn run_text(
     text: &str,
     input: Option<Pieces>,
     streams: [Capture; 2],
     limit: Duration,
     group: &Group,
-) -> Result<(Outcome, bool), Failure> {
+) -> Result<(Outcome, [bool; 2]), Failure> {
     let limit = Limit {
         is_patient: streams[0].is_exact(),
         ..limit.into()
@@ -196,7 +200,7 @@ fn run_text(
     let mut outcome = Outcome::of(ended.status, output.text(), errors.text());
     outcome.keep_file(output.keep_file(ended.status));
     outcome.is_cut = output.is_cut();
-    Ok((outcome, ended.is_open.contains(&true)))
+    Ok((outcome, ended.is_open))
 }
 
 #[cfg(test)]

@@ -867,7 +867,7 @@ fn check_reports_what_is_lost_or_idle() {
         ("ssh host 'a | b'", "lost_status"),
         ("sh -c 'a && b'", ""),
         ("a | grep -v x >file", "lost_status"),
-        ("a | grep -q x", ""),
+        ("a | grep -q x", "misleading"),
         ("! a | grep -q x", "lost_status"),
         ("if a | grep -q x; then exit 1; fi", "lost_status"),
         ("sh -c 'set -o pipefail; a'", "pipefail"),

@@ -134,6 +134,14 @@ fn output_that_is_still_open_passes_no_guard() {
             ),
             (r#"let o = run "sh report start"; require ($o is "fine")"#, true),
             (r#"require (succeeds "sh report")"#, true),
+            (
+                r#"on a < require (not ((probe "sh report") matches /FAILED/)) >"#,
+                false,
+            ),
+            (
+                r#"on a < require ((probe "sh report >/dev/null && echo x") is "x") >"#,
+                true,
+            ),
             (r#"run "sh report"; require ((probe "echo x") is "x")"#, true),
         ] {
             let ended = host.run_with("", &format!("{block}; run \"save x\""), &[]);

@@ -768,6 +768,7 @@ fn no_line_of_a_block_with_a_mistake_runs() {
         blocks.push(format!("if 1 == 2 <\n{indentation}{change}\n>"));
     }
     blocks.push(format!("if (1 is 2)\n  {change}\n\n  {change}\n>"));
+    blocks.push(format!("on a < # why\nrun \"date\" > file\n{change}\n>"));
     blocks.push(format!(":plan if yes <\n{change}\n>"));
     blocks.push(format!("if (no)\n# why\n  {change}\n>"));
     blocks.push(format!("on a <\n  exit\n  {change}\n>"));

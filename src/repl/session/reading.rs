@@ -1,3 +1,7 @@
+use std::sync::LazyLock;
+
+use regex::{Captures, Regex};
+
 use crate::diagnostic::Problems;
 use crate::syntax::parse_script;
 
@@ -20,7 +24,16 @@ pub(in crate::repl) fn is_open(text: &str) -> bool {
 
 /// Goes by the layout alone, because the parser takes the `>` of `run "date" > file` for the end of a block.
 fn has_open_block(text: &str) -> bool {
-    let lines = || text.lines().map(str::trim);
+    static TEXT_OR_COMMENT: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#"(?m)"(\\.|[^"\n])*"|'[^'\n]*'|(^| )#.*"#).expect("it is tested"));
+    let code = TEXT_OR_COMMENT.replace_all(text, |it: &Captures| {
+        if it[0].starts_with(['"', '\'']) {
+            "text"
+        } else {
+            ""
+        }
+    });
+    let lines = || code.lines().map(str::trim);
     let closes = |line: &str| {
         let trailing = line
             .rsplit(|it| it != '>' && it != ' ')

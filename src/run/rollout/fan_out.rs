@@ -186,8 +186,8 @@ impl Executor<'_> {
     async fn on_any(&self, context: &ExecutionContext, on: &OnStep, nodes: &NodeSet) -> StepOutcome {
         let acts = on.body.iter().any(Step::acts);
         let mut worst: Option<RunFailure> = None;
-        let mut candidates = Vec::from_iter(self.limit.by_preference(nodes));
-        candidates.sort_by_key(|node| self.avoids(context, node));
+        let mut candidates = Vec::from_iter(nodes.iter());
+        candidates.sort_by_key(|node| (!self.limit.includes(node), self.avoids(context, node)));
         for node in candidates {
             if worst.is_some() && !self.may_catch(context, "on any", &context.path.on(node.as_str())) {
                 break;

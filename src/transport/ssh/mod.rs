@@ -485,7 +485,8 @@ impl SshTransport {
                 let pieces = input.unwrap_or_default();
                 input = Some(pieces.behind(password, reply.output.when_begun()));
             }
-            reply.remark = remark_on_open_output(request);
+            // ssh ends both streams together.
+            reply.remark = remark_on_open_output(request, true);
             if let Some(path) = &request.output_file {
                 reply
                     .output
@@ -527,6 +528,7 @@ impl Transport for SshTransport {
             let command = in_its_shell(&request.command, command);
             let mut command = CommandLine::from_quoted(with_observer(request, command));
             command.transfer.clone_from(&request.command.transfer);
+            command.is_own = request.command.is_own;
             let completed = Request {
                 command,
                 input,

@@ -559,7 +559,7 @@ fn repeated_block_keeps_its_backup() {
     ];
     for (save, file, code) in saves {
         for (cleanup, code) in [
-            (r#"finally < note "over" >"#, 0),
+            (r#"finally < note "over" >"#, 8),
             (r#"finally < run "rm -f flag" >"#, code),
             (r#"undo < run "rm -f flag" >"#, code),
         ] {
@@ -742,6 +742,7 @@ fn repeated_block_keeps_the_output_file_of_a_run() {
 fn yes_does_not_repeat_work_that_no_cleanup_has_reverted() {
     for (cleanup, last) in [
         (r#"undo < note "call" >"#, "FAIL"),
+        (r#"finally < probe "date" >"#, "FAIL"),
         (r#"undo < if no < run "rm log" > >"#, "FAIL"),
         (r#"finally < run "touch tidy" >; finally < FAIL >"#, ""),
     ] {
@@ -761,6 +762,7 @@ fn resume_asks_exactly_if_the_failed_command_has_rolled_back() {
         "test -e fine || (HANDLER && false)",
         "if ! test -e fine; then HANDLER; exit 1; fi",
         "back() { HANDLER; exit 1; }; test -e fine || back",
+        r"set +e; test -e fine; r=\$?; if [ \$r != 0 ]; then HANDLER; fi; exit \$r",
         "trap 'HANDLER' ERR; test -e fine",
         "back() { HANDLER; }; trap back ERR; test -e fine",
     ];
@@ -770,6 +772,7 @@ fn resume_asks_exactly_if_the_failed_command_has_rolled_back() {
         "sed -i d app.conf",
         "echo failed >&2",
         "cat role",
+        "date | tee -a log",
     ];
     for code in frames
         .map(|frame| handlers.map(|it| frame.replace("HANDLER", it)))
@@ -794,18 +797,15 @@ fn on_any_prefers_a_host_that_was_not_skipped() {
     place.write("later", "");
     place.run(&["resume"]).ends(0);
     assert_eq!(read(&place, "log").as_deref(), Some("b\n"));
+    place.run(&["run", "a.runbook", "--limit", "a", "--yes"]).ends(1);
+    place.run(&["resume", "--skip", "a"]).ends(0);
+    assert_eq!(read(&place, "log").as_deref(), Some("b\na\n"));
 }
 
 #[test]
-fn finally_that_has_reverted_nothing_lets_the_block_continue() {
-    for (cleanup, last) in [
-        (r#"note "over""#, "FAIL; FINISH"),
-        (r#"probe "date""#, "FAIL; FINISH"),
-        (r#"if (succeeds "test -e fine") < FINISH >"#, "FAIL"),
-        ("FAIL; FINISH", ""),
-        (r#"require (succeeds "test -n x"); FAIL; FINISH"#, ""),
-    ] {
-        let runbook = format!("on a + b < finally < {cleanup} >\nrun \"echo $node >>log\"\n{last} >");
+fn resume_retries_only_a_finally_that_failed_after_the_work() {
+    for cleanup in ["FAIL; FINISH", r#"require (succeeds "test -n x"); FAIL; FINISH"#] {
+        let runbook = format!(r#"on a + b < finally < {cleanup} >; run "echo $node >>log" >"#);
         let place = after_failure("idle-finally", &runbook);
         std::fs::remove_file(place.folder.path().join("fine")).expect("it was written");
         place.run(&["resume"]).ends(1);

@@ -128,6 +128,8 @@ run_here() {
         trap '' HUP TERM
         cat >"$answer.err" <"$answer.2" &
         cat >"$answer.out" <"$answer.1" || echo "cannot save the output in $work" >&2
+        # The output is whole, even if the errors stay open.
+        printf . >&2
     } >/dev/null 3<&- 2>"$answer.end" &)
     {
         send_input | (
@@ -141,7 +143,8 @@ run_here() {
         seen=0 waited=0
         until unsaved=$(timeout 1 cat <&4) || [ -n "$unsaved" ]; do awaits_output || break; done
     } 4<"$answer.end"
-    if [ -n "$unsaved" ]; then outcome=unknown why=$unsaved; fi
+    unsaved=${unsaved%.}
+    if [ -n "$unsaved" ]; then outcome=unknown why=${unsaved%"$newline"}; fi
     rm -f "$@"
 }
 
