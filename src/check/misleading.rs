@@ -504,6 +504,12 @@ fn loses_nesting(written: &str) -> bool {
         .lines()
         .filter(|it| !it.trim().is_empty());
     let first = lines.next().unwrap_or_default().trim_start_matches('"');
+    // Either quote of the shell may be the open one.
+    let first = if first.matches('"').count() % 2 == 1 {
+        &first.replace('\'', "").replace('"', "'")
+    } else {
+        first
+    };
     let rest = Vec::from_iter(lines);
     let is_recipe = first.contains(": ") && rest.iter().all(|it| it.starts_with('\t'));
     // In a command, the text may begin at a quote of the shell.

@@ -53,6 +53,10 @@ pub(super) fn note_fact(checker: &mut Checker<'_, '_>, declared: Span, body: &Bl
 }
 
 fn parts_of(checker: &Checker<'_, '_>, template: &Template) -> Vec<Content> {
+    let has_blank = template
+        .parts
+        .iter()
+        .any(|it| matches!(&it.node, TemplatePart::Text(text) if text.contains(char::is_whitespace)));
     let mut parts = Vec::new();
     for (index, part) in template.parts.iter().enumerate() {
         let TemplatePart::Variable(variable) = &part.node else {
@@ -61,6 +65,7 @@ fn parts_of(checker: &Checker<'_, '_>, template: &Template) -> Vec<Content> {
         let next = template.parts.get(index + 1).map(|it| &it.node);
         parts.extend(kind_of_part(checker, variable).map(|kind| Content {
             is_part: template.parts.len() > 1,
+            is_in_word: template.parts.len() > 1 && !has_blank,
             is_prose: matches!(next, Some(TemplatePart::Text(it)) if it.starts_with([' ', '.'])),
             ..Content::new(kind, part.span)
         }));
@@ -191,6 +196,7 @@ fn judge_content(checker: &mut Checker<'_, '_>, place: Use, content: Content, at
             Some(Misreading::ComputedUnit)
         }
         (Use::Amount, ContentKind::ComputedUnit) if is_whole => Some(Misreading::ComputedUnit),
+        (Use::Amount, ContentKind::List(_)) if content.is_in_word => Some(Misreading::ListInWord),
         (Use::Amount, _) => None,
         (Use::Truth, ContentKind::Truth) if is_whole => Some(Misreading::BoolAsYes),
         (_, ContentKind::Literal(text)) => {

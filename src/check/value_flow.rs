@@ -192,6 +192,8 @@ pub(super) struct Content {
     /// Whether it is only a part of a text, and whether a sentence goes on after it.
     pub(super) is_part: bool,
     pub(super) is_prose: bool,
+    /// Whether its text is written as one word, such as `--host=$name`.
+    pub(super) is_in_word: bool,
     /// Whether several nodes go this way.
     pub(super) is_shared: bool,
 }
@@ -217,6 +219,7 @@ impl Content {
             at,
             is_part: false,
             is_prose: false,
+            is_in_word: false,
             is_shared: false,
         }
     }

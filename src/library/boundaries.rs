@@ -215,7 +215,7 @@ pub(super) fn is_in_thousands(before: &str, number: &str, after: &str) -> bool {
 /// Whether a number is the start of `1 234 567 bytes`.
 pub(super) fn begins_spaced_size(number: &str, after: &str) -> bool {
     static REST: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"^( [0-9]{3}){2,6} (bytes|[kKMG]?i?B)($|[^A-Za-z])").expect("it is tested")
+        Regex::new(r"^( [0-9]{3}){1,6} (bytes|[kKMG]?i?B)($|[^A-Za-z])").expect("it is tested")
     });
     number.len() <= 3 && REST.is_match(after)
 }
@@ -224,7 +224,7 @@ pub(super) fn begins_spaced_size(number: &str, after: &str) -> bool {
 pub(super) fn ends_spaced_size(before: &str, number: &str, after: &str) -> bool {
     static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
         [
-            r"(^|[^0-9A-Za-z.])[0-9]{1,3} [0-9]{3} $",
+            r"(^|[^0-9A-Za-z.])[0-9]{1,3} $",
             r"^ (bytes|[kKMG]?i?B)($|[^A-Za-z])",
         ]
         .map(|it| Regex::new(it).expect("it is tested"))

@@ -270,6 +270,11 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
                 || (declared.variant.as_str() == "local"
                     && assignments(statement).len() < declared.operands.len())
                 || options.any(|it| ["-a", "-A", "-f", "-i", "-n", "-r"].contains(&it))
+                || statement
+                    .span
+                    .slice(source)
+                    .split([' ', ';', '\n'])
+                    .any(is_bash_variable)
         }
         Command::Binary(binary) => binary.op == BinaryOp::PipeAll,
         Command::Function(function) => {
@@ -309,6 +314,8 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
         || has_lasting_assignment(statement, source)
         || assignments(statement).iter().any(|it| {
             it.target.name.as_str() == "GLOBIGNORE"
+                // dash splits at each byte of a character.
+                || (it.target.name.as_str() == "IFS" && !it.span.slice(source).is_ascii())
                 || (it.span.slice(source).contains("[^") && !it.span.slice(source).contains("$("))
                 || it.append
                 || it.target.subscript.is_some()

@@ -168,13 +168,27 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
             .iter()
             .all(|end| is_open(" =~ ", end))
             && before.contains("[[");
-        if SUBSTRING.is_match(before.rfind("${").map_or("", |at| &before[at..])) {
+        if SUBSTRING.is_match(before.rfind("${").map_or("", |at| &before[at..])) || assigns_integer(before) {
             placement.hazard.get_or_insert(Hazard::Arithmetic);
         }
         placement.is_program = reading.whole_programs.contains(&mark);
         (at, placement)
     });
     placed.collect()
+}
+
+/// Whether a text ends with the `=` of a variable that it has declared with `-i`.
+fn assigns_integer(before: &str) -> bool {
+    static DECLARATION: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"\b(declare|local|typeset) +-\w*i[^;&|\n]*").expect("it is tested"));
+    let name = before
+        .strip_suffix('=')
+        .and_then(|it| it.rsplit([' ', ';', '\n']).next());
+    name.is_some_and(|name| {
+        DECLARATION
+            .find_iter(before)
+            .any(|it| it.as_str().split([' ', '=']).any(|it| it == name))
+    })
 }
 
 /// Whether a quote mark in a comment, here-document or substitution could mislead one about what is in quotes. Up to

@@ -767,6 +767,8 @@ fn working_script_does_what_its_shell_does() {
         "set -- a.log b.log\nsave ${#@} \"${@%.log}\"",
         "ulimit -f 8 && grep 'file size' /proc/self/limits >saved",
         "save $\"hi\"",
+        "export HOSTNAME && printenv HOSTNAME >saved",
+        "echo a│b >g && IFS=│ read a b <g && save \"$b\"",
         "ulimit -n 100 -c 0 2>/dev/null || true\nulimit -n >saved",
         "( : >nope/log || true\nsave after ) || true",
         "x=José && save $((20 - ${#x}))",

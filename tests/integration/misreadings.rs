@@ -9,6 +9,8 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    ("lag 1 234 bytes", r#"$v | match "{n: int} bytes" | get n"#, None),
+    ("lag 12 345 bytes", r#"$v | match "lag {n: int}" | get n"#, None),
     (
         "  /dev/sdb\n  /dev/sdc vg0",
         r#"$v | match "{pv} {vg}" | known | get vg"#,
@@ -391,7 +393,7 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
     ),
     (
         "sda 8 512 bytes",
-        r#"$v | match "{n: int} bytes" | get n"#,
+        r#"$v | match "{m: int} {n: int} bytes" | get n"#,
         Some("[512]"),
     ),
     (
@@ -465,7 +467,7 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
         None,
     ),
     (
-        "sda1 100 200 bytes",
+        "sda1 1000 200 bytes",
         r#"$v | match "{n: int} bytes" | get n"#,
         Some("[200]"),
     ),
@@ -1272,6 +1274,18 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"on a < let x = probe "echo 010"; run "declare -i n=$x && save \$n" >"#,
+        None,
+    ),
+    (
+        r#"on a < let n = probe "echo 010"; run "x=abcdefghijklm && save \${x:0:$n}" >"#,
+        None,
+    ),
+    (
+        r#"on a < let n = probe "echo 2"; run "x=abc && save \${x:0:$n}" >"#,
+        Some(r#"[ab]"#),
+    ),
     (
         r#"on a < let v = probe "echo []"; require (none of ($v | json) have state is "down" or none); run "save x" >"#,
         Some(r#"[x]"#),
@@ -5263,6 +5277,16 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"let x = [a b]; verb v(o: string) < run "pack $o" >; on a < v "--exclude=$x" >"#,
+        r#"let x = [a b]; verb v(o: string) < run "pack $o" >; on a < v "skipping $x" >"#,
+    ),
+    (
+        r#"on a < run "echo \"a
+  b\" >o" >"#,
+        r#"on a < run "echo \"a
+b\" >o" >"#,
+    ),
     (
         r#"on a < run 'load() { cat >out & wait $!; }; dump | load' >"#,
         r#"on a < run 'load() { cat <&0 >out & wait $!; }; dump | load' >"#,

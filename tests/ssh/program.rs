@@ -335,6 +335,27 @@ fn a_daemon_outlives_the_connection() {
     lives_on("a script", end(Command::new("sh").arg(&text)));
 }
 
+#[test]
+fn output_that_is_still_open_passes_no_guard() {
+    let server = Server::start("");
+    for (ending, code) in [("", 4), (">/dev/null 2>&1", 0)] {
+        let report = server.at().join("report");
+        fs::write(
+            &report,
+            format!("echo fine; timeout 20 tail -f /dev/null {ending} &"),
+        )
+        .expect("it can be written");
+        let script = format!(
+            "on 127.0.0.1 < let o = probe \"sh {}\"; require (not ($o matches /FAILED/)) >",
+            report.display()
+        );
+        for flags in [&[][..], &["--ssh", "openssh"]] {
+            assert_eq!(run_script(&server, "", &script, flags).0, code, "{flags:?}");
+        }
+        assert_eq!(end(Command::new("sh").arg(expand(&server, &[]))).0, code);
+    }
+}
+
 /// The last runbook of [`run_script`], as a plain script.
 pub fn expand(server: &Server, flags: &[&str]) -> PathBuf {
     let expanded = program()

@@ -318,6 +318,10 @@ impl Misreading {
                 "in single quotes, `$` stays a part of this file's name",
                 "use double quotes, and write `\\$` for the sign itself",
             ),
+            Self::ListInWord => (
+                "a command gets this text as one argument, with spaces between the items of the list",
+                "give each item the text with `| each \"TEXT$it\"`, or make one word with `| join`",
+            ),
             Self::OutputAsItem => (
                 "this output becomes one item of the list, however many lines it has",
                 "add `| lines`; for one item, put it in `[ ]`",
