@@ -78,6 +78,11 @@ static INTERACTIVE: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
+/// `$(( $(date +%j) + 1 ))`
+static PADDED_DATE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"\(\(([^)\n]*[^#)\n])?\$\(date [^)]*\+['"]?(%[dHIjmMSUVW])+['"]?\)"#).expect("it is tested")
+});
+
 /// `[ $used > 90 ]`
 static SIGN_IN_TEST: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(^|[\s;&|\[])\[ [^\[\]\n]* [<>] ?[0-9]{1,7} \]").expect("it is tested"));
@@ -92,6 +97,9 @@ static BRACED_RANGE: LazyLock<Regex> =
 
 pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<Misreading> {
     let text = command.text();
+    if PADDED_DATE.is_match(text) {
+        return Some(Misreading::PaddedDate);
+    }
     if SIGN_IN_TEST.is_match(text) {
         return Some(Misreading::SignInTest);
     }

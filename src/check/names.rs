@@ -361,6 +361,7 @@ impl Checker<'_, '_> {
             return;
         }
         if let [from, _, to] = &call.arguments.positional[..] {
+            super::traced_values::note_use(self, super::value_flow::Use::Amount, to);
             let [from, to] = [from, to].map(|it| super::listed_words::constant_text(&it.node));
             self.scope.flow.programs.moved_files.extend(from.zip(to));
         }

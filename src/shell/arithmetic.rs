@@ -14,14 +14,18 @@ use super::WARNING_MARK;
 use super::fate::{Fate, Site};
 use super::outcome::{ends_badly, is_bash_test, names_status, numeric_operands};
 use super::pipefail::Wrapping;
-use super::tree::{all_statements, arithmetic_text, assignments, last_in_brackets, program_name, range};
+use super::tree::{
+    all_statements, arithmetic_text, assignments, last_in_brackets, program_name, range, substitutions,
+};
 
 /// `_qn STATUS EMPTY OCTAL OTHER VALUE…` returns the status. The next three arguments are the [`Reaction`] to an empty
 /// value, to an octal one, and to any other that is no number.
 pub(super) fn number_test() -> String {
     format!(
-        "_qn() {{ _qs=$1 _qz=$2 _qc=$3 _qb=$4; shift 4; for _qv; do case $_qv in '') _qd=$_qz ;; \
-         *[!0-9]* | 0*[89]*) _qd=$_qb; case $_qv in [0-9]* | *[!A-Za-z0-9_]*) ;; *) eval \"[ \\${{$_qv+x}} ]\" ;; esac && \
+        "_qn() {{ _qs=$1 _qz=$2 _qc=$3 _qb=$4; shift 4; for _qv; do \
+         while :; do case $_qv in ' '* | -[0-9]*) _qv=${{_qv#?}} ;; *' ') _qv=${{_qv%?}} ;; *) break ;; esac; done; \
+         case $_qv in '') _qd=$_qz ;; [0-9]*,*) _qd=$_qb ;; \
+         *[!0-9]* | 0*[89]*) _qd=$_qb; case $_qv in [!A-Za-z_]* | *=*) ;; *) eval \"[ \\${{${{_qv%%[!A-Za-z0-9_]*}}+x}} ]\" ;; esac && \
          (: $(($_qv))) 2>/dev/null && continue ;; 0*[1-7]*?) _qd=$_qc ;; *) continue ;; esac; \
          case $_qd in *$_qs*) _q 126 \"arithmetic on '$_qv'\" ;; \
          w) echo \"{WARNING_MARK}arithmetic has read '$_qv', which is no decimal integer\" >&2 ;; esac; done; return $_qs; }}; "
@@ -52,17 +56,22 @@ impl Reaction {
 /// For each test that chooses between a failure and the rest of the text, by its place: the answer that goes on.
 pub(super) fn find_guards(body: &StmtSeq, text: &str) -> HashMap<Range<usize>, bool> {
     let statements = Vec::from_iter(all_statements(body).into_iter().map(|(it, _)| it));
-    let mut failing_functions = Vec::new();
+    let mut functions = HashMap::new();
     for statement in &statements {
-        if let Command::Function(function) = &statement.command
-            && ends_badly(&function.body, text)
-        {
-            failing_functions.extend(function.header.entries.iter().map(|it| it.word.span.slice(text)));
+        if let Command::Function(function) = &statement.command {
+            functions.extend(
+                function
+                    .header
+                    .entries
+                    .iter()
+                    .map(|it| (it.word.span.slice(text), &*function.body)),
+            );
         }
     }
+    let called = |statement: &Stmt| functions.get(program_name(statement, text)?.as_str()).copied();
     let fails = |statement: &Stmt| {
-        let name = program_name(last_in_brackets(statement), text);
-        ends_badly(statement, text) || name.is_some_and(|it| failing_functions.contains(&it.as_str()))
+        ends_badly(statement, text)
+            || called(last_in_brackets(statement)).is_some_and(|it| ends_badly(it, text))
     };
     let block_fails = |body: &StmtSeq| body.last().is_some_and(fails);
     let mut conditions = Vec::new();
@@ -95,10 +104,29 @@ pub(super) fn find_guards(body: &StmtSeq, text: &str) -> HashMap<Range<usize>, b
             Command::Compound(CompoundCommand::BraceGroup(body) | CompoundCommand::Subshell(body)) => {
                 conditions.extend(body.last().map(|it| (it, goes_on)));
             }
-            _ => _ = guards.insert(range(condition.span), goes_on),
+            _ => {
+                guards.insert(range(condition.span), goes_on);
+                let is_assignment = program_name(condition, text).as_deref() == Some("");
+                let assigned = substitutions(condition).pop().filter(|_| is_assignment);
+                let inner = called(condition).or(assigned.and_then(|it| it.1.body.last()));
+                // Only a no can hide an error.
+                conditions.extend(inner.filter(|_| !goes_on).map(|it| (it, goes_on)));
+            }
         }
     }
     guards
+}
+
+/// After a failed expansion, bash drops the command that it has read, and reads the next. Braces make one of them all.
+pub(super) fn as_one_command(body: &StmtSeq, text: &str) -> Option<Wrapping> {
+    // These change how later lines are read.
+    let changes_syntax = text.contains("alias") || text.contains("extglob");
+    let may_fail = ["$((", "$[", "${"].iter().any(|it| text.contains(it));
+    (may_fail && !changes_syntax && body.len() > 1 && text.contains('\n')).then(|| Wrapping {
+        at: 0..text.len(),
+        before: "{ ".to_owned(),
+        after: "\n\n}".to_owned(),
+    })
 }
 
 /// The checks of one statement's arithmetic.
@@ -206,7 +234,7 @@ impl ArithmeticChecks<'_, '_> {
                     .iter()
                     .any(|it| expression.contains(it))
             {
-                before += &format!("_qn 0 - - {} {values}; ", Reaction::Stop.word());
+                before += &format!("_qn 0 - {0} {0} {values}; ", Reaction::Stop.word());
             }
             let compares = expression.contains(['<', '>', '!']) || expression.contains("==");
             after = format!(

@@ -54,10 +54,12 @@ pub(crate) fn pipes_into_job(text: &str) -> bool {
     })
 }
 
-/// Whether a `kill` may get the `$!` of a checked pipe, which is the id of the check and not of the last program.
+/// Whether `kill` or its like may get the `$!` of a checked pipe, which is the id of the check and not of the last program.
 pub(crate) fn kills_checked_pipe(text: &str) -> bool {
     let mut words = text.split(|it: char| !it.is_alphanumeric());
-    if !text.contains("$!") || !words.any(|it| it == "kill") {
+    if !text.contains("$!")
+        || !words.any(|it| ["kill", "renice", "ionice", "taskset", "prlimit", "ps", "proc"].contains(&it))
+    {
         return false;
     }
     let Ok(body) = parse_strictly(text) else {

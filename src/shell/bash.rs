@@ -6,19 +6,21 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 use shuck_ast::{
-    AssignmentValue, BinaryOp, BourneParameterExpansion, BraceExpansionKind, BraceQuoteContext,
-    BraceSyntaxKind, CaseTerminator, Command, CompoundCommand, HeredocBodyPart, ParameterExpansion,
-    ParameterOp, Redirect, RedirectKind, Stmt, StmtSeq, Word, WordPart, WordPartNode,
+    AssignmentValue, BinaryOp, CaseTerminator, Command, CompoundCommand, HeredocBodyPart, Redirect,
+    RedirectKind, Stmt, StmtSeq, Word, WordPartNode,
 };
 
 use super::background::has_job_for_bash;
-use super::dash::{captures_timing, may_give_other_status, may_match_parent, may_redirect_differently};
+use super::bash_words::{
+    has_letter_pattern, is_bash_arithmetic, is_bash_parameter, is_bash_variable, is_bash_word, unquoted_text,
+};
+use super::dash::{captures_timing, may_give_other_status, may_redirect_differently};
 use super::echo::{has_doubtful_echo, is_option};
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::tree::{
-    all_statements, assignments, has_option, here_documents, operand, patterns, program_name,
-    runs_computed_code, words, written_arguments,
+    all_statements, assignments, has_option, here_documents, patterns, program_name, runs_computed_code,
+    words, written_arguments,
 };
 use super::{WARNING_MARK, is_mark};
 use crate::value::quote;
@@ -58,29 +60,6 @@ const PORTABLE_OPTIONS: [(&str, &str); 12] = [
     ("wait", ""),
 ];
 
-/// Variables that only one of bash and dash sets, beside those that begin with `BASH`.
-const VARIABLES: [&str; 19] = [
-    "_",
-    "DIRSTACK",
-    "EPOCHREALTIME",
-    "EPOCHSECONDS",
-    "EUID",
-    "FUNCNAME",
-    "GROUPS",
-    "HOSTNAME",
-    "HOSTTYPE",
-    "LINENO",
-    "MACHTYPE",
-    "OSTYPE",
-    "PIPESTATUS",
-    "PS1",
-    "RANDOM",
-    "SECONDS",
-    "SHELLOPTS",
-    "SRANDOM",
-    "UID",
-];
-
 /// An assignment of a pattern, such as `name='app*.log'`.
 static WRITTEN_PATTERN: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"\w=['"]?[\w./-]*[*?]"#).expect("it is tested"));
@@ -102,8 +81,7 @@ fn needs_bash_for(text: &str, is_whole: bool) -> bool {
         return is_bash_call(&words[0], &Vec::from_iter(words[1..].iter().map(String::as_str)));
     }
     let first_line = text.lines().next().unwrap_or_default();
-    let reads_file_in_document = text.split_once("<<").is_some_and(|it| it.1.contains("$(<"));
-    if reads_file_in_document || (first_line.starts_with("#!") && first_line.contains("bash")) {
+    if first_line.starts_with("#!") && first_line.contains("bash") {
         return true;
     }
     let Ok(body) = parse_strictly(text) else {
@@ -328,6 +306,8 @@ fn is_bash_statement(statement: &Stmt, source: &str) -> bool {
         || documents.any(|part| match &part.kind {
             HeredocBodyPart::Variable(name) => is_bash_variable(name.as_str()),
             HeredocBodyPart::Parameter(parameter) => is_bash_parameter(parameter, source),
+            HeredocBodyPart::ArithmeticExpansion { .. } => is_bash_arithmetic(part.span.slice(source)),
+            HeredocBodyPart::CommandSubstitution { .. } => part.span.slice(source).starts_with("$(<"),
             _ => false,
         })
 }
@@ -429,7 +409,7 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
                 .and_then(|it| it.strip_suffix(['\'', '"']));
             matches!(*it, "ERR" | "DEBUG" | "RETURN")
                 || it.starts_with("SIG")
-                || needs_bash_for(code.unwrap_or(it), false)
+                || needs_bash_for(&code.unwrap_or(it).replace("\\$", "$"), false)
         }),
         "printf" => {
             let mut words = operands.iter().skip_while(|it| **it == "--");
@@ -484,109 +464,4 @@ fn is_bash_redirect(redirect: &Redirect, source: &str) -> bool {
         || ["/dev/tcp/", "/dev/udp/"]
             .iter()
             .any(|it| target.trim_start_matches(['"', '\'']).starts_with(it))
-}
-
-fn is_bash_word(word: &Word, source: &str) -> bool {
-    use BraceExpansionKind::{CommaList, Sequence};
-    let mut braces = word.brace_syntax.iter();
-    braces.any(|it| {
-        it.quote_context == BraceQuoteContext::Unquoted
-            && matches!(it.kind, BraceSyntaxKind::Expansion(CommaList | Sequence))
-    }) || word.parts.iter().any(|part| is_bash_part(part, source))
-        // To dash, `[^a]` is one of `^` and `a`, and `.*` includes `..`.
-        || unquoted_text(word, source).contains("[^")
-        || ["~+", "~-"].iter().any(|it| word.span.slice(source).starts_with(it))
-        || unquoted_text(word, source).split('/').any(|it| [".?", ".?*"].contains(&it))
-        || may_match_parent(word.span.slice(source), &unquoted_text(word, source), source)
-}
-
-/// To dash, `?`, `[é]` and `[[:upper:]]` match one byte, and so no letter beyond ASCII.
-fn has_letter_pattern(text: &str) -> bool {
-    text.contains('?')
-        || (text.contains('[') && text.contains(|it: char| it.is_alphabetic() && !it.is_ascii()))
-        || ["alpha", "alnum", "lower", "upper"]
-            .iter()
-            .any(|it| text.contains(&format!("[:{it}:]")))
-}
-
-/// The letters of a word that stand outside of quotes and expansions.
-fn unquoted_text(word: &Word, source: &str) -> String {
-    let parts = word.parts.iter().map(|part| match part.kind {
-        WordPart::Literal(_) => part.span.slice(source),
-        _ => "x",
-    });
-    parts.collect()
-}
-
-fn is_bash_part(part: &WordPartNode, source: &str) -> bool {
-    match &part.kind {
-        // `$(<file)`
-        WordPart::CommandSubstitution { body, .. } => {
-            body.len() == 1
-                && program_name(&body[0], source).as_deref() == Some("")
-                && body[0].redirects.iter().any(|it| it.kind == RedirectKind::Input)
-        }
-        WordPart::Literal(_) | WordPart::ZshQualifiedGlob(_) => false,
-        WordPart::SingleQuoted { dollar, .. } => *dollar,
-        WordPart::DoubleQuoted { parts, dollar } => {
-            *dollar || parts.iter().any(|part| is_bash_part(part, source))
-        }
-        WordPart::Variable(name) => is_bash_variable(name.as_str()),
-        WordPart::Parameter(parameter) => is_bash_parameter(parameter, source),
-        WordPart::ParameterExpansion {
-            reference, operator, ..
-        } => !is_portable_operation(reference.name.as_str(), operator),
-        WordPart::ArithmeticExpansion { expression, .. } => {
-            let text = expression.slice(source);
-            if part.span.slice(source).starts_with("$[") {
-                return true;
-            }
-            let mut names = text.split(|it: char| !it.is_alphanumeric() && it != '_');
-            ["**", "++", "--", "10#", "16#", "$(<", "[", "${#"]
-                .iter()
-                .any(|it| text.contains(it))
-                || names.any(is_bash_variable)
-        }
-        _ => true,
-    }
-}
-
-fn is_bash_parameter(parameter: &ParameterExpansion, source: &str) -> bool {
-    let (reference, is_posix) = match parameter.bourne() {
-        Some(BourneParameterExpansion::Access { reference }) => (reference, true),
-        Some(BourneParameterExpansion::Operation {
-            reference, operator, ..
-        }) => (
-            reference,
-            is_portable_operation(reference.name.as_str(), operator),
-        ),
-        // Even a length differs, because dash counts bytes.
-        _ => return true,
-    };
-    !is_posix
-        || parameter.raw_body.slice(source).contains("[^")
-        // To dash, `?` is one byte.
-        || ["%?", "#?"].iter().any(|it| parameter.raw_body.slice(source).contains(it))
-        || reference.subscript.is_some()
-        || is_bash_variable(reference.name.as_str())
-        || operand(parameter).is_some_and(|it| it.parts.iter().any(|part| is_bash_part(part, source)))
-}
-
-/// bash cuts each argument in `${@%.log}`, and dash cuts them as one text.
-fn is_portable_operation(name: &str, operator: &ParameterOp) -> bool {
-    match operator {
-        ParameterOp::UseDefault
-        | ParameterOp::AssignDefault
-        | ParameterOp::UseReplacement
-        | ParameterOp::Error => true,
-        ParameterOp::RemovePrefixShort { .. }
-        | ParameterOp::RemovePrefixLong { .. }
-        | ParameterOp::RemoveSuffixShort { .. }
-        | ParameterOp::RemoveSuffixLong { .. } => !matches!(name, "@" | "*"),
-        _ => false,
-    }
-}
-
-fn is_bash_variable(name: &str) -> bool {
-    name.starts_with("BASH") || VARIABLES.contains(&name)
 }

@@ -41,6 +41,8 @@ pub(crate) enum LossKind {
     Trap,
     /// A message, a cleanup or a `!` comes between a failure and the `exit` or `$?` for it.
     Overwritten,
+    /// A variable that a part of a pipe sets, or that the next turn of a loop replaces.
+    Variable,
 }
 
 /// What becomes of a command's status.

@@ -12,7 +12,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{Command, Stmt};
 
-use super::arithmetic::{ArithmeticChecks, find_guards, number_test};
+use super::arithmetic::{ArithmeticChecks, as_one_command, find_guards, number_test};
 use super::bash::{in_bash, needs_bash, options_of_sh};
 use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
 use super::fate::{Fate, LossKind, Site};
@@ -165,6 +165,9 @@ fn add_checks(
     }
     let pipes = rewriter.wrappings.len();
     if checks != StatusChecks::None {
+        let whole =
+            as_one_command(&body, text).filter(|_| !rewriter.has_unseen_functions && needs_bash(text));
+        rewriter.wrappings.extend(whole);
         let guards = find_guards(&body, text);
         for (part, after) in find_cut_off_parts(&body, text, &guards) {
             let before = "{ ".to_owned();
@@ -309,7 +312,11 @@ impl Rewriter<'_> {
             }
             false => false,
         };
+        let is_own_answer = !site.in_subshell || text[..start].ends_with("=$(");
+        let hides_error = fails_at_yes && is_own_answer && looks_for_trouble(statement, text);
         let is_watched = match site.fate {
+            // In `if a || b; then exit 1; fi`, nothing handles an error of `a`.
+            Fate::Handled if hides_error || (fails_at_yes && is_strict_test(statement, text)) => true,
             Fate::Handled | Fate::Ignored => false,
             Fate::Final if self.checks == StatusChecks::Step => false,
             // Of the parts of a checked pipe, the first failure counts, and that may be a no.
@@ -374,7 +381,7 @@ impl Rewriter<'_> {
             (false, _) => "; }".to_owned(),
             _ if is_cd => format!(" || _q 126 {what}; }}"),
             _ if is_strict_test(statement, text)
-                || (fails_at_yes && !site.in_subshell && looks_for_trouble(statement, text))
+                || hides_error
                 || (site.is_denied
                     && tells_trouble_from_no(statement, text)
                     && !silences_errors(statement, text)) =>

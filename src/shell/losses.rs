@@ -8,6 +8,7 @@ use shuck_ast::{BinaryOp, Command, Stmt, StmtSeq};
 use super::WARNING_MARK;
 use super::fate::{Fate, LossKind};
 use super::instrument::instrument;
+use super::lost_variables::find_lost_variable;
 use super::outcome::{is_test, may_fail, silences_errors, tells_trouble_from_no, wrapped_program};
 use super::overwritten::find_overwritten_status;
 use super::plain::plain_words;
@@ -66,6 +67,16 @@ pub(crate) fn find_losses(text: &str) -> Losses {
     }
     if let Some(at) = find_overwritten_status(&body, text) {
         statuses.losses.insert(LossKind::Overwritten, at);
+    }
+    if let Some(at) = find_lost_variable(&body, text) {
+        statuses.losses.insert(LossKind::Variable, at);
+    }
+    // `jobs` may no longer list a job that has failed.
+    if let Some(at) = text
+        .find(" in $(jobs -")
+        .filter(|at| text[*at..].contains("wait "))
+    {
+        statuses.losses.entry(LossKind::Background).or_insert(at);
     }
     let checks_do_not_fit = instrument(text, true, StatusChecks::Question).is_none();
     Losses {

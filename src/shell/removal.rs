@@ -11,7 +11,7 @@ use super::tree::{assignments, has_option, is_pipe, program_name, with_inner, wr
 
 /// A variable that is all of the last name in a path. Expanding it once more changes nothing.
 static LAST_NAME: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"(^|/)"*(\$[A-Za-z0-9]\w*|\$\{[A-Za-z0-9][^}$(`=?\["]*\})"*(/?"?\*|/"?)?$"#)
+    Regex::new(r#"(^|/)"*(\$[A-Za-z0-9]\w*|\$\{[A-Za-z0-9][^}$(`=?\["]*(?:\[\$?\w+\])?\})"*(/?"?\*|/"?)?$"#)
         .expect("it is tested")
 });
 
@@ -52,8 +52,30 @@ pub(super) fn removed_expansions(statement: &Stmt, source: &str) -> Vec<String> 
         {
             found.push(name[2].to_owned());
         }
+        found.extend(last_name_of_variable(word, source));
     }
     found
+}
+
+/// For `$path` after `path=old/$name`: an expansion that is empty only if the path ends at its slash for lack of a name.
+fn last_name_of_variable(word: &str, source: &str) -> Option<String> {
+    let plain_name = |word: &str| {
+        let name = word.trim_matches('"').strip_prefix('$')?.trim_matches(['{', '}']);
+        name.chars()
+            .all(|it| it.is_ascii_alphanumeric() || it == '_')
+            .then(|| name.to_owned())
+    };
+    let path = plain_name(word)?;
+    let values = source
+        .split([' ', '\t', '\n', ';'])
+        .filter_map(|it| it.strip_prefix(&path)?.strip_prefix('='));
+    let [value] = Vec::from_iter(values)[..] else {
+        return None;
+    };
+    let name = plain_name(value.rsplit_once('/')?.1)?;
+    Some(format!(
+        "${{{path}##*/}}${{{name}-}}$([ \"${path}\" ] || echo unset)"
+    ))
 }
 
 /// The values that make up a whole name by way of the shell or another program, as in `old/$(basename VALUE)`,

@@ -440,6 +440,11 @@ pub(super) fn arithmetic_text(statement: &Stmt, source: &str) -> String {
     words(statement)
         .iter()
         .for_each(|(_, word)| collect(&word.parts, source, &mut text));
+    for part in here_documents(statement).flat_map(|it| &it.body.parts) {
+        if let HeredocBodyPart::ArithmeticExpansion { expression, .. } = &part.kind {
+            text.extend([";", expression.slice(source)]);
+        }
+    }
     text
 }
 

@@ -155,3 +155,70 @@ fn output_that_is_still_open_passes_no_guard() {
         }
     }
 }
+
+#[test]
+fn bad_data_stops_a_command_that_good_data_passes() {
+    let words = [" null", " ", "not-found", "1,234", "-0500"];
+    let cases: [(&str, &str, &[&str]); 11] = [
+        ("[[ $v -lt 1000 ]] || exit 1", " 5 ", &words),
+        ("((v < 1000)) || exit 1", "-5", &words),
+        ("if [ $v -gt 90 ] || [ -e stop ]; then exit 1; fi", "5", &["95%"]),
+        (
+            "if grep -q ERR $v || [ -e stop ]; then exit 1; fi",
+            "cluster.toml",
+            &["none"],
+        ),
+        (
+            "if found=$(grep ERR $v); then exit 1; fi",
+            "cluster.toml",
+            &["none"],
+        ),
+        (
+            "bad() { grep -q ERR $v; }\nif bad; then exit 1; fi",
+            "cluster.toml",
+            &["none"],
+        ),
+        ("a=($v)\nn=$((a[0] + 1))", "7", &["08", "1.5"]),
+        ("n=${v:0:-4}", "a.log", &["a"]),
+        ("cat <<Z\n$((v + 1))\nZ", "7", &["010", "null"]),
+        ("p=old/$v\nrm -rf \"$p\"", "x/", &[""]),
+        ("a=($v)\nrm -rf old/${a[0]}", "x", &[""]),
+    ];
+    for (name, host) in Host::all() {
+        for (code, good, bad) in cases {
+            for value in bad.iter().chain([&good]) {
+                let code = format!("set -e\nv='{value}'\n{code}\nsave x");
+                let ended = host.run_with("", &format!("run {}", quoted(&code)), &[]);
+                let outcome = [ended.status.success(), host.take("saved").is_some()];
+                assert_eq!(outcome, [*value == good; 2], "{name}: {code}");
+            }
+        }
+    }
+}
+
+#[test]
+fn check_warns_of_exactly_the_saved_statuses_that_are_lost() {
+    let host = Host::new("bash", Way::Run);
+    host.write("list", "fails\nfine\n");
+    for frame in [
+        "for c in fails fine; do TURN; done",
+        "while read c; do TURN; done <list",
+        "cat list | while read c; do TURN; done",
+    ] {
+        for turn in [
+            "$c; rc=$?",
+            "$c || rc=1",
+            "$c; rc=$((rc + $?))",
+            "$c; rc=$?; [ $rc = 0 ] || break",
+        ] {
+            let code = format!(
+                "set +e -o pipefail\nrc=0\n{}\nexit $rc",
+                frame.replace("TURN", turn)
+            );
+            let is_lost = host.finish(Command::new("bash"), &["-c", &code]).status.success();
+            host.write("it.runbook", &format!("on a < run {} >", quoted(&code)));
+            let checked = host.finish(program(), &["check", "it.runbook"]);
+            assert_eq!(told(&checked).contains("check::lost_status"), is_lost, "{code}");
+        }
+    }
+}

@@ -5278,6 +5278,10 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"on a < run 'n=$(($(date +%j) + 1)) && rec $n' >"#,
+        r#"on a < run 'n=$((10#$(date +%j) + 1)) && rec $n' >"#,
+    ),
+    (
         r#"let x = [a b]; verb v(o: string) < run "pack $o" >; on a < v "--exclude=$x" >"#,
         r#"let x = [a b]; verb v(o: string) < run "pack $o" >; on a < v "skipping $x" >"#,
     ),

@@ -265,6 +265,10 @@ impl ShellWarning {
                 "the status here is 0 even after a failure: a later command, a `!` or a new step has replaced it",
                 "write `exit 1` or `exit 0`, or save the status first: `COMMAND || { rc=\\$?; …; exit \\$rc; }`",
             ),
+            LossKind::Variable => (
+                "this variable loses its value at the end of its pipe, or in the next turn of its loop",
+                "read it inside the loop, or feed the loop with `done <FILE` instead of a pipe",
+            ),
             LossKind::Trap => (
                 "the shell ignores a failure in this trap",
                 "move it into a `finally`, or begin with `set -eo pipefail;`; if it may fail, add `|| true`",

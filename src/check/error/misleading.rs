@@ -81,6 +81,7 @@ pub(in crate::check) enum Misreading {
     GluedLine,
     LostIndentation,
     OutputAsItem,
+    PaddedDate,
     ListInWord,
     FinalCd,
     DroppedValue,

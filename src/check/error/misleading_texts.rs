@@ -322,6 +322,10 @@ impl Misreading {
                 "a command gets this text as one argument, with spaces between the items of the list",
                 "give each item the text with `| each \"TEXT$it\"`, or make one word with `| join`",
             ),
+            Self::PaddedDate => (
+                "`date` pads this number with zeros, so arithmetic reads it as octal",
+                "put `10#` before it",
+            ),
             Self::OutputAsItem => (
                 "this output becomes one item of the list, however many lines it has",
                 "add `| lines`; for one item, put it in `[ ]`",
@@ -467,7 +471,7 @@ impl Misreading {
                 "set it here too, or keep the value in a `let`",
             ),
             Self::KilledCheck => (
-                "quorate checks this background pipe in a shell of its own, so `kill` would miss its programs",
+                "quorate checks this background pipe in a shell of its own, so `$!` is not the id of its last program",
                 "begin with `set -o pipefail;`, and bash checks the pipe itself",
             ),
             Self::UnsetVariable => (
