@@ -80,7 +80,8 @@ static INTERACTIVE: LazyLock<Regex> = LazyLock::new(|| {
 
 /// `$(( $(date +%j) + 1 ))`
 static PADDED_DATE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"\(\(([^)\n]*[^#)\n])?\$\(date [^)]*\+['"]?(%[dHIjmMSUVW])+['"]?\)"#).expect("it is tested")
+    Regex::new(r#"\(\(([^)\n]*[^#)\n\d])?\$\(date [^)]*\+['"]?(%[dHIjmMSUVW])+['"]?\)"#)
+        .expect("it is tested")
 });
 
 /// `[ $used > 90 ]`

@@ -224,7 +224,7 @@ pub(super) fn begins_spaced_size(number: &str, after: &str) -> bool {
 pub(super) fn ends_spaced_size(before: &str, number: &str, after: &str) -> bool {
     static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
         [
-            r"(^|[^0-9A-Za-z.])[0-9]{1,3} $",
+            r"(^|[ \t\n=(]|[A-Za-z]:)[0-9]{1,3} $",
             r"^ (bytes|[kKMG]?i?B)($|[^A-Za-z])",
         ]
         .map(|it| Regex::new(it).expect("it is tested"))

@@ -75,7 +75,7 @@ pub(super) fn find_guards(body: &StmtSeq, text: &str) -> HashMap<Range<usize>, b
     };
     let block_fails = |body: &StmtSeq| body.last().is_some_and(fails);
     let mut conditions = Vec::new();
-    for statement in statements {
+    for statement in &statements {
         match &statement.command {
             Command::Binary(list) if fails(&list.right) => {
                 conditions.push((&*list.left, list.op == BinaryOp::Or))
@@ -108,7 +108,14 @@ pub(super) fn find_guards(body: &StmtSeq, text: &str) -> HashMap<Range<usize>, b
                 guards.insert(range(condition.span), goes_on);
                 let is_assignment = program_name(condition, text).as_deref() == Some("");
                 let assigned = substitutions(condition).pop().filter(|_| is_assignment);
-                let inner = called(condition).or(assigned.and_then(|it| it.1.body.last()));
+                // Its checks would hold for all calls, also for those that expect an error.
+                let function = called(condition).filter(|body| {
+                    let calls = statements
+                        .iter()
+                        .filter(|it| called(it).is_some_and(|it| std::ptr::eq(it, *body)));
+                    condition.redirects.is_empty() && body.redirects.is_empty() && calls.count() == 1
+                });
+                let inner = function.or(assigned.and_then(|it| it.1.body.last()));
                 // Only a no can hide an error.
                 conditions.extend(inner.filter(|_| !goes_on).map(|it| (it, goes_on)));
             }
@@ -234,7 +241,9 @@ impl ArithmeticChecks<'_, '_> {
                     .iter()
                     .any(|it| expression.contains(it))
             {
-                before += &format!("_qn 0 - {0} {0} {values}; ", Reaction::Stop.word());
+                let is_step = expression.contains("++") || expression.contains("--");
+                let octal = if is_step { Reaction::Stop } else { Reaction::Accept };
+                before += &format!("_qn 0 - {} {} {values}; ", octal.word(), Reaction::Stop.word());
             }
             let compares = expression.contains(['<', '>', '!']) || expression.contains("==");
             after = format!(
@@ -254,8 +263,10 @@ impl ArithmeticChecks<'_, '_> {
         let all = arithmetic_text(statement, self.text);
         let written = statement.span.slice(self.text);
         // In `a=1 b=$((a + 1))`, the variable is not set yet.
-        let sets_first =
-            assignments(statement).len() > 1 || written.contains(":=") || written.starts_with("eval ");
+        let sets_first = assignments(statement).len() > 1
+            || written.contains(":=")
+            || (written.contains("<<") && self.text.contains(":="))
+            || written.starts_with("eval ");
         let reads_status = names_status(if self.site.is_call { self.text } else { written });
         // Only the end of a subshell lets a command handle such an error.
         let is_handled = self.site.in_subshell && (self.site.fate == Fate::Handled || self.site.is_condition);

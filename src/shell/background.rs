@@ -1,5 +1,8 @@
 //! Jobs that a command leaves running.
 
+use std::sync::LazyLock;
+
+use regex::Regex;
 use shuck_ast::{Command, Stmt, StmtTerminator};
 
 use super::outcome::may_fail_in_pipe;
@@ -56,10 +59,11 @@ pub(crate) fn pipes_into_job(text: &str) -> bool {
 
 /// Whether `kill` or its like may get the `$!` of a checked pipe, which is the id of the check and not of the last program.
 pub(crate) fn kills_checked_pipe(text: &str) -> bool {
-    let mut words = text.split(|it: char| !it.is_alphanumeric());
-    if !text.contains("$!")
-        || !words.any(|it| ["kill", "renice", "ionice", "taskset", "prlimit", "ps", "proc"].contains(&it))
-    {
+    static USES_ID: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"\bkill\b|\b(renice|ionice|taskset|prlimit|ps) [^;&|\n]*\$|/proc/\$")
+            .expect("it is tested")
+    });
+    if !text.contains("$!") || !USES_ID.is_match(text) {
         return false;
     }
     let Ok(body) = parse_strictly(text) else {

@@ -316,7 +316,9 @@ impl Rewriter<'_> {
         let hides_error = fails_at_yes && is_own_answer && looks_for_trouble(statement, text);
         let is_watched = match site.fate {
             // In `if a || b; then exit 1; fi`, nothing handles an error of `a`.
-            Fate::Handled if hides_error || (fails_at_yes && is_strict_test(statement, text)) => true,
+            Fate::Handled if hides_error || (fails_at_yes && is_strict_test(statement, text)) => {
+                !site.is_captured
+            }
             Fate::Handled | Fate::Ignored => false,
             Fate::Final if self.checks == StatusChecks::Step => false,
             // Of the parts of a checked pipe, the first failure counts, and that may be a no.

@@ -74,7 +74,7 @@ pub(crate) fn find_losses(text: &str) -> Losses {
     // `jobs` may no longer list a job that has failed.
     if let Some(at) = text
         .find(" in $(jobs -")
-        .filter(|at| text[*at..].contains("wait "))
+        .filter(|at| text[*at..].contains("wait ") && !text[*at..].contains("kill "))
     {
         statuses.losses.entry(LossKind::Background).or_insert(at);
     }

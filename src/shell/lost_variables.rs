@@ -52,13 +52,13 @@ fn set_in_pipe(pipe: &Stmt) -> Vec<(&str, usize)> {
     )
 }
 
-/// The statuses and job ids that each turn saves, and that the loop never reads.
+/// The statuses and job ids that each turn saves, and that the loop neither reads nor leaves early.
 fn set_in_each_turn<'s>(whole: &Stmt, body: &'s StmtSeq, text: &str) -> Vec<(&'s str, usize)> {
     let mut found = Vec::new();
     for assignment in body.iter().flat_map(assignments) {
         let name = assignment.target.name.as_str();
         let value = assignment.span.slice(text).strip_prefix(name);
-        let is_used = |it: &&Stmt| reads(it, name, text) || it.span.slice(text).starts_with("break");
+        let is_used = |it: &&Stmt| reads(it, name, text) || matches!(it.command, Command::Builtin(_));
         if matches!(value, Some("=$?" | "=$!")) && !with_inner(whole).iter().any(is_used) {
             found.push((name, assignment.span.start.offset()));
         }

@@ -73,6 +73,10 @@ fn last_name_of_variable(word: &str, source: &str) -> Option<String> {
         return None;
     };
     let name = plain_name(value.rsplit_once('/')?.1)?;
+    // A function has positional parameters of its own.
+    if name.starts_with(|it: char| it.is_ascii_digit()) && source.contains("()") {
+        return None;
+    }
     Some(format!(
         "${{{path}##*/}}${{{name}-}}$([ \"${path}\" ] || echo unset)"
     ))

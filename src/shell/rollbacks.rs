@@ -37,7 +37,8 @@ pub(crate) fn find_rollback(text: &str) -> Option<String> {
                 let further = choice.elif_branches.iter().map(|it| &it.1);
                 let branches = further.chain([&choice.then_branch]).chain(&choice.else_branch);
                 // `if [ $status != 0 ]; then …; fi; exit $status`
-                let exits_later = text.contains("=$?") && body.last().is_some_and(|it| ends_badly(it, text));
+                let exits_later = text[..statement.span.start.offset()].contains("=$?")
+                    && body.last().is_some_and(|it| ends_badly(it, text));
                 handlers.extend(branches.map(|it| (it.iter().collect(), exits_later)));
             }
             _ if wrapped_program(statement, text).as_deref() == Some("trap") => {
@@ -60,10 +61,12 @@ pub(crate) fn find_rollback(text: &str) -> Option<String> {
         }
     }
     for (handler, follows_failure) in handlers {
-        let fails = handler.last().is_some_and(|last| {
-            let function = wrapped_program(last, text).and_then(|it| find_function(&it));
-            always_fails(function.unwrap_or(last), text)
-        });
+        let calls_failure = |it: &Stmt| {
+            let function = wrapped_program(it, text).and_then(|it| find_function(&it));
+            function.is_some_and(|it| always_fails(it, &|it| ends_badly(it, text)))
+        };
+        let is_failure = |it: &Stmt| ends_badly(it, text) || calls_failure(it);
+        let fails = handler.last().is_some_and(|it| always_fails(it, &is_failure));
         let mut commands = Vec::new();
         for command in handler.iter().flat_map(|it| with_inner(it)) {
             match wrapped_program(command, text).and_then(|it| find_function(&it)) {
@@ -80,11 +83,16 @@ pub(crate) fn find_rollback(text: &str) -> Option<String> {
     None
 }
 
-fn always_fails(statement: &Stmt, text: &str) -> bool {
+fn always_fails(statement: &Stmt, is_failure: &dyn Fn(&Stmt) -> bool) -> bool {
+    let fails = |it: &Stmt| always_fails(it, is_failure);
     let last = last_in_brackets(statement);
     match &last.command {
-        Command::Binary(list) => list.op == BinaryOp::And && ends_badly(&list.right, text),
-        _ => ends_badly(last, text),
+        Command::Binary(list) => fails(&list.right) && (list.op == BinaryOp::And || fails(&list.left)),
+        Command::Compound(CompoundCommand::If(choice)) => {
+            let otherwise = choice.else_branch.as_ref().and_then(|it| it.last());
+            otherwise.is_some_and(fails) && choice.then_branch.last().is_some_and(fails)
+        }
+        _ => is_failure(last),
     }
 }
 

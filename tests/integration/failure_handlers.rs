@@ -159,7 +159,23 @@ fn output_that_is_still_open_passes_no_guard() {
 #[test]
 fn bad_data_stops_a_command_that_good_data_passes() {
     let words = [" null", " ", "not-found", "1,234", "-0500"];
-    let cases: [(&str, &str, &[&str]); 11] = [
+    let cases: [(&str, &str, &[&str]); 15] = [
+        (
+            "has() { grep -q x $1; }\nhas $v || :\nif has /dev/null; then exit 1; fi",
+            "none",
+            &[],
+        ),
+        (
+            "has() { grep -q x $v; }\nif has 2>/dev/null; then exit 1; fi",
+            "none",
+            &[],
+        ),
+        (
+            "if { grep -q x $v || false; } 2>/dev/null; then exit 1; fi",
+            "none",
+            &[],
+        ),
+        ("((v -= 022))", "0666", &["null"]),
         ("[[ $v -lt 1000 ]] || exit 1", " 5 ", &words),
         ("((v < 1000)) || exit 1", "-5", &words),
         ("if [ $v -gt 90 ] || [ -e stop ]; then exit 1; fi", "5", &["95%"]),

@@ -9,6 +9,16 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    (
+        "web-1 512 MB",
+        r#"$v | match "{n: int} MB" | get n"#,
+        Some(r#"[512]"#),
+    ),
+    (
+        "12:30:05 512 MB",
+        r#"$v | match "{n: int} MB" | get n"#,
+        Some(r#"[512]"#),
+    ),
     ("lag 1 234 bytes", r#"$v | match "{n: int} bytes" | get n"#, None),
     ("lag 12 345 bytes", r#"$v | match "lag {n: int}" | get n"#, None),
     (

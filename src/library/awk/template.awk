@@ -233,7 +233,7 @@ function unless_in_thousands(piece, v,    text, before, after, whole) {
     text = substr(match_text, field_start[piece], field_end[piece] - field_start[piece])
     before = letters_before(field_start[piece], 40)
     after = substr(match_text, field_end[piece], 40)
-    if (piece == 1 && length(text) == 3 && after " " ~ /^ (bytes|[kKMG]?i?B)[^A-Za-z]/ && " " before ~ /[^0-9A-Za-z.][0-9][0-9]?[0-9]? $/)
+    if (piece == 1 && length(text) == 3 && after " " ~ /^ (bytes|[kKMG]?i?B)[^A-Za-z]/ && " " before ~ /([ \t\n=(]|[A-Za-z]:)[0-9][0-9]?[0-9]? $/)
         return as_ambiguous(@part_of_longer(show_line(text)))
     if ((piece == 1 && text ~ /^0..$/ && before ~ /[0-9] $/ && after ~ /^ [a-z]/) || (piece == piece_count && length(text) <= 3 && after " " ~ /^ [0-9][0-9][0-9]( [0-9][0-9][0-9])* (bytes|[kKMG]?i?B)[^A-Za-z]/))
         return as_ambiguous(@part_of_longer(show_line(text)))

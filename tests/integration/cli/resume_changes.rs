@@ -763,6 +763,8 @@ fn resume_asks_exactly_if_the_failed_command_has_rolled_back() {
         "if ! test -e fine; then HANDLER; exit 1; fi",
         "back() { HANDLER; exit 1; }; test -e fine || back",
         r"set +e; test -e fine; r=\$?; if [ \$r != 0 ]; then HANDLER; fi; exit \$r",
+        "die() { exit 1; }; test -e fine || { HANDLER; die; }",
+        "test -e fine || { HANDLER && exit 1 || exit 2; }",
         "trap 'HANDLER' ERR; test -e fine",
         "back() { HANDLER; }; trap back ERR; test -e fine",
     ];
