@@ -218,7 +218,7 @@ impl Interrupted {
         self.past.taken_back()
     }
 
-    /// The changes since the last resume that the next one sends again, as it does those that have failed.
+    /// The changes of the latest attempt that the history has dropped, newest first: failures, and cleanups to repeat.
     pub(crate) fn failed_changes(&self) -> Vec<(StepPath, &str)> {
         let mut found = Vec::new();
         for (order, (_, entry)) in self.account.entries.iter().enumerate().rev() {

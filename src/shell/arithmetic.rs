@@ -13,7 +13,7 @@ use shuck_ast::{BinaryOp, Command, CompoundCommand, Stmt, StmtSeq};
 use super::WARNING_MARK;
 use super::fate::{Fate, Site};
 use super::outcome::{ends_badly, is_bash_test, names_status, numeric_operands};
-use super::pipefail::Wrapping;
+use super::pipefail::{Wrapping, is_one_command};
 use super::tree::{
     all_statements, arithmetic_text, assignments, last_in_brackets, program_name, range, substitutions,
 };
@@ -122,6 +122,32 @@ pub(super) fn find_guards(body: &StmtSeq, text: &str) -> HashMap<Range<usize>, b
         }
     }
     guards
+}
+
+/// `for ((i = 0; i < n; i++))` does nothing if `n` is `null`.
+pub(super) fn check_loop_bounds(body: &StmtSeq, text: &str) -> Vec<Wrapping> {
+    let check = |statement: &Stmt| {
+        let Command::Compound(CompoundCommand::ArithmeticFor(turns)) = &statement.command else {
+            return None;
+        };
+        let written = text.get(range(turns.span))?;
+        let written = &written[..written.rfind("done")? + "done".len()];
+        let mut head = written.split_once("((")?.1.split(';');
+        let own = read_variables(&head.next()?.replace('=', "+"));
+        let mut bounds = read_variables(head.next()?);
+        bounds.retain(|it| !own.contains(it));
+        let start = turns.span.start.offset();
+        (!bounds.is_empty() && is_one_command(written)).then(|| Wrapping {
+            at: start..start + written.len(),
+            before: format!(
+                "{{ _qn 0 - {0} {0} {1}; ",
+                Reaction::Stop.word(),
+                bounds.join(" ")
+            ),
+            after: "; }".to_owned(),
+        })
+    };
+    Vec::from_iter(all_statements(body).into_iter().filter_map(|(it, _)| check(it)))
 }
 
 /// After a failed expansion, bash drops the command that it has read, and reads the next. Braces make one of them all.
@@ -233,7 +259,12 @@ impl ArithmeticChecks<'_, '_> {
         if is_tried {
             before += &try_first(trial);
         }
-        let values = read_variables(expression).join(" ");
+        let compares = expression.contains(['<', '>', '!']) || expression.contains("==");
+        let mut values = read_variables(expression);
+        if compares && is_repeatable(expression) {
+            values.extend(read_items(expression));
+        }
+        let values = values.join(" ");
         if !values.is_empty() {
             // Afterwards, the variable would be a number in any case.
             if is_tried
@@ -245,7 +276,6 @@ impl ArithmeticChecks<'_, '_> {
                 let octal = if is_step { Reaction::Stop } else { Reaction::Accept };
                 before += &format!("_qn 0 - {} {} {values}; ", octal.word(), Reaction::Stop.word());
             }
-            let compares = expression.contains(['<', '>', '!']) || expression.contains("==");
             after = format!(
                 " && :; _qn $? {} {values} && :; [ $_qs = 0 ]; }}",
                 self.reactions(compares)
@@ -387,6 +417,17 @@ fn read_variables(expression: &str) -> Vec<String> {
         .filter(|it| *it != "RANDOM")
         .map(|it| format!("\"${{{it}-0}}\""))
         .collect()
+}
+
+/// The same for the items of arrays. A length, a base or an operator around one does not count.
+fn read_items(expression: &str) -> Vec<String> {
+    static ITEM: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"(?:^|[^\w#{])(?:(\w+\[\$?\w+\])|\$\{(\w+\[\$?\w+\])\})").expect("it is tested")
+    });
+    // After `&&` or `||`, the index may be invalid.
+    let first = expression.split(['&', '|', '?']).next().unwrap_or_default();
+    let items = ITEM.captures_iter(first).filter_map(|it| it.get(1).or(it.get(2)));
+    Vec::from_iter(items.map(|it| format!("\"${{{}-0}}\"", it.as_str())))
 }
 
 fn is_variable_name(text: &str) -> bool {

@@ -12,7 +12,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{Command, Stmt};
 
-use super::arithmetic::{ArithmeticChecks, as_one_command, find_guards, number_test};
+use super::arithmetic::{ArithmeticChecks, as_one_command, check_loop_bounds, find_guards, number_test};
 use super::bash::{in_bash, needs_bash, options_of_sh};
 use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
 use super::fate::{Fate, LossKind, Site};
@@ -168,6 +168,10 @@ fn add_checks(
         let whole =
             as_one_command(&body, text).filter(|_| !rewriter.has_unseen_functions && needs_bash(text));
         rewriter.wrappings.extend(whole);
+        for bounds in check_loop_bounds(&body, text) {
+            (rewriter.tests_numbers, rewriter.needs_signal) = (true, true);
+            rewriter.wrappings.push(bounds);
+        }
         let guards = find_guards(&body, text);
         for (part, after) in find_cut_off_parts(&body, text, &guards) {
             let before = "{ ".to_owned();

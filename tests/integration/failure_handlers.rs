@@ -159,7 +159,20 @@ fn output_that_is_still_open_passes_no_guard() {
 #[test]
 fn bad_data_stops_a_command_that_good_data_passes() {
     let words = [" null", " ", "not-found", "1,234", "-0500"];
-    let cases: [(&str, &str, &[&str]); 15] = [
+    let cases: [(&str, &str, &[&str]); 20] = [
+        ("a=($v)\n((a[0] < 10)) || exit 1", "7", &["null"]),
+        ("a=($v)\n((${#a[0]} + 10#${a[0]} < 20)) || exit 1", "08", &[]),
+        (
+            "i=word\nfor ((i = 0; i < v; i++)); do fine; done",
+            "2",
+            &["null", "010"],
+        ),
+        ("for ((i = 0; i < v; i++)); do fine; done | sort", "2", &["null"]),
+        (
+            "for ((i = 0; i < v; i++)); do for ((j = 0; j < i; j++)); do fine; done; done >log",
+            "2",
+            &["null"],
+        ),
         (
             "has() { grep -q x $1; }\nhas $v || :\nif has /dev/null; then exit 1; fi",
             "none",
