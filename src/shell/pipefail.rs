@@ -106,6 +106,12 @@ pub(super) fn pipe_checks<'p>(
     } else {
         ""
     };
+    // A function named `echo` with a pipe of its own would call itself without end.
+    let echo = if runs_shell_code("echo", text) {
+        "command echo"
+    } else {
+        "echo"
+    };
     for pipeline in pipelines {
         let (statuses, output) = spare_descriptors(text)?;
         let parts = find_parts(text, pipeline)?;
@@ -128,7 +134,7 @@ pub(super) fn pipe_checks<'p>(
                 1 => format!("{{ {save}( {untrap}exec {statuses}>&1; "),
                 // Passes the input on, and reports as part 0 that there is some.
                 _ if number == count && pipeline.needs_input && doubts_answer(pipeline, checks) => format!(
-                    " ( _qb=$(dd bs=1 count=1 2>/dev/null || :; echo .); [ \"$_qb\" = . ] || echo 0 0 >&{statuses}; \
+                    " ( _qb=$(dd bs=1 count=1 2>/dev/null || :; {echo} .); [ \"$_qb\" = . ] || {echo} 0 0 >&{statuses}; \
                      printf %s \"${{_qb%.}}\"; cat || [ $? != 127 ] || kill -s USR2 $$ ) | "
                 ),
                 _ => String::new(),
@@ -139,7 +145,7 @@ pub(super) fn pipe_checks<'p>(
                 ""
             };
             // A trap also reports after `exit`, and leaves `set -e` in force.
-            let before = format!("{opening}( trap 'echo {number} $? >&{statuses}' 0; ( {retrap}{restore}");
+            let before = format!("{opening}( trap '{echo} {number} $? >&{statuses}' 0; ( {retrap}{restore}");
             // A daemon that the part starts must not keep the descriptors open.
             let mut after = format!(" ) {statuses}>&- {output}>&-; exit ) ");
             if number == count {
