@@ -284,7 +284,11 @@ impl Checker<'_, '_> {
         if !hides_value && !is_standard {
             note_shell_variables(self, text.text(), at);
             if let Some(misreading) = misread_command(&text, purpose == Purpose::Look("`probe`"))
-                .or_else(|| misread_change(text.text()).filter(|_| purpose == Purpose::Act))
+                .or_else(|| {
+                    (purpose == Purpose::Act)
+                        .then_some(text.text())
+                        .and_then(misread_change)
+                })
                 .or_else(|| misread_question(text.text()).filter(|_| self.usage.is_test))
                 .or_else(|| misread_escapes(self.declared.hints.text_at(at)?, text.text()))
             {

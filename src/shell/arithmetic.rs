@@ -15,7 +15,8 @@ use super::fate::{Fate, Site};
 use super::outcome::{ends_badly, is_bash_test, names_status, numeric_operands};
 use super::pipefail::{Wrapping, is_one_command};
 use super::tree::{
-    all_statements, arithmetic_text, assignments, last_in_brackets, program_name, range, substitutions,
+    all_statements, arithmetic_text, assignments, defined_functions, last_in_brackets, program_name, range,
+    substitutions,
 };
 
 /// `_qn STATUS EMPTY OCTAL OTHER VALUE…` returns the status. The next three arguments are the [`Reaction`] to an empty
@@ -56,18 +57,7 @@ impl Reaction {
 /// For each test that chooses between a failure and the rest of the text, by its place: the answer that goes on.
 pub(super) fn find_guards(body: &StmtSeq, text: &str) -> HashMap<Range<usize>, bool> {
     let statements = Vec::from_iter(all_statements(body).into_iter().map(|(it, _)| it));
-    let mut functions = HashMap::new();
-    for statement in &statements {
-        if let Command::Function(function) = &statement.command {
-            functions.extend(
-                function
-                    .header
-                    .entries
-                    .iter()
-                    .map(|it| (it.word.span.slice(text), &*function.body)),
-            );
-        }
-    }
+    let functions: HashMap<_, _> = HashMap::from_iter(defined_functions(body, text));
     let called = |statement: &Stmt| functions.get(program_name(statement, text)?.as_str()).copied();
     let fails = |statement: &Stmt| {
         ends_badly(statement, text)

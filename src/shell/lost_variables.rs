@@ -52,7 +52,7 @@ fn set_in_pipe(pipe: &Stmt) -> Vec<(&str, usize)> {
     )
 }
 
-/// The statuses and job ids that each turn saves, and that the loop neither reads nor leaves early.
+/// The statuses and job ids that each turn saves, unless the loop reads them or may end early.
 fn set_in_each_turn<'s>(whole: &Stmt, body: &'s StmtSeq, text: &str) -> Vec<(&'s str, usize)> {
     let mut found = Vec::new();
     for assignment in body.iter().flat_map(assignments) {

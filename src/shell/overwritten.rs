@@ -4,7 +4,7 @@ use shuck_ast::{BinaryOp, BuiltinCommand, Command, CompoundCommand, Stmt, StmtSe
 
 use super::outcome::{is_bash_test, is_test, may_fail, names_status, reads_status};
 use super::read::parse_strictly;
-use super::tree::{all_statements, children, is_pipe, program_name, written_arguments};
+use super::tree::{children, defined_functions, is_pipe, program_name, written_arguments};
 
 /// Why a block runs.
 #[derive(Clone, Copy, PartialEq)]
@@ -31,13 +31,7 @@ pub(super) fn find_overwritten_status(body: &StmtSeq, text: &str) -> Option<usiz
     {
         return Some(0);
     }
-    let mut functions = Vec::new();
-    for (statement, _) in all_statements(body) {
-        if let Command::Function(function) = &statement.command {
-            let names = function.header.entries.iter().map(|it| it.word.span.slice(text));
-            functions.extend(names.map(|name| (name, &*function.body)));
-        }
-    }
+    let functions = defined_functions(body, text);
     let search = Search {
         text,
         whole: text,

@@ -6,7 +6,7 @@ use super::instrument::extent;
 use super::only_looks;
 use super::outcome::{ends_badly, wrapped_program};
 use super::read::parse_strictly;
-use super::tree::{all_statements, last_in_brackets, with_inner, written_arguments};
+use super::tree::{all_statements, defined_functions, last_in_brackets, with_inner, written_arguments};
 
 /// Commands that only report a failure, or change only their own shell.
 const MESSENGERS: [&str; 8] = ["", "local", "logger", "mail", "sendmail", "set", "trap", "wall"];
@@ -15,20 +15,8 @@ const MESSENGERS: [&str; 8] = ["", "local", "logger", "mail", "sendmail", "set",
 pub(crate) fn find_rollback(text: &str) -> Option<String> {
     let body = parse_strictly(text).ok()?;
     let statements = Vec::from_iter(all_statements(&body).into_iter().map(|(it, _)| it));
-    let find_function = |name: &str| {
-        statements.iter().find_map(|it| match &it.command {
-            Command::Function(function)
-                if function
-                    .header
-                    .entries
-                    .iter()
-                    .any(|it| it.word.span.slice(text) == name) =>
-            {
-                Some(&*function.body)
-            }
-            _ => None,
-        })
-    };
+    let functions = defined_functions(&body, text);
+    let find_function = |name: &str| Some(functions.iter().find(|it| it.0 == name)?.1);
     let mut handlers: Vec<(Vec<&Stmt>, bool)> = Vec::new();
     for statement in &statements {
         match &statement.command {

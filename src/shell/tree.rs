@@ -469,3 +469,19 @@ pub(super) fn last_in_brackets(statement: &Stmt) -> &Stmt {
         _ => statement,
     }
 }
+
+/// The name and body of each function that a text defines.
+pub(super) fn defined_functions<'t>(body: &'t StmtSeq, source: &'t str) -> Vec<(&'t str, &'t Stmt)> {
+    let mut found = Vec::new();
+    for (statement, _) in all_statements(body) {
+        if let Command::Function(function) = &statement.command {
+            let names = function
+                .header
+                .entries
+                .iter()
+                .map(|it| it.word.span.slice(source));
+            found.extend(names.map(|name| (name, &*function.body)));
+        }
+    }
+    found
+}

@@ -360,7 +360,7 @@ impl Misreading {
             ),
             Self::ClosedPipe => (
                 "a part of this pipe stops reading early, which may kill the program before it halfway, unnoticed",
-                "read all of it, as with `grep` without `-q`, or `sed -n 1,10p` for `head`; if the command only looks, use `probe`",
+                "drop the `-q` of `grep`, or replace `head` with `sed -n 1,10p`; if the command only looks, use `probe`",
             ),
             Self::FinalCd => (
                 "this `cd` ends with its command, and the next step starts in the usual folder",
