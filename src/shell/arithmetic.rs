@@ -29,7 +29,7 @@ pub(super) fn number_test() -> String {
          *[!0-9]* | 0*[89]*) _qd=$_qb; case $_qv in [!A-Za-z_]* | *=*) ;; *) eval \"[ \\${{${{_qv%%[!A-Za-z0-9_]*}}+x}} ]\" ;; esac && \
          (: $(($_qv))) 2>/dev/null && continue ;; 0*[1-7]*?) _qd=$_qc ;; *) continue ;; esac; \
          case $_qd in *$_qs*) _q 126 \"arithmetic on '$_qv'\" ;; \
-         w) echo \"{WARNING_MARK}arithmetic has read '$_qv', which is no decimal integer\" >&2 ;; esac; done; return $_qs; }}; "
+         w) command echo \"{WARNING_MARK}arithmetic has read '$_qv', which is no decimal integer\" >&2 ;; esac; done; return $_qs; }}; "
     )
 }
 

@@ -270,9 +270,9 @@ impl Rewriter<'_> {
         prelude
             + &format!(
                 "_q() {{ case $1 in 0 | 141) ;; 12[679] | 1[3-8]? | 19[0-2]) \
-                 [ $1 -lt 128 ] && _qw='could not run' || _qw='was killed'; echo \"$2 $_qw, so the command stops\" >&2; \
+                 [ $1 -lt 128 ] && _qw='could not run' || _qw='was killed'; command echo \"$2 $_qw, so the command stops\" >&2; \
                  {signal}exit $1 ;; \
-                 *) [ $# = 2 ] || echo \"{WARNING_MARK}$2 ended with status $1\" >&2 ;; esac; return $1; }}; "
+                 *) [ $# = 2 ] || command echo \"{WARNING_MARK}$2 ended with status $1\" >&2 ;; esac; return $1; }}; "
             )
     }
 

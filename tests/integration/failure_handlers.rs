@@ -251,3 +251,16 @@ fn check_warns_of_exactly_the_saved_statuses_that_are_lost() {
         }
     }
 }
+
+/// The function has no pipe of its own, so that a regression cannot fork without end.
+#[test]
+fn checks_do_not_call_a_function_named_echo() {
+    for (name, host) in Host::all() {
+        for code in ["fine | sort", "fails\nfine"] {
+            let code = format!("echo() {{ save \"$@\" || true; }}\necho start\n{code}");
+            let ended = host.run_with("", &format!("run {}", quoted(&code)), &[]);
+            assert!(ended.status.success(), "{name}: {}", told(&ended));
+            assert_eq!(host.take("saved").as_deref(), Some("[start]"), "{name}: {code}");
+        }
+    }
+}
