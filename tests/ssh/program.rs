@@ -356,6 +356,19 @@ fn output_that_is_still_open_passes_no_guard() {
     }
 }
 
+#[test]
+fn output_that_closes_late_does_not_affect_the_next_command() {
+    let server = Server::start("");
+    // The first output closes while the script is waiting for it, and the second command outlasts that wait.
+    let script = r#"on 127.0.0.1 <
+        try < let early = probe "timeout 1 tail -f /dev/null & echo a" >
+        require ((probe "timeout 2 tail -f /dev/null || echo b") is "b")
+    >"#;
+    assert_eq!(run_script(&server, "", script, &["--yes"]).0, 0);
+    let (code, said) = end(Command::new("sh").arg(expand(&server, &[])));
+    assert_eq!(code, 0, "{said}");
+}
+
 /// The last runbook of [`run_script`], as a plain script.
 pub fn expand(server: &Server, flags: &[&str]) -> PathBuf {
     let expanded = program()

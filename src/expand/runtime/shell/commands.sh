@@ -188,7 +188,7 @@ client() {
     watcher=$! # on real hosts
     wait "$client"
     client=$? # on real hosts
-    kill "$watcher" 2>/dev/null # on real hosts
+    stop_watcher # on real hosts
     return "$client" # on real hosts
 }
 

@@ -55,3 +55,11 @@ leave_daemons() {
         fi
     done
 }
+
+# The next command reuses the files that the watcher reads, so it must be gone by then. Like all workers, it ignores TERM.
+stop_watcher() {
+    {
+        kill -KILL "$watcher"
+        wait "$watcher"
+    } 2>/dev/null
+}
