@@ -226,9 +226,11 @@ fn may_differ_in_dash(statement: &Stmt, source: &str) -> bool {
 }
 
 /// A command that bash runs. A host without bash gives it to `sh`, and says so.
+///
+/// Under sshd, bash would read `.bashrc` again: its output would join the command's, and its settings would replace ours.
 pub(crate) fn in_bash(text: &str) -> String {
     format!(
-        "{BASH_TEXT}{}; command -v bash >/dev/null && exec bash -c \"$_qt\"; \
+        "{BASH_TEXT}{}; command -v bash >/dev/null && exec bash --norc -c \"$_qt\"; \
          echo '{WARNING_MARK}this host has no bash, so sh runs a command that is written for bash' >&2; eval \"$_qt\"",
         quote(text)
     )

@@ -369,6 +369,17 @@ fn output_that_closes_late_does_not_affect_the_next_command() {
     assert_eq!(code, 0, "{said}");
 }
 
+#[test]
+fn startup_files_add_nothing_to_the_value_of_a_bash_command() {
+    let server = Server::start("");
+    let script = r#"on 127.0.0.1 < require ((probe "[[ -d / ]] && id -un") is "noisy") >"#;
+    for flags in [&[][..], &["--ssh", "openssh"]] {
+        let (code, said) = run_script(&server, "User noisy", script, flags);
+        assert_eq!(code, 0, "{flags:?}: {said}");
+    }
+    assert_eq!(end(Command::new("sh").arg(expand(&server, &[]))).0, 0);
+}
+
 /// The last runbook of [`run_script`], as a plain script.
 pub fn expand(server: &Server, flags: &[&str]) -> PathBuf {
     let expanded = program()
