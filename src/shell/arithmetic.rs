@@ -140,18 +140,6 @@ pub(super) fn check_loop_bounds(body: &StmtSeq, text: &str) -> Vec<Wrapping> {
     Vec::from_iter(all_statements(body).into_iter().filter_map(|(it, _)| check(it)))
 }
 
-/// After a failed expansion, bash drops the command that it has read, and reads the next. Braces make one of them all.
-pub(super) fn as_one_command(body: &StmtSeq, text: &str) -> Option<Wrapping> {
-    // These change how later lines are read.
-    let changes_syntax = text.contains("alias") || text.contains("extglob");
-    let may_fail = ["$((", "$[", "${"].iter().any(|it| text.contains(it));
-    (may_fail && !changes_syntax && body.len() > 1 && text.contains('\n')).then(|| Wrapping {
-        at: 0..text.len(),
-        before: "{ ".to_owned(),
-        after: "\n\n}".to_owned(),
-    })
-}
-
 /// The checks of one statement's arithmetic.
 pub(super) struct ArithmeticChecks<'s, 't> {
     pub site: &'s Site<'t>,

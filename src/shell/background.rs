@@ -91,10 +91,6 @@ pub(super) fn has_job_for_bash(statement: &Stmt, source: &str) -> bool {
         && !source.contains("read ")
         && source.contains("wait")
         && with_inner(statement).iter().skip(1).any(is_job);
-    let kills_trap = is_job(&statement)
-        && source.contains("kill ")
-        && with_inner(statement)
-            .iter()
-            .any(|it| program_name(it, source).as_deref() == Some("trap"));
+    let kills_trap = is_job(&statement) && source.contains("kill ") && source.contains("trap ");
     feeds_job || kills_trap
 }

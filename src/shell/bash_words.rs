@@ -44,7 +44,6 @@ pub(super) fn is_bash_word(word: &Word, source: &str) -> bool {
         // To dash, `[^a]` is one of `^` and `a`, and `.*` includes `..`.
         || unquoted_text(word, source).contains("[^")
         || ["~+", "~-"].iter().any(|it| word.span.slice(source).starts_with(it))
-        || unquoted_text(word, source).split('/').any(|it| [".?", ".?*"].contains(&it))
         || may_match_parent(word.span.slice(source), &unquoted_text(word, source), source)
 }
 

@@ -9,9 +9,12 @@ use super::is_mark;
 use super::outcome::opened_file;
 use super::tree::{program_name, with_inner, written_arguments};
 
-/// A pattern for names with a leading dot, in a word without its quotes. A variable or a value may end with a slash.
-static DOT_PATTERN: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"(^|[/}\p{Co}]|\$\w+)\.(\*|\[![^.\]]+\]\*?)(/|$)").expect("it is tested"));
+/// A pattern that can match `.` or `..`, in a word without its quotes. A variable or a value may end with a slash.
+static DOT_PATTERN: LazyLock<Regex> = LazyLock::new(|| {
+    let any_dot = r"\?|\[![^.\]]+\]|\[([\w-]+[^\w\]-]|[^!\w\]-])[^/]*\]";
+    let rest = format!(r"\*+\.?\**|\.\*+|\**({any_dot})\**");
+    Regex::new(&format!(r"(^|[/}}\p{{Co}}]|\$\w+)\.({rest})(/|$)")).expect("it is tested")
+});
 
 /// The same in a variable.
 static ASSIGNED_DOT_PATTERN: LazyLock<Regex> =
@@ -22,7 +25,7 @@ static TEST_FOR_ONE: LazyLock<Regex> =
 
 /// To dash, `.*` includes `..`. `unquoted` is what the word has outside of quotes.
 pub(super) fn may_match_parent(word: &str, unquoted: &str, source: &str) -> bool {
-    if unquoted.contains(['*', '[']) {
+    if unquoted.contains(['*', '[', '?']) {
         return DOT_PATTERN.is_match(&word.replace(['"', '\''], ""));
     }
     word.starts_with('$') && ASSIGNED_DOT_PATTERN.is_match(source)

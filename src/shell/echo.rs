@@ -13,13 +13,14 @@ use super::tree::{
 };
 
 /// An `echo` that prints its words as they are, in any shell. Its trace would end up in the file of `echo … >f 2>&1`.
-pub(super) const PLAIN_ECHO: &str = "echo() ( { set +x; } 2>/dev/null; IFS=' '; printf '%s\\n' \"$*\" ); ";
+pub(super) const PLAIN_ECHO: &str =
+    "echo() ( { set +x; } 2>/dev/null; IFS=' '; command printf '%s\\n' \"$*\" ); ";
 
 /// An `echo` with the options of bash, for dash. A function such as `log() { echo "$@"; }` may pass them on.
 pub(super) const BASH_ECHO: &str = "[ -n \"${BASH-}\" ] || echo() ( { set +x; } 2>/dev/null; IFS=' '; \
     _qf='%s\\n'; case ${1-} in -n) _qf=%s; shift ;; -e) _qf='%b\\n'; shift ;; -ne | -en) _qf=%b; shift ;; \
     -E) shift ;; -nE | -En) _qf=%s; shift ;; esac; \
-    printf \"$_qf\" \"$*\" ); ";
+    command printf \"$_qf\" \"$*\" ); ";
 
 fn echoes<'t>(body: &'t StmtSeq, source: &'t str) -> impl Iterator<Item = &'t Stmt> {
     let statements = all_statements(body).into_iter().map(|(it, _)| it);

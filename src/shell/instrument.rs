@@ -12,9 +12,10 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{Command, Stmt};
 
-use super::arithmetic::{ArithmeticChecks, as_one_command, check_loop_bounds, find_guards, number_test};
+use super::arithmetic::{ArithmeticChecks, check_loop_bounds, find_guards, number_test};
 use super::bash::{in_bash, needs_bash, options_of_sh};
 use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
+use super::failed_expansion::group_lines;
 use super::fate::{Fate, LossKind, Site};
 use super::hoisting::hoistable;
 use super::interpreter::{interpreter_test, may_be_own_script, script_test};
@@ -165,9 +166,9 @@ fn add_checks(
     }
     let pipes = rewriter.wrappings.len();
     if checks != StatusChecks::None {
-        let whole =
-            as_one_command(&body, text).filter(|_| !rewriter.has_unseen_functions && needs_bash(text));
-        rewriter.wrappings.extend(whole);
+        if needs_bash(text) {
+            rewriter.wrappings.extend(group_lines(&body, text));
+        }
         for bounds in check_loop_bounds(&body, text) {
             (rewriter.tests_numbers, rewriter.needs_signal) = (true, true);
             rewriter.wrappings.push(bounds);
@@ -255,7 +256,7 @@ impl Rewriter<'_> {
         let mut signal = "";
         if self.needs_signal {
             prelude += "trap 'exit ${_qe:-127}' USR2; ";
-            signal = "_qe=$1; kill -s USR2 $$; ";
+            signal = "_qe=$1; command kill -s USR2 $$; ";
         }
         if !self.calls.is_empty() {
             prelude += "_qu() { _qp=$?; if [ $# = 0 ]; then :; elif [ -n \"${BASH-}\" ]; then declare -F -- \"$1\"; \

@@ -11,8 +11,8 @@ use super::pipefail::reads_last_argument;
 pub(super) fn interpreter_test() -> String {
     format!(
         "_qh() {{ [ -z \"${{BASH-}}\" ] && [ -f \"$1\" ] && [ -r \"$1\" ] && [ -x \"$1\" ] || return 0; \
-         read -r _qw <\"$1\" || :; case $_qw in '#!'* | *ELF*) ;; \
-         *) echo \"{WARNING_MARK}$1 has no #! line, so sh runs it and not bash\" >&2 ;; esac; }}; "
+         command read -r _qw <\"$1\" || :; case $_qw in '#!'* | *ELF*) ;; \
+         *) command echo \"{WARNING_MARK}$1 has no #! line, so sh runs it and not bash\" >&2 ;; esac; }}; "
     )
 }
 

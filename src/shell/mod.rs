@@ -19,6 +19,7 @@ mod documents;
 mod echo;
 mod ended;
 mod escapes;
+mod failed_expansion;
 mod fate;
 mod harmless;
 mod hoisting;

@@ -2,6 +2,8 @@
 //!
 //! `set -o pipefail` is missing from many an `sh`, and counts it as a failure when `head` closes a pipe. So each part
 //! reports its status on a spare descriptor, and a last command exits with the first bad one.
+//!
+//! The checks call everything through `command`. A user's function named `echo` with a pipe would otherwise never end.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -106,12 +108,6 @@ pub(super) fn pipe_checks<'p>(
     } else {
         ""
     };
-    // A function named `echo` with a pipe of its own would call itself without end.
-    let echo = if runs_shell_code("echo", text) {
-        "command echo"
-    } else {
-        "echo"
-    };
     for pipeline in pipelines {
         let (statuses, output) = spare_descriptors(text)?;
         let parts = find_parts(text, pipeline)?;
@@ -134,8 +130,8 @@ pub(super) fn pipe_checks<'p>(
                 1 => format!("{{ {save}( {untrap}exec {statuses}>&1; "),
                 // Passes the input on, and reports as part 0 that there is some.
                 _ if number == count && pipeline.needs_input && doubts_answer(pipeline, checks) => format!(
-                    " ( _qb=$(dd bs=1 count=1 2>/dev/null || :; {echo} .); [ \"$_qb\" = . ] || {echo} 0 0 >&{statuses}; \
-                     printf %s \"${{_qb%.}}\"; cat || [ $? != 127 ] || kill -s USR2 $$ ) | "
+                    " ( _qb=$(command dd bs=1 count=1 2>/dev/null || :; command echo .); [ \"$_qb\" = . ] || command echo 0 0 >&{statuses}; \
+                     command printf %s \"${{_qb%.}}\"; command cat || [ $? != 127 ] || command kill -s USR2 $$ ) | "
                 ),
                 _ => String::new(),
             };
@@ -145,14 +141,15 @@ pub(super) fn pipe_checks<'p>(
                 ""
             };
             // A trap also reports after `exit`, and leaves `set -e` in force.
-            let before = format!("{opening}( trap '{echo} {number} $? >&{statuses}' 0; ( {retrap}{restore}");
+            let before =
+                format!("{opening}( trap 'command echo {number} $? >&{statuses}' 0; ( {retrap}{restore}");
             // A daemon that the part starts must not keep the descriptors open.
             let mut after = format!(" ) {statuses}>&- {output}>&-; exit ) ");
             if number == count {
                 let [note_answer, doubt, stop] = doubt_of_answer(pipeline, checks, count);
                 // The command may have made any name of its own read-only.
                 after += &format!(
-                    ">&{output} ) | {open}( _qn=0 _qx=0 _ql={count}; while IFS=' ' read {NO_TIMEOUT} -r _qj _qv || [ $? -gt 128 ]; do \
+                    ">&{output} ) | {open}( _qn=0 _qx=0 _ql={count}; while IFS=' ' command read {NO_TIMEOUT} -r _qj _qv || [ $? -gt 128 ]; do \
                      [ -n \"$_qv\" ] || continue; {note_answer}_qn=$((_qn+1)); \
                      [ $_qv = 0 ] || [ $_qv = {PIPE_CLOSED} -a $_qj -lt {last_closer} ] || [ $_qj -gt $_ql ] || _ql=$_qj _qx=$_qv; done; \
                      [ $_qn = {count} ] || _qx=126; {doubt}exit $_qx ){close}; {stop}{report}}} {output}>&1 "
@@ -187,8 +184,8 @@ fn doubt_of_answer(pipeline: &LossyPipeline, checks: StatusChecks, count: usize)
     [
         format!("{note_input}[ $_qj != {count} ] || _qa=$_qv; "),
         format!(
-            "[ $_qx = 0 -o \"${{_qa-}}\" != 0{lacks_input} ] || {{ echo \"part $_ql of a pipe ended with $_qx, although its last part said yes; \
-             if that part may fail, write {{ PART || true; }}\" >&2; kill -s USR2 $$; _qx=127; }}; "
+            "[ $_qx = 0 -o \"${{_qa-}}\" != 0{lacks_input} ] || {{ command echo \"part $_ql of a pipe ended with $_qx, although its last part said yes; \
+             if that part may fail, write {{ PART || true; }}\" >&2; command kill -s USR2 $$; _qx=127; }}; "
         ),
         "_qs=$?; [ $_qs != 127 ] || exit 127; (exit $_qs); ".to_owned(),
     ]
@@ -214,7 +211,9 @@ pub(super) fn find_cut_off_parts<'t>(
             let reaction = if is_denied || guards.get(&range(pipe.right.span)) == Some(&false) {
                 "_qs=0".to_owned()
             } else {
-                format!("echo '{WARNING_MARK}a pipe was closed early, which pipefail takes for a no' >&2")
+                format!(
+                    "command echo '{WARNING_MARK}a pipe was closed early, which pipefail takes for a no' >&2"
+                )
             };
             let after = format!("; _qs=$?; [ $_qs != {PIPE_CLOSED} ] || {reaction}; exit $_qs; }}");
             let mut parts = Vec::new();

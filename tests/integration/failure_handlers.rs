@@ -252,15 +252,53 @@ fn check_warns_of_exactly_the_saved_statuses_that_are_lost() {
     }
 }
 
-/// The function has no pipe of its own, so that a regression cannot fork without end.
+/// The functions have no pipe of their own, so that a regression cannot fork without end.
 #[test]
-fn checks_do_not_call_a_function_named_echo() {
+fn checks_call_no_function_of_the_command() {
     for (name, host) in Host::all() {
-        for code in ["fine | sort", "fails\nfine"] {
-            let code = format!("echo() {{ save \"$@\" || true; }}\necho start\n{code}");
-            let ended = host.run_with("", &format!("run {}", quoted(&code)), &[]);
-            assert!(ended.status.success(), "{name}: {}", told(&ended));
-            assert_eq!(host.take("saved").as_deref(), Some("[start]"), "{name}: {code}");
+        for function in ["echo", "printf", "kill", "read", "cat"] {
+            let definition = format!("{function}() {{ save \"$@\" && false; }}");
+            host.write("library", &definition);
+            for start in [&definition, ". ./library"] {
+                let code = format!(
+                    "{start}\nfine | sort\nfails\nseq 2 | sort | grep -q 1 && save x\nfine $(missing)"
+                );
+                let ended = host.run_with("", &format!("run {}", quoted(&code)), &[]);
+                assert!(!ended.status.success(), "{name}: {code}");
+                assert_eq!(host.take("saved").as_deref(), Some("[x]"), "{name}: {code}");
+            }
+        }
+    }
+}
+
+#[test]
+fn failed_expansion_ends_a_command_that_changes_its_syntax() {
+    for way in [Way::Run, Way::Script] {
+        let host = Host::new("dash", way);
+        let definition = "shopt -s expand_aliases; alias keep='save x'";
+        host.write("library", definition);
+        for change in [
+            definition,
+            "source ./library\n ",
+            ". ./library # settings",
+            "[ ! -f library ] || . ./library;\n\n# next",
+            "eval \"$(cat library | cat)\" && fine | sort ",
+            "load() {\n. ./library\n}\nload",
+            ". /dev/stdin <<Z\n. ./library\nZ",
+        ] {
+            for frame in [
+                "CUT\nCHANGE\nkeep",
+                "CHANGE\nCUT\nkeep",
+                "CHANGE\n{\nCUT\nkeep\n}",
+            ] {
+                for (value, passes) in [("a.log", true), ("a", false)] {
+                    let lines = frame.replace("CUT", "n=${v:0:-4}").replace("CHANGE", change);
+                    let code = format!("set -e\nv={value}\n{lines}");
+                    let ended = host.run_with("", &format!("run {}", quoted(&code)), &[]);
+                    let outcome = [ended.status.success(), host.take("saved").is_some()];
+                    assert_eq!(outcome, [passes; 2], "{code}: {}", told(&ended));
+                }
+            }
         }
     }
 }
