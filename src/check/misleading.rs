@@ -381,9 +381,8 @@ fn find_in_calls(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
         if let (Some(_), Some(expected)) = (option(call, "output-file"), option(call, "expect")) {
             found.push(Misreading::OutputTakenAway.at(expected.span));
         }
-        let has_dollar = |it: &str| it.starts_with('\'') && it.contains('$');
         if let Some(file) =
-            option(call, "output-file").filter(|it| hints.text_at(it.span).is_some_and(has_dollar))
+            option(call, "output-file").filter(|it| hints.text_at(it.span).is_some_and(has_quoted_dollar))
         {
             found.push(Misreading::DollarInFileName.at(file.span));
         }
@@ -572,4 +571,8 @@ fn listed_nodes(written: &NodeExpression, inventory: &Inventory) -> Option<Vec<N
         }
         _ => None,
     }
+}
+
+pub(super) fn has_quoted_dollar(written: &str) -> bool {
+    written.starts_with('\'') && written.contains('$')
 }

@@ -366,6 +366,14 @@ impl Checker<'_, '_> {
             self.scope.flow.programs.moved_files.extend(from.zip(to));
         }
         for value in &call.arguments.positional {
+            if self
+                .declared
+                .hints
+                .text_at(value.span)
+                .is_some_and(super::misleading::has_quoted_dollar)
+            {
+                self.warn_misleading(Misreading::DollarInFileName, value.span);
+            }
             if matches!(value.node, Expression::Variable(_) | Expression::Text(_)) {
                 for variable in find_all::<Variable>(value) {
                     if self.provenance(variable) == Provenance::Measured {

@@ -289,7 +289,8 @@ impl Context<'_> {
     fn contained(&self, left: &Value, right: &Value, at: Span) -> Result<Truth, Stop> {
         if let (Value::Text(text), Value::List(values)) = (left, right)
             && bare_text(text) == **text
-            && truth_of(text).is_none()
+            && !is_foreign_truth(text, true)
+            && !is_foreign_truth(text, false)
             && !text.contains(char::REPLACEMENT_CHARACTER)
             && !has_mask(text)
             && let Some(is_there) = self.measured.find_text(values, text)
@@ -311,6 +312,10 @@ impl Context<'_> {
                     }
                     Value::Text(text) if text_of(left).is_some_and(|it| differs_in_zeros(it, text)) => {
                         Truth::Unknown(messages::padded_number(left, text).into())
+                    }
+                    // In a list, the bare word `yes` is a text.
+                    Value::Text(text) if text_of(left).is_some_and(|it| is_other_word_for(it, text)) => {
+                        Truth::Unknown(messages::foreign_truth(&left.to_string().trim()).into())
                     }
                     _ => self.equal(left, value),
                 }))
@@ -384,6 +389,10 @@ fn is_foreign_truth(text: &str, holds: bool) -> bool {
         ["0", "f", "n", "off", "no", "false", "disabled"]
     };
     words.iter().any(|it| text.trim().eq_ignore_ascii_case(it))
+}
+
+fn is_other_word_for(text: &str, word: &str) -> bool {
+    ["yes", "no"].contains(&word) && text.trim() != word && is_foreign_truth(text, word == "yes")
 }
 
 fn unknown_of(value: &Value) -> Option<Arc<str>> {

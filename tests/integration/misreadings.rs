@@ -1285,6 +1285,22 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < require ((probe "echo t") not in [yes]); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < require ((probe "echo t") in [yes t]); run "save x" >"#,
+        Some(r#"[x]"#),
+    ),
+    (
+        r#"on a < require ((probe "echo f") not in [yes]); run "save x" >"#,
+        Some(r#"[x]"#),
+    ),
+    (
+        r#"on a < run "set -e\nprintf() { :; }\nx=a\nsave \$(echo \$x)" >"#,
+        Some(r#"[a]"#),
+    ),
+    (
         r#"on a < let x = probe "echo 010"; run "declare -i n=$x && save \$n" >"#,
         None,
     ),
@@ -5288,6 +5304,10 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"on a < copy "cluster.toml" to '/tmp/$node' >"#,
+        r#"on a < copy "cluster.toml" to "/tmp/$node" >"#,
+    ),
+    (
         r#"on a < run 'n=$(($(date +%j) + 1)) && rec $n' >"#,
         r#"on a < run 'n=$((10#$(date +%j) + 1)) && rec $n' >"#,
     ),
@@ -6308,7 +6328,17 @@ fn node_variable_of_the_shell_is_not_shown_as_the_host() {
 
 #[test]
 fn dot_pattern_does_not_match_the_parent() {
-    let rows = [r#"\"d/\".*"#, r#"\"d/.\"*"#, r"\$D.*", "${d}.*", "d/.[!a]*"].map(|pattern| {
+    let rows = [
+        r#"\"d/\".*"#,
+        r#"\"d/.\"*"#,
+        r"\$D.*",
+        "${d}.*",
+        "d/.[!a]*",
+        "d/.[a-z._-]*",
+        "d/.[[:graph:]]",
+        "d/.*?",
+    ]
+    .map(|pattern| {
         let block = format!(r#"let d = probe "echo d/"; run "mkdir -p d/.h && D=$d && save {pattern}""#);
         ("", format!("locally < {block} >"), Some("[d/.h]"))
     });

@@ -229,6 +229,7 @@ function is_item(a, v) {
     if (v ~ /^t/ && index(v, "\n") && !index(show(a), "\n") && index("\n" substr(v, 2) "\n", "\n" show(a) "\n"))
         return "?" @one_of_its_lines(show_line(show(a)))
     if (v ~ /^t/ && unpadded(a) != "" && unpadded(a) == unpadded(v) && substr(a, 2) != substr(v, 2) "") return "?" @padded_number(show(a), show(v))
+    if (v ~ /^t(yes|no)$/ && a ~ /^[tpS]/ && trim(show(a)) != show(v) && is_foreign_truth(a, "b" show(v))) return "?" @foreign_truth(trim(show(a)))
     return equal(a, v)
 }
 
