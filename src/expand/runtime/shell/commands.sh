@@ -267,7 +267,7 @@ keep_file() {
 # Moves the output into place. For a directory, the output is a tar archive and is extracted.
 put_output() {
     case $output_file in
-    */) tar -xof "$answer.out" --no-same-permissions -C "$output_file" ;;
+    */) TAR_OPTIONS='' tar -xof "$answer.out" --no-same-permissions -C "$output_file" ;;
     *)
         if [ -d "$output_file" ]; then echo "$output_file: Is a directory" >&2 && return 1; fi
         # Like a redirection, it writes through a link, and keeps a private file private.
@@ -285,7 +285,7 @@ put_output() {
 send_input() {
     printf '%s' "$secret_input" # with secrets
     [ -z "$input" ] || printf '%s' "$input"
-    if [ -d "$input_file" ]; then tar -C "$input_file" -cf - .; elif [ -n "$input_file" ]; then cat "$input_file"; fi # if read_file
+    if [ -d "$input_file" ]; then TAR_OPTIONS='' tar -C "$input_file" -cf - .; elif [ -n "$input_file" ]; then cat "$input_file"; fi # if read_file
 }
 
 # Prints the output of COMMAND on PLACE, with control characters replaced by `?`.
