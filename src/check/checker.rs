@@ -150,6 +150,7 @@ pub(super) struct Learned {
     pub(super) one_line: BTreeSet<Span>,
     pub(super) doubts_rows: BTreeSet<Span>,
     pub(super) refusals: BTreeSet<Span>,
+    pub(super) required_differences: BTreeSet<Span>,
     pub(super) exceptions: BTreeSet<Span>,
     pub(super) spared_files: BTreeSet<Span>,
     /// The measured texts that are compared with a node, by the operator.

@@ -18,7 +18,7 @@ use crate::diagnostic::{Problems, Span};
 use crate::inventory::Inventory;
 use crate::shell::{
     CommandText, Dialect, LONGEST, LossKind, Reading, Simple, find_change, find_losses,
-    find_unseen_statements, names_client, needs_bash, read_command,
+    find_relayed_programs, find_unseen_statements, names_client, needs_bash, read_command,
 };
 use crate::value::{Value, names_several, quote};
 
@@ -298,7 +298,8 @@ pub(super) fn judge(
         let is_lost = |kind: &LossKind| usage.loses(kind);
         let own = losses.kinds.iter().filter(|(kind, _)| is_lost(kind));
         let mut warnings = Vec::from_iter(own.map(|(kind, at)| ShellWarning::lost(*kind, false, sign(*at))));
-        let mut programs = reading.inner_texts.iter();
+        let relayed = find_relayed_programs(text.text());
+        let mut programs = reading.inner_texts.iter().chain(&relayed);
         warnings.extend(programs.find_map(|(program, at)| lost_in_second_shell(program, place(at), is_lost)));
         if let Some(at) = losses
             .checked_pipe

@@ -8,7 +8,7 @@ use super::value_flow::{Content, ContentKind};
 use crate::diagnostic::Span;
 
 /// Stands for a `sort` on an earlier line, whose order no run has doubted.
-pub(super) const EARLIER_SORT: Span = Span { start: 0, end: 0 };
+const EARLIER_SORT: Span = Span { start: 0, end: 0 };
 
 /// Most texts that are kept for one name. Their number could double with each line.
 const MOST_TEXTS: usize = 100;

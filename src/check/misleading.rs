@@ -12,7 +12,7 @@ use super::findings::Findings;
 use super::hints::Hints;
 use super::listed_words::constant_text;
 use super::misleading_order::{collect_own, find_in_blocks};
-use super::output_files::{find_overwritten_in_loops, find_shared_transfers, fixed_ending};
+use super::output_files::{Varying, find_overwritten_in_loops, find_shared_transfers, fixed_ending};
 use super::repeated_probes::find_repeated_probes;
 use super::scope::Scope;
 use super::skipped_lines::find_skipped_lines;
@@ -138,8 +138,8 @@ pub(super) fn report_on(on: &On, set: Option<&NodeSet>, inventory: &Inventory, f
                 findings.push_overridable(Misreading::SkipInAny.at(statement.span));
             }
             Statement::Command(call) if !on.any && set.is_some_and(|it| it.len() > 1) => {
-                let varying = ["node", on.each.as_ref().map_or("node", |it| &it.node)];
-                let is_shared = |it: &&Spanned<Expression>| fixed_ending(it, &on.body, &varying).is_some();
+                let is_shared =
+                    |it: &&Spanned<Expression>| fixed_ending(it, &Varying::between_nodes(on)).is_some();
                 if let Some(file) = option(call, "output-file").filter(is_shared) {
                     findings.push_overridable(Misreading::SharedOutputFile.at(file.span));
                 }

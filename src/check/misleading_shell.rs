@@ -92,6 +92,14 @@ static SIGN_IN_TEST: LazyLock<Regex> =
 static FINAL_CD: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\S\s*(&&|;|\n)\s*cd [^\s;&|)']+\s*$").expect("it is tested"));
 
+/// A line such as `sudo -i` or `su - app`, after which a person would type into the new shell.
+static BARE_LOGIN: LazyLock<Regex> = LazyLock::new(|| {
+    let (user, sudo) = (r"[$\w\p{Co}][-\w]*", r"sudo( -[EHins]+| -[EHins]*u \S+)*");
+    let login =
+        format!(r"({sudo} )?su( -l?)?( {user})?( -)?|{sudo}( bash| sh)?|ssh {user}[-@.\w]*|newgrp {user}");
+    Regex::new(&format!(r"(^|\n|;|&&) *({login}) *(\n|;|&&)\s*\S")).expect("it is tested")
+});
+
 /// `{1..VALUE}`
 static BRACED_RANGE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\{(\p{Co}\.\.[\w\p{Co}]+|\w+\.\.\p{Co})\}").expect("it is tested"));
@@ -118,6 +126,12 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
     }
     if may_skip_errexit(text) {
         return Some(Misreading::ConditionalErrexit);
+    }
+    if BARE_LOGIN
+        .find(text)
+        .is_some_and(|it| !text[..it.start()].contains("<<"))
+    {
+        return Some(Misreading::BareLogin);
     }
     if INTERACTIVE.is_match(text) {
         return Some(Misreading::AsksNobody);

@@ -295,6 +295,9 @@ fn note_doubts(root: &dyn crate::syntax::Tree, learned: &mut checker::Learned, f
     learned
         .refusals
         .extend(verdicts::find_refusals(&verdicts, &definitions));
+    learned
+        .required_differences
+        .extend(verdicts::find_required_differences(root, &definitions));
     node_texts::report_node_texts(root, &learned.node_texts, &verdicts, findings);
     let judged_lines = blank_lines::find_judged_lines(root, &definitions, &verdicts);
     learned.doubts_rows.extend(judged_lines);
@@ -357,6 +360,7 @@ fn make_program(
         one_line: learned.one_line,
         doubts_rows: learned.doubts_rows,
         refusals: learned.refusals,
+        required_differences: learned.required_differences,
         exceptions: learned.exceptions,
         spared_files: learned.spared_files,
         nonempty: learned.nonempty,

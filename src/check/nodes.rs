@@ -9,7 +9,7 @@ use super::misleading::{report_on, uses_row};
 use super::misleading_order::collect_own;
 use super::number_origin::Origin;
 use super::numbers::origin;
-use super::output_files::calls_saving_verb;
+use super::output_files::{Varying, calls_saving_verb};
 use super::scope::Role;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeSet};
@@ -104,7 +104,10 @@ impl Checker<'_, '_> {
         collect_own(&on.body, &mut own);
         if !on.any
             && set.is_some_and(|it| it.len() > 1)
-            && let Some(call) = own.iter().find(|it| calls_saving_verb(&it.node, &find_verb))
+            && let varying = Varying::between_nodes(on)
+            && let Some(call) = own
+                .iter()
+                .find(|it| calls_saving_verb(&it.node, &varying, &find_verb))
         {
             self.warn_misleading(Misreading::SharedOutputFile, call.span);
         }

@@ -14,23 +14,80 @@ const DEEPEST_CALL: usize = 3;
 /// The body of a verb, and the names of its parameters.
 pub(super) type VerbBody<'v> = (&'v Block, Vec<&'v str>);
 
-/// Whether a statement calls a verb that overwrites one `output-file=`, whatever its node and arguments.
+/// What differs between the runs of a block.
+#[derive(Clone)]
+pub(super) struct Varying<'n> {
+    names: Vec<&'n str>,
+    /// Between turns, any measurement may differ. Between nodes, a date or a list of databases is often the same.
+    is_loop: bool,
+}
+
+impl<'n> Varying<'n> {
+    pub(super) fn between_nodes(on: &'n On) -> Self {
+        let names = vec!["node", on.each.as_ref().map_or("node", |it| &it.node)];
+        Varying {
+            names,
+            is_loop: false,
+        }
+        .within(&on.body)
+    }
+
+    /// Adds the names that a block derives from these.
+    fn within(mut self, body: &'n Block) -> Self {
+        for statement in find_all::<Statement>(body) {
+            match statement {
+                Statement::Let { name, value }
+                | Statement::For {
+                    name, list: value, ..
+                } if self.reaches(&**value) => self.names.push(&name.node),
+                Statement::On(on) => self.names.extend(on.each.as_ref().map(|it| it.node.as_str())),
+                _ => {}
+            }
+        }
+        self
+    }
+
+    fn reaches(&self, value: &dyn Tree) -> bool {
+        let is_unique = |part: &&TemplatePart| matches!(part, TemplatePart::Text(text) if ["hostname", "machine-id", "mktemp", "uname -n"].iter().any(|it| text.contains(it)));
+        let mut commands = find_all::<CommandCall>(value).into_iter();
+        find_all::<Variable>(value)
+            .iter()
+            .any(|it| self.names.contains(&it.name.node.as_str()))
+            || commands.any(|it| self.is_loop || find_all::<TemplatePart>(it).iter().any(is_unique))
+    }
+}
+
+/// Whether a statement calls a verb that saves to the same `output-file=` each time.
 pub(super) fn calls_saving_verb<'v>(
     statement: &Statement,
+    varying: &Varying<'_>,
     find_verb: &dyn Fn(&str) -> Option<VerbBody<'v>>,
 ) -> bool {
-    let called = |statement: &Statement| match statement {
-        Statement::Verb(call) => Some(call.name.node.clone()),
+    let called = |statement: &Statement, varying: &Varying<'_>| match statement {
+        Statement::Verb(call) => Some((call.name.node.clone(), varying.reaches(statement))),
         _ => None,
     };
-    let mut names = BTreeSet::from_iter(called(statement));
+    let mut calls = BTreeSet::from_iter(called(statement, varying));
     for _ in 0..DEEPEST_CALL {
-        for (body, mut varying) in std::mem::take(&mut names).iter().filter_map(|it| find_verb(it)) {
-            varying.push("node");
-            if !find_overwritten(body, &varying).is_empty() {
+        for (name, has_varying_argument) in std::mem::take(&mut calls) {
+            let Some((body, mut names)) = find_verb(&name) else {
+                continue;
+            };
+            names.retain(|_| has_varying_argument);
+            names.push("node");
+            let inner = Varying {
+                names,
+                is_loop: varying.is_loop,
+            }
+            .within(body);
+            if !find_overwritten(body, &inner).is_empty() {
                 return true;
             }
-            names.extend(find_all::<Statement>(body).into_iter().filter_map(called));
+            calls.extend(
+                find_all::<Statement>(body)
+                    .into_iter()
+                    .filter_map(|it| called(it, &inner)),
+            );
         }
     }
     false
@@ -50,10 +107,13 @@ pub(super) fn find_overwritten_in_loops(root: &dyn Tree) -> Vec<Span> {
             continue;
         };
         let has_nodes = !find_all::<On>(body).is_empty();
-        let varying = [name.node.as_str(), if has_nodes { "node" } else { &name.node }];
+        let names = vec![name.node.as_str(), if has_nodes { "node" } else { &name.node }];
+        let varying = Varying { names, is_loop: true }.within(body);
         found.extend(find_overwritten(body, &varying));
         // A later step of the turn may read the file.
-        let last = body.last().filter(|it| calls_saving_verb(&it.node, &find_verb));
+        let last = body
+            .last()
+            .filter(|it| calls_saving_verb(&it.node, &varying, &find_verb));
         found.extend(last.map(|it| it.span));
     }
     found
@@ -63,7 +123,7 @@ pub(super) fn find_overwritten_in_loops(root: &dyn Tree) -> Vec<Span> {
 pub(super) fn find_shared_transfers(on: &On) -> Vec<Span> {
     let is_parallel = on.mode.as_ref().is_some_and(|it| it.node != Mode::Serially);
     let (mut found, mut fetched, mut written) = (Vec::new(), Vec::new(), Vec::new());
-    for statement in &on.body {
+    for statement in find_all::<Spanned<Statement>>(&on.body) {
         match &statement.node {
             Statement::Locally(body) => {
                 // It may have moved the fetched file away.
@@ -88,6 +148,8 @@ pub(super) fn find_shared_transfers(on: &On) -> Vec<Span> {
                     ("copy", [Some(file), ..]) if is_parallel && written.contains(&file.as_str()) => {
                         found.push(statement.span)
                     }
+                    // In a branch, it may be the alternative to the other.
+                    ("fetch", _) if !on.body.iter().any(|it| it.span == statement.span) => {}
                     ("fetch", _) if fetched.contains(&files) => found.push(statement.span),
                     ("fetch", _) if !files.contains(&None) => fetched.push(files),
                     _ => {}
@@ -100,7 +162,7 @@ pub(super) fn find_shared_transfers(on: &On) -> Vec<Span> {
 }
 
 /// The files that `body` overwrites each time it runs, unless a later step of the same turn may read them.
-fn find_overwritten(body: &Block, varying: &[&str]) -> Vec<Span> {
+fn find_overwritten(body: &Block, varying: &Varying<'_>) -> Vec<Span> {
     let texts = find_all::<TemplatePart>(body);
     let is_named_once = |file: &str| {
         let names_file = |text: &str| {
@@ -114,39 +176,27 @@ fn find_overwritten(body: &Block, varying: &[&str]) -> Vec<Span> {
     };
     let mut found = Vec::new();
     for (name, file) in find_all::<CommandCall>(body).into_iter().flat_map(|it| &it.named) {
-        if name.node == "output-file" && fixed_ending(file, body, varying).is_some_and(is_named_once) {
+        if name.node == "output-file" && fixed_ending(file, varying).is_some_and(is_named_once) {
             found.push(file.span);
         }
     }
     found
 }
 
-/// The end of a file's name, if the name is the same each time that `body` runs. `varying` are the names that differ.
-pub(super) fn fixed_ending<'n>(
-    name: &'n Spanned<Expression>,
-    body: &Block,
-    varying: &[&str],
-) -> Option<&'n str> {
-    let template = match &name.node {
-        Expression::Word(word) => return Some(word.as_str()).filter(|it| !it.ends_with('/')),
-        Expression::Text(template) => template,
+/// The end of a file's name, if the name is the same each time.
+pub(super) fn fixed_ending<'n>(name: &'n Spanned<Expression>, varying: &Varying<'_>) -> Option<&'n str> {
+    let ending = match &name.node {
+        _ if varying.reaches(name) => return None,
+        Expression::Word(word) => word,
+        Expression::Text(template) if template.parts.len() > 1 || constant_text(&name.node).is_some() => {
+            match &template.parts.last()?.node {
+                TemplatePart::Text(text) => text,
+                TemplatePart::Variable(_) if varying.is_loop => return None,
+                TemplatePart::Variable(_) => "",
+            }
+        }
         _ => return None,
     };
-    let mut inner = Vec::from_iter(find_all::<On>(body).into_iter().filter_map(|it| it.each.as_ref()));
-    for statement in find_all::<Statement>(body) {
-        if let Statement::Let { name, .. } | Statement::For { name, .. } = statement {
-            inner.push(name);
-        }
-    }
-    let varies = |it: &&Variable| {
-        let name = it.name.node.as_str();
-        varying.contains(&name) || inner.iter().any(|it| it.node == name)
-    };
-    // A final value may be a folder, in which each node has its own file.
-    match &template.parts.last()?.node {
-        TemplatePart::Text(text) if !text.ends_with('/') && !find_all(template).iter().any(varies) => {
-            Some(text)
-        }
-        _ => None,
-    }
+    // The turns of a loop unpack different archives into one folder; nodes tend to have the same files.
+    Some(ending).filter(|it| !(varying.is_loop && it.ends_with('/')))
 }

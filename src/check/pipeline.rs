@@ -82,9 +82,6 @@ impl Checker<'_, '_> {
                     let sort = find_order(source, &filters[..index], &self.scope);
                     let is_reversed = index > 0 && filters[index - 1].node.name.node == "reverse";
                     let picks_last = (filter.node.name.node == "last") != is_reversed;
-                    if sort == Some(super::earlier::EARLIER_SORT) && self.may_have_texts(source) {
-                        self.warn_misleading(Misreading::EarlierSort, filter.span);
-                    }
                     self.learned.picking_sorts.extend(sort.map(|it| (it, picks_last)));
                     self.learned.picks_from_any_sort |=
                         sort.is_none() && may_bring_order(source, &self.scope);
@@ -108,16 +105,6 @@ impl Checker<'_, '_> {
                 }
                 _ => {}
             }
-        }
-    }
-
-    fn may_have_texts(&self, list: &Spanned<Expression>) -> bool {
-        let Expression::Variable(variable) = &list.node else {
-            return true;
-        };
-        match self.scope.get(&variable.name.node).map(|it| &it.kind) {
-            Some(Type::List(item)) => matches!(**item, Type::String | Type::Path | Type::Any),
-            _ => true,
         }
     }
 

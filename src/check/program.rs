@@ -54,7 +54,7 @@ pub struct Program {
     pub(crate) groups: HashMap<String, BTreeMap<String, String>>,
     pub(super) reads_limit: bool,
     /// The script and its modules as written, for the comments in them.
-    pub(super) written: Vec<Module>,
+    pub(crate) written: Vec<Module>,
     /// The modules that are loaded only because the inventory lists their systems.
     pub(crate) bystanders: HashSet<String>,
     pub(crate) settings: Settings,
@@ -81,6 +81,8 @@ pub struct Program {
     pub(crate) doubts_rows: BTreeSet<Span>,
     /// The operators of the comparisons that fail the run unless their sides differ.
     pub(crate) refusals: BTreeSet<Span>,
+    /// Those of them behind a guard, which unreadable text must not pass.
+    pub(crate) required_differences: BTreeSet<Span>,
     /// The operands that name the one item which a loop spares.
     pub(crate) exceptions: BTreeSet<Span>,
     /// The same, also for several items, in a loop that removes the others.

@@ -51,12 +51,6 @@ pub(super) fn find_decisions(root: &dyn Tree) -> Vec<Decision<'_>> {
     let mut found = Vec::new();
     for statement in find_all::<Statement>(root) {
         match statement {
-            Statement::Check { condition, .. } => found.push(Decision::Guard(condition)),
-            Statement::Require { test, .. } | Statement::Wait { test, .. } => {
-                if let Test::Condition(condition) = &test.node {
-                    found.push(Decision::Guard(condition));
-                }
-            }
             Statement::If {
                 condition,
                 body,
@@ -70,7 +64,7 @@ pub(super) fn find_decisions(root: &dyn Tree) -> Vec<Decision<'_>> {
             } else {
                 Decision::Choice(condition, body)
             }),
-            _ => {}
+            other => found.extend(required_condition(other).map(Decision::Guard)),
         }
     }
     found
@@ -195,4 +189,27 @@ pub(super) fn find_refusals<'t>(
         .chain(&counted)
         .filter(|it| it.refuses && it.wants_difference());
     refusals.map(|it| it.operator.span).collect()
+}
+
+/// Those of them that a `require`, `wait` or `check` relies on, also by way of a name or a count.
+pub(super) fn find_required_differences<'t>(
+    root: &'t dyn Tree,
+    definitions: &'t Definitions<'t>,
+) -> BTreeSet<Span> {
+    let conditions = find_all::<Statement>(root)
+        .into_iter()
+        .filter_map(required_condition);
+    let verdicts = Vec::from_iter(conditions.flat_map(|it| verdicts_in(it, true, true, definitions)));
+    find_refusals(&verdicts, definitions)
+}
+
+fn required_condition(statement: &Statement) -> Option<&Spanned<Expression>> {
+    match statement {
+        Statement::Check { condition, .. } => Some(condition),
+        Statement::Require { test, .. } | Statement::Wait { test, .. } => match &test.node {
+            Test::Condition(condition) => Some(condition),
+            _ => None,
+        },
+        _ => None,
+    }
 }

@@ -64,6 +64,8 @@ impl Context<'_> {
                 } else if self.program.spared_files.contains(&left.span) {
                     one = unless_same_file(one, &two);
                 }
+                let polarity =
+                    polarity.or_required(self.program.required_differences.contains(&operator.span));
                 self.compare_at(&one, operator.node, &two, polarity, written.span)
             }
             Expression::Quantified {

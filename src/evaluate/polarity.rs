@@ -18,6 +18,14 @@ impl Polarity {
         no_passes: false,
     };
 
+    /// With `is_required`, a guard further away passes if the two sides of this comparison differ.
+    pub fn or_required(self, is_required: bool) -> Polarity {
+        Polarity {
+            yes_passes: self.yes_passes || is_required,
+            no_passes: self.no_passes || is_required,
+        }
+    }
+
     pub fn negated(self) -> Polarity {
         Polarity {
             yes_passes: self.no_passes,

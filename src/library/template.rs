@@ -145,9 +145,11 @@ fn find_matches(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
             .split('{')
             .map(|it| it.rsplit('}').next().unwrap_or_default());
         let has_word = texts.any(|it| {
-            it.as_bytes()
-                .windows(3)
-                .any(|it| it.iter().all(|it| it.is_ascii_lowercase() || *it == b'='))
+            it == "="
+                || it
+                    .as_bytes()
+                    .windows(3)
+                    .any(|it| it.iter().all(|it| it.is_ascii_lowercase() || *it == b'='))
         });
         let has_second_record = |rest: &str| {
             let next = rest.trim_start_matches([' ', '\t', ',', ';', '|']);

@@ -92,5 +92,5 @@ pub(super) fn has_job_for_bash(statement: &Stmt, source: &str) -> bool {
         && source.contains("wait")
         && with_inner(statement).iter().skip(1).any(is_job);
     let kills_trap = is_job(&statement) && source.contains("kill ") && source.contains("trap ");
-    feeds_job || kills_trap
+    feeds_job || kills_trap || (is_job(&statement) && statement.span.slice(source).contains("<&0"))
 }

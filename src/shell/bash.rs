@@ -463,7 +463,5 @@ fn is_bash_redirect(redirect: &Redirect, source: &str) -> bool {
         || redirect.word_target().is_some_and(|word| unquoted_text(word, source).contains(['*', '?']))
         || (target.starts_with('$') && WRITTEN_PATTERN.is_match(source))
         || redirect.fd.is_some_and(|it| it > 9)
-        || ["/dev/tcp/", "/dev/udp/"]
-            .iter()
-            .any(|it| target.trim_start_matches(['"', '\'']).starts_with(it))
+        || ["/dev/tcp", "/dev/udp"].iter().any(|it| target.contains(it) || (target.contains('$') && source.contains(it)))
 }

@@ -2,7 +2,7 @@
 
 use shuck_ast::{Command, Stmt};
 
-use super::instrument::extent;
+use super::extent::extent;
 use super::outcome::{is_grep, wrapped_program};
 use super::read::parse_strictly;
 use super::tree::{all_statements, flatten, has_option, is_pipe, with_inner, written_arguments};

@@ -1,7 +1,5 @@
 //! What becomes of the exit statuses in a text.
 
-use std::collections::BTreeMap;
-
 use shuck_ast::Stmt;
 
 /// Why a status is lost.
@@ -41,7 +39,7 @@ pub(crate) enum LossKind {
     Trap,
     /// A message, a cleanup or a `!` comes between a failure and the `exit` or `$?` for it.
     Overwritten,
-    /// A variable that a part of a pipe sets, or that the next turn of a loop replaces.
+    /// A variable that a part of a pipe sets, or a saved status that nothing reads.
     Variable,
 }
 
@@ -89,14 +87,4 @@ pub(super) struct Site<'t> {
     pub is_query: bool,
     /// Whether a `!` turns its failure into the success of the text.
     pub is_denied: bool,
-}
-
-#[derive(Default)]
-pub(super) struct Statuses<'t> {
-    /// The first place of each kind.
-    pub losses: BTreeMap<LossKind, usize>,
-    /// The pipelines whose parts quorate checks, by their first sign.
-    pub pipelines: BTreeMap<usize, LossyPipeline>,
-    /// By where they start and end.
-    pub sites: BTreeMap<(usize, usize), Site<'t>>,
 }

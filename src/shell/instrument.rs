@@ -12,9 +12,11 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{Command, Stmt};
 
+use super::WARNING_MARK;
 use super::arithmetic::{ArithmeticChecks, check_loop_bounds, find_guards, number_test};
 use super::bash::{in_bash, needs_bash, options_of_sh};
 use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
+use super::extent::extent;
 use super::failed_expansion::group_lines;
 use super::fate::{Fate, LossKind, Site};
 use super::hoisting::hoistable;
@@ -23,17 +25,13 @@ use super::outcome::{
     is_bash_test, is_strict_test, looks_for_program, looks_for_trouble, may_fail, may_fail_in_pipe,
     may_misprint, opened_file, silences_errors, tells_trouble_from_no,
 };
-use super::pipefail::{
-    Wrapping, doubts_answer, find_cut_off_parts, is_one_command, pipe_checks, reads_last_argument,
-};
+use super::pipefail::{Wrapping, doubts_answer, find_cut_off_parts, pipe_checks, reads_last_argument};
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::removal::removed_expansions;
 use super::status::follow_statuses;
-use super::tree::{
-    WordRole, all_statements, assignments, here_documents, nested_backticks, program_name, range, words,
-};
-use super::{WARNING_MARK, is_mark};
+use super::sudo::{SUDO_TEST, sudo_test};
+use super::tree::{all_statements, here_documents, nested_backticks, program_name};
 use crate::value::{CommandLine, Echo, StatusChecks, quote};
 
 /// With the quotes for ssh and sudo, a longer text might pass Linux's limit where the command alone does not.
@@ -129,8 +127,11 @@ fn add_checks(
     checks: StatusChecks,
     tests_scripts: bool,
 ) -> Option<Cow<'_, str>> {
-    let is_plain =
-        plain_words(text).is_some_and(|words| !words.first().is_some_and(|it| may_be_own_script(it)));
+    let is_plain = plain_words(text).is_some_and(|words| {
+        !words
+            .first()
+            .is_some_and(|it| it == "sudo" || may_be_own_script(it))
+    });
     let (false, Ok(body)) = (is_plain, parse_strictly(text)) else {
         return Some(Cow::Borrowed(text));
     };
@@ -165,6 +166,7 @@ fn add_checks(
         rewriter.needs_signal = statuses.pipelines.values().any(|it| doubts_answer(it, checks));
     }
     let pipes = rewriter.wrappings.len();
+    let mut sudo_tests = Vec::new();
     if checks != StatusChecks::None {
         if needs_bash(text) {
             rewriter.wrappings.extend(group_lines(&body, text));
@@ -195,6 +197,9 @@ fn add_checks(
                 rewriter.wrappings.extend(found);
             }
             rewriter.check(*start, site, arithmetic.goes_on_at == Some(false))?;
+            if tests_scripts && !is_timed {
+                sudo_tests.extend(sudo_test(site, checks == StatusChecks::Question, text));
+            }
             if tests_scripts
                 && let Some(before) = script_test(*start, site, text)
                 && let Some(at) = extent(site.statement, text)
@@ -205,7 +210,7 @@ fn add_checks(
             }
         }
     }
-    if rewriter.wrappings.is_empty() {
+    if rewriter.wrappings.is_empty() && sudo_tests.is_empty() {
         return Some(Cow::Borrowed(text));
     }
     let mut prelude = String::new();
@@ -214,6 +219,10 @@ fn add_checks(
     }
     if rewriter.scripts > 0 {
         prelude += &interpreter_test();
+    }
+    if !sudo_tests.is_empty() {
+        prelude += SUDO_TEST;
+        rewriter.wrappings.extend(sudo_tests);
     }
     let checked = prelude + &rewriter.render(&rewriter.edges(), 0..text.len(), None);
     if checked.len() > LONGEST_CHECKED && rewriter.wrappings.len() > pipes {
@@ -266,7 +275,7 @@ impl Rewriter<'_> {
             prelude += &number_test();
         }
         if self.tests_files {
-            prelude += "_qo() { [ $_qs = 0 ] || { [ -$1 \"$_qf\" ] && [ ! -d \"$_qf\" ]; } || _qs=126; }; ";
+            prelude += "_qo() { case $_qf in /dev/tcp/* | /dev/udp/*) return 0 ;; esac; [ $_qs = 0 ] || { [ -$1 \"$_qf\" ] && [ ! -d \"$_qf\" ]; } || _qs=126; }; ";
         }
         prelude
             + &format!(
@@ -558,35 +567,4 @@ impl Rewriter<'_> {
         }
         rendered
     }
-}
-
-/// Where a statement stands, with its redirections and without a `!`.
-pub(super) fn extent(statement: &Stmt, text: &str) -> Option<Range<usize>> {
-    let redirects = statement.redirects.iter().map(|it| range(it.span));
-    if !matches!(statement.command, Command::Simple(_)) {
-        let end = redirects.map(|it| it.end).max()?;
-        let rough = statement.span.start.offset();
-        let rough = end - text.get(rough..end)?.trim_start_matches("! ").len();
-        let brackets = text[..rough]
-            .char_indices()
-            .rev()
-            .take_while(|(_, it)| it.is_whitespace() || "({".contains(*it));
-        let mut starts = std::iter::once(rough).chain(brackets.map(|(at, _)| at));
-        return starts
-            .find(|start| is_one_command(&text[*start..end]))
-            .map(|start| start..end);
-    }
-    let words = words(statement)
-        .into_iter()
-        .filter(|(role, _)| *role != WordRole::Assigned);
-    let parts = words.map(|(_, it)| range(it.span)).chain(redirects);
-    let parts = Vec::from_iter(
-        parts
-            .chain(assignments(statement).iter().map(|it| range(it.span)))
-            .filter(|it| !it.is_empty()),
-    );
-    let at = parts.iter().map(|it| it.start).min()?..parts.iter().map(|it| it.end).max()?;
-    // In backticks with escapes, the parser's places are not those of the text.
-    let written = text.get(at.clone())?;
-    (written.contains(is_mark) || is_one_command(written)).then_some(at)
 }

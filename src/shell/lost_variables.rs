@@ -3,12 +3,28 @@
 use shuck_ast::{Command, CompoundCommand, Stmt, StmtSeq};
 
 use super::tree::{
-    all_statements, arithmetic_text, assignments, expanded_names, flatten, is_pipe, with_inner,
+    all_statements, arithmetic_text, assignments, defined_functions, expanded_names, flatten, is_pipe,
+    program_name, runs_unseen_code, with_inner,
 };
 
 /// The offset of the assignment.
 pub(super) fn find_lost_variable(body: &StmtSeq, text: &str) -> Option<usize> {
     let statements = Vec::from_iter(all_statements(body).into_iter().map(|(it, _)| it));
+    let blocks = statements.iter().filter_map(|it| match &it.command {
+        Command::Compound(CompoundCommand::BraceGroup(body) | CompoundCommand::Subshell(body)) => Some(body),
+        Command::Compound(CompoundCommand::For(turns)) => Some(&turns.body),
+        Command::Compound(CompoundCommand::While(turns)) => Some(&turns.body),
+        Command::Compound(CompoundCommand::If(choice)) => Some(&choice.then_branch),
+        _ => None,
+    });
+    let has_unseen_code = statements.iter().any(|it| runs_unseen_code(it, text));
+    if let Some(at) = blocks
+        .chain([body])
+        .filter(|_| !has_unseen_code)
+        .find_map(|it| find_unread_status(it, body, text))
+    {
+        return Some(at);
+    }
     for statement in &statements {
         let lost = match &statement.command {
             Command::Binary(pipe) if is_pipe(pipe.op) && !text.contains("lastpipe") => set_in_pipe(statement),
@@ -32,6 +48,39 @@ pub(super) fn find_lost_variable(body: &StmtSeq, text: &str) -> Option<usize> {
             {
                 return Some(at);
             }
+        }
+    }
+    None
+}
+
+/// A saved status that nothing reads, or that the block replaces first.
+fn find_unread_status(block: &StmtSeq, whole: &StmtSeq, text: &str) -> Option<usize> {
+    let is_saving = |statement: &Stmt| {
+        statement
+            .span
+            .slice(text)
+            .trim_end_matches([';', ' ', '\n'])
+            .ends_with("=$?")
+    };
+    for (index, statement) in block.iter().enumerate().filter(|(_, it)| is_saving(it)) {
+        let [saved] = assignments(statement)[..] else {
+            continue;
+        };
+        let (name, at) = (saved.target.name.as_str(), saved.span.start.offset());
+        let functions = defined_functions(whole, text);
+        let calls_function = |it: &Stmt| {
+            program_name(it, text).is_some_and(|called| functions.iter().any(|it| it.0 == called))
+        };
+        let may_read = |it: &&Stmt| {
+            has_name(it.span.slice(text), name) || with_inner(it).into_iter().any(calls_function)
+        };
+        let is_replaced = block
+            .iter()
+            .skip(index + 1)
+            .find(may_read)
+            .is_some_and(|it| is_saving(it) && sets(it, name, text));
+        if is_replaced || !(has_name(&text[..at], name) || has_name(&text[saved.span.end.offset()..], name)) {
+            return Some(at);
         }
     }
     None

@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{
     BinaryOp, BuiltinCommand, Command, CompoundCommand, ConditionalExpr, Redirect, RedirectKind, Stmt,
+    StmtSeq,
 };
 
 use super::behind::{WrappedCommand, behind, own_name};
@@ -43,6 +44,9 @@ const TESTS: [&str; 15] = [
     "type",
     "which",
 ];
+
+/// How the names of the devices begin that store nothing.
+const STREAMS: &str = "console fd/ kmsg null pts/ random std tcp/ tty udp/ urandom zero";
 
 const NUMERIC_TESTS: [&str; 6] = ["-eq", "-ne", "-gt", "-ge", "-lt", "-le"];
 
@@ -426,8 +430,31 @@ pub(super) fn ends_badly(statement: &Stmt, source: &str) -> bool {
     code.is_some_and(|code| !matches!(code.span.slice(source), "0" | "$?" | "\"$?\""))
 }
 
-/// The file that a redirection opens, as it is written, and whether it is written to. A device does not count: bash
-/// tests a port by `</dev/tcp/…`.
+/// Where the statements begin that only tidy up before a final `exit 1`. A whole text that ends with `exit $rc` may well
+/// succeed, so there they begin where the last status is saved.
+pub(super) fn cleanup_start(body: &StmtSeq, is_whole: bool, source: &str) -> Option<usize> {
+    let (last, earlier) = body.as_slice().split_last()?;
+    if !ends_badly(last, source) {
+        return None;
+    }
+    if !is_whole || !last.span.slice(source).contains('$') {
+        return Some(0);
+    }
+    let saved = earlier.iter().rposition(|it| names_status(it.span.slice(source)));
+    Some(saved.unwrap_or(earlier.len()))
+}
+
+/// Whether a statement sends its output to a file. On a full disk, even its `echo` fails.
+pub(super) fn writes_file(statement: &Stmt, source: &str) -> bool {
+    let mut outputs = statement
+        .redirects
+        .iter()
+        .filter(|it| it.fd.is_none_or(|fd| fd == 1));
+    outputs.any(|it| matches!(opened_file(it, source), Some((_, true))))
+}
+
+/// The file that a redirection opens, as it is written, and whether it is written to. A device that stores nothing does
+/// not count: bash tests a port by `</dev/tcp/…`.
 pub(super) fn opened_file<'s>(redirect: &Redirect, source: &'s str) -> Option<(&'s str, bool)> {
     let writes = match redirect.kind {
         RedirectKind::Input => false,
@@ -439,7 +466,8 @@ pub(super) fn opened_file<'s>(redirect: &Redirect, source: &'s str) -> Option<(&
         _ => return None,
     };
     let file = redirect.word_target()?.span.slice(source);
-    let is_device = file.trim_start_matches(['"', '\'']).starts_with("/dev/");
+    let device = file.trim_start_matches(['"', '\'']).strip_prefix("/dev/");
+    let is_device = device.is_some_and(|name| STREAMS.split(' ').any(|it| name.starts_with(it)));
     (!is_device && !file.starts_with(['<', '>'])).then_some((file, writes))
 }
 

@@ -95,7 +95,8 @@ impl Search<'_> {
                 let last = children(body).pop().and_then(|it| program_name(it, self.whole));
                 *known == name && matches!(last.as_deref(), Some("echo" | "printf" | "logger"))
             })
-            || (occasion != Occasion::Usual && ["rm", "kill", "local", "set"].contains(&name.as_str()));
+            || (occasion != Occasion::Usual && ["rm", "kill", "set", "trap"].contains(&name.as_str()))
+            || before.is_some_and(|it| matches!(it.command, Command::Decl(_)));
         let is_gone = match before {
             None => occasion == Occasion::TestedFailure,
             Some(_) => follows_message,
@@ -105,11 +106,8 @@ impl Search<'_> {
             Command::Builtin(BuiltinCommand::Return(it)) => (&it.code, false),
             _ => {
                 let name = program_name(statement, self.text).unwrap_or_default();
-                let decides = ["", "[", "test", "local"].contains(&name.as_str());
-                return is_gone
-                    && decides
-                    && reads_status(statement, self.text)
-                    && !self.text.contains("PIPESTATUS");
+                let decides = ["", "[", "test"].contains(&name.as_str());
+                return is_gone && decides && reads_status(statement, self.text);
             }
         };
         let is_trap = matches!(occasion, Occasion::ErrorTrap | Occasion::ExitTrap);
@@ -122,7 +120,7 @@ impl Search<'_> {
         match code.filter(|it| !is_missing(it)).map(|it| it.trim_matches('"')) {
             _ if is_trap && !is_exit => false,
             Some("0") => is_trap && !before.is_some_and(|it| it.span.slice(self.text).contains("exit")),
-            Some("$?" | "${?}") => is_gone || follows_cleanup,
+            Some(code) if names_status(code) => is_gone || follows_cleanup,
             Some(_) => false,
             None if occasion == Occasion::ExitTrap => false,
             // A function prints its result and returns.

@@ -5,9 +5,8 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{Command, Stmt};
 
-use super::is_mark;
-use super::outcome::wrapped_program;
 use super::tree::{assignments, has_option, is_pipe, program_name, with_inner, written_arguments};
+use super::{is_mark, own_name};
 
 /// A variable that is all of the last name in a path. Expanding it once more changes nothing.
 static LAST_NAME: LazyLock<Regex> = LazyLock::new(|| {
@@ -32,11 +31,26 @@ static DROPS_EMPTY_LINE: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
+/// Any program or function before the `rm` may be a wrapper, and `$RM -rf` may be the program itself.
 pub(super) fn removes_folders(statement: &Stmt, source: &str) -> bool {
     let arguments = written_arguments(statement, source);
-    let is_recursive =
-        "rR".chars().any(|it| has_option(&arguments, it)) || arguments.contains(&"--recursive");
-    is_recursive && wrapped_program(statement, source).as_deref() == Some("rm")
+    let own = match program_name(statement, source).as_deref() {
+        Some("rm") => &arguments[..],
+        Some("echo" | "logger" | "printf" | ":") => return false,
+        None if statement
+            .span
+            .slice(source)
+            .trim_start_matches(['"', '$', '{'])
+            .starts_with("RM") =>
+        {
+            &arguments[..]
+        }
+        _ => match arguments.iter().position(|it| own_name(it) == "rm") {
+            Some(at) => &arguments[at..],
+            None => return false,
+        },
+    };
+    "rR".chars().any(|it| has_option(own, it)) || own.contains(&"--recursive")
 }
 
 /// The expansions that must not be empty, such as `$name` in `rm -r old/$name`.

@@ -2,7 +2,7 @@
 
 use shuck_ast::{BinaryOp, Command, CompoundCommand, Stmt};
 
-use super::instrument::extent;
+use super::extent::extent;
 use super::only_looks;
 use super::outcome::{ends_badly, wrapped_program};
 use super::read::parse_strictly;

@@ -9,17 +9,19 @@ use shuck_ast::{
     StmtTerminator,
 };
 
-use super::fate::{Fate, LossKind, LossyPipeline, Site, Statuses};
+use super::fate::{Fate, LossKind, LossyPipeline};
+use super::functions::exported_functions;
 use super::options::Options;
 use super::outcome::{
-    counts, ends_badly, find_unfollowed, is_bash_test, is_grep, is_selecting_loop, is_test, judges_json,
-    may_fail, may_fail_early, may_fail_in_pipe, may_find_nothing, only_answers, part_may_fail, reads_status,
-    runs_for_each_file, tests_for_program, waits_for_several,
+    cleanup_start, counts, ends_badly, find_unfollowed, is_bash_test, is_grep, is_selecting_loop, is_test,
+    judges_json, may_fail_early, may_fail_in_pipe, may_find_nothing, only_answers, part_may_fail,
+    reads_status, runs_for_each_file, tests_for_program, waits_for_several, writes_file,
 };
+use super::sites::Statuses;
 use super::surroundings::Surroundings;
 use super::tree::{
     WordRole, all_statements, children, expanded_names, flatten, has_option, is_block, is_pipe,
-    last_in_brackets, program_name, substitutions, written_arguments,
+    last_in_brackets, program_name, runs_computed_code, substitutions, written_arguments,
 };
 
 /// Prose that could pass for a block or an open quote. Up to 0.4 it hid a `;` from `check`, and such a text still runs.
@@ -45,6 +47,8 @@ pub(super) fn follow_statuses<'t>(body: &'t StmtSeq, source: &'t str) -> Statuse
         inherits_set_e: false,
         functions: HashMap::new(),
         call: None,
+        passed: None,
+        whole: body,
         calls: HashSet::new(),
         found: Statuses::default(),
     };
@@ -77,10 +81,16 @@ pub(super) fn follow_statuses<'t>(body: &'t StmtSeq, source: &'t str) -> Statuse
     for (_, body) in others {
         scan.statement(body, top.with(Fate::Ignored));
     }
+    // A second shell lacks the functions that checks call.
+    for function in exported_functions(body, source) {
+        let at = function.span.start.offset()..function.span.end.offset();
+        scan.found.sites.retain(|(start, _), _| !at.contains(start));
+    }
     scan.found
 }
 
 struct Scan<'t> {
+    whole: &'t StmtSeq,
     source: &'t str,
     options: Options,
     refuses_semicolons: bool,
@@ -92,8 +102,10 @@ struct Scan<'t> {
     functions: HashMap<String, &'t Stmt>,
     /// The fate of the function that is being followed.
     call: Option<Fate>,
+    /// The function that it has got as an argument, as in `retry backup`.
+    passed: Option<&'t str>,
     /// The calls that have been followed.
-    calls: HashSet<(String, Surroundings, Options)>,
+    calls: HashSet<(String, Option<&'t str>, Surroundings, Options)>,
     /// The statement that a final `!` asks about.
     denied: Option<&'t Stmt>,
     found: Statuses<'t>,
@@ -104,7 +116,7 @@ const MOST_CALLS: usize = 500;
 
 impl<'t> Scan<'t> {
     fn sequence(&mut self, body: &'t StmtSeq, around: Surroundings) {
-        let fails_anyway = body.last().is_some_and(|last| ends_badly(last, self.source));
+        let cleanup = cleanup_start(body, std::ptr::eq(body, self.whole), self.source);
         for (index, statement) in body.iter().enumerate() {
             let next = body.as_slice().get(index + 1);
             let end = statement
@@ -119,11 +131,13 @@ impl<'t> Scan<'t> {
                     is_cut_short: self.inherits_set_e,
                     ..around.with(Fate::Handled)
                 },
-                (Some(_), _) if fails_anyway && !self.stops(around) => around.with(Fate::Dropped),
+                (Some(_), _) if cleanup.is_some_and(|it| index >= it) && !self.stops(around) => {
+                    around.with(Fate::Dropped)
+                }
                 (Some(_), Some(StmtTerminator::Semicolon)) => {
                     let is_bare =
                         self.refuses_semicolons && self.options.errexit.is_none() && !around.is_quoted;
-                    let kind = if is_bare {
+                    let kind = if is_bare && cleanup.is_none() {
                         LossKind::BareSemicolon
                     } else {
                         LossKind::Semicolon
@@ -201,13 +215,16 @@ impl<'t> Scan<'t> {
         let is_simple = matches!(statement.command, Command::Simple(_) | Command::Decl(_));
         let is_leaf = is_simple || children(statement).is_empty();
         if is_simple || !statement.redirects.is_empty() || is_bash_test(statement) {
-            self.note_site(statement, around, function.is_some()).is_denied = is_denied;
+            self.found
+                .note_site(statement, around, function.is_some())
+                .is_denied = is_denied;
         }
-        if let Fate::Lost(kind, at) = around.fate
-            && function.is_none()
-            && is_leaf
-        {
-            self.note_loss(statement, kind, at);
+        if let Fate::Lost(kind, at) = around.fate {
+            if function.is_none() && is_leaf {
+                self.note_loss(statement, kind, at);
+            } else if writes_file(statement, self.source) {
+                self.note_loss(statement, kind.max(LossKind::Semicolon), at);
+            }
         }
         if around.is_cut_short && self.options.errexit.is_none() && function.is_none() && is_leaf {
             self.note_loss(statement, LossKind::CutShort, statement.span.start.offset());
@@ -227,13 +244,15 @@ impl<'t> Scan<'t> {
         }
         self.substitutions(statement, around, name.as_deref() == Some(""));
         around.is_captured |= !statement.redirects.is_empty();
-        if let (Some(name), Some(body)) = (name, function) {
-            if self.calls.len() < MOST_CALLS && self.calls.insert((name, around, self.options)) {
-                let outer = self.call.replace(around.fate);
-                self.statement(body, around);
-                self.call = outer;
-            }
-            return;
+        if let (Some(name), Some(_)) = (name, function) {
+            let mut arguments = written_arguments(statement, self.source).into_iter();
+            let passed = arguments
+                .find(|it| self.functions.contains_key(*it))
+                .or(self.passed);
+            return self.follow_call(name, passed, around);
+        }
+        if let Some(name) = self.passed.filter(|_| runs_computed_code(statement, self.source)) {
+            self.follow_call(name.to_owned(), None, around);
         }
         match &statement.command {
             Command::Simple(_) => self.options.follow(statement, self.source),
@@ -267,41 +286,18 @@ impl<'t> Scan<'t> {
         }
     }
 
-    fn note_loss(&mut self, statement: &Stmt, kind: LossKind, at: usize) {
-        let is_harmless = !may_fail_in_pipe(statement, self.source);
-        let kind = match kind {
-            // Only a write can fail, and that has never been refused.
-            LossKind::BareSemicolon if is_harmless => LossKind::Semicolon,
-            kind => kind,
-        };
-        if kind == LossKind::BareSemicolon || may_fail(statement, self.source) {
-            let first = self.found.losses.entry(kind).or_insert(at);
-            *first = at.min(*first);
+    fn follow_call(&mut self, name: String, passed: Option<&'t str>, around: Surroundings) {
+        let body = self.functions[&name];
+        if self.calls.len() < MOST_CALLS && self.calls.insert((name, passed, around, self.options)) {
+            let outer = (self.call, self.passed);
+            (self.call, self.passed) = (Some(around.fate), passed);
+            self.statement(body, around);
+            (self.call, self.passed) = outer;
         }
     }
 
-    /// A function's body has one site for all of its calls. If one call handles a status, none may stop at it.
-    fn note_site(&mut self, statement: &'t Stmt, around: Surroundings, is_call: bool) -> &mut Site<'t> {
-        let key = (statement.span.start.offset(), statement.span.end.offset());
-        let site = self.found.sites.entry(key).or_insert(Site {
-            statement,
-            fate: around.fate,
-            in_subshell: false,
-            is_captured: false,
-            is_call,
-            is_condition: around.is_condition,
-            is_query: around.is_substituted || around.chooses,
-            is_denied: false,
-        });
-        site.in_subshell |= around.in_subshell;
-        site.is_captured |= around.is_captured;
-        site.fate = match (site.fate, around.fate) {
-            (one, other) if one == other => one,
-            (Fate::Handled | Fate::Ignored, _) | (_, Fate::Handled | Fate::Ignored) => Fate::Handled,
-            (lost @ Fate::Lost(..), Fate::Lost(..)) => lost,
-            _ => Fate::Tested,
-        };
-        site
+    fn note_loss(&mut self, statement: &Stmt, kind: LossKind, at: usize) {
+        self.found.note_loss(statement, kind, at, self.source);
     }
 
     /// An assignment has the status of its last substitution. Any other statement has its own.

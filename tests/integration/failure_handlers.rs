@@ -159,7 +159,10 @@ fn output_that_is_still_open_passes_no_guard() {
 #[test]
 fn bad_data_stops_a_command_that_good_data_passes() {
     let words = [" null", " ", "not-found", "1,234", "-0500"];
-    let cases: [(&str, &str, &[&str]); 20] = [
+    let cases: [(&str, &str, &[&str]); 23] = [
+        ("WRAP=env\n$WRAP rm -rf old/$v", "x", &[""]),
+        ("RM=rm\n$RM -rf old/$v", "x", &[""]),
+        ("step() { \"$@\"; }\nstep rm -rf old/$v", "x", &[""]),
         ("a=($v)\n((a[0] < 10)) || exit 1", "7", &["null"]),
         ("a=($v)\n((${#a[0]} + 10#${a[0]} < 20)) || exit 1", "08", &[]),
         (
@@ -300,5 +303,56 @@ fn failed_expansion_ends_a_command_that_changes_its_syntax() {
                 }
             }
         }
+    }
+}
+
+#[test]
+fn check_warns_of_statuses_lost_in_blocks_and_helpers() {
+    let host = Host::new("bash", Way::Run);
+    for pair in [
+        ["{\necho a\n} >conf\nreload", "set -e\n{\necho a\n} >conf\nreload"],
+        [
+            "for h in a b; do echo $h; done >conf\nreload",
+            "for h in a b; do echo $h; done >/dev/null\nreload",
+        ],
+        [
+            "show() { echo a; }\nshow >conf\nreload",
+            "show() { echo a; }\nshow\nreload",
+        ],
+        ["echo a >/dev/shm/conf\nreload", "echo a >/dev/stderr\nreload"],
+        [
+            "set -e\nstep() { \"$@\" || exit 1; }\nsave() {\ndump\necho ok\n}\nstep save",
+            "set -e\nstep() { \"$@\"; }\nsave() {\ndump\necho ok\n}\nstep save",
+        ],
+        [
+            "set -e\napp() { sudo bash -c \"$1\"; }\napp \"dump | gzip >f\"",
+            "set -e\napp() { sudo bash -c \"$1\"; }\napp \"dump >f\"",
+        ],
+        [
+            "set -eo pipefail\nsave() { dump | gzip >f; }\nexport -f save\nbash -c save",
+            "set -e\nsave() { set -o pipefail; dump | gzip >f; }\nexport -f save\nbash -c save",
+        ],
+        [
+            "set -e\nend() {\nlocal rc\nrc=$?\nexit $rc\n}\ntrap end EXIT\ndump",
+            "set -e\nend() {\nlocal rc=$?\nexit $rc\n}\ntrap end EXIT\ndump",
+        ],
+        [
+            "dump\nrc=$?\nsend\nrc=$?\nexit $rc",
+            "dump\nrc=$?\nsend\nrc=$((rc + $?))\nexit $rc",
+        ],
+        ["dump\nsend\nrc=$?\nexit $rc", "dump\nrc=$?\nrm lock\nexit $rc"],
+        ["dump\nrc=$?\nsend", "dump\nrc=$?\nsend $rc"],
+        [
+            "dump | gzip >f\necho done\nexit ${PIPESTATUS[0]}",
+            "dump | gzip >f\nexit ${PIPESTATUS[0]}",
+        ],
+    ] {
+        let warned = pair.map(|code| {
+            host.write("it.runbook", &format!("on a < run {} >", quoted(code)));
+            let checked = host.finish(program(), &["check", "it.runbook"]);
+            assert!(checked.status.success(), "{}", told(&checked));
+            told(&checked).contains("check::lost_status")
+        });
+        assert_eq!(warned, [true, false], "{pair:?}");
     }
 }

@@ -1285,6 +1285,38 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"on a < require (all of (probe "echo a=1, b=900" | match "{h}={n: int}" strict=yes) have n at most 5); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < run "set -e\ncat <&0 >saved &\nwait \$!" input="x" >"#,
+        Some(r#"x"#),
+    ),
+    (
+        r#"on a < let z = (probe "echo 7") is 0; require (not $z); run "save x" >"#,
+        Some(r#"[x]"#),
+    ),
+    (
+        r#"fact idle: bool < (probe "echo 7") is 0 >; on a < require (not idle); run "save x" >"#,
+        Some(r#"[x]"#),
+    ),
+    (
+        r#"on a < require ((probe "echo 7" | lines | where it is 0 | count) is 0); run "save x" >"#,
+        Some(r#"[x]"#),
+    ),
+    (
+        r#"on a < let z = (probe "echo ERR") is 0; require (not $z); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"fact idle: bool < (probe "echo ERR") is 0 >; on a < require (not idle); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"on a < require ((probe "echo ERR" | lines | where it is 0 | count) is 0); run "save x" >"#,
+        None,
+    ),
+    (
         r#"on a < require ((probe "echo t") not in [yes]); run "save x" >"#,
         None,
     ),
@@ -5304,6 +5336,34 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"on a < run "set -e\nsudo su - app\nmigrate" >"#,
+        r#"on a < run "set -e\nsudo su - app -c true\nmigrate" >"#,
+    ),
+    (
+        r#"on a < run "sudo -iu app && migrate" >"#,
+        r#"on a < run "sudo -iu app migrate && reload" >"#,
+    ),
+    (
+        r#"on web < for d in [x y] < run "dump $d" output-file="${d}.sql" > >"#,
+        r#"on web < for d in [x y] < let f = "$node/$d"; run "dump $d" output-file="${f}.sql" > >"#,
+    ),
+    (
+        r#"on web < let d = probe "date +%F"; run "dump" output-file="b/$d" >"#,
+        r#"on web < let d = probe "hostname"; run "dump" output-file="b/$d" >"#,
+    ),
+    (
+        r#"verb keep(d: string) < run "dump" output-file="${d}.sql" >; on web < keep shop >"#,
+        r#"verb keep(d: string) < run "dump" output-file="${d}.sql" >; on web < keep "$node" >"#,
+    ),
+    (
+        r#"on web < run "tar -cf - etc" output-file="b/" >"#,
+        r#"on web < run "tar -cf - etc" output-file="b/$node/" >"#,
+    ),
+    (
+        r#"on web in parallel < locally < run "render >c" >; retry 2 times < copy "c" to "/c" > >"#,
+        r#"on web serially < locally < run "render >c" >; retry 2 times < copy "c" to "/c" > >"#,
+    ),
+    (
         r#"on a < copy "cluster.toml" to '/tmp/$node' >"#,
         r#"on a < copy "cluster.toml" to "/tmp/$node" >"#,
     ),
@@ -5557,7 +5617,7 @@ b\" >o" >"#,
     ),
     (
         r#"param dir: path = "d"; on web < run "dump" output-file="$dir/all.sql" >"#,
-        r#"param dir: path = "d"; on web < let id = probe "id -u"; run "dump" output-file="$dir/${id}.sql" >"#,
+        r#"param dir: path = "d"; on web < let id = probe "hostname"; run "dump" output-file="$dir/${id}.sql" >"#,
     ),
     (
         r#"fact busy: bool < on any web < succeeds "test -e lock" > >; require (not busy)"#,

@@ -266,8 +266,8 @@ impl ShellWarning {
                 "write `exit 1` or `exit 0`, or save the status first: `COMMAND || { rc=\\$?; …; exit \\$rc; }`",
             ),
             LossKind::Variable => (
-                "this variable loses its value at the end of its pipe, or in the next turn of its loop",
-                "read it inside the loop, or feed the loop with `done <FILE` instead of a pipe",
+                "nothing reads this value before it is replaced, or lost at the end of its pipe",
+                "test it at once, or write `|| rc=1`; feed a loop with `done <FILE` instead of a pipe",
             ),
             LossKind::Trap => (
                 "the shell ignores a failure in this trap",

@@ -33,7 +33,6 @@ pub(in crate::check) enum Misreading {
     QuotedPattern,
     FoldedSet,
     EchoEscape,
-    EarlierSort,
     TimedIntoFile,
     EmptyEdge,
     SeveralProcesses,
@@ -161,6 +160,7 @@ pub(in crate::check) enum Misreading {
     EmptyException,
     FieldOfText,
     KilledCheck,
+    BareLogin,
     VariableOfOtherStep,
     InputInBackground,
 }

@@ -586,9 +586,9 @@ impl Misreading {
                 "an earlier line has made this text from an empty value, so it names or matches something else",
                 "look at that value, and define the text again",
             ),
-            Self::EarlierSort => (
-                "an earlier line has sorted this, and the order of texts may put `r-9` after `r-10`",
-                "sort and choose in one line, which stops where the order is in doubt",
+            Self::BareLogin => (
+                "the lines after `sudo -i`, `su` or `ssh` do not run in that shell; it ends at once",
+                "write `on HOSTS, as root`, or put `sudo -u USER` before each command",
             ),
             Self::EchoEscape => (
                 "`echo` reads this backslash where `sh` is dash, and prints it where `sh` is bash",

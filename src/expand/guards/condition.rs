@@ -66,6 +66,8 @@ impl Expander<'_> {
             } => {
                 let doubts_anchors = operator.node == crate::syntax::CompareOperator::Matches
                     && !self.plan.program.origin(written.span).is_standard();
+                let polarity =
+                    polarity.or_required(self.plan.program.required_differences.contains(&operator.span));
                 let surely = if doubts_anchors || polarity.passes_by_difference(operator.node) {
                     "surely_"
                 } else {

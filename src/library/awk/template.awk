@@ -111,7 +111,7 @@ function letters_before(at, most) {
 
 # One row for each line that is not blank; it is unknown unless the line begins with the template, and has no second record.
 function rows_of_lines(text,    lines, count, at, rows, end, row, has_word) {
-    for (at = 1; at <= piece_count; at++) if (piece_kind[at] == "=" && piece_text[at] ~ /[a-z=][a-z=][a-z=]/) has_word = 1
+    for (at = 1; at <= piece_count; at++) if (piece_kind[at] == "=" && piece_text[at] ~ /^=$|[a-z=][a-z=][a-z=]/) has_word = 1
     count = text_lines(text, lines)
     for (at = 1; at <= count; at++) {
         match_text = trim(lines[at])

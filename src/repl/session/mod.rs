@@ -4,6 +4,7 @@
 //! behind it ([`Background`]) and what it leaves ([`SessionState`]).
 
 mod declared;
+mod hindsight;
 mod io;
 mod line;
 mod reading;
@@ -18,6 +19,7 @@ use futures_util::future::{Either, select};
 use tokio::sync::mpsc::UnboundedReceiver;
 
 pub use declared::Declared;
+pub(super) use hindsight::warn_of_earlier_values;
 pub use io::{JournaledLine, Shells};
 pub(super) use line::HIDDEN_STATUS;
 pub use line::{Background, CheckedLine};
