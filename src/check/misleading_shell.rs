@@ -95,9 +95,10 @@ static FINAL_CD: LazyLock<Regex> =
 /// A line such as `sudo -i` or `su - app`, after which a person would type into the new shell.
 static BARE_LOGIN: LazyLock<Regex> = LazyLock::new(|| {
     let (user, sudo) = (r"[$\w\p{Co}][-\w]*", r"sudo( -[EHins]+| -[EHins]*u \S+)*");
-    let login =
-        format!(r"({sudo} )?su( -l?)?( {user})?( -)?|{sudo}( bash| sh)?|ssh {user}[-@.\w]*|newgrp {user}");
-    Regex::new(&format!(r"(^|\n|;|&&) *({login}) *(\n|;|&&)\s*\S")).expect("it is tested")
+    let login = format!(
+        r"({sudo} )?su( -l?)?( {user})?( -)?|{sudo}( bash| sh| -[EHn]*[is](u \S+)?( -u \S+)?)|ssh {user}[-@.\w]*|newgrp {user}"
+    );
+    Regex::new(&format!(r"(^|[^\\]\n|;|&&) *({login}) *(\n|;|&&)\s*\S")).expect("it is tested")
 });
 
 /// `{1..VALUE}`

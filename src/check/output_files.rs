@@ -48,7 +48,7 @@ impl<'n> Varying<'n> {
     }
 
     fn reaches(&self, value: &dyn Tree) -> bool {
-        let is_unique = |part: &&TemplatePart| matches!(part, TemplatePart::Text(text) if ["hostname", "machine-id", "mktemp", "uname -n"].iter().any(|it| text.contains(it)));
+        let is_unique = |part: &&TemplatePart| matches!(part, TemplatePart::Text(text) if ["hostname", "HOSTNAME", "-id", "mktemp", "uname -n"].iter().any(|it| text.contains(it)));
         let mut commands = find_all::<CommandCall>(value).into_iter();
         find_all::<Variable>(value)
             .iter()

@@ -6,8 +6,11 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{Command, Stmt, StmtSeq};
 
+use super::pipefail::Wrapping;
 use super::read::parse_strictly;
-use super::tree::{all_statements, defined_functions, program_name, range, with_inner, written_arguments};
+use super::tree::{
+    all_statements, defined_functions, program_name, range, with_inner, words, written_arguments,
+};
 
 /// A second shell whose program is an argument of the function around it.
 static RELAY: LazyLock<Regex> = LazyLock::new(|| {
@@ -15,22 +18,52 @@ static RELAY: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
-/// The bodies of the functions that `export -f` or `declare -f` passes on.
-pub(super) fn exported_functions<'t>(body: &'t StmtSeq, text: &'t str) -> Vec<&'t Stmt> {
+/// The body of each function that `export -f` or `declare -f` passes on, with the place of that `-f`.
+fn exported_functions<'t>(body: &'t StmtSeq, text: &'t str) -> Vec<(&'t Stmt, Range<usize>)> {
+    let mut found = Vec::new();
     if !text.contains(" -f") {
-        return Vec::new();
+        return found;
     }
-    let mut names = Vec::new();
+    let functions = defined_functions(body, text);
     for (statement, _) in all_statements(body) {
-        let words = || statement.span.slice(text).split([' ', ';', ')', '\n']);
-        if matches!(statement.command, Command::Decl(_)) && words().any(|it| ["-f", "-fx"].contains(&it)) {
-            names.extend(words());
+        let written = statement.span.slice(text);
+        if !matches!(statement.command, Command::Decl(_)) || written.contains("/dev/null") {
+            continue;
+        }
+        let mut flags = words(statement).into_iter().map(|(_, it)| it.span);
+        if let Some(flag) = flags.find(|it| ["-f", "-fx"].contains(&it.slice(text))) {
+            let is_named = |name: &str| written.split([' ', ';', ')', '\n']).any(|it| it == name);
+            found.extend(
+                functions
+                    .iter()
+                    .filter(|it| is_named(it.0))
+                    .map(|it| (it.1, range(flag))),
+            );
         }
     }
-    let exported = defined_functions(body, text)
-        .into_iter()
-        .filter(|(name, _)| names.contains(name));
-    exported.map(|(_, body)| body).collect()
+    found
+}
+
+/// Passes the functions of the `prelude` on together with each function that has one of these checks.
+pub(super) fn export_prelude(
+    body: &StmtSeq,
+    text: &str,
+    prelude: &str,
+    checks: &[Wrapping],
+) -> Vec<Wrapping> {
+    let names = prelude.split(' ').filter_map(|it| it.strip_suffix("()"));
+    let names = String::from_iter(names.flat_map(|it| [" ", it]));
+    let mut exported = exported_functions(body, text);
+    exported.retain(|(function, _)| {
+        checks
+            .iter()
+            .any(|it| range(function.span).contains(&it.at.start))
+    });
+    Vec::from_iter(exported.into_iter().map(|(_, at)| Wrapping {
+        at,
+        before: String::new(),
+        after: names.clone(),
+    }))
 }
 
 /// Exported functions, and the arguments of a function such as `as_app() { su app -c "$1"; }`, each with its place.
@@ -41,19 +74,24 @@ pub(crate) fn find_relayed_programs(text: &str) -> Vec<(String, Range<usize>)> {
     };
     let mut found = Vec::new();
     // The second shell may get its options on its command line, or from the environment.
-    if !["SHELLOPTS", "bash -e", "'set -e", "\"set -e"]
+    if !["SHELLOPTS", "bash -e", "bash -o", "'set -e", "\"set -e"]
         .iter()
         .any(|it| text.contains(it))
     {
         let exported = exported_functions(&body, text).into_iter();
-        found.extend(exported.map(|it| (it.span.slice(text).to_owned(), range(it.span))));
+        found.extend(exported.map(|(it, _)| (it.span.slice(text).to_owned(), range(it.span))));
     }
     let mut relays = defined_functions(&body, text);
     relays.retain(|(_, body)| {
         let mut commands = with_inner(body)
             .into_iter()
             .filter(|it| matches!(it.command, Command::Simple(_)));
-        commands.any(|it| RELAY.is_match(it.span.slice(text)) && !it.span.slice(text).contains("pipefail"))
+        commands.any(|it| {
+            let call = it.span.slice(text);
+            // `eval` has the options of the command.
+            let options = if call.starts_with("eval") { text } else { call };
+            RELAY.is_match(call) && !options.contains("pipefail")
+        })
     });
     for (statement, _) in all_statements(&body) {
         let name = program_name(statement, text).unwrap_or_default();

@@ -19,6 +19,7 @@ use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
 use super::extent::extent;
 use super::failed_expansion::group_lines;
 use super::fate::{Fate, LossKind, Site};
+use super::functions::export_prelude;
 use super::hoisting::hoistable;
 use super::interpreter::{interpreter_test, may_be_own_script, script_test};
 use super::outcome::{
@@ -224,6 +225,8 @@ fn add_checks(
         prelude += SUDO_TEST;
         rewriter.wrappings.extend(sudo_tests);
     }
+    let exports = export_prelude(&body, text, &prelude, &rewriter.wrappings);
+    rewriter.wrappings.extend(exports);
     let checked = prelude + &rewriter.render(&rewriter.edges(), 0..text.len(), None);
     if checked.len() > LONGEST_CHECKED && rewriter.wrappings.len() > pipes {
         return None;

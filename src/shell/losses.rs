@@ -13,7 +13,7 @@ use super::outcome::{is_test, may_fail, silences_errors, tells_trouble_from_no, 
 use super::overwritten::find_overwritten_status;
 use super::plain::plain_words;
 use super::read::parse_strictly;
-use super::status::follow_statuses;
+use super::status::{follow_statuses, scan_text};
 use super::tree::{nested_backticks, program_name, written_arguments};
 use crate::value::StatusChecks;
 
@@ -38,7 +38,7 @@ pub(crate) fn find_losses(text: &str) -> Losses {
     let Ok(body) = parse_strictly(text) else {
         return Losses::default();
     };
-    let mut statuses = follow_statuses(&body, text);
+    let mut statuses = scan_text(&body, text, true);
     let mut ending = statuses
         .sites
         .iter()

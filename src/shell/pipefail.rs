@@ -247,7 +247,7 @@ fn reads_all_input(part: &str) -> bool {
 }
 
 /// Whether a part is a block or calls a function of the text, so that bash runs the `ERR` trap inside it.
-fn runs_shell_code(part: &str, text: &str) -> bool {
+pub(super) fn runs_shell_code(part: &str, text: &str) -> bool {
     let name = part.split_whitespace().next().unwrap_or_default();
     let definitions = [
         format!("{name}()"),

@@ -5,6 +5,8 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{Command, Stmt};
 
+use super::outcome::wrapped_program;
+use super::pipefail::runs_shell_code;
 use super::tree::{assignments, has_option, is_pipe, program_name, with_inner, written_arguments};
 use super::{is_mark, own_name};
 
@@ -31,26 +33,31 @@ static DROPS_EMPTY_LINE: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
-/// Any program or function before the `rm` may be a wrapper, and `$RM -rf` may be the program itself.
+/// A statement that runs the arguments of its function.
+static RUNS_ARGUMENTS: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"([{;&|!\n]|\b(do|else|eval|if|then|until|sudo( -\w+( \S+)?)*) )\s*"?\$[@*]"#)
+        .expect("it is tested")
+});
+
+/// Also behind a variable or a function, as in `$SUDO rm -r`, `$RM -r` and `retry rm -r`.
 pub(super) fn removes_folders(statement: &Stmt, source: &str) -> bool {
     let arguments = written_arguments(statement, source);
-    let own = match program_name(statement, source).as_deref() {
-        Some("rm") => &arguments[..],
-        Some("echo" | "logger" | "printf" | ":") => return false,
-        None if statement
-            .span
-            .slice(source)
-            .trim_start_matches(['"', '$', '{'])
-            .starts_with("RM") =>
-        {
-            &arguments[..]
+    if !"rR".chars().any(|it| has_option(&arguments, it)) && !arguments.contains(&"--recursive") {
+        return false;
+    }
+    let passes_rm = arguments.iter().any(|it| own_name(it) == "rm");
+    match wrapped_program(statement, source) {
+        Some(name) if name == "rm" => true,
+        Some(name) => passes_rm && runs_shell_code(&name, source) && RUNS_ARGUMENTS.is_match(source),
+        None => {
+            passes_rm
+                || statement
+                    .span
+                    .slice(source)
+                    .trim_start_matches(['"', '$', '{'])
+                    .starts_with("RM")
         }
-        _ => match arguments.iter().position(|it| own_name(it) == "rm") {
-            Some(at) => &arguments[at..],
-            None => return false,
-        },
-    };
-    "rR".chars().any(|it| has_option(own, it)) || own.contains(&"--recursive")
+    }
 }
 
 /// The expansions that must not be empty, such as `$name` in `rm -r old/$name`.

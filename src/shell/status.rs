@@ -10,7 +10,6 @@ use shuck_ast::{
 };
 
 use super::fate::{Fate, LossKind, LossyPipeline};
-use super::functions::exported_functions;
 use super::options::Options;
 use super::outcome::{
     cleanup_start, counts, ends_badly, find_unfollowed, is_bash_test, is_grep, is_selecting_loop, is_test,
@@ -31,6 +30,11 @@ static MISLEADING_PROSE: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 pub(super) fn follow_statuses<'t>(body: &'t StmtSeq, source: &'t str) -> Statuses<'t> {
+    scan_text(body, source, false)
+}
+
+/// With `guesses_calls`, `retry backup` counts as a call of `backup`. That is good enough for a warning, not for a check.
+pub(super) fn scan_text<'t>(body: &'t StmtSeq, source: &'t str, guesses_calls: bool) -> Statuses<'t> {
     let statements = Vec::from_iter(all_statements(body).into_iter().map(|(it, _)| it));
     let is = |it: &Stmt, name: &str| program_name(it, source).as_deref() == Some(name);
     let before_pipes = source.split('|').next().unwrap_or_default();
@@ -48,6 +52,7 @@ pub(super) fn follow_statuses<'t>(body: &'t StmtSeq, source: &'t str) -> Statuse
         functions: HashMap::new(),
         call: None,
         passed: None,
+        guesses_calls,
         whole: body,
         calls: HashSet::new(),
         found: Statuses::default(),
@@ -81,11 +86,6 @@ pub(super) fn follow_statuses<'t>(body: &'t StmtSeq, source: &'t str) -> Statuse
     for (_, body) in others {
         scan.statement(body, top.with(Fate::Ignored));
     }
-    // A second shell lacks the functions that checks call.
-    for function in exported_functions(body, source) {
-        let at = function.span.start.offset()..function.span.end.offset();
-        scan.found.sites.retain(|(start, _), _| !at.contains(start));
-    }
     scan.found
 }
 
@@ -104,6 +104,7 @@ struct Scan<'t> {
     call: Option<Fate>,
     /// The function that it has got as an argument, as in `retry backup`.
     passed: Option<&'t str>,
+    guesses_calls: bool,
     /// The calls that have been followed.
     calls: HashSet<(String, Option<&'t str>, Surroundings, Options)>,
     /// The statement that a final `!` asks about.
@@ -247,7 +248,7 @@ impl<'t> Scan<'t> {
         if let (Some(name), Some(_)) = (name, function) {
             let mut arguments = written_arguments(statement, self.source).into_iter();
             let passed = arguments
-                .find(|it| self.functions.contains_key(*it))
+                .find(|it| self.guesses_calls && self.functions.contains_key(*it))
                 .or(self.passed);
             return self.follow_call(name, passed, around);
         }

@@ -3,18 +3,21 @@
 use shuck_ast::Command;
 
 use super::fate::{Fate, LossKind, Site};
+use super::own_name;
 use super::pipefail::Wrapping;
 use super::tree::{range, written_arguments};
 
 /// `_qd SKIP USER sudo …` runs sudo, and turns a 1 into 126 unless sudo would run the command after the first SKIP words.
+/// SKIP is 0 if those are not the words that sudoers sees.
 ///
 /// `sudo -l COMMAND` also says yes if that needs a password, which only the list of all rules shows. Running `true` comes
 /// last, because sudo reports an attempt that sudoers forbids.
 pub(super) const SUDO_TEST: &str = "_qd() { _qc=$1 _qz=$2; shift 2; \"$@\" && return; _qs=$?; [ $_qs = 1 ] || return $_qs; \
     _qw=$(sudo -n -l 2>/dev/null </dev/null) || :; shift $_qc; \
-    case $_qw in *'('*')'*) [ $_qc = 0 ] || sudo -n -l ${_qz:+-u \"$_qz\"} \"$@\" >/dev/null 2>&1 </dev/null || return 126; \
-    command printf '%s\\n' \"$_qw\" | command grep -E \"!authenticate|NOPASSWD:.*(ALL|/${1##*/}|/[^ ]*[*?]|/,|/$)\" >/dev/null 2>&1 && return 1 ;; \
-    esac; sudo -n ${_qz:+-u \"$_qz\"} true >/dev/null 2>&1 </dev/null || return 126; return 1; }; ";
+    case $_qw in *'('*')'*) [ $_qc != 0 ] || return 1; sudo -n -l ${_qz:+-u \"$_qz\"} \"$@\" >/dev/null 2>&1 </dev/null || return 126; \
+    case $(command printf '%s\\n' \"$_qw\" | command sed -n -e 's/.*!authenticate.*/ALL/p' -e 's/.*NOPASSWD:\\(.*\\)/\\1,/p') in \
+    *ALL* | *\"/${1##*/}\"* | *[!\\ ]'*'* | */,*) return 1 ;; esac ;; esac; \
+    sudo -n ${_qz:+-u \"$_qz\"} true >/dev/null 2>&1 </dev/null || [ $? != 1 ] || return 126; return 1; }; ";
 
 /// The call of `_qd` before a `sudo` whose status is an answer. With `is_question`, that of the whole text is one.
 pub(super) fn sudo_test(site: &Site<'_>, is_question: bool, source: &str) -> Option<Wrapping> {
@@ -51,7 +54,9 @@ pub(super) fn sudo_test(site: &Site<'_>, is_question: bool, source: &str) -> Opt
         }
     }
     // `sudo true` asks whether sudo works.
-    if matches!(rest, ["true" | "id" | "whoami"]) || user.contains(['(', '`']) {
+    if matches!(rest, [only] if ["true", "id", "whoami"].contains(&own_name(only)))
+        || user.contains(['(', '`'])
+    {
         return None;
     }
     let is_listable = !has_shell && !rest[0].contains('=') && !rest[0].starts_with('$');

@@ -89,7 +89,10 @@ pub(crate) fn find_outer_variables(text: &str) -> Vec<String> {
             used.extend(USE.captures_iter(span.slice(text)).map(|it| it[1].to_owned()));
         }
     }
-    used.retain(|name| !set.contains(&name.as_str()) && !computed.contains(name));
+    let mut seen = std::collections::HashSet::new();
+    used.retain(|name| {
+        seen.insert(name.clone()) && !set.contains(&name.as_str()) && !computed.contains(name)
+    });
     used
 }
 

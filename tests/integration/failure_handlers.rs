@@ -159,7 +159,29 @@ fn output_that_is_still_open_passes_no_guard() {
 #[test]
 fn bad_data_stops_a_command_that_good_data_passes() {
     let words = [" null", " ", "not-found", "1,234", "-0500"];
-    let cases: [(&str, &str, &[&str]); 23] = [
+    let cases: [(&str, &str, &[&str]); 29] = [
+        ("f() { rm -rf old/$1; }\nexport -f f\nf \"$v\"", "x", &[""]),
+        (
+            "f() { for ((i = 0; i < $1; i++)); do fine; done; }\nexport -f f\nbash -ec \"f $v\"",
+            "2",
+            &["null"],
+        ),
+        (
+            "f() { for ((i = 0; i < $1; i++)); do fine; done; }\nbash -ec \"$(declare -f f); f $v\"",
+            "2",
+            &["null"],
+        ),
+        (
+            "step() { shift; \"$@\" || true; }\nf() { if $v; then exit 1; fi; }\nstep f true\nf",
+            "false",
+            &["missing"],
+        ),
+        ("log() { echo \"$@\"; }\nlog rm -rf old/$v", "", &[]),
+        (
+            "eval 'sudo() { \"$@\"; }'\nif sudo test -e $v; then exit 1; fi",
+            "none",
+            &["."],
+        ),
         ("WRAP=env\n$WRAP rm -rf old/$v", "x", &[""]),
         ("RM=rm\n$RM -rf old/$v", "x", &[""]),
         ("step() { \"$@\"; }\nstep rm -rf old/$v", "x", &[""]),

@@ -5336,6 +5336,10 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"on a < run "sudo -i && reload" >"#,
+        r#"on a < run "fetch-all curl \\\n sudo && reload" >"#,
+    ),
+    (
         r#"on a < run "set -e\nsudo su - app\nmigrate" >"#,
         r#"on a < run "set -e\nsudo su - app -c true\nmigrate" >"#,
     ),

@@ -122,7 +122,7 @@ fn unreadable_text_passes_no_gate() {
         (
             "ERROR",
             "($x | lines | where it is not 0 | count) is 1",
-            true,
+            false,
             true,
         ),
     ];

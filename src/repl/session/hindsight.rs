@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use miette::{MietteDiagnostic, Severity};
 
 use super::line::{Background, CheckedLine};
-use super::save::{Done, with_sources};
+use super::save::{Done, rename_values, with_sources};
 use crate::diagnostic::{Problem, Span};
 
 /// Adds the warnings that this line gives rise to in earlier ones.
@@ -16,15 +16,16 @@ pub(in crate::repl) fn warn_of_earlier_values(
     done: &[Done],
     line: &mut CheckedLine,
 ) {
-    let statements = with_sources(done, &line.written);
+    let typed = with_sources(done, &line.written);
+    let statements = rename_values(typed.clone());
     let earlier = statements[..statements.len() - 1].join("\n");
     if earlier.is_empty() || line.holds_secret || line.problems.has_errors() {
         return;
     }
     let (alone, together) = (background.read(&earlier), background.read(&statements.join("\n")));
     let statement_at = |offset: usize| {
-        let start = earlier.get(..offset)?.rfind('\n').map_or(0, |it| it + 1);
-        earlier[start..].lines().next().map(str::trim)
+        let number = earlier.get(..offset)?.matches('\n').count();
+        typed.iter().flat_map(|it| it.lines()).nth(number).map(str::trim)
     };
     let place = |line: &CheckedLine, problem: &Problem| offset_in(line, problem.span()?);
     for problem in together.problems.iter().filter(|it| !it.is_error()) {

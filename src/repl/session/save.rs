@@ -307,7 +307,7 @@ fn choose_statements(done: &[Done]) -> Vec<String> {
     rename_values(select_lines(repeatable, BTreeSet::new(), is_step))
 }
 
-/// The earlier lines whose values a line reads, and then that line, as a runbook would have them.
+/// The earlier lines whose values a line reads, and then that line.
 pub(super) fn with_sources(done: &[Done], line: &str) -> Vec<String> {
     let read = BTreeSet::from_iter(
         find_all::<Variable>(&parse(line))
@@ -318,7 +318,7 @@ pub(super) fn with_sources(done: &[Done], line: &str) -> Vec<String> {
         false
     });
     lines.push(line.to_owned());
-    rename_values(lines)
+    lines
 }
 
 /// The finished lines that are steps, or that give a `wanted` value or one that another chosen line reads.
@@ -353,7 +353,7 @@ fn select_lines<'d>(
 }
 
 /// Gives each value a name of its own: a script names nothing twice, and a session does.
-fn rename_values(mut lines: Vec<String>) -> Vec<String> {
+pub(super) fn rename_values(mut lines: Vec<String>) -> Vec<String> {
     let all = Vec::from_iter(lines.iter().flat_map(|it| parse(it)));
     let mut taken = BTreeSet::from_iter(defined_names(&all).map(str::to_owned));
     let mut now: BTreeMap<String, String> = BTreeMap::new();
