@@ -101,6 +101,8 @@ pub(super) struct MarkedCapture {
     mark: Vec<u8>,
     noise: Vec<u8>,
     is_begun: bool,
+    /// The first bytes after the mark.
+    head: Vec<u8>,
     /// Told when the mark comes.
     has_begun: Arc<Notify>,
     capture: Capture,
@@ -123,6 +125,7 @@ impl MarkedCapture {
             mark: format!("{mark}\n").into_bytes(),
             noise: Vec::new(),
             is_begun: false,
+            head: Vec::new(),
             has_begun: Arc::default(),
             capture: Capture::new(stream),
             end: None,
@@ -136,6 +139,9 @@ impl MarkedCapture {
 
     /// Puts the file in its place, if there is one and this status is accepted.
     pub fn keep_file(&mut self, status: i32) -> Result<(), String> {
+        if self.capture.file.is_some() && self.repeated_mark().is_some() {
+            return Err(crate::messages::merged_streams().to_string());
+        }
         self.capture.keep_file(status)
     }
 
@@ -166,6 +172,7 @@ impl MarkedCapture {
     /// Takes what has come.
     pub fn push(&mut self, bytes: &[u8]) {
         if self.is_begun {
+            self.head.extend(bytes.iter().take(NOISE_LIMIT - self.head.len()));
             match &mut self.end {
                 Some(end) => end.pass(bytes, &mut self.capture),
                 None => self.capture.push(bytes),
@@ -187,6 +194,12 @@ impl MarkedCapture {
         } else if self.noise.len() > 2 * NOISE_LIMIT {
             self.noise.drain(..self.noise.len() - NOISE_LIMIT);
         }
+    }
+
+    /// The mark, if it has come twice. The login has then merged the other stream into this one.
+    pub fn repeated_mark(&self) -> Option<String> {
+        let is_repeated = self.head.windows(self.mark.len()).any(|it| it == self.mark);
+        is_repeated.then(|| String::from_utf8_lossy(&self.mark).into_owned())
     }
 
     /// Is told when the mark comes.

@@ -380,6 +380,25 @@ fn startup_files_add_nothing_to_the_value_of_a_bash_command() {
     assert_eq!(end(Command::new("sh").arg(expand(&server, &[]))).0, 0);
 }
 
+#[test]
+fn login_that_merges_its_streams_gives_values_but_no_files() {
+    let server = Server::start("");
+    let file = server.at().join("saved");
+    let saving = format!("run \"id\" output-file=\"{}\"", file.display());
+    for (step, code) in [
+        (r#"require ((probe "id -un") is "merges")"#, 0),
+        (r#"run "exit 3""#, 1),
+        (&saving, 1),
+    ] {
+        for flags in [&[][..], &["--ssh", "openssh"]] {
+            let ended = run_script(&server, "User merges", &format!("on 127.0.0.1 < {step} >"), flags);
+            assert_eq!(ended.0, code, "{flags:?}: {}", ended.1);
+        }
+        let ended = end(Command::new("sh").arg(expand(&server, &[])));
+        assert_eq!((ended.0, file.exists()), (code, false), "{}", ended.1);
+    }
+}
+
 /// The last runbook of [`run_script`], as a plain script.
 pub fn expand(server: &Server, flags: &[&str]) -> PathBuf {
     let expanded = program()

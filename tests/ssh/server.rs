@@ -20,7 +20,7 @@ use tempfile::TempDir;
 use crate::support::sshd::{Sshd, as_root, free_port, make_key, run};
 
 /// The accounts that each server has: name, number, login shell, start-up file and its text.
-const ACCOUNTS: [(&str, u32, &str, &str, &str); 8] = [
+const ACCOUNTS: [(&str, u32, &str, &str, &str); 9] = [
     ("ops", 61001, "/bin/sh", "", ""),
     ("free", 61002, "/bin/sh", "", ""),
     (
@@ -45,6 +45,7 @@ const ACCOUNTS: [(&str, u32, &str, &str, &str); 8] = [
         ".config/fish/config.fish",
         "echo welcome to fish\n",
     ),
+    ("merges", 61009, "/bin/bash", ".bashrc", "exec 2>&1\n"),
     ("nologin", 61007, "/usr/sbin/nologin", "", ""),
     (
         "floods",

@@ -6,6 +6,7 @@ use super::failure::Lost;
 use super::text::MARK_BEGINS;
 use crate::inventory::NodeName;
 use crate::messages;
+use crate::shell::WARNING_MARK;
 use crate::transport::capture::MarkedCapture;
 use crate::transport::tee::TeedStream;
 use crate::transport::{Outcome, Tee};
@@ -69,6 +70,10 @@ impl Reply {
             let is_cut = self.output.is_cut();
             let mut outcome = Outcome::of(status, self.output.text(), self.errors.text());
             outcome.is_cut = is_cut;
+            if let Some(mark) = self.output.repeated_mark() {
+                outcome.output = outcome.output.replacen(&mark, "", 1);
+                outcome.errors += &format!("{WARNING_MARK}{}\n", messages::merged_streams());
+            }
             if !self.is_complete {
                 outcome.errors.push_str(&self.remark);
             }

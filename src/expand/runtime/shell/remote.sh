@@ -22,10 +22,13 @@ wrap_command() {
 # Strips the markers from the output and sets $outcome to the exit status. Fails if the command did not start or did
 # not finish.
 take_marks() {
+    has_begun=''
+    [ -s "$answer.err" ] || separate_marks
     ended_with=$(sed -n "s/^.*$mark \([0-9][0-9]*\)\$/\1/p" "$answer.err")
     for stream in "$answer.out" "$answer.err"; do
         mark_line=$(sed -n -e "/$mark\$/{" -e = -e q -e '}' "$stream")
         [ -n "$mark_line" ] || return 1
+        has_begun=yes
         tail -n "+$((mark_line + 1))" "$stream" >"$answer.cut"
         mv "$answer.cut" "$stream"
     done
@@ -35,8 +38,22 @@ take_marks() {
     mv "$answer.cut" "$answer.err"
 }
 
-# Records that the login shell exited before it ran the command.
+# Moves the markers of standard error back there, if the login has merged it into the output. Such output is not saved.
+separate_marks() {
+    ended_with=$(sed -n "s/^.*$mark \([0-9][0-9]*\)\$/\1/p" "$answer.out")
+    [ -n "$ended_with" ] || return 0
+    [ -z "${output_file-}" ] || ended_with=1 ok=0
+    printf '%s\n' "$mark" "warning: @merged_streams()" "$mark $ended_with" >"$answer.err"
+    { echo "$mark" && sed -n "/$mark\$/,\$p" "$answer.out" | sed -e "/$mark\$/d" -e "/^$mark [0-9]*\$/d" -e "s/$mark [0-9]*\$//"; } >"$answer.cut"
+    mv "$answer.cut" "$answer.out"
+}
+
+# Records that the login shell exited without the status of the command.
 not_begun() {
+    if [ -n "$has_begun" ]; then
+        outcome=unknown why='the command began, but its status did not arrive on standard error'
+        return 0
+    fi
     last_words
     why="@login_shell_ended($outcome)${said:-: @printed_nothing()}"
     outcome=unreachable
