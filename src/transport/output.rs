@@ -1,7 +1,7 @@
 use std::fs::{Permissions, create_dir_all};
 use std::io::{self, Write};
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{MetadataExt, PermissionsExt, fchown};
 use std::path::{Path, PathBuf};
 
 use tempfile::{Builder, NamedTempFile};
@@ -38,10 +38,8 @@ impl OutputFile {
         let former = std::fs::canonicalize(&path)
             .ok()
             .filter(|it| it.is_file() && !is_fetched);
-        let former_mode = former
-            .as_ref()
-            .and_then(|it| it.metadata().ok())
-            .map(|it| it.permissions().mode());
+        let metadata = former.as_ref().and_then(|it| it.metadata().ok());
+        let former_mode = metadata.as_ref().map(MetadataExt::mode);
         let path = former.as_deref().unwrap_or(&path);
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
         let folder = folder.unwrap_or(Path::new("."));
@@ -55,10 +53,13 @@ impl OutputFile {
                 Some(Transfer::Mode(mode)) => *mode,
                 _ => former_mode.unwrap_or(0o666) & 0o777,
             });
-            Builder::new()
-                .permissions(mode)
-                .tempfile_in(folder)
-                .map(Kept::File)
+            let file = Builder::new().permissions(mode).tempfile_in(folder)?;
+            // Only root can give a file away, and only a member to a group.
+            if let Some(former) = &metadata {
+                let _ = fchown(&file, None, Some(former.gid()));
+                let _ = fchown(&file, Some(former.uid()), None);
+            }
+            Ok(Kept::File(file))
         };
         let kept = begin().map_err(|error| describe(path, &error))?;
         Ok(OutputFile {

@@ -13,6 +13,15 @@ copy site "n1:$PWD/node/"
 equal "$(getfacl -cn node/site/c | grep -o '6553[0-9]')" 65532
 equal "$(stat -c %g node/site/c)" "$(stat -c %g node/site)"
 
+# Each folder decides the group of its own new files.
+mkdir -p site/plain site/shared/deep node/site/plain node/site/shared
+if is_root; then chgrp 65533 node/site/shared; fi
+chmod g-s node/site/plain; touch site/plain/new site/shared/deep/new node/site/plain/own node/site/shared/own
+TAR_OPTIONS=--exclude=new copy site "n1:$PWD/node/"
+unset TAR_OPTIONS
+equal "$(stat -c %g node/site/plain/new node/site/shared/deep/new)" "$(stat -c %g node/site/plain/own node/site/shared/own)"
+[ -g node/site/shared/deep ]
+
 mkdir node/site/d; echo d >site/d
 ends 0 copy --dry-run site "n1:$PWD/node/"; says 'cannot replace a file with a folder'
 ends 1 copy --yes site "n1:$PWD/node/"; says 'cannot replace a file with a folder'

@@ -267,13 +267,14 @@ keep_file() {
 # Moves the output into place. For a directory, the output is a tar archive and is extracted.
 put_output() {
     case $output_file in
-    */) TAR_OPTIONS='' tar -xof "$answer.out" --no-same-permissions -C "$output_file" ;;
+    */) TAR_OPTIONS=--ignore-zeros tar -xof "$answer.out" --no-same-permissions -C "$output_file" ;;
     *)
         if [ -d "$output_file" ]; then echo "$output_file: Is a directory" >&2 && return 1; fi
         # Like a redirection, it writes through a link, and keeps a private file private.
         if [ "$output_mode" = 0666 ] && [ -f "$output_file" ]; then
             output_file=$(readlink -f "$output_file") &&
                 output_mode=$(stat -c %a "$output_file" 2>/dev/null || stat -f %Lp "$output_file") || return 1
+            { chgrp "$(stat -c %g "$output_file")" "$answer.out" && chown "$(stat -c %u "$output_file")" "$answer.out"; } 2>/dev/null
         fi
         chmod "$(printf %o "$(((0$output_mode & 0777 | 0400) & ~0$(umask)))")" "$answer.out" &&
             mv -f "$answer.out" "$output_file"
