@@ -375,6 +375,11 @@ fn find_in_calls(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
         if command.is_some_and(loses_nesting) {
             found.push(Misreading::LostIndentation.at(call.command.span));
         }
+        if call.named.is_empty()
+            && command.is_some_and(|it| super::misleading_shell::is_bare_login(it.trim_matches('"')))
+        {
+            found.push(Misreading::BareLogin.at(call.command.span));
+        }
         if command.is_some_and(|it| SED_TEXT.is_match(it)) {
             found.push(Misreading::EscapeInSed.at(call.command.span));
         }

@@ -281,3 +281,8 @@ pub(super) fn misread_question(text: &str) -> Option<Misreading> {
         .is_match(text)
         .then_some(Misreading::AlwaysSucceeds)
 }
+
+/// Whether such a line is all of a step.
+pub(super) fn is_bare_login(text: &str) -> bool {
+    !text.contains(['\n', ';', '&']) && BARE_LOGIN.is_match(&format!("{text}\nnext"))
+}

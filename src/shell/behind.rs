@@ -210,10 +210,13 @@ pub(crate) fn behind(words: &[Word]) -> Vec<WrappedCommand> {
 
 /// Whether a command starts a shell of another host or user, which reads its program from standard input.
 pub(super) fn logs_in(words: &[Word], behind: &[WrappedCommand]) -> bool {
-    let has = |option: &str| words.iter().any(|word| word[0] == option);
     match (words.first().map(|name| own_name(&name[0])), behind) {
-        (Some("ssh" | "su"), []) => true,
-        (Some("sudo"), []) => has("-i") || has("-s"),
+        (Some("chroot" | "newgrp" | "nsenter" | "sg" | "ssh" | "su" | "unshare"), []) => true,
+        (Some("doas" | "sudo"), []) => words.iter().any(asks_for_shell),
+        // Without `-u`, the word after its options is a user.
+        (Some("runuser"), [WrappedCommand::Words(_)]) => !words
+            .iter()
+            .any(|it| it[0].starts_with("-u") || it[0].starts_with("--user")),
         (_, [WrappedCommand::Elsewhere(_, text)]) => {
             let mut words = text.split(' ').rev().skip_while(|it| it.starts_with('-'));
             words.next().is_some_and(|it| SHELLS.contains(&own_name(it)))
@@ -230,16 +233,19 @@ pub(super) fn passes_through_sudo_shell(words: &[Word]) -> bool {
     let Some(own) = words.len().checked_sub(inner.len()).filter(|it| *it > 0) else {
         return false;
     };
-    let asks_for_shell = |word: &Word| match word[0].strip_prefix('-') {
+    (own_name(&words[0][0]) == "sudo" && words[1..own].iter().any(asks_for_shell))
+        || passes_through_sudo_shell(inner)
+}
+
+fn asks_for_shell(word: &Word) -> bool {
+    match word[0].strip_prefix('-') {
         Some(long) if long.starts_with('-') => matches!(long, "-login" | "-shell"),
         Some(short) => {
             let flags = short.split(|letter| SUDO_VALUED.contains(letter)).next();
             flags.is_some_and(|it| it.contains(['i', 's']))
         }
         None => false,
-    };
-    (own_name(&words[0][0]) == "sudo" && words[1..own].iter().any(asks_for_shell))
-        || passes_through_sudo_shell(inner)
+    }
 }
 
 /// The options of `exec` and `run` that take no value, as docker(1), podman(1) and crictl(1) have them.
@@ -368,6 +374,7 @@ fn behind_shell(name: &str, words: &[Word]) -> Option<WrappedCommand> {
         let Some(option) = text.strip_prefix(['-', '+']).filter(|option| !option.is_empty()) else {
             return Some(match is_text {
                 true => WrappedCommand::Text(word.clone(), dialect),
+                false if ["-", "/dev/stdin"].contains(&text) => WrappedCommand::Input(dialect),
                 false => WrappedCommand::Words(words[index..].to_vec()),
             });
         };

@@ -55,6 +55,7 @@ mod tests;
 mod text;
 mod tree;
 mod variables;
+mod widening;
 
 pub(crate) use acting::{find_change, find_unseen_statements, operands};
 pub(crate) use background::{

@@ -18,6 +18,7 @@ use super::tree::{
     program_name, range, with_inner, words, written_arguments,
 };
 use super::variables::{find_held_in_paths, find_passed_on};
+use super::widening::{find_held_filters, widens_if_empty};
 use super::{CommandText, UNKNOWN, is_mark};
 use crate::diagnostic::Span;
 use crate::value::{Echo, Hazard, Placement};
@@ -42,11 +43,6 @@ static ARRAY_DECLARATION: LazyLock<Regex> =
 /// The start of `${name:OFFSET:LENGTH}`.
 static SUBSTRING: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^\$\{\w+:([^-=+?}][^}]*)?$").expect("it is tested"));
-
-/// A value as the line number of a `sed` command, in a program without its quotes.
-static SED_ADDRESS: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"(^|[;{]) *([0-9]+,)?\p{Co}(,[0-9$+\p{Co}]+)?[ !]*[a-z={]").expect("it is tested")
-});
 
 /// The placement of each value of a text, by where the value is written. Empty if no shell can read the text.
 pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
@@ -78,6 +74,7 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
     let mut held_in_paths = find_held_in_paths(&statements, source);
     held_in_paths.extend(find_removed_values(&statements, source));
     held_in_paths.extend(find_spared_values(&statements, source));
+    held_in_paths.extend(find_held_filters(&statements, source));
     let passed_on = find_passed_on(&statements, text);
     let mut arithmetic = String::new();
     for (statement, in_backticks) in statements {
@@ -426,64 +423,6 @@ fn is_saved(statement: &Stmt, source: &str) -> bool {
             Command::Binary(binary) if binary.op == BinaryOp::Pipe => writes(it) || writes(&binary.right),
             _ => writes(it),
         })
-}
-
-/// Whether a program works on another file, or on all files or lines, if this value is empty.
-fn widens_if_empty(program: &str, arguments: &[&str], mark: char) -> bool {
-    let Some(index) = arguments.iter().position(|it| it.contains(mark)) else {
-        return false;
-    };
-    // With `-exec`, the program is the one that `find` starts.
-    if let [.., "!" | "\\!" | "'!'" | "-not", test] = arguments[..index]
-        && test.len() > 3
-        && test.starts_with('-')
-    {
-        return true;
-    }
-    let word = arguments[index].trim_start_matches(['\'', '"']);
-    let is_joined = word.chars().count() > 1;
-    // `lock.` and `app-` name nothing.
-    let rest = word.replace(mark, "");
-    let leaves_name = is_joined && !word.starts_with('-') && !rest.ends_with(['.', '-', '_']);
-    match program {
-        "rm" => leaves_name,
-        "mv" => leaves_name && index + 1 < arguments.len(),
-        "find" => leaves_name && arguments.contains(&"-delete"),
-        // A replacement may be empty, but an address may not.
-        "sed" => {
-            let own = arguments[..index]
-                .rsplit(|it| *it == "sed")
-                .next()
-                .unwrap_or_default();
-            let is_option = |it: &&str| it.starts_with('-') && !it.starts_with("--expression") && *it != "-f";
-            let attached = match word.strip_prefix("--") {
-                Some(long) => long.strip_prefix("expression="),
-                None => word
-                    .strip_prefix('-')
-                    .and_then(|it| it.trim_start_matches(['E', 'n', 'r', 's', 'z']).strip_prefix('e')),
-            };
-            let is_program = attached.is_some()
-                || own.last().is_some_and(|it| ["-e", "--expression"].contains(it))
-                || own.iter().all(is_option);
-            let bare = attached.unwrap_or(word).replace(['\'', '"'], "");
-            is_program && SED_ADDRESS.find_iter(&bare).any(|it| it.as_str().contains(mark))
-        }
-        "awk" | "gawk" | "mawk" => {
-            let Some((name, _)) = word.trim_start_matches("-v").split_once('=') else {
-                return false;
-            };
-            if arguments
-                .iter()
-                .any(|it| it.replace(' ', "").contains(&format!("{name}==\"\"")))
-            {
-                return false;
-            }
-            let is_name = |it: char| it.is_ascii_alphanumeric() || it == '_';
-            let mut patterns = arguments.iter().flat_map(|it| it.split('~').skip(1));
-            patterns.any(|it| it.trim_start().split(|it| !is_name(it)).next() == Some(name))
-        }
-        _ => false,
-    }
 }
 
 /// The folders that `find` starts in, as one text. Without any, it searches the current folder.

@@ -378,3 +378,68 @@ fn check_warns_of_statuses_lost_in_blocks_and_helpers() {
         assert_eq!(warned, [true, false], "{pair:?}");
     }
 }
+
+#[test]
+fn check_warns_of_a_status_lost_in_any_shell_that_reads_its_input() {
+    let host = Host::new("bash", Way::Run);
+    let shells = "sudo -iu app,sudo -su app,sudo --login --user=app,runuser -l app,chroot /,newgrp adm,bash /dev/stdin";
+    for shell in shells.split(',') {
+        let warned = ["", "set -e"].map(|first| {
+            host.write(
+                "it.runbook",
+                &format!("on a < run '{shell} <<Z\n{first}\ndump\necho done\nZ' >"),
+            );
+            told(&host.finish(program(), &["check", "it.runbook"])).contains("check::lost_status")
+        });
+        assert_eq!(warned, [true, false], "{shell}");
+    }
+}
+
+#[test]
+fn empty_exception_stops_a_command_also_behind_a_variable() {
+    for way in [Way::Run, Way::Script] {
+        let host = Host::new("dash", way);
+        host.write("list", "a\nb\n");
+        for filter in [
+            "find . ! -name @",
+            "find . ! '(' -name x -o -name @ ')'",
+            "find . -name @ -prune -o -print",
+            r"sed '\\|^'@'|d' list",
+            "sed /^@/d list",
+            "grep -vx @ list",
+            "ls -I @",
+        ] {
+            for code in [
+                filter.replace('@', "${v}"),
+                format!("K=$v && {}", filter.replace('@', r#"\"\$K\""#)),
+            ] {
+                let passed = ["a", ""].map(|value| {
+                    host.run_with(
+                        "",
+                        &format!("let v = probe \"echo {value}\"; run \"{code}\"; run \"save x\""),
+                        &[],
+                    );
+                    host.take("saved").is_some()
+                });
+                assert_eq!(passed, [true, false], "{way:?}: {code}");
+            }
+        }
+    }
+}
+
+#[test]
+fn check_warns_of_an_octal_number_at_any_depth() {
+    let host = Host::new("dash", Way::Run);
+    host.write("it.runbook", "on a < run \"save ${node.conf}\" >");
+    for shape in ["@", "{mode: @}", "[{files: [@]}]"] {
+        let warned = ["0640", "'0640'"].map(|mode| {
+            host.write(
+                "hosts.yml",
+                &format!("all: {{hosts: {{a: {{conf: {}}}}}}}", shape.replace('@', mode)),
+            );
+            told(&host.finish(program(), &["check", "it.runbook", "-i", "hosts.yml"]))
+                .contains("check::inventory_number")
+        });
+        assert_eq!(warned, [true, false], "{shape}");
+    }
+}

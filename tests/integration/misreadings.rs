@@ -5336,6 +5336,10 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"on a < run "sudo -iu app"; run "migrate" >"#,
+        r#"on a < run "sudo -iu app" input="migrate\n" >"#,
+    ),
+    (
         r#"on a < run "sudo -i && reload" >"#,
         r#"on a < run "fetch-all curl \\\n sudo && reload" >"#,
     ),

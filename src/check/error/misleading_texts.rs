@@ -587,7 +587,7 @@ impl Misreading {
                 "look at that value, and define the text again",
             ),
             Self::BareLogin => (
-                "the lines after `sudo -i`, `su` or `ssh` do not run in that shell; it ends at once",
+                "the commands after `sudo -i`, `su` or `ssh` do not run in that shell; it ends at once",
                 "write `on HOSTS, as root`, or put `sudo -u USER` before each command",
             ),
             Self::EchoEscape => (

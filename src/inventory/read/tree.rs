@@ -102,6 +102,15 @@ impl Tree {
         }
     }
 
+    /// The same for the first such number at any depth.
+    pub fn first_spelling(&self) -> Option<&str> {
+        match &self.kind {
+            Kind::List(values) => values.iter().find_map(Tree::first_spelling),
+            Kind::Table(entries) => entries.iter().find_map(|(_, value)| value.first_spelling()),
+            _ => self.spelling(),
+        }
+    }
+
     /// Written by hand, because the library would make `1.1` of `1.10`.
     fn to_json(&self) -> String {
         let string = |text: &str| serde_json::Value::from(text).to_string();

@@ -274,7 +274,7 @@ fn make_layer(owner: &str, variables: &Variables) -> Layer {
             (None, None) => Assigned::Nothing,
         };
         layer.values.insert(name.clone(), assigned);
-        if let Some(spelling) = value.spelling() {
+        if let Some(spelling) = value.first_spelling() {
             layer.spellings.insert(written_name(name), spelling.to_owned());
         }
     }
