@@ -18,7 +18,7 @@ static RELAY: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
-/// The body of each function that `export -f` or `declare -f` passes on, with the place of that `-f`.
+/// The body of each function that `export -f` or `declare -f` passes on, with the place of its last option.
 fn exported_functions<'t>(body: &'t StmtSeq, text: &'t str) -> Vec<(&'t Stmt, Range<usize>)> {
     let mut found = Vec::new();
     if !text.contains(" -f") {
@@ -27,11 +27,15 @@ fn exported_functions<'t>(body: &'t StmtSeq, text: &'t str) -> Vec<(&'t Stmt, Ra
     let functions = defined_functions(body, text);
     for (statement, _) in all_statements(body) {
         let written = statement.span.slice(text);
-        if !matches!(statement.command, Command::Decl(_)) || written.contains("/dev/null") {
+        let only_asks = !written.starts_with("export") && written.contains("/dev/null");
+        if !matches!(statement.command, Command::Decl(_)) || only_asks {
             continue;
         }
-        let mut flags = words(statement).into_iter().map(|(_, it)| it.span);
-        if let Some(flag) = flags.find(|it| ["-f", "-fx"].contains(&it.slice(text))) {
+        let mut flags = Vec::from_iter(words(statement).into_iter().map(|(_, it)| it.span));
+        flags.retain(|it| it.slice(text).starts_with('-'));
+        if let Some(&flag) = flags.last()
+            && flags.iter().any(|it| ["-f", "-fx"].contains(&it.slice(text)))
+        {
             let is_named = |name: &str| written.split([' ', ';', ')', '\n']).any(|it| it == name);
             found.extend(
                 functions

@@ -33,11 +33,13 @@ static DROPS_EMPTY_LINE: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is tested")
 });
 
-/// A statement that runs the arguments of its function.
-static RUNS_ARGUMENTS: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"([{;&|!\n]|\b(do|else|eval|if|then|until|sudo( -\w+( \S+)?)*) )\s*"?\$[@*]"#)
-        .expect("it is tested")
-});
+/// Whether any function may do more with its arguments than print them.
+fn runs_arguments(source: &str) -> bool {
+    source.split([';', '\n', '&', '|']).any(|part| {
+        let only_prints = ["echo ", "logger ", "printf "].iter().any(|it| part.contains(it));
+        !only_prints && ["$@", "${@", "$*"].iter().any(|it| part.contains(it))
+    })
+}
 
 /// Also behind a variable or a function, as in `$SUDO rm -r`, `$RM -r` and `retry rm -r`.
 pub(super) fn removes_folders(statement: &Stmt, source: &str) -> bool {
@@ -46,9 +48,9 @@ pub(super) fn removes_folders(statement: &Stmt, source: &str) -> bool {
         return false;
     }
     let passes_rm = arguments.iter().any(|it| own_name(it) == "rm");
-    match wrapped_program(statement, source) {
+    match wrapped_program(statement, source).filter(|it| !it.contains('$')) {
         Some(name) if name == "rm" => true,
-        Some(name) => passes_rm && runs_shell_code(&name, source) && RUNS_ARGUMENTS.is_match(source),
+        Some(name) => passes_rm && runs_shell_code(&name, source) && runs_arguments(source),
         None => {
             passes_rm
                 || statement

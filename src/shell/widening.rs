@@ -85,8 +85,10 @@ fn is_excepted_by_find(arguments: &[&str], index: usize) -> bool {
         return false;
     }
     let group = words[..index].rsplit(|it| *it == ")").next().unwrap_or_default();
+    let is_action = |it: &&str| ["-delete", "-exec", "-print", "-print0"].contains(it);
+    let branch = words[index..].split(is_action).next().unwrap_or_default();
     group.windows(2).any(|it| matches!(it, ["!" | "-not", "("]))
-        || words[index..].windows(2).any(|it| it == ["-prune", "-o"])
+        || branch.windows(2).any(|it| it == ["-prune", "-o"])
 }
 
 /// The values that reach such an argument through a variable, unless the text tests or changes that.
@@ -100,7 +102,7 @@ pub(super) fn find_held_filters(statements: &[(&Stmt, bool)], source: &str) -> V
         let name = regex::escape(name);
         let [used, tested] = [
             format!(r"\$(\{{{name}\}}|{name}\b)"),
-            format!(r"\$\{{{name}:|(\[|\btest|\bcase) [^\]\n;]*\$\{{?{name}\b|\b{name}=\P{{Co}}"),
+            format!(r"\$\{{{name}:|(\[|\b(test|case|if)) [^\]\n;]*\$\{{?#?({name}|1)\b|-[nz] \p{{Co}}|\b{name}=\P{{Co}}"),
         ]
         .map(|it| Regex::new(&it).expect("the name is escaped"));
         let widens = |statement: &Stmt| {
@@ -112,7 +114,8 @@ pub(super) fn find_held_filters(statements: &[(&Stmt, bool)], source: &str) -> V
             );
             let arguments = Vec::from_iter(filled.iter().map(String::as_str));
             let program = wrapped_program(statement, source).unwrap_or_default();
-            widens_if_empty(&program, &arguments, mark)
+            // In a name, a variable is often an optional suffix.
+            (!["rm", "mv"].contains(&program.as_str()) && widens_if_empty(&program, &arguments, mark))
                 || (program == "grep" && has_option(&arguments, 'v') && arguments.contains(&value))
         };
         if !tested.is_match(source) && statements.iter().any(|(it, _)| widens(it)) {

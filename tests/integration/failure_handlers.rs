@@ -159,7 +159,14 @@ fn output_that_is_still_open_passes_no_guard() {
 #[test]
 fn bad_data_stops_a_command_that_good_data_passes() {
     let words = [" null", " ", "not-found", "1,234", "-0500"];
-    let cases: [(&str, &str, &[&str]); 29] = [
+    let cases: [(&str, &str, &[&str]); 32] = [
+        ("r() { o=$(timeout 5 \"${@}\"); }\nr rm -rf old/$v", "x", &[""]),
+        ("W=env\nnice $W rm -rf old/$v", "x", &[""]),
+        (
+            "f() { rm -rf old/$1; }\nexport -f -- f 2>/dev/null\nbash -c \"f $v\"",
+            "x",
+            &[""],
+        ),
         ("f() { rm -rf old/$1; }\nexport -f f\nf \"$v\"", "x", &[""]),
         (
             "f() { for ((i = 0; i < $1; i++)); do fine; done; }\nexport -f f\nbash -ec \"f $v\"",

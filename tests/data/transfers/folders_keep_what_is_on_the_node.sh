@@ -16,7 +16,7 @@ equal "$(stat -c %g node/site/c)" "$(stat -c %g node/site)"
 # Each folder decides the group of its own new files.
 mkdir -p site/plain site/shared/deep node/site/plain node/site/shared
 if is_root; then chgrp 65533 node/site/shared; fi
-chmod g-s node/site/plain; touch site/plain/new site/shared/deep/new node/site/plain/own node/site/shared/own
+chgrp "$(id -g)" node/site/plain; chmod g-s node/site/plain; touch site/plain/new site/shared/deep/new node/site/plain/own node/site/shared/own
 TAR_OPTIONS=--exclude=new copy site "n1:$PWD/node/"
 unset TAR_OPTIONS
 equal "$(stat -c %g node/site/plain/new node/site/shared/deep/new)" "$(stat -c %g node/site/plain/own node/site/shared/own)"
