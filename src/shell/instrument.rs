@@ -198,7 +198,7 @@ fn add_checks(
                 rewriter.wrappings.extend(found);
             }
             rewriter.check(*start, site, arithmetic.goes_on_at == Some(false))?;
-            if tests_scripts && !is_timed {
+            if !is_timed {
                 sudo_tests.extend(sudo_test(site, checks == StatusChecks::Question, text));
             }
             if tests_scripts
