@@ -11,11 +11,13 @@ use crate::syntax::{
 /// Most calls that are followed from one verb into the next.
 const DEEPEST_CALL: usize = 3;
 
+/// A command with one of these prints something else on each node.
+const UNIQUE_PER_NODE: [&str; 5] = ["hostname", "HOSTNAME", "-id", "mktemp", "uname -n"];
+
 /// The body of a verb, and the names of its parameters.
 pub(super) type VerbBody<'v> = (&'v Block, Vec<&'v str>);
 
 /// What differs between the runs of a block.
-#[derive(Clone)]
 pub(super) struct Varying<'n> {
     names: Vec<&'n str>,
     /// Between turns, any measurement may differ. Between nodes, a date or a list of databases is often the same.
@@ -48,7 +50,7 @@ impl<'n> Varying<'n> {
     }
 
     fn reaches(&self, value: &dyn Tree) -> bool {
-        let is_unique = |part: &&TemplatePart| matches!(part, TemplatePart::Text(text) if ["hostname", "HOSTNAME", "-id", "mktemp", "uname -n"].iter().any(|it| text.contains(it)));
+        let is_unique = |part: &&TemplatePart| matches!(part, TemplatePart::Text(text) if UNIQUE_PER_NODE.iter().any(|it| text.contains(it)));
         let mut commands = find_all::<CommandCall>(value).into_iter();
         find_all::<Variable>(value)
             .iter()

@@ -15,7 +15,7 @@ messages! {
     ended_with(command, status) = "`{command}` ended with status {status}";
     output_differs(command, pattern) = "the output of `{command}` does not match /{pattern}/";
     fetched_twice(path, other) = "{path} would overwrite the local copy of {other}: fetch them to different folders";
-    merged_streams() = "a start-up file of this login redirects standard error, so errors may be a part of the output; do that only in interactive shells";
+    merged_streams() = "a start-up file of this login redirects standard error, so error messages may end up in the output; limit that redirection to interactive shells";
     caught_by(statement) = "`{statement}` caught a failure";
     not_caught(statement) = "`{statement}` does not continue, because an `undo` or `finally` inside it has failed";
     cleanup_failed(cleanup, place, why) = "the `{cleanup}` block{place} failed: {why}";

@@ -18,10 +18,11 @@ pub(super) fn find_lost_variable(body: &StmtSeq, text: &str) -> Option<usize> {
         _ => None,
     });
     let has_unseen_code = statements.iter().any(|it| runs_unseen_code(it, text));
-    if let Some(at) = blocks
-        .chain([body])
-        .filter(|_| !has_unseen_code)
-        .find_map(|it| find_unread_status(it, body, text))
+    let functions = defined_functions(body, text);
+    if !has_unseen_code
+        && let Some(at) = blocks
+            .chain([body])
+            .find_map(|it| find_unread_status(it, &functions, text))
     {
         return Some(at);
     }
@@ -54,7 +55,7 @@ pub(super) fn find_lost_variable(body: &StmtSeq, text: &str) -> Option<usize> {
 }
 
 /// A saved status that nothing reads, or that the block replaces first.
-fn find_unread_status(block: &StmtSeq, whole: &StmtSeq, text: &str) -> Option<usize> {
+fn find_unread_status(block: &StmtSeq, functions: &[(&str, &Stmt)], text: &str) -> Option<usize> {
     let is_saving = |statement: &Stmt| {
         statement
             .span
@@ -67,7 +68,6 @@ fn find_unread_status(block: &StmtSeq, whole: &StmtSeq, text: &str) -> Option<us
             continue;
         };
         let (name, at) = (saved.target.name.as_str(), saved.span.start.offset());
-        let functions = defined_functions(whole, text);
         let calls_function = |it: &Stmt| {
             program_name(it, text).is_some_and(|called| functions.iter().any(|it| it.0 == called))
         };

@@ -46,9 +46,9 @@ pub(in crate::repl) fn warn_of_earlier_values(
     let (tested, needed) = (tested_offsets(&alone), tested_offsets(&together));
     if let Some(statement) = needed.difference(&tested).find_map(|(at, _)| statement_at(*at)) {
         let message =
-            format!("for this use, a runbook would test an earlier value more strictly: `{statement}`");
+            format!("this line relies on an earlier value that was not checked for this use: `{statement}`");
         let help =
-            "look at that value first, or repeat its `let` and those after it on this line, separated by `;`";
+            "to check it, enter the statements from that one to this one on a single line, separated by `;`";
         let warning = MietteDiagnostic::new(message).with_severity(Severity::Warning);
         line.problems
             .push(warning.with_code("check::misleading").with_help(help));
