@@ -212,32 +212,46 @@ pub(super) fn is_in_thousands(before: &str, number: &str, after: &str) -> bool {
     GROUPED.is_match(whole.trim_matches([',', '\'', '_', '.']))
 }
 
-/// Whether a number is the start of `1 234 567 bytes`.
-pub(super) fn begins_spaced_size(number: &str, after: &str) -> bool {
-    static REST: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"^( [0-9]{3}){1,6} (bytes|[kKMG]?i?B)($|[^A-Za-z])").expect("it is tested")
-    });
-    number.len() <= 3 && REST.is_match(after)
+/// Whether a number is the start of `1 234 567 bytes` or `queued: 1 200 jobs`.
+pub(super) fn begins_spaced_number(before: &str, number: &str, after: &str) -> bool {
+    static GROUPS: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"^( [0-9]{3}){1,6}").expect("it is tested"));
+    number.len() <= 3
+        && GROUPS
+            .find(after)
+            .is_some_and(|it| is_one_amount(before, &after[it.end()..]))
 }
 
-/// Whether a number is the end of that, or of `12 045 items`. Anything else is more likely a row of numbers.
-pub(super) fn ends_spaced_size(before: &str, number: &str, after: &str) -> bool {
-    static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
-        [
-            r"(^|[ \t\n=(]|[A-Za-z]:)[0-9]{1,3} $",
-            r"^ (bytes|[kKMG]?i?B)($|[^A-Za-z])",
-        ]
-        .map(|it| Regex::new(it).expect("it is tested"))
+/// Whether a number is the end of those, or of `12 045 items`.
+pub(super) fn ends_spaced_number(before: &str, number: &str, after: &str) -> bool {
+    static GROUPS: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"(?:^|[ \t\n=(]|[A-Za-z]:)([0-9]{1,3} (?:[0-9]{3} ){0,6})$").expect("it is tested")
     });
-    let [groups, unit] = &*PATTERNS;
-    let is_padded = number.starts_with('0')
-        && before
-            .strip_suffix(' ')
-            .is_some_and(|it| it.ends_with(|it: char| it.is_ascii_digit()))
-        && after
-            .strip_prefix(' ')
-            .is_some_and(|it| it.starts_with(|it: char| it.is_ascii_lowercase()));
-    number.len() == 3 && (is_padded || (unit.is_match(after) && groups.is_match(before)))
+    let follows_digit = before
+        .strip_suffix(' ')
+        .is_some_and(|it| it.ends_with(|it: char| it.is_ascii_digit()));
+    if number.len() != 3 || !follows_digit {
+        return false;
+    }
+    if number.starts_with('0') && matches!(after.as_bytes(), [b' ', b'a'..=b'z', ..]) {
+        return true;
+    }
+    GROUPS
+        .captures(before)
+        .is_some_and(|it| is_one_amount(&before[..before.len() - it[1].len()], after))
+}
+
+/// Whether groups of digits between these texts may be one number. After a word, as in `shard 1 200 docs`, the first
+/// group belongs to that word; without a word behind them, they are columns.
+fn is_one_amount(before: &str, after: &str) -> bool {
+    static UNIT: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"^ (bytes|[kKMG]?i?B)($|[^A-Za-z])").expect("it is tested"));
+    static WORD: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"^ [a-z]+[.,;)]?($|[ \t\r\n])").expect("it is tested"));
+    let stands_alone = before.is_empty()
+        || before.ends_with('\n')
+        || before.trim_end_matches(' ').ends_with([':', '=', '(']);
+    UNIT.is_match(after) || (stands_alone && WORD.is_match(after))
 }
 
 /// Whether a comma, a semicolon or a bracket joins more to a word, as in `n1,n2`, `slave,s_down` and `data(old)`. In

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use regex::{Captures, Regex};
 
 use super::boundaries::{
-    begins_inside_word, begins_next_record, begins_spaced_size, ends_inside_word, ends_path,
-    ends_spaced_size, follows_dotted_word, follows_larger_unit, goes_on_after, goes_on_after_sign,
+    begins_inside_word, begins_next_record, begins_spaced_number, ends_inside_word, ends_path,
+    ends_spaced_number, follows_dotted_word, follows_larger_unit, goes_on_after, goes_on_after_sign,
     goes_on_before, goes_on_before_sign, goes_on_with_thousands, has_prefix, is_below_line, is_exponent,
     is_grouped, is_in_thousands, is_joined, is_next_key, is_numbered, is_port, is_prerelease,
     precedes_smaller_unit,
@@ -376,8 +376,8 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
             || (index == last && template.has_open_end && is_cut_after);
         let value = Value::read_spelled(part.as_str().trim(), &column.kind, &|_| None);
         let is_in_group = ((is_cut || value.is_err()) && is_in_thousands(before, part.as_str(), after))
-            || (all.end == part.end() && begins_spaced_size(part.as_str(), after))
-            || (all.start == part.start() && ends_spaced_size(before, part.as_str(), after));
+            || (all.end == part.end() && begins_spaced_number(before, part.as_str(), after))
+            || (all.start == part.start() && ends_spaced_number(before, part.as_str(), after));
         // `known` must not drop the largest number.
         if is_in_group && matches!(column.kind, Type::Int | Type::Number) {
             let why = messages::part_of_longer(&show_line(part.as_str()));

@@ -233,14 +233,26 @@ function unless_in_thousands(piece, v,    text, before, after, whole) {
     text = substr(match_text, field_start[piece], field_end[piece] - field_start[piece])
     before = letters_before(field_start[piece], 40)
     after = substr(match_text, field_end[piece], 40)
-    if (piece == 1 && length(text) == 3 && after " " ~ /^ (bytes|[kKMG]?i?B)[^A-Za-z]/ && " " before ~ /([ \t\n=(]|[A-Za-z]:)[0-9][0-9]?[0-9]? $/)
-        return as_ambiguous(@part_of_longer(show_line(text)))
-    if ((piece == 1 && text ~ /^0..$/ && before ~ /[0-9] $/ && after ~ /^ [a-z]/) || (piece == piece_count && length(text) <= 3 && after " " ~ /^ [0-9][0-9][0-9]( [0-9][0-9][0-9])* (bytes|[kKMG]?i?B)[^A-Za-z]/))
+    if ((piece == 1 && ends_spaced_number(before, text, after)) || (piece == piece_count && length(text) <= 3 && match(after, /^( [0-9][0-9][0-9])+/) && is_one_amount(before, substr(after, RLENGTH + 1))))
         return as_ambiguous(@part_of_longer(show_line(text)))
     if (!is_unknown(v)) return v
     whole = (match(before, /[0-9,'_.]+$/) ? substr(before, RSTART) : "") text
     if (match(after, /^[0-9,'_.]+/)) whole = whole substr(after, 1, RLENGTH)
     return whole ~ /^[,'_.]*[1-9][0-9]?[0-9]?([,'_][0-9][0-9][0-9])+([.][0-9]+)?[,'_.]*$/ ? as_ambiguous(@part_of_longer(show_line(text))) : v
+}
+
+# Whether a number is the end of "1 234 567 bytes", "queued: 1 200 jobs" or "12 045 items".
+function ends_spaced_number(before, text, after) {
+    if (length(text) != 3 || before !~ /[0-9] $/) return 0
+    if (text ~ /^0/ && after ~ /^ [a-z]/) return 1
+    before = "\n" before
+    if (!match(before, /([ \t\n=(]|[A-Za-z]:)[0-9][0-9]?[0-9]? ([0-9][0-9][0-9] )*$/)) return 0
+    return is_one_amount(substr(before, 1, RSTART + (substr(before, RSTART + 1, 1) == ":")), after)
+}
+
+# Whether groups of digits between these texts may be one number.
+function is_one_amount(before, after) {
+    return after " " ~ /^ (bytes|[kKMG]?i?B)[^A-Za-z]/ || (after " " ~ /^ [a-z]+[.,;)]?[ \t\r\n]/ && "\n" before ~ /(\n|[:=(] *)$/)
 }
 
 # Whether a sign joins more before a word, as in s_down,slave and report(1).pdf.
