@@ -237,6 +237,15 @@ pub(super) fn passes_through_sudo_shell(words: &[Word]) -> bool {
         || passes_through_sudo_shell(inner)
 }
 
+/// The words of a command after the shell has split a variable such as `SSH='ssh host'` at its start.
+pub(super) fn split_program(words: &[Word]) -> Vec<Word> {
+    let first = words.iter().take(1).flat_map(|it| it[0].split(' '));
+    first
+        .map(|it| vec![it.to_owned()])
+        .chain(words.iter().skip(1).cloned())
+        .collect()
+}
+
 fn asks_for_shell(word: &Word) -> bool {
     match word[0].strip_prefix('-') {
         Some(long) if long.starts_with('-') => matches!(long, "-login" | "-shell"),

@@ -31,7 +31,7 @@ use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::removal::removed_expansions;
 use super::status::follow_statuses;
-use super::sudo::{SUDO_TEST, sudo_test};
+use super::sudo::{SUDO_TEST, chooses_by_sudo, sudo_test};
 use super::tree::{all_statements, here_documents, nested_backticks, program_name};
 use crate::value::{CommandLine, Echo, StatusChecks, quote};
 
@@ -128,11 +128,8 @@ fn add_checks(
     checks: StatusChecks,
     tests_scripts: bool,
 ) -> Option<Cow<'_, str>> {
-    let is_plain = plain_words(text).is_some_and(|words| {
-        !words
-            .first()
-            .is_some_and(|it| it == "sudo" || may_be_own_script(it))
-    });
+    let is_plain = !text.contains("sudo")
+        && plain_words(text).is_some_and(|words| !words.first().is_some_and(|it| may_be_own_script(it)));
     let (false, Ok(body)) = (is_plain, parse_strictly(text)) else {
         return Some(Cow::Borrowed(text));
     };
@@ -197,9 +194,12 @@ fn add_checks(
                 rewriter.needs_signal |= site.in_subshell || is_bash_test(site.statement);
                 rewriter.wrappings.extend(found);
             }
-            rewriter.check(*start, site, arithmetic.goes_on_at == Some(false))?;
+            let fails_at_yes = arithmetic.goes_on_at == Some(false);
+            rewriter.check(*start, site, fails_at_yes)?;
             if !is_timed {
-                sudo_tests.extend(sudo_test(site, checks == StatusChecks::Question, text));
+                let is_final = site.fate == Fate::Final && checks == StatusChecks::Question;
+                let is_answer = is_final || fails_at_yes || chooses_by_sudo(site, text);
+                sudo_tests.extend(sudo_test(site, is_answer, text));
             }
             if tests_scripts
                 && let Some(before) = script_test(*start, site, text)
@@ -222,7 +222,7 @@ fn add_checks(
         prelude += &interpreter_test();
     }
     if !sudo_tests.is_empty() {
-        prelude += SUDO_TEST;
+        prelude += &SUDO_TEST;
         rewriter.wrappings.extend(sudo_tests);
     }
     let exports = export_prelude(&body, text, &prelude, &rewriter.wrappings);
@@ -332,9 +332,10 @@ impl Rewriter<'_> {
         let is_own_answer = !site.in_subshell || text[..start].ends_with("=$(");
         let hides_error = fails_at_yes && is_own_answer && looks_for_trouble(statement, text);
         let is_watched = match site.fate {
+            Fate::Handled if chooses_by_sudo(site, text) => true,
             // In `if a || b; then exit 1; fi`, nothing handles an error of `a`.
-            Fate::Handled if hides_error || (fails_at_yes && is_strict_test(statement, text)) => {
-                !site.is_captured
+            Fate::Handled if fails_at_yes && may_not_run => {
+                !site.is_captured && !silences_errors(statement, text)
             }
             Fate::Handled | Fate::Ignored => false,
             Fate::Final if self.checks == StatusChecks::Step => false,

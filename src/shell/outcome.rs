@@ -325,12 +325,17 @@ pub(super) fn is_test(statement: &Stmt, source: &str) -> bool {
         }
         Command::Binary(binary) => is_test(&binary.right, source),
         Command::Compound(_) => is_bash_test(statement),
-        _ => program_name(statement, source).is_some_and(|name| {
-            TESTS.contains(&name.as_str())
-                || written_arguments(statement, source)
-                    .iter()
-                    .any(|it| it.starts_with("is-"))
-        }),
+        _ => {
+            let arguments = written_arguments(statement, source);
+            let programs = wrapped_programs(statement, source);
+            let program = match programs.iter().rposition(|it| it == "sudo") {
+                Some(at) => programs.get(at + 1),
+                None => programs.first(),
+            };
+            // As in `$SUDO test`.
+            let program = program.map(String::as_str).or(arguments.first().copied());
+            program.is_some_and(|it| TESTS.contains(&it)) || arguments.iter().any(|it| it.starts_with("is-"))
+        }
     }
 }
 
@@ -473,7 +478,15 @@ pub(super) fn opened_file<'s>(redirect: &Redirect, source: &'s str) -> Option<(&
 
 /// The program that does the work, behind `sudo`, `nice`, `timeout` and their like.
 pub(super) fn wrapped_program(statement: &Stmt, source: &str) -> Option<String> {
-    let name = program_name(statement, source)?;
+    wrapped_programs(statement, source).pop()
+}
+
+/// The wrappers of a statement from the outside in, and then that program.
+pub(super) fn wrapped_programs(statement: &Stmt, source: &str) -> Vec<String> {
+    let mut programs = Vec::from_iter(program_name(statement, source));
+    let Some(name) = programs.first().cloned() else {
+        return programs;
+    };
     let arguments = written_arguments(statement, source)
         .into_iter()
         .map(str::to_owned);
@@ -482,9 +495,10 @@ pub(super) fn wrapped_program(statement: &Stmt, source: &str) -> Option<String> 
         if inner.is_empty() || inner.len() >= words.len() {
             break;
         }
+        programs.push(own_name(&inner[0][0]).to_owned());
         words = inner;
     }
-    Some(own_name(&words[0][0]).to_owned())
+    programs
 }
 
 /// Whether this is `grep -c`, which prints 0 for no input. An `|| true` after it is for its own status.

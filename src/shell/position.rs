@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{BinaryOp, Command, CompoundCommand, PatternPart, Stmt, Word, WordPart, WordPartNode};
 
-use super::behind::{WrappedCommand, behind, logs_in, passes_through_sudo_shell};
+use super::behind::{WrappedCommand, behind, logs_in, passes_through_sudo_shell, split_program};
 use super::echo::{has_sure_echo, relies_on_echo};
 use super::outcome::{numeric_operands, opened_file, wrapped_program};
 use super::read::{parse_strictly, read_command};
@@ -66,6 +66,11 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         Echo::Own
     };
     let reading = read_command(&text.without_values());
+    let for_login = reading
+        .commands
+        .iter()
+        .filter(|it| passes_through_sudo_shell(&split_program(&it.words)));
+    let for_login = Vec::from_iter(for_login.flat_map(|it| it.words.iter().flatten()));
     let mut reread = reading.reread_values;
     let relays = Vec::from_iter(statements.iter().filter_map(|(it, _)| relay_name(it, source)));
     let has_eval = statements
@@ -119,6 +124,9 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         if reread.contains(&mark) {
             placement.hazard.get_or_insert(Hazard::SecondShell);
         }
+        placement.meets_login_shell = for_login.iter().any(|it| it.contains(mark));
+        // `sudo -i` drops an empty word. A command may well test a variable first.
+        placement.needs_text |= !placement.is_joined && for_login.iter().any(|it| it.chars().eq([mark]));
         placement.may_reach_shell = reread.contains(&derived_mark(mark))
             || passed_on.contains(&mark)
             || passed_on.contains(&derived_mark(mark))
@@ -239,13 +247,6 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
     let tests_operand =
         needs_operand && program != "find" && arguments.iter().any(|it| it.starts_with('-') && *it != "-z");
     let name = program_name(statement, source).unwrap_or_default();
-    let command = Vec::from_iter(
-        [&name[..]]
-            .iter()
-            .chain(&arguments)
-            .map(|it| vec![it.to_string()]),
-    );
-    let meets_login_shell = passes_through_sudo_shell(&command);
     let mut operands = String::new();
     if let Command::Compound(CompoundCommand::Conditional(test)) = &statement.command {
         let places = numeric_operands(&test.expression, source);
@@ -262,14 +263,12 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
                 && assignments(statement).is_empty()
                 && source.trim() != mark.to_string()
                 && !source.contains("<<");
-            // `cd ''` succeeds, and stays where it is. `sudo -i` drops an empty word.
-            placement.needs_text |=
-                (is_cd || meets_login_shell) && role == WordRole::Argument && !placement.is_joined;
+            // `cd ''` succeeds, and stays where it is.
+            placement.needs_text |= is_cd && role == WordRole::Argument && !placement.is_joined;
             placement.needs_text |= role == WordRole::Argument && widens_if_empty(&program, &arguments, mark);
             placement.needs_item =
                 (tests_operand && role == WordRole::Argument) || starts == mark.to_string();
             placement.needs_one_line = takes_names && role != WordRole::Assigned;
-            placement.meets_login_shell = meets_login_shell && role == WordRole::Argument;
             placement.is_awk_variable = program.ends_with("awk")
                 && role == WordRole::Argument
                 && word.span.slice(source).ends_with(&format!("={mark}"));

@@ -1,73 +1,77 @@
 //! Tells a refusal of `sudo` from the no of its command. Both have the status 1.
+//!
+//! The host reads sudo's options, because a variable or a function's arguments may supply them.
 
-use shuck_ast::Command;
+use std::sync::LazyLock;
 
+use regex::Regex;
+use shuck_ast::{Command, Stmt};
+
+use super::extent::extent;
 use super::fate::{Fate, LossKind, Site};
-use super::own_name;
+use super::outcome::{is_test, wrapped_programs};
 use super::pipefail::Wrapping;
 use super::tree::{range, written_arguments};
 
-/// `_qd SKIP USER sudo …` runs sudo, and turns a 1 into 126 unless sudo would run the command after the first SKIP words.
-/// SKIP is 0 if those are not the words that sudoers sees.
-///
-/// `sudo -l COMMAND` also says yes if that needs a password, which only the list of all rules shows. Running `true` comes
-/// last, because sudo reports an attempt that sudoers forbids.
-pub(super) const SUDO_TEST: &str = "_qd() { _qc=$1 _qz=$2; shift 2; \"$@\" && return; _qs=$?; [ $_qs = 1 ] || return $_qs; \
-    _qw=$(sudo -n -l 2>/dev/null </dev/null) || :; shift $_qc; \
-    case $_qw in *'('*')'*) [ $_qc != 0 ] || return 1; sudo -n -l ${_qz:+-u \"$_qz\"} \"$@\" >/dev/null 2>&1 </dev/null || return 126; \
-    case $(command printf '%s\\n' \"$_qw\" | command sed -n -e 's/.*!authenticate.*/ALL/p' -e 's/.*NOPASSWD:\\(.*\\)/\\1,/p') in \
-    *ALL* | *\"/${1##*/}\"* | *[!\\ ]'*'* | */,*) return 1 ;; esac ;; esac; \
-    sudo -n ${_qz:+-u \"$_qz\"} true >/dev/null 2>&1 </dev/null || [ $? != 1 ] || return 126; return 1; }; ";
+/// The definition of `_qd`, on one line so that the command keeps its line numbers.
+pub(super) static SUDO_TEST: LazyLock<String> = LazyLock::new(|| {
+    let lines = include_str!("sudo.sh").lines().map(str::trim);
+    let code = lines.filter(|it| !it.is_empty() && !it.starts_with('#'));
+    code.flat_map(|it| [it, " "]).collect()
+});
 
-/// The call of `_qd` before a `sudo` whose status is an answer. With `is_question`, that of the whole text is one.
-pub(super) fn sudo_test(site: &Site<'_>, is_question: bool, source: &str) -> Option<Wrapping> {
-    let Command::Simple(simple) = &site.statement.command else {
-        return None;
+/// Whether a statement may start `sudo`: by name, behind a wrapper, or from a variable.
+fn may_run_sudo(statement: &Stmt, source: &str) -> bool {
+    static VARIABLE: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#"^"?\$\{?(\w+|[@*])[^/]*$"#).expect("it is tested"));
+    let Command::Simple(simple) = &statement.command else {
+        return false;
     };
-    let is_answer = match site.fate {
-        Fate::Final => is_question,
-        Fate::Tested | Fate::Lost(LossKind::Grep | LossKind::GrepAnswer | LossKind::GrepLines, _) => true,
-        _ => false,
-    };
-    if !is_answer
-        || site.is_call
-        || simple.name.span.slice(source) != "sudo"
-        || !simple.assignments.is_empty()
-    {
-        return None;
+    let mut programs = wrapped_programs(statement, source);
+    // `exec` does not return, and `xargs` has statuses of its own.
+    if let Some(end) = programs.iter().position(|it| it == "exec" || it == "xargs") {
+        programs.truncate(end);
     }
-    let arguments = written_arguments(site.statement, source);
-    let (mut user, mut has_shell, mut rest) = ("''", false, &arguments[..]);
-    while let Some(letters) = rest.first()?.strip_prefix('-') {
-        // Other options supply a password, or ask about sudo itself.
-        if !letters
-            .trim_end_matches('u')
-            .chars()
-            .all(|it| "EHins-".contains(it))
-        {
-            return None;
-        }
-        has_shell |= letters.contains(['i', 's']);
-        rest = &rest[1..];
-        if letters.ends_with('u') {
-            (user, rest) = (rest.first()?, &rest[1..]);
-        }
-    }
-    // `sudo true` asks whether sudo works.
-    if matches!(rest, [only] if ["true", "id", "whoami"].contains(&own_name(only)))
-        || user.contains(['(', '`'])
-    {
-        return None;
-    }
-    let is_listable = !has_shell && !rest[0].contains('=') && !rest[0].starts_with('$');
-    let skip = if is_listable {
-        1 + arguments.len() - rest.len()
-    } else {
-        0
-    };
-    Some(Wrapping {
-        at: range(simple.name.span),
-        before: format!("_qd {skip} {user} "),
-        after: String::new(),
+    programs.push(simple.name.span.slice(source).to_owned());
+    programs.iter().any(|program| match VARIABLE.captures(program) {
+        Some(name) => source.contains("sudo") || name[1].contains("SUDO"),
+        None => program == "sudo",
     })
+}
+
+/// `sudo test -e FILE || …` provides for a no, not for a refusal. `sudo apt … || sudo dnf …` does expect one.
+pub(super) fn chooses_by_sudo(site: &Site<'_>, source: &str) -> bool {
+    site.fate == Fate::Handled
+        && site.is_query
+        && is_test(site.statement, source)
+        && may_run_sudo(site.statement, source)
+}
+
+/// The call of `_qd` before a `sudo` whose status is an answer. `is_answer` says so of a final or a handled one.
+pub(super) fn sudo_test(site: &Site<'_>, is_answer: bool, source: &str) -> Vec<Wrapping> {
+    let Command::Simple(simple) = &site.statement.command else {
+        return Vec::new();
+    };
+    let is_tested = matches!(
+        site.fate,
+        Fate::Tested | Fate::Lost(LossKind::Grep | LossKind::GrepAnswer | LossKind::GrepLines, _)
+    );
+    // In `echo … | sudo -S`, the check would become sudo's parent, and a later sudo would ask for the password again.
+    let logs_in = site.in_subshell
+        && written_arguments(site.statement, source).contains(&"-S")
+        && source.matches("sudo ").count() > source.matches(" -S ").count();
+    if !(is_answer || is_tested) || site.is_call || logs_in || !may_run_sudo(site.statement, source) {
+        return Vec::new();
+    }
+    let wrap = |at, before: &str, after: &str| Wrapping {
+        at,
+        before: before.to_owned(),
+        after: after.to_owned(),
+    };
+    let mut wrappings = vec![wrap(range(simple.name.span), "_qd ", "")];
+    // Some shells keep an assignment that stands before a function.
+    if !simple.assignments.is_empty() {
+        wrappings.extend(extent(site.statement, source).map(|at| wrap(at, " ( ", " )")));
+    }
+    wrappings
 }

@@ -293,7 +293,7 @@ pub(super) fn find_held_in_paths(statements: &[(&Stmt, bool)], source: &str) -> 
     found
 }
 
-/// The values that may reach a second shell through a function, `$SHELL -c`, or an array or list with `ssh`.
+/// The values that may reach a second shell through a function, or an array or list with `ssh`.
 pub(super) fn find_passed_on(statements: &[(&Stmt, bool)], text: &CommandText) -> Vec<char> {
     let source = text.text();
     let mut found = String::new();
@@ -304,9 +304,6 @@ pub(super) fn find_passed_on(statements: &[(&Stmt, bool)], text: &CommandText) -
             .first()
             .map(|(_, it)| it.span.slice(source))
             .unwrap_or_default();
-        if let ("$SHELL" | "${SHELL}", ["-c", program, ..]) = (name.trim_matches('"'), &arguments[..]) {
-            found.extend(program.chars().filter(|_| lone_mark(program).is_none()));
-        }
         if !matches!(statement.command, Command::Simple(_)) {
             continue;
         }

@@ -9,7 +9,7 @@ use crate::local_host::{Host, SHELLS, Way, quoted, told};
 use crate::support::{is_sampled, program};
 
 /// Each saves `[VALUE]`; with whether every value must arrive.
-const POSITIONS: [(&str, bool); 31] = [
+const POSITIONS: [(&str, bool); 34] = [
     ("save %v", true),
     ("x=%v && save \"$x\"", true),
     ("x=$(printf %s %v) && save \"$x\"", true),
@@ -35,6 +35,9 @@ const POSITIONS: [(&str, bool); 31] = [
     ("S='ssh host' && $S save %v", false),
     ("sh -c 'save '%v", false),
     ("echo save %v | sh", false),
+    ("$BASH -c 'save '%v", false),
+    ("nice \"$BASH\" -ec 'save '%v", false),
+    ("$(command -v sh) -c 'save '%v", false),
     ("show() { ssh host true && save \"$1\"; }\nshow %v", true),
     ("printf '[%s]' %v >data && sh -c 'cat data >saved'", true),
     ("echo save %v | ssh host", false),
@@ -105,7 +108,6 @@ const RELAYS: &[&str] = &[
     "ssh host \"save $(echo %v)\"",
     "set -- %v && sh -c \"save $*\"",
     "far() { ssh \"$1\" \"save $2\"; }\nfar host %v",
-    "$SHELL -c 'save '%v",
     "echo %v | xargs -I{} sh -c 'save {}'",
     "printf '%s\\n' %v | sort | xargs -I @ ssh host save @",
     "echo %v | while read -r x; do sh -c \"save $x\" || exit; done",
@@ -441,6 +443,7 @@ fn nothing_runs_after_what_could_not_run() {
         "for i in 1 2; do missing; save $i; done",
         "missing | grep -q x\nsave x",
         "if ! missing; then save x; fi",
+        "if missing || test -e lock; then exit 1; fi\nsave x",
         "while read -r line; do echo; done <missing\nsave x",
         "echo a >missing/file\nsave x",
         "[[ a ]] && missing\nsave x",
@@ -472,6 +475,8 @@ fn checks_leave_working_tests_alone() {
         "v=1 && if (( v++ == 1 )) && (( v == 2 )); then save x; fi",
         "v=9.5 && { [[ $v -gt 90 ]] || save x; }",
         "! grep -q x missing && save x",
+        "if missing 2>/dev/null || test -e lock; then exit 1; else save x; fi",
+        "if missing || true; then time save x; fi",
         "if grep -qs x missing || grep -q x escaped || [ $UNSET != '' ]; then exit 1; else save x; fi",
         "if ! grep -q x missing; then save x; fi",
         "save x && ! grep -qs x missing",

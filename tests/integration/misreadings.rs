@@ -9,6 +9,32 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    ("1 200 jobs", r#"$v | match "{n: int} jobs" | get n"#, None),
+    (
+        "queued: 1 200 300 jobs",
+        r#"$v | match "{n: int} jobs" | get n"#,
+        None,
+    ),
+    (
+        "queued: 1 200 jobs",
+        r#"$v | match "queued: {n: int}" | get n"#,
+        None,
+    ),
+    (
+        "worker 1 200 jobs",
+        r#"$v | match "{n: int} jobs" | get n"#,
+        Some("[200]"),
+    ),
+    (
+        "12:30 200 jobs",
+        r#"$v | match "{n: int} jobs" | get n"#,
+        Some("[200]"),
+    ),
+    (
+        "1 200 jobs",
+        r#"$v | match "{id: int} {n: int} jobs" | get n"#,
+        Some("[200]"),
+    ),
     (
         "web-1 512 MB",
         r#"$v | match "{n: int} MB" | get n"#,
@@ -1284,6 +1310,10 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (
+        r#"let v = probe 'printf "a\044b"'; run "P=$v && { sudo -iu app true \"\$P\" || true; } && save x""#,
+        None,
+    ),
     (
         r#"on a < require (all of (probe "echo a=1, b=900" | match "{h}={n: int}" strict=yes) have n at most 5); run "save x" >"#,
         None,
@@ -4051,7 +4081,13 @@ exec sh -c "$text"
     for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
         host.write("bin/sudo", sudo);
         fs::set_permissions(host.file("bin/sudo"), fs::Permissions::from_mode(0o755)).expect("it is ours");
-        for wrapper in ["sudo -i", "sudo -iupostgres", "timeout 9 sudo --shell", "sudo -n"] {
+        for wrapper in [
+            "sudo -i",
+            "sudo -iupostgres",
+            "timeout 9 sudo --shell",
+            r"AS='sudo -i' && \$AS",
+            "sudo -n",
+        ] {
             for (value, survives) in values {
                 host.write("value", value);
                 let block = format!("let v = probe \"cat value\"\nrun \"{wrapper} save $v\"");

@@ -4,7 +4,7 @@ use shuck_ast::Stmt;
 
 use super::Reader;
 use super::printed::{script_file, written_values};
-use crate::shell::behind::{WrappedCommand, behind, own_name};
+use crate::shell::behind::{WrappedCommand, behind, own_name, split_program};
 use crate::shell::outcome::wrapped_program;
 use crate::shell::text::derived;
 use crate::shell::tree::{runs_computed_code, with_inner};
@@ -82,7 +82,7 @@ pub(super) fn runs_arguments(body: &Stmt, source: &str) -> bool {
 
 /// The programs of second shells behind a wrapper that quorate does not know, as in `$SUDO sh -c …` or `retry ssh …`.
 pub(super) fn hidden_programs(words: &[Word], functions: &[(String, bool)]) -> Vec<String> {
-    let Some((name, rest)) = words.split_first().filter(|_| behind(words).is_empty()) else {
+    let Some(name) = words.first().filter(|_| behind(words).is_empty()) else {
         return Vec::new();
     };
     let name = &name[0];
@@ -92,12 +92,7 @@ pub(super) fn hidden_programs(words: &[Word], functions: &[(String, bool)]) -> V
     let function = functions.iter().rfind(|it| it.0 == *name);
     let is_wrapper =
         name.is_empty() || name.contains(' ') || name.ends_with(is_mark) || function.is_some_and(|it| it.1);
-    // The shell splits a variable such as `SSH='ssh host'`.
-    let words = Vec::from_iter(
-        name.split(' ')
-            .map(|it| vec![it.to_owned()])
-            .chain(rest.iter().cloned()),
-    );
+    let words = split_program(words);
     let starts_shell = |pair: &[Word]| match own_name(&pair[0][0]) {
         "ssh" | "su" | "eval" => is_wrapper,
         "sh" | "bash" => pair[1][0].starts_with('-'),

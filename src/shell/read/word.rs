@@ -6,7 +6,7 @@ use shuck_ast::{
 
 use super::flow::learn_derived;
 use super::printed::output_values;
-use super::{Reader, literal_text};
+use super::{Reader, Simple, literal_text};
 use crate::shell::letters::find_look_alike;
 use crate::shell::text::derived;
 use crate::shell::{UNKNOWN, Word, is_mark};
@@ -57,7 +57,9 @@ impl Reader<'_> {
                     self.sequence(body, source, &[]);
                     self.folder = folder;
                     fed_by.extend(first..self.commands.len());
-                    match output_values(&self.commands, first) {
+                    match located_program(&self.commands[first..])
+                        .or_else(|| output_values(&self.commands, first))
+                    {
                         Some(text) => choices.iter_mut().for_each(|choice| choice.push_str(&text)),
                         None => self.append_unknown(choices),
                     }
@@ -117,6 +119,8 @@ impl Reader<'_> {
         fed_by.extend(known.iter().flat_map(|known| &known.fed_by));
         match known.filter(|known| !known.texts.is_empty()) {
             Some(known) => append_one_of(choices, &known.texts),
+            // Whichever shell that is, it reads its program again.
+            None if matches!(name, "SHELL" | "BASH") => self.append(choices, &format!("{UNKNOWN}/bash")),
             None => self.append_unknown(choices),
         }
     }
@@ -138,6 +142,19 @@ impl Reader<'_> {
                 None => choices.iter_mut().for_each(|choice| choice.push_str(piece)),
             }
         }
+    }
+}
+
+/// What `$(command -v bash)` prints: that name in some folder.
+fn located_program(commands: &[Simple]) -> Option<String> {
+    let [command] = commands else { return None };
+    match Vec::from_iter(command.words.iter().map(|it| it[0].as_str()))[..] {
+        ["which", name] | ["command", "-v", name] | ["type", "-p" | "-P", name]
+            if !name.contains(is_mark) =>
+        {
+            Some(format!("{UNKNOWN}/{name}"))
+        }
+        _ => None,
     }
 }
 

@@ -1,0 +1,68 @@
+# shellcheck shell=sh
+# These lines are joined into one, so each statement ends with a semicolon.
+
+# Runs its arguments, and turns a 1 into 126 unless their sudo has run its command.
+_qd() {
+  "$@" && return;
+  _qs=$?;
+  [ $_qs = 1 ] || return $_qs;
+  # No subshell: without a terminal, sudo remembers a password for its parent process only.
+  _qdr "$@" >/dev/null 2>&1 </dev/null || return 126;
+  return 1;
+};
+
+# Whether sudo would run the command. $_qdo refers to its options, and $_qdx has the letters of those that matter.
+_qdr() {
+  until [ "${1##*/}" = sudo ]; do [ $# -gt 1 ] || return 0; shift; done;
+  _qdo='' _qdn=1 _qdu='' _qdg='' _qdx='' _qdv='' _qde='';
+  for _qw; do
+    [ "$_qdo" ] || { _qdo=-n _qdp=$1; continue; };
+    [ "$_qdv" ] || case $_qw in
+      --user* | --group* | --prompt* | --chdir* | --chroot*)
+        _qdv=${_qw#--};
+        case $_qw in *=*) _qw=${_qw#*=} ;; *) _qw=- ;; esac ;;
+      --login | --shell) _qdx=s$_qdx ;;
+      --list | --validate | --version) return 0 ;;
+      --preserve-env*) _qde="$_qde -E" ;;
+      --* | LANG*=* | LC_*=* | TERM=* | TZ=*) ;;
+      -*)
+        _qdv=${_qw%%[ugpCDRrTtU]*};
+        case $_qdv in *E*) _qde="$_qde -E" ;; esac;
+        _qdx=$_qdx$_qdv _qdv=${_qw#"$_qdv"};
+        _qw=${_qdv#?};
+        _qw=${_qw:--} ;;
+      *=*) _qde="$_qde ${_qw%%=*}" ;;
+      *) break ;;
+    esac;
+    # A dash stands for a value that is in the next word.
+    [ "$_qw" = - ] || { case $_qdv in u*) _qdu=$_qw ;; g*) _qdg=$_qw ;; [!p]*) _qdx=D$_qdx ;; esac; _qdv=; };
+    _qdn=$((_qdn + 1));
+    _qdo="$_qdo \"\${$_qdn}\"";
+  done;
+  # These ask about sudo itself.
+  case $_qdx in *[lvV]*) return 0 ;; esac;
+  case $(($# - _qdn)):${_qw##*/} in 1:true | 1:id | 1:whoami) return 0 ;; esac;
+  _qdl "$@";
+  # Running `true` comes last, because sudo reports an attempt that sudoers forbids.
+  case $? in 0) ;; 1) return 1 ;; *) eval "\"\$1\" $_qdo true"; [ $? != 1 ] ;; esac;
+};
+
+# Asks the list of rules: 0 if the command may run, 1 if it may not, and 2 if the list does not tell.
+_qdl() {
+  # With these, sudoers sees a shell instead of the command.
+  case $_qdx in *[is]*) return 2 ;; esac;
+  _qw=$("$_qdp" -n -l);
+  case $_qw in *'('*')'*) ;; *) return 2 ;; esac;
+  shift "$_qdn";
+  "$_qdp" -n -l ${_qdu:+-u} ${_qdu:+"$_qdu"} ${_qdg:+-g} ${_qdg:+"$_qdg"} "$@" || return 1;
+  case $_qdx in *D*) return 2 ;; esac;
+  # A variable needs the tag SETENV, or an entry in env_keep.
+  while [ "$_qde" ]; do
+    case $_qw in *' SETENV'* | *' setenv'* | *[=\"\ ]"${_qde##* }"[!A-Z_a-z]*) _qde=${_qde% *} ;; *) return 2 ;; esac;
+  done;
+  # `-l COMMAND` also says yes if that needs a password.
+  case $(command printf '%s\n' "$_qw" | command sed -n -e 's/.*!authenticate.*/ALL/p' -e 's/.*NOPASSWD:\(.*\)/\1,/p') in
+    *ALL* | *"/${1##*/}"* | *[!\ ]'*'* | */,*) ;;
+    *) return 2 ;;
+  esac;
+};
