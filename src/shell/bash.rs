@@ -14,7 +14,7 @@ use super::background::has_job_for_bash;
 use super::bash_words::{
     has_letter_pattern, is_bash_arithmetic, is_bash_parameter, is_bash_variable, is_bash_word, unquoted_text,
 };
-use super::dash::{may_give_other_status, may_redirect_differently, needs_time_keyword};
+use super::dash::{captures_timing, may_give_other_status, may_redirect_differently};
 use super::echo::{has_doubtful_echo, is_option};
 use super::plain::plain_words;
 use super::read::parse_strictly;
@@ -212,7 +212,7 @@ fn may_differ_in_dash(statement: &Stmt, source: &str) -> bool {
         || (name == "trap" && arguments.is_empty())
         || (["[", "test"].contains(&name.as_str()) && matches!(arguments[..], ["-o", ..] | ["!", "-o", ..]))
         || has_computed_operator
-        || needs_time_keyword(statement, source)
+        || captures_timing(statement, source)
         || may_enter_other_folder
         || joins_arguments
         // dash starts again at each call of a function.

@@ -66,9 +66,8 @@ pub(super) fn may_redirect_differently(statement: &Stmt, source: &str) -> bool {
     files.any(|(file, _)| is_output(file) || (is_special && source.contains(&format!("{file} ||"))))
 }
 
-/// `{ time …; } 2>&1` is for bash's own `time`. dash starts the program, which a host may lack, and whose report has
-/// another form. Only a text that redirects errors can depend on that form.
-pub(super) fn needs_time_keyword(statement: &Stmt, source: &str) -> bool {
+/// `{ time …; } 2>&1` is for bash's own `time`. dash starts the program, whose report has another form.
+pub(super) fn captures_timing(statement: &Stmt, source: &str) -> bool {
     let is_timed = |it: &Stmt| match &it.command {
         // Only the program takes options.
         Command::Compound(CompoundCommand::Time(time)) => time
@@ -78,7 +77,7 @@ pub(super) fn needs_time_keyword(statement: &Stmt, source: &str) -> bool {
         _ => false,
     };
     if is_timed(statement) {
-        return source.contains("TIMEFORMAT=") || !source.contains("2>");
+        return source.contains("TIMEFORMAT=");
     }
     statement.redirects.iter().any(|it| it.fd == Some(2)) && with_inner(statement).into_iter().any(is_timed)
 }

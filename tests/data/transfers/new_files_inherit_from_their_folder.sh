@@ -15,6 +15,10 @@ cp -R site/. judge
 copy site "n1:$PWD/node/"
 equal "$(describe node/site)" "$(describe judge)"
 
+ln -s a node/site/acl/was-link; echo new >site/acl/was-link; echo new >'site/acl/a\tb'
+copy site "n1:$PWD/node/"
+equal "$(getfacl -cn node/site/acl/was-link 'node/site/acl/a\tb' | grep -c 65532)" 2
+
 # A default ACL does not narrow the modes, or each copy would find a difference.
 mkdir private; setfacl -d -m u:65532:rx,o::- private
 ln -s a site/plain/link; chmod 555 site/plain/deep
