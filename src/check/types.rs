@@ -186,7 +186,7 @@ impl Checker<'_, '_> {
             (Expression::Variable(variable), Type::Secret) => {
                 let kind = self.variable(variable);
                 if !fits(&kind, wanted) && kind != Type::Secret {
-                    self.wrong_type(what, &show_type(wanted), &kind, at, None);
+                    self.wrong_type(what, "a text or a secret", &kind, at, help_for(&kind, wanted));
                 }
                 return Type::Secret;
             }

@@ -265,6 +265,17 @@ impl Context<'_> {
         let rows = match self.evaluate(frame, table)? {
             Value::Table(table) => table,
             Value::List(items) if items.is_empty() => Arc::default(),
+            Value::List(items) => {
+                let mut counted = Counted::default();
+                for item in items.iter() {
+                    let inner = match item {
+                        Value::Row(row) => frame.looking_at(Arc::clone(row)),
+                        _ => frame.with("it", item.clone()),
+                    };
+                    counted.add(item.clone(), self.truth_at(&inner, condition, polarity)?);
+                }
+                return Ok(counted);
+            }
             Value::Row(row) => Arc::new(Table {
                 columns: row.columns.clone(),
                 rows: vec![(*row).clone()],
@@ -287,7 +298,6 @@ impl Context<'_> {
             }
         };
         let mut counted = Counted {
-            total: rows.rows.len(),
             or_more: self.missing_rows(frame, &rows, condition),
             ..Counted::default()
         };
@@ -303,14 +313,7 @@ impl Context<'_> {
             ))
         })?;
         for (truth, row) in truths {
-            match truth {
-                Truth::Yes => counted.yes.push(Value::Row(row)),
-                Truth::No => counted.no.push(Value::Row(row)),
-                Truth::Unknown(why) => {
-                    counted.unsure += 1;
-                    counted.unknown.get_or_insert(why);
-                }
-            }
+            counted.add(Value::Row(row), truth);
         }
         Ok(counted)
     }
@@ -445,4 +448,18 @@ struct Counted {
     unsure: usize,
     unknown: Option<Arc<str>>,
     or_more: Option<Arc<str>>,
+}
+
+impl Counted {
+    fn add(&mut self, item: Value, truth: Truth) {
+        self.total += 1;
+        match truth {
+            Truth::Yes => self.yes.push(item),
+            Truth::No => self.no.push(item),
+            Truth::Unknown(why) => {
+                self.unsure += 1;
+                self.unknown.get_or_insert(why);
+            }
+        }
+    }
 }

@@ -222,9 +222,9 @@ impl Expander<'_> {
         helper.line(format!("{counted} = counted_start(table)"));
         helper.line(format!("if (failed({counted})) return {counted}"));
         helper.line(format!(
-            "for ({index} = 1; {index} <= row_count(table); {index}++) {{"
+            "for ({index} = 1; {index} <= counted_total(table); {index}++) {{"
         ));
-        helper.line(format!("{it} = {row} = table_row(table, {index})"));
+        helper.line(format!("{it} = {row} = counted_item(table, {index})"));
         let code = self.truth_at(&mut helper, &inner, condition, polarity)?;
         helper.line(format!("{truth} = {code}"));
         helper.line(format!("if (failed({truth})) return {truth}"));

@@ -1,12 +1,21 @@
 # Quantifiers over table rows, and guard verdicts.
 
-# Starts counting the rows of a table, a single row or an unknown value.
+# Starts counting the rows of a table, the items of a list, a single row or an unknown value.
 function counted_start(table,    tag) {
-    if (table == "L") table = table_under("")
     tag = substr(table, 1, 1)
     if (tag == "!") return table
-    if (!index("TR?", tag)) return "!f" @is_not(show(table), "a table")
-    return "K" row_count(table) "\036" 0 "\036" 0 "\036" 0 "\036" (tag == "?" ? esc(table) : "") "\036" esc(or_more(table)) "\036\036"
+    if (!index("TRL?", tag)) return "!f" @is_not(show(table), "a table")
+    return "K" counted_total(table) "\036" 0 "\036" 0 "\036" 0 "\036" (tag == "?" ? esc(table) : "") "\036" esc(or_more(table)) "\036\036"
+}
+
+# The number of rows or items to count.
+function counted_total(v) {
+    return substr(v, 1, 1) == "L" ? item_count(v) : row_count(v)
+}
+
+# The one at a 1-based index.
+function counted_item(v, at) {
+    return substr(v, 1, 1) == "L" ? item(v, at) : table_row(v, at)
 }
 
 # Counts a row as yes, no or unknown, according to its condition.
