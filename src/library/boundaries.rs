@@ -242,16 +242,15 @@ pub(super) fn ends_spaced_number(before: &str, number: &str, after: &str) -> boo
 }
 
 /// Whether groups of digits between these texts may be one number. After a word, as in `shard 1 200 docs`, the first
-/// group belongs to that word; without a word behind them, they are columns.
+/// group belongs to that word; without a plural behind them, as in `200 153 ms`, they are columns.
 fn is_one_amount(before: &str, after: &str) -> bool {
     static UNIT: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"^ (bytes|[kKMG]?i?B)($|[^A-Za-z])").expect("it is tested"));
-    static WORD: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"^ [a-z]+[.,;)]?($|[ \t\r\n])").expect("it is tested"));
-    let stands_alone = before.is_empty()
-        || before.ends_with('\n')
-        || before.trim_end_matches(' ').ends_with([':', '=', '(']);
-    UNIT.is_match(after) || (stands_alone && WORD.is_match(after))
+    static PLURAL: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"^ [A-Za-z][a-z/]{2,}s[.,;)]?($|[ \t\r\n])").expect("it is tested"));
+    let before = before.trim_end_matches([' ', '\t']);
+    let stands_alone = before.is_empty() || before.ends_with(['\n', ':', '=', '(']);
+    UNIT.is_match(after) || (stands_alone && PLURAL.is_match(after))
 }
 
 /// Whether a comma, a semicolon or a bracket joins more to a word, as in `n1,n2`, `slave,s_down` and `data(old)`. In

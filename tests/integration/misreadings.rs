@@ -9,6 +9,16 @@ use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
 const VALUES: &[(&str, &str, Option<&str>)] = &[
+    (
+        "200 153 ms",
+        r#"$v | match "{n: int} ms" | get n"#,
+        Some(r#"[153]"#),
+    ),
+    (
+        "rate:\t1 200 req/s",
+        r#"$v | match "{n: int} req/s" | get n"#,
+        None,
+    ),
     ("1 200 jobs", r#"$v | match "{n: int} jobs" | get n"#, None),
     (
         "queued: 1 200 300 jobs",
@@ -1311,7 +1321,19 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
-        r#"let v = probe 'printf "a\044b"'; run "P=$v && { sudo -iu app true \"\$P\" || true; } && save x""#,
+        r#"locally < let l = probe "seq 3" | lines; require (none of $l have it is 7); require (exactly 2 of $l have it more than 1); run "save x" >"#,
+        Some(r#"[x]"#),
+    ),
+    (
+        r#"locally < let l = probe "seq 3" | lines; require (all of $l have it less than 3); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"locally < let l = probe "echo ERROR" | lines; require (none of $l have it is 0); run "save x" >"#,
+        None,
+    ),
+    (
+        r#"locally < let v = probe 'printf "a\044b"'; run "P=$v && { sudo -iu app true \"\$P\" || true; } && save x" >"#,
         None,
     ),
     (

@@ -252,7 +252,7 @@ function ends_spaced_number(before, text, after) {
 
 # Whether groups of digits between these texts may be one number.
 function is_one_amount(before, after) {
-    return after " " ~ /^ (bytes|[kKMG]?i?B)[^A-Za-z]/ || (after " " ~ /^ [a-z]+[.,;)]?[ \t\r\n]/ && "\n" before ~ /(\n|[:=(] *)$/)
+    return after " " ~ /^ (bytes|[kKMG]?i?B)[^A-Za-z]/ || (after " " ~ /^ [A-Za-z][a-z\/][a-z\/]+s[.,;)]?[ \t\r\n]/ && "\n" before ~ /[\n:=(][ \t]*$/)
 }
 
 # Whether a sign joins more before a word, as in s_down,slave and report(1).pdf.
