@@ -7,7 +7,8 @@ use shuck_ast::{Command, CompoundCommand, Stmt};
 
 use super::is_mark;
 use super::outcome::opened_file;
-use super::tree::{program_name, with_inner, written_arguments};
+use super::read::parse_strictly;
+use super::tree::{all_statements, program_name, with_inner, written_arguments};
 
 /// A pattern that can match `.` or `..`, in a word without its quotes. A variable or a value may end with a slash.
 static DOT_PATTERN: LazyLock<Regex> = LazyLock::new(|| {
@@ -80,4 +81,17 @@ pub(super) fn captures_timing(statement: &Stmt, source: &str) -> bool {
         return source.contains("TIMEFORMAT=");
     }
     statement.redirects.iter().any(|it| it.fd == Some(2)) && with_inner(statement).into_iter().any(is_timed)
+}
+
+/// What a text with `time` needs first. dash starts a program of that name, which Debian does not install.
+pub(super) fn time_fallback(text: &str) -> &'static str {
+    let body = text
+        .contains("time ")
+        .then(|| parse_strictly(text).ok())
+        .flatten();
+    let is_timed = |it: &(&Stmt, bool)| matches!(it.0.command, Command::Compound(CompoundCommand::Time(_)));
+    if !body.is_some_and(|body| all_statements(&body).iter().any(is_timed)) {
+        return "";
+    }
+    r#"command -v time >/dev/null || eval 'time() { bash --norc -c "time \"\$@\"" time "$@"; }'; "#
 }

@@ -15,6 +15,7 @@ use shuck_ast::{Command, Stmt};
 use super::WARNING_MARK;
 use super::arithmetic::{ArithmeticChecks, check_loop_bounds, find_guards, number_test};
 use super::bash::{in_bash, needs_bash, options_of_sh};
+use super::dash::time_fallback;
 use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
 use super::extent::extent;
 use super::failed_expansion::group_lines;
@@ -31,7 +32,7 @@ use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::removal::removed_expansions;
 use super::status::follow_statuses;
-use super::sudo::{SUDO_TEST, chooses_by_sudo, sudo_test};
+use super::sudo::{SUDO_TEST, chooses_by_sudo, sudo_test, supplies_password};
 use super::tree::{all_statements, here_documents, nested_backticks, program_name};
 use crate::value::{CommandLine, Echo, StatusChecks, quote};
 
@@ -90,7 +91,7 @@ pub(crate) fn in_its_shell(command: &CommandLine, text: String) -> String {
     if runs_in_bash(command) {
         in_bash(&format!("{}{text}", options_of_sh(command.as_str())))
     } else {
-        text
+        time_fallback(command.as_str()).to_owned() + &text
     }
 }
 
@@ -194,13 +195,14 @@ fn add_checks(
                 rewriter.needs_signal |= site.in_subshell || is_bash_test(site.statement);
                 rewriter.wrappings.extend(found);
             }
+            if supplies_password(site, text) {
+                continue;
+            }
             let fails_at_yes = arithmetic.goes_on_at == Some(false);
             rewriter.check(*start, site, fails_at_yes)?;
-            if !is_timed {
-                let is_final = site.fate == Fate::Final && checks == StatusChecks::Question;
-                let is_answer = is_final || fails_at_yes || chooses_by_sudo(site, text);
-                sudo_tests.extend(sudo_test(site, is_answer, text));
-            }
+            let is_final = site.fate == Fate::Final && checks == StatusChecks::Question;
+            let is_answer = is_final || fails_at_yes || chooses_by_sudo(site, text);
+            sudo_tests.extend(sudo_test(*start, site, is_answer, text));
             if tests_scripts
                 && let Some(before) = script_test(*start, site, text)
                 && let Some(at) = extent(site.statement, text)

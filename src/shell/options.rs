@@ -9,7 +9,7 @@ use super::tree::{program_name, written_arguments};
 pub(super) struct Options {
     /// `set -e` or `set +e`.
     pub errexit: Option<bool>,
-    pub pipefail: bool,
+    pub pipefail: Option<bool>,
     pub nounset: bool,
 }
 
@@ -17,7 +17,7 @@ impl Options {
     /// Applies a statement, if it is a `set`.
     pub fn follow(&mut self, statement: &Stmt, source: &str) {
         self.errexit = set_option(statement, source, "errexit", Some('e')).or(self.errexit);
-        self.pipefail = set_option(statement, source, "pipefail", None).unwrap_or(self.pipefail);
+        self.pipefail = set_option(statement, source, "pipefail", None).or(self.pipefail);
         self.nounset = set_option(statement, source, "nounset", Some('u')).unwrap_or(self.nounset);
     }
 }

@@ -333,7 +333,9 @@ pub(super) fn is_test(statement: &Stmt, source: &str) -> bool {
                 None => programs.first(),
             };
             // As in `$SUDO test`.
-            let program = program.map(String::as_str).or(arguments.first().copied());
+            let program = program
+                .map(String::as_str)
+                .or(arguments.iter().copied().find(|it| !it.starts_with('-')));
             program.is_some_and(|it| TESTS.contains(&it)) || arguments.iter().any(|it| it.starts_with("is-"))
         }
     }

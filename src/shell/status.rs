@@ -332,7 +332,7 @@ impl<'t> Scan<'t> {
             };
             let (options, refuses, inherits) = (self.options, self.refuses_semicolons, self.inherits_set_e);
             self.inherits_set_e |=
-                options.errexit == Some(true) && !options.pipefail && !self.source.starts_with("#!");
+                options.errexit == Some(true) && options.pipefail.is_none() && !self.source.starts_with("#!");
             self.refuses_semicolons &= options.errexit.is_none();
             self.options.errexit = options.errexit.filter(|is_set| !is_set);
             self.sequence(inner.body, own);
@@ -403,7 +403,8 @@ impl<'t> Scan<'t> {
         };
         // bash itself passes on the status of each part.
         let is_handled = matches!(around.fate, Fate::Handled | Fate::Ignored);
-        let sees_parts = self.options.pipefail || (is_handled && self.source.contains("PIPESTATUS"));
+        let sees_parts =
+            self.options.pipefail == Some(true) || (is_handled && self.source.contains("PIPESTATUS"));
         // The subshells of a check have no jobs.
         let lists_jobs = program_name(parts[0], self.source).as_deref() == Some("jobs");
         // `$!` would be the check, and no longer the last program of the pipe.
@@ -413,7 +414,8 @@ impl<'t> Scan<'t> {
         // Such a loop ends with 1 if its last item is not wanted.
         let selects_items = self.options.errexit.is_none()
             && matches!(parts[..], [first, _] if is_selecting_loop(first, self.source));
-        let may_check = !around.is_quoted && !self.has_plain_pipes && !lists_jobs && !needs_its_id;
+        let is_plain = self.has_plain_pipes || self.options.pipefail == Some(false);
+        let may_check = !around.is_quoted && !is_plain && !lists_jobs && !needs_its_id;
         let is_checked = parts.windows(2).any(hides) && may_check && !sees_parts && !selects_items;
         for (index, part) in parts.iter().enumerate() {
             let fate = match parts.get(index + 1) {

@@ -7,23 +7,26 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{Command, Stmt};
 
+use super::WARNING_MARK;
 use super::extent::extent;
 use super::fate::{Fate, LossKind, Site};
 use super::outcome::{is_test, wrapped_programs};
 use super::pipefail::Wrapping;
-use super::tree::{range, written_arguments};
+use super::tree::{has_option, written_arguments};
 
 /// The definition of `_qd`, on one line so that the command keeps its line numbers.
 pub(super) static SUDO_TEST: LazyLock<String> = LazyLock::new(|| {
     let lines = include_str!("sudo.sh").lines().map(str::trim);
     let code = lines.filter(|it| !it.is_empty() && !it.starts_with('#'));
-    code.flat_map(|it| [it, " "]).collect()
+    code.flat_map(|it| [it, " "])
+        .collect::<String>()
+        .replace("WARNING_MARK", WARNING_MARK)
 });
 
 /// Whether a statement may start `sudo`: by name, behind a wrapper, or from a variable.
 fn may_run_sudo(statement: &Stmt, source: &str) -> bool {
     static VARIABLE: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r#"^"?\$\{?(\w+|[@*])[^/]*$"#).expect("it is tested"));
+        LazyLock::new(|| Regex::new(r#"^"?\$\{?(\w+|[@*])(:?-[^}]*)?[^/]*$"#).expect("it is tested"));
     let Command::Simple(simple) = &statement.command else {
         return false;
     };
@@ -39,39 +42,78 @@ fn may_run_sudo(statement: &Stmt, source: &str) -> bool {
     })
 }
 
-/// `sudo test -e FILE || …` provides for a no, not for a refusal. `sudo apt … || sudo dnf …` does expect one.
-pub(super) fn chooses_by_sudo(site: &Site<'_>, source: &str) -> bool {
-    site.fate == Fate::Handled
-        && site.is_query
-        && is_test(site.statement, source)
+/// Whether a pipe gives sudo a password that a later sudo relies on. Any check would become the parent of the first.
+pub(super) fn supplies_password(site: &Site<'_>, source: &str) -> bool {
+    static WITH_PASSWORD: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"sudo( -\w+)* -\w*S").expect("it is tested"));
+    let arguments = written_arguments(site.statement, source);
+    let options = arguments
+        .split(|it| it.starts_with(char::is_alphabetic))
+        .next()
+        .unwrap_or_default();
+    site.in_subshell
+        && (has_option(options, 'S') || options.contains(&"--stdin"))
         && may_run_sudo(site.statement, source)
+        && (has_option(options, 'v')
+            || source.matches("sudo ").count() > WITH_PASSWORD.find_iter(source).count())
 }
 
-/// The call of `_qd` before a `sudo` whose status is an answer. `is_answer` says so of a final or a handled one.
-pub(super) fn sudo_test(site: &Site<'_>, is_answer: bool, source: &str) -> Vec<Wrapping> {
+/// `sudo test -e FILE || …` provides for a no, not for a refusal. `sudo apt … || sudo dnf …` does expect one, and so
+/// does a test that is repeated without sudo.
+pub(super) fn chooses_by_sudo(site: &Site<'_>, source: &str) -> bool {
+    let statement = site.statement;
+    if site.fate != Fate::Handled
+        || !site.is_query
+        || !is_test(statement, source)
+        || !may_run_sudo(statement, source)
+    {
+        return false;
+    }
+    let test = written_arguments(statement, source)
+        .into_iter()
+        .skip_while(|it| it.starts_with('-'));
+    !source.contains(&format!("|| {}", Vec::from_iter(test).join(" ")))
+}
+
+/// The call of `_qd` after a `sudo` whose status is an answer. `is_answer` says so of a final or a handled one.
+pub(super) fn sudo_test(start: usize, site: &Site<'_>, is_answer: bool, source: &str) -> Option<Wrapping> {
     let Command::Simple(simple) = &site.statement.command else {
-        return Vec::new();
+        return None;
     };
     let is_tested = matches!(
         site.fate,
         Fate::Tested | Fate::Lost(LossKind::Grep | LossKind::GrepAnswer | LossKind::GrepLines, _)
     );
-    // In `echo … | sudo -S`, the check would become sudo's parent, and a later sudo would ask for the password again.
-    let logs_in = site.in_subshell
-        && written_arguments(site.statement, source).contains(&"-S")
-        && source.matches("sudo ").count() > source.matches(" -S ").count();
-    if !(is_answer || is_tested) || site.is_call || logs_in || !may_run_sudo(site.statement, source) {
-        return Vec::new();
+    if !(is_answer || is_tested) || site.is_call || !may_run_sudo(site.statement, source) {
+        return None;
     }
-    let wrap = |at, before: &str, after: &str| Wrapping {
+    let name = simple.name.span.slice(source);
+    // The check expands the words again, so none may have an effect or add a line.
+    let words = std::iter::once(name).chain(written_arguments(site.statement, source));
+    let words = words.map(
+        |word| match ["$(", "<(", ">(", "`", "\n"].iter().any(|it| word.contains(it)) {
+            true => "''",
+            false => word,
+        },
+    );
+    // `||` would turn `set -e` off in a function that a variable names.
+    let variable = name.trim_matches(['"', '$', '{', '}']);
+    let holds_sudo = ["", "'", "\""]
+        .iter()
+        .any(|it| source.contains(&format!("{variable}={it}sudo")));
+    let is_program = !name.contains('$') || name.contains("SUDO") || holds_sudo;
+    let mut at = extent(site.statement, source)?;
+    // A `time` belongs to the command.
+    if start != site.statement.span.start.offset() {
+        at.start = start;
+    }
+    Some(Wrapping {
         at,
-        before: before.to_owned(),
-        after: after.to_owned(),
-    };
-    let mut wrappings = vec![wrap(range(simple.name.span), "_qd ", "")];
-    // Some shells keep an assignment that stands before a function.
-    if !simple.assignments.is_empty() {
-        wrappings.extend(extent(site.statement, source).map(|at| wrap(at, " ( ", " )")));
-    }
-    wrappings
+        before: "{ ".to_owned(),
+        after: format!(
+            "{} _qd \"$?\" {}; }}",
+            if is_program { " ||" } else { ";" },
+            Vec::from_iter(words).join(" ")
+        ),
+    })
 }

@@ -1,19 +1,30 @@
 # shellcheck shell=sh
 # These lines are joined into one, so each statement ends with a semicolon.
 
-# Runs its arguments, and turns a 1 into 126 unless their sudo has run its command.
+# `_qd STATUS WORD…` returns the status of these words, but 126 for a 1 if their sudo has not run its command.
 _qd() {
-  "$@" && return;
-  _qs=$?;
-  [ $_qs = 1 ] || return $_qs;
+  [ "$1" = 1 ] || return "$1";
+  shift;
   # No subshell: without a terminal, sudo remembers a password for its parent process only.
-  _qdr "$@" >/dev/null 2>&1 </dev/null || return 126;
+  _qdr "$@" >/dev/null 2>&1 </dev/null && return 1;
+  case $_qdx in *k*S* | *S*k*) ;; *) return 126 ;; esac;
+  command echo 'WARNING_MARKafter sudo -kS, a refusal counts as a no; write "as root" instead' >&2;
   return 1;
 };
 
 # Whether sudo would run the command. $_qdo refers to its options, and $_qdx has the letters of those that matter.
 _qdr() {
-  until [ "${1##*/}" = sudo ]; do [ $# -gt 1 ] || return 0; shift; done;
+  # Only wrappers and their options may come first, because `sudo` is also a group and a package.
+  while :; do
+    [ "$#" -gt 1 ] || return 0;
+    case ${1##*/} in
+      sudo) break ;;
+      command | env | ionice | nice | nohup | setsid | stdbuf | taskset | time | timeout | [-0-9]* | KILL | TERM | SIG*) ;;
+      flock | *.lock) ;;
+      *) case $1 in *=*) ;; *) return 0 ;; esac ;;
+    esac;
+    shift;
+  done;
   _qdo='' _qdn=1 _qdu='' _qdg='' _qdx='' _qdv='' _qde='';
   for _qw; do
     [ "$_qdo" ] || { _qdo=-n _qdp=$1; continue; };
@@ -23,8 +34,9 @@ _qdr() {
         case $_qw in *=*) _qw=${_qw#*=} ;; *) _qw=- ;; esac ;;
       --login | --shell) _qdx=s$_qdx ;;
       --list | --validate | --version) return 0 ;;
-      --preserve-env*) _qde="$_qde -E" ;;
-      --* | LANG*=* | LC_*=* | TERM=* | TZ=*) ;;
+      --preserve-env=LANG | LANG*=* | LC_*=* | DISPLAY=* | TERM=* | TZ=*) ;;
+      --preserve-env*) _qde="$_qde ${_qw#*=}" ;;
+      --*) ;;
       -*)
         _qdv=${_qw%%[ugpCDRrTtU]*};
         case $_qdv in *E*) _qde="$_qde -E" ;; esac;
@@ -41,24 +53,26 @@ _qdr() {
   done;
   # These ask about sudo itself.
   case $_qdx in *[lvV]*) return 0 ;; esac;
-  case $(($# - _qdn)):${_qw##*/} in 1:true | 1:id | 1:whoami) return 0 ;; esac;
+  case $(($# - _qdn)):${_qw##*/} in 1:true | 1:id | 1:whoami) return 0 ;; 2:id) case $* in *-u | *-un) return 0 ;; esac ;; esac;
   _qdl "$@";
   # Running `true` comes last, because sudo reports an attempt that sudoers forbids.
-  case $? in 0) ;; 1) return 1 ;; *) eval "\"\$1\" $_qdo true"; [ $? != 1 ] ;; esac;
+  case $? in 0) ;; 1) return 1 ;; *) eval "\"\$1\" $_qdo true"; [ "$?" != 1 ] ;; esac;
 };
 
 # Asks the list of rules: 0 if the command may run, 1 if it may not, and 2 if the list does not tell.
 _qdl() {
-  # With these, sudoers sees a shell instead of the command.
-  case $_qdx in *[is]*) return 2 ;; esac;
   _qw=$("$_qdp" -n -l);
   case $_qw in *'('*')'*) ;; *) return 2 ;; esac;
   shift "$_qdn";
-  "$_qdp" -n -l ${_qdu:+-u} ${_qdu:+"$_qdu"} ${_qdg:+-g} ${_qdg:+"$_qdg"} "$@" || return 1;
+  # With these, sudoers sees a shell instead of the command.
+  case $_qdx in *[is]*) case $_qw in *NOPASSWD*"sh -c ${1-}"*) return 0 ;; *) return 2 ;; esac ;; esac;
+  # A word that a substitution makes arrives empty.
+  [ "${1-}" ] || return 2;
+  "$_qdp" -n -l ${_qdu:+"-u"} ${_qdu:+"$_qdu"} ${_qdg:+"-g"} ${_qdg:+"$_qdg"} "$@" || return 1;
   case $_qdx in *D*) return 2 ;; esac;
   # A variable needs the tag SETENV, or an entry in env_keep.
   while [ "$_qde" ]; do
-    case $_qw in *' SETENV'* | *' setenv'* | *[=\"\ ]"${_qde##* }"[!A-Z_a-z]*) _qde=${_qde% *} ;; *) return 2 ;; esac;
+    case $_qw in *' SETENV'* | *' setenv'* | *env_keep*[A-Z_]'*'* | *[=\"\ ]"${_qde##* }"[!A-Z_a-z]*) _qde=${_qde% *} ;; *) return 2 ;; esac;
   done;
   # `-l COMMAND` also says yes if that needs a password.
   case $(command printf '%s\n' "$_qw" | command sed -n -e 's/.*!authenticate.*/ALL/p' -e 's/.*NOPASSWD:\(.*\)/\1,/p') in
