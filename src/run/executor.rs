@@ -57,8 +57,8 @@ pub(super) struct Executor<'w> {
     pub pace: Pace,
     /// Hosts that have failed or were skipped. The run does not start what it has stopped there.
     pub given_up: RefCell<NodeSet>,
-    /// The steps whose probes have answered on standard error, which is reported once.
-    pub unread_errors: RefCell<BTreeSet<Span>>,
+    /// What has been said about the probes of each step, which is said once.
+    pub noted: RefCell<BTreeSet<(Span, String)>>,
     /// Where `within` has ended a step.
     pub timed_out: RefCell<Vec<(Span, Option<NodeName>)>>,
     /// The returns of failed take-outs, which wait until the files of their hosts are restored.
@@ -100,7 +100,7 @@ impl<'w> Executor<'w> {
             began: io.clock.now(),
             pace: Pace::new(options.stop_requested.parking.borrow().time_left()),
             given_up: RefCell::default(),
-            unread_errors: RefCell::default(),
+            noted: RefCell::default(),
             timed_out: RefCell::default(),
             late_returns: RefCell::default(),
             late_pools: RefCell::default(),

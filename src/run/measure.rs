@@ -16,6 +16,7 @@ use crate::inventory::NodeSet;
 use crate::journal::{EventKind, RunFailure, RunFailureKind, RunHistory};
 use crate::messages;
 use crate::plan::SHORTEST_SECRET;
+use crate::shell::take_warnings;
 use crate::syntax::{Expression, Tree};
 use crate::transport::{Outcome, Purpose, Request, TransportError};
 use crate::value::{CommandLine, Secret, Type, Value, masked_facts};
@@ -314,6 +315,9 @@ impl Executor<'_> {
                 if outcome.is_cut {
                     return Reply::Silent(CUT.to_owned());
                 }
+                for warning in take_warnings(&mut outcome.errors.clone()) {
+                    self.note_once(context, &warning, format!("warning: {warning}"));
+                }
                 Reply::Ran {
                     status: outcome.status,
                     output: outcome.output,
@@ -337,8 +341,18 @@ impl Executor<'_> {
 
     /// `nginx -v` and `docker logs` answer on standard error. An operator sees that in a shell, and expects it in the value.
     pub(super) fn note_unread_errors(&self, context: &ExecutionContext, errors: &str) {
-        if !errors.trim().is_empty() && self.unread_errors.borrow_mut().insert(context.span) {
-            let text = messages::only_standard_error(&error_summary(errors, ""));
+        if !errors.trim().is_empty() {
+            self.note_once(
+                context,
+                "",
+                messages::only_standard_error(&error_summary(errors, "")),
+            );
+        }
+    }
+
+    /// A `wait` asks the same probe again and again.
+    fn note_once(&self, context: &ExecutionContext, topic: &str, text: String) {
+        if self.noted.borrow_mut().insert((context.span, topic.to_owned())) {
             self.record(EventKind::Note {
                 place: context.place(),
                 text,

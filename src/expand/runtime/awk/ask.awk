@@ -85,6 +85,7 @@ function read_answer(number,    path) {
     answered_loss[number] = answered[number] ~ /^[0-9]/ ? output_loss(path ".out") : ""
     answered_out[number] = read_lines(path ".out")
     answered_err[number] = read_lines(path ".err")
+    if (match(answered_err[number], /quorate-warning: [^\n]*/)) note_once("warned", substr(answered_err[number], RSTART + 8, RLENGTH - 8))
 }
 
 # The output of a probe, as text. `ok` lists the accepted exit statuses, separated by spaces.
@@ -98,17 +99,17 @@ function probe_value(place, command, limit, ok, expected,    why) {
     if (expected != "" && failed(expected = as_pattern(expected))) return expected
     if (expected != "" && !is_match(answer_out, expected))
         return trim(answer_err) != "" ? "!f" complaint() : "!f" @probe_output_differs(answer_command, answer_place, written_pattern(expected)) (complains() ? "; " @its_output() said_last() : "")
-    if (answer_out == "" && answer_status == 0 && trim(answer_err) != "") note_unread_errors()
+    if (answer_out == "" && answer_status == 0 && trim(answer_err) != "") note_once("unread", @only_standard_error(said_last()))
     return "t" answer_out
 }
 
-# Says once for each expression that a probe has answered on standard error.
-function note_unread_errors(    path) {
-    path = ENVIRON["QUORATE_WORK"] "/unread." ENVIRON["QUORATE_QUESTION"]
+# Says something about a probe, once for each expression and topic.
+function note_once(topic, text,    path) {
+    path = ENVIRON["QUORATE_WORK"] "/" topic "." ENVIRON["QUORATE_QUESTION"]
     if (read_lines(path) != "") return
     print "noted" > path
     close(path)
-    print "  note: " @only_standard_error(said_last()) | "cat >&2"
+    print "  note: " text | "cat >&2"
     close("cat >&2")
 }
 

@@ -43,7 +43,7 @@ separate_marks() {
     ended_with=$(sed -n "s/^.*$mark \([0-9][0-9]*\)\$/\1/p" "$answer.out")
     [ -n "$ended_with" ] || return 0
     [ -z "${output_file-}" ] || ended_with=1 ok=0
-    printf '%s\n' "$mark" "warning: @merged_streams()" "$mark $ended_with" >"$answer.err"
+    printf '%s\n' "$mark" "quorate-warning: @merged_streams()" "$mark $ended_with" >"$answer.err"
     { echo "$mark" && sed -n "/$mark\$/,\$p" "$answer.out" | sed -e "/$mark\$/d" -e "/^$mark [0-9]*\$/d" -e "s/$mark [0-9]*\$//"; } >"$answer.cut"
     mv "$answer.cut" "$answer.out"
 }
