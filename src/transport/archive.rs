@@ -102,7 +102,13 @@ impl Unpacked {
         let folder = aside.path().join("all");
         fs::create_dir(&folder)?;
         let own = ["-xf", "-", "--no-same-owner", "--no-same-permissions", "-C"];
-        let tar = start(Command::new("tar").args(own).arg(folder))?;
+        // A command may print one archive after another.
+        let tar = start(
+            Command::new("tar")
+                .env("TAR_OPTIONS", "--ignore-zeros")
+                .args(own)
+                .arg(folder),
+        )?;
         Ok(Unpacked { aside, tar })
     }
 
