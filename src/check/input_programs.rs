@@ -15,7 +15,7 @@ use super::value_flow::inside;
 use crate::diagnostic::Span;
 use crate::shell::{
     LossKind, find_script_files, is_script, needs_bash, place_values, reads_program, relays_input,
-    sh_reads_program, shell_options,
+    sh_reads_program, shell_options, swallows_lines, swallows_program,
 };
 use crate::syntax::{CommandCall, Expression, Template, TemplatePart, Variable};
 use crate::value::{Hazard, Type};
@@ -32,6 +32,12 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
         return;
     };
     let text = checker.shell_text(command);
+    if swallows_lines(&text) {
+        let at = call.command.span;
+        checker
+            .findings
+            .push_overridable(ShellWarning::SwallowedInput { at });
+    }
     let files = find_script_files(&text);
     let mut unquoted = Vec::new();
     if !files.written.is_empty() {
@@ -90,7 +96,7 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
     };
     let read = read_program(checker, program);
     let with_options = format!("{}{}", shell_options(&text), read.text.text());
-    let mut warnings = Vec::from_iter(find_lost_status(&with_options, input.span));
+    let mut warnings = Vec::from_iter(find_loss(&with_options, input.span));
     let unquoted = read.values.iter().filter(|it| it.may_need_quotes);
     warnings.extend(unquoted.map(|it| warn_of_argument((it.name.clone(), it.at))));
     // The command may hand such a variable on, as in `env name=$name sh`.
@@ -139,7 +145,10 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
         .for_each(|it| checker.findings.push_overridable(it));
 }
 
-fn find_lost_status(program: &str, at: Span) -> Option<ShellWarning> {
+fn find_loss(program: &str, at: Span) -> Option<ShellWarning> {
+    if swallows_program(program) {
+        return Some(ShellWarning::SwallowedInput { at });
+    }
     lost_in_second_shell(program, at, |kind| {
         !matches!(kind, LossKind::EarlierAnswer | LossKind::EarlierStatement)
     })
@@ -212,7 +221,7 @@ pub(super) fn judge_named_programs(checker: &mut Checker<'_, '_>) {
         let saved = Vec::from_iter(programs.saved_inputs.iter().map(|(_, at)| *at));
         let saved = programs.texts_behind(&saved, sources, &references);
         for (at, program) in sent {
-            warnings.extend(find_lost_status(program.text.text(), at));
+            warnings.extend(find_loss(program.text.text(), at));
             warnings.extend(program.unquoted().take(1).map(warn_of_argument));
             judge_plain_values(checker, &program);
         }

@@ -470,7 +470,7 @@ static FOREIGN_ESCAPE: LazyLock<Regex> = LazyLock::new(|| {
 });
 /// A script that asks whether it is run as a file, or starts that file again.
 static OWN_FILE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"\$\{?BASH_SOURCE|\(return[ 0]*2>|\bexec [^\n']*\$0[\\" ]+\$@"#).expect("it is tested")
+    Regex::new(r#"\$\{?BASH_SOURCE|\b(dirname|readlink|realpath)( -[-\w]+)* [\\"]*\$\{?0|\$\{0%/|\(return[ 0]*2>|\bexec [^\n']*\$0[\\" ]+\$@"#).expect("it is tested")
 });
 /// `sed '/port/a\timeout'`, whose `\t` is not meant as a tab, or such a text with lines that a `\` would join.
 static SED_TEXT: LazyLock<Regex> = LazyLock::new(|| {

@@ -194,7 +194,7 @@ static SLASHED: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^/[^/]*([A-Z]{2}|[|^$ ])[^/]*/$").expect("it is tested"));
 /// `a\|b`, `[a]\+`, `colou\?r` and `\{3\}`, as basic `grep` writes them.
 static GREP_ALTERNATIVE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"[A-Za-z]{2}\\\|[A-Za-z]{2}|\]\\\+|\\\{[0-9,]+\\\}|\\\(.*\\\|.*\\\)|^[^/=]*[A-Za-z]\\\?[A-Za-z:][^=]*$").expect("it is tested")
+    Regex::new(r"\w{2}[\]:.]?\\\|(\^|\w[\w.\\/])|[0-9]\]\\\|[0-9]|\]\\\+|\\\{[0-9,]+\\\}|\\\(.*\\\|.*\\\)|^[^/=]*[A-Za-z]\\\?[A-Za-z:][^=]*$").expect("it is tested")
 });
 /// `[:digit:]` outside of brackets.
 static BARE_CLASS: LazyLock<Regex> =

@@ -6,9 +6,9 @@ use regex::Regex;
 
 use super::error::misleading::Misreading;
 use crate::shell::{
-    CommandText, expands_unset, has_doubtful_echo, has_escape, has_open_document, has_unawaited_output,
-    kills_checked_pipe, may_cut_off_change, may_evaluate_braces, may_read_check, may_skip_errexit,
-    needs_bash, pipes_into_job, redirects_timed_errors,
+    CommandText, expands_unset, has_bare_login, has_doubtful_echo, has_escape, has_open_document,
+    has_unawaited_output, kills_checked_pipe, may_cut_off_change, may_evaluate_braces, may_read_check,
+    may_skip_errexit, needs_bash, pipes_into_job, redirects_timed_errors,
 };
 use crate::value::{Echo, Placement, Type, names_several};
 
@@ -92,15 +92,6 @@ static SIGN_IN_TEST: LazyLock<Regex> =
 static FINAL_CD: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\S\s*(&&|;|\n)\s*cd [^\s;&|)']+\s*$").expect("it is tested"));
 
-/// A line such as `sudo -i` or `su - app`, after which a person would type into the new shell.
-static BARE_LOGIN: LazyLock<Regex> = LazyLock::new(|| {
-    let (user, sudo) = (r"[$\w\p{Co}][-\w]*", r"sudo( -[EHins]+| -[EHins]*u \S+)*");
-    let login = format!(
-        r"({sudo} )?su( -l?)?( {user})?( -)?|{sudo}( bash| sh| -[EHn]*[is](u \S+)?( -u \S+)?)|ssh {user}[-@.\w]*|newgrp {user}"
-    );
-    Regex::new(&format!(r"(^|[^\\]\n|;|&&) *({login}) *(\n|;|&&)\s*\S")).expect("it is tested")
-});
-
 /// `{1..VALUE}`
 static BRACED_RANGE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\{(\p{Co}\.\.[\w\p{Co}]+|\w+\.\.\p{Co})\}").expect("it is tested"));
@@ -128,10 +119,7 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
     if may_skip_errexit(text) {
         return Some(Misreading::ConditionalErrexit);
     }
-    if BARE_LOGIN
-        .find(text)
-        .is_some_and(|it| !text[..it.start()].contains("<<"))
-    {
+    if has_bare_login(text) {
         return Some(Misreading::BareLogin);
     }
     if INTERACTIVE.is_match(text) {
@@ -284,5 +272,5 @@ pub(super) fn misread_question(text: &str) -> Option<Misreading> {
 
 /// Whether such a line is all of a step.
 pub(super) fn is_bare_login(text: &str) -> bool {
-    !text.contains(['\n', ';', '&']) && BARE_LOGIN.is_match(&format!("{text}\nnext"))
+    !text.contains(['\n', ';', '&']) && has_bare_login(&format!("{text}\nnext"))
 }

@@ -15,6 +15,7 @@ use shuck_ast::{Command, Stmt};
 use super::WARNING_MARK;
 use super::arithmetic::{ArithmeticChecks, check_loop_bounds, find_guards, number_test};
 use super::bash::{in_bash, needs_bash, options_of_sh};
+use super::closed_folders::{check_folders, folder_test};
 use super::dash::time_fallback;
 use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
 use super::extent::extent;
@@ -130,6 +131,7 @@ fn add_checks(
     tests_scripts: bool,
 ) -> Option<Cow<'_, str>> {
     let is_plain = !text.contains("sudo")
+        && !text.starts_with("test ")
         && plain_words(text).is_some_and(|words| !words.first().is_some_and(|it| may_be_own_script(it)));
     let (false, Ok(body)) = (is_plain, parse_strictly(text)) else {
         return Some(Cow::Borrowed(text));
@@ -165,7 +167,7 @@ fn add_checks(
         rewriter.needs_signal = statuses.pipelines.values().any(|it| doubts_answer(it, checks));
     }
     let pipes = rewriter.wrappings.len();
-    let mut sudo_tests = Vec::new();
+    let (mut sudo_tests, mut tests_folders) = (Vec::new(), false);
     if checks != StatusChecks::None {
         if needs_bash(text) {
             rewriter.wrappings.extend(group_lines(&body, text));
@@ -198,6 +200,11 @@ fn add_checks(
             if supplies_password(site, text) {
                 continue;
             }
+            if let Some(wrapping) = check_folders(*start, site, text) {
+                tests_folders = true;
+                rewriter.needs_signal |= site.in_subshell;
+                rewriter.wrappings.push(wrapping);
+            }
             let fails_at_yes = arithmetic.goes_on_at == Some(false);
             rewriter.check(*start, site, fails_at_yes)?;
             let is_final = site.fate == Fate::Final && checks == StatusChecks::Question;
@@ -222,6 +229,9 @@ fn add_checks(
     }
     if rewriter.scripts > 0 {
         prelude += &interpreter_test();
+    }
+    if tests_folders {
+        prelude += &folder_test();
     }
     if !sudo_tests.is_empty() {
         prelude += &SUDO_TEST;

@@ -9,6 +9,7 @@ use shuck_ast::{
     StmtSeq,
 };
 
+use super::Word;
 use super::behind::{WrappedCommand, behind, own_name};
 use super::tree::{
     WordRole, children, has_option, hidden_substitutions, is_block, program_name, range, substitutions,
@@ -485,22 +486,28 @@ pub(super) fn wrapped_program(statement: &Stmt, source: &str) -> Option<String> 
 
 /// The wrappers of a statement from the outside in, and then that program.
 pub(super) fn wrapped_programs(statement: &Stmt, source: &str) -> Vec<String> {
-    let mut programs = Vec::from_iter(program_name(statement, source));
-    let Some(name) = programs.first().cloned() else {
-        return programs;
+    let commands = wrapped_commands(statement, source);
+    Vec::from_iter(commands.iter().map(|it| own_name(&it[0][0]).to_owned()))
+}
+
+/// The same, each with its words as they are written.
+pub(super) fn wrapped_commands(statement: &Stmt, source: &str) -> Vec<Vec<Word>> {
+    let Some(name) = program_name(statement, source) else {
+        return Vec::new();
     };
     let arguments = written_arguments(statement, source)
         .into_iter()
         .map(str::to_owned);
     let mut words = Vec::from_iter(std::iter::once(name).chain(arguments).map(|it| vec![it]));
+    let mut commands = Vec::new();
     while let Some(WrappedCommand::Words(inner)) = behind(&words).into_iter().next() {
         if inner.is_empty() || inner.len() >= words.len() {
             break;
         }
-        programs.push(own_name(&inner[0][0]).to_owned());
-        words = inner;
+        commands.push(std::mem::replace(&mut words, inner));
     }
-    programs
+    commands.push(words);
+    commands
 }
 
 /// Whether this is `grep -c`, which prints 0 for no input. An `|| true` after it is for its own status.

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{BinaryOp, Command, CompoundCommand, PatternPart, Stmt, Word, WordPart, WordPartNode};
 
-use super::behind::{WrappedCommand, behind, logs_in, passes_through_sudo_shell, split_program};
+use super::behind::{passes_through_sudo_shell, split_program};
 use super::echo::{has_sure_echo, relies_on_echo};
 use super::outcome::{numeric_operands, opened_file, wrapped_program};
 use super::read::{parse_strictly, read_command};
@@ -202,23 +202,6 @@ pub(crate) fn has_misleading_quotes(text: &str) -> bool {
     static MISLEADING: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r#"(^|\s)#.*['"]|<<(?s:.*)\n.*['"]|"\$\([^)]*""#).expect("it is tested"));
     MISLEADING.is_match(text)
-}
-
-/// Whether a command gives its standard input to a shell, as that shell's program.
-pub(crate) fn reads_program(text: &CommandText) -> bool {
-    read_command(text).commands.iter().any(|command| {
-        let behind = behind(&command.words);
-        let is_shell = logs_in(&command.words, &behind) || matches!(behind[..], [WrappedCommand::Input(_)]);
-        is_shell && command.fed_by.is_empty() && command.input.is_empty()
-    })
-}
-
-/// Whether that shell is `sh`.
-pub(crate) fn sh_reads_program(text: &CommandText) -> bool {
-    let commands = read_command(text).commands;
-    commands
-        .iter()
-        .any(|it| matches!(behind(&it.words)[..], [WrappedCommand::Input(super::Dialect::Sh)]))
 }
 
 fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> {

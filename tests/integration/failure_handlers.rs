@@ -450,3 +450,53 @@ fn check_warns_of_an_octal_number_at_any_depth() {
         assert_eq!(warned, [true, false], "{shape}");
     }
 }
+
+#[test]
+fn check_warns_of_exactly_the_commands_that_swallow_later_lines() {
+    let host = Host::new("bash", Way::Run);
+    // Like the real client, this one passes on all of its input unless it has `-n`.
+    host.write("bin/ssh", "#!/bin/sh\n[ \"$1\" = -n ] || cat >/dev/null\n");
+    host.write("list", "first\nlast\n");
+    let frames = [
+        "while read -r it; do %; save $it; done <list",
+        "while read -r it <&3; do %; save $it; done 3<list",
+        "far() { %; }\ncat list | while read -r it; do far; save $it; done",
+        "for it in first last; do %; save $it; done",
+        "bash -e <<'END'\n%\nsave last\nEND",
+        "bash -e <<'END'\nsave last\n%\nEND",
+    ];
+    let commands = [
+        "ssh db id",
+        "ssh -n db id",
+        "ssh db id -n",
+        "timeout 5 ssh db id",
+        "ssh db id </dev/null",
+        "echo | ssh db id",
+        "x=$(ssh db id)",
+    ];
+    for code in frames
+        .iter()
+        .flat_map(|frame| commands.map(|it| frame.replace('%', it)))
+    {
+        let step = format!("run {}", quoted(&format!("set -e\n{code}")));
+        let ran = host.run(&step);
+        assert!(ran.status.success(), "{code}: {}", told(&ran));
+        let is_whole = host.take("saved").is_some_and(|it| it.ends_with("[last]"));
+        let findings = host.findings_of_whole(&format!("locally < {step} >"));
+        assert_eq!(findings.iter().any(|it| it == "misleading"), !is_whole, "{code}");
+    }
+}
+
+#[test]
+fn warning_of_a_probe_in_a_condition_is_shown_once() {
+    let ask = r#""sh -c 'exit \$((50 + 7))'\ntrue""#;
+    for block in [
+        "require (succeeds ASK)",
+        "wait up to 9s until (succeeds ASK) holding 1s",
+    ] {
+        for way in [Way::Run, Way::Script] {
+            let ran = Host::new("dash", way).run_with("", &block.replace("ASK", ask), &[]);
+            assert_eq!(told(&ran).matches(" 57\n").count(), 1, "{way:?} {}", told(&ran));
+        }
+    }
+}

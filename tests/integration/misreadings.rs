@@ -5394,6 +5394,34 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"on a < require (not ((probe "code") matches /500\|502/)) >"#,
+        r#"on a < require (not ((probe "code") matches /500|502/)) >"#,
+    ),
+    (
+        r#"on a < run "set -e\nsu -s /bin/bash app\nmigrate" >"#,
+        r#"on a < run "set -e\nsu -s /bin/bash app -c id\nmigrate" >"#,
+    ),
+    (
+        r#"on a < run "set -e\nrunuser -l app\nmigrate" >"#,
+        r#"on a < run "set -e\nrunuser -u app id\nmigrate" >"#,
+    ),
+    (
+        r#"on a < run "set -e\nchroot /mnt\nmigrate" >"#,
+        r#"on a < run "set -e\nchroot /mnt id\nmigrate" >"#,
+    ),
+    (
+        r#"on a < run "set -e\nsudo -H -u app /bin/bash --login\nmigrate" >"#,
+        r#"on a < run "set -e\nsudo -u app bash <setup\nmigrate" >"#,
+    ),
+    (
+        r#"on a < run "set -e\nssh -p 22 db1\nmigrate" >"#,
+        r#"on a < run "set -e\nssh -fN db1\nmigrate" >"#,
+    ),
+    (
+        r#"on a < run "set -e\ncd \$(dirname \$0)\nmigrate" >"#,
+        r#"on a < run "set -e\ncd \$(dirname /a/b)\nmigrate" >"#,
+    ),
+    (
         r#"on a < run "sudo -iu app"; run "migrate" >"#,
         r#"on a < run "sudo -iu app" input="migrate\n" >"#,
     ),

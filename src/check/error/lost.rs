@@ -68,6 +68,18 @@ pub(in crate::check) enum ShellWarning {
         #[label("read as shell code")]
         at: Span,
     },
+    #[error(
+        "`ssh`, `read` or a container takes the lines that are meant for the loop or the shell around it"
+    )]
+    #[diagnostic(
+        code(check::misleading),
+        severity(Warning),
+        help("write `ssh -n`, or add `</dev/null` to that command")
+    )]
+    SwallowedInput {
+        #[label("later lines may never run")]
+        at: Span,
+    },
     #[error("{}", crate::messages::spaced_item(.name))]
     #[diagnostic(code(check::misleading), severity(Warning))]
     SpacedItem { name: String },

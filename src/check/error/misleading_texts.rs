@@ -423,7 +423,7 @@ impl Misreading {
                 "end the command with `wait`, or redirect the job's output",
             ),
             Self::NoScriptFile => (
-                "this script looks for its own file, but a command has none, so it may do nothing",
+                "this script looks for its own file, but a command has none, so it may do nothing or use the wrong folder",
                 "call its main function directly, or `copy` the script and run that file",
             ),
             Self::IgnoredInterpreter => (
