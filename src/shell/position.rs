@@ -308,6 +308,9 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
                     && word.span.slice(source).contains('/'));
             placement.needs_one_line |= (is_file && role == WordRole::Argument)
                 || (role == WordRole::Target && !source.contains("<<<"));
+            // These refuse several ids in one word with the status of "no such process".
+            placement.needs_one_line |=
+                ["kill", "ps"].contains(&program.as_str()) && role == WordRole::Argument;
             // The format is meant for each line, as in `printf 'server %s;\n'`.
             let is_line = program == "printf"
                 && role == WordRole::Argument

@@ -25,10 +25,12 @@ static TEST_FOR_EMPTY: LazyLock<Regex> =
 pub(super) fn find_spared_values(statements: &[(&Stmt, bool)], source: &str) -> Vec<char> {
     let mut found = Vec::new();
     for (turns, _) in statements {
-        let Command::Compound(CompoundCommand::For(_)) = turns.command else {
-            continue;
+        let head = match &turns.command {
+            Command::Compound(CompoundCommand::For(_)) => *turns,
+            Command::Compound(CompoundCommand::While(it)) if it.condition.len() == 1 => &it.condition[0],
+            _ => continue,
         };
-        let [item] = loop_variables(turns, source)[..] else {
+        let [.., item] = loop_variables(head, source)[..] else {
             continue;
         };
         let names_item =

@@ -37,6 +37,11 @@ pub(super) fn widens_if_empty(program: &str, arguments: &[&str], mark: char) -> 
     let leaves_name = is_joined && !word.starts_with('-') && !rest.ends_with(['.', '-', '_']);
     match program {
         "rm" => leaves_name,
+        // An empty date is today, and an empty owner changes nothing.
+        "date" => {
+            rest == "--date=" || (!is_joined && matches!(arguments[..index], [.., "-d" | "-ud" | "--date"]))
+        }
+        "chgrp" | "chown" => rest.trim_matches(':').is_empty() && index + 1 < arguments.len(),
         "mv" => leaves_name && index + 1 < arguments.len(),
         "find" => leaves_name && arguments.contains(&"-delete"),
         // A replacement may be empty, but an address may not.
