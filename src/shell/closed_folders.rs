@@ -6,9 +6,9 @@ use super::WARNING_MARK;
 use super::bash_words::unquoted_text;
 use super::extent::extent;
 use super::fate::{Fate, Site};
-use super::outcome::{names_status, wrapped_programs};
+use super::outcome::{names_status, silences_errors, wrapped_programs};
 use super::pipefail::{Wrapping, reads_last_argument};
-use super::tree::{WordRole, range, words};
+use super::tree::{WordRole, is_repeatable, range, words};
 
 /// Folders that every login may enter. A test there stays as it is written.
 const OPEN_FOLDERS: [&str; 7] = ["", ".", "/dev", "/etc", "/run", "/tmp", "/var/run"];
@@ -30,6 +30,7 @@ pub(super) fn check_folders(start: usize, site: &Site<'_>, source: &str) -> Opti
     if start != statement.span.start.offset()
         || names_status(written)
         || reads_last_argument(source)
+        || source.contains("failglob")
         || site.is_call
     {
         return None;
@@ -45,9 +46,17 @@ pub(super) fn check_folders(start: usize, site: &Site<'_>, source: &str) -> Opti
         && programs
             .last()
             .is_some_and(|it| ["[", "ls", "rm", "stat", "test"].contains(&it.as_str()));
+    // Another operand may decide, the text may ask again, or its author expects trouble.
+    let has_other_way = [" && -", " || -", " && !", " || !", " -a ", " -o "]
+        .iter()
+        .any(|it| written.contains(it))
+        || ["elif sudo ", "until ", "while "]
+            .iter()
+            .any(|it| source.contains(it))
+        || silences_errors(statement, source);
     let mut calls = String::new();
     for (index, (role, word)) in words(statement).into_iter().enumerate() {
-        let (path, before) = (word.span.slice(source), &source[..word.span.start.offset()]);
+        let (path, before) = (word.span.slice(source), source.get(..word.span.start.offset())?);
         let is_tested = is_test
             && [" -d ", " -e ", " -f ", " -h ", " -L ", " -s ", " -S "]
                 .iter()
@@ -60,13 +69,13 @@ pub(super) fn check_folders(start: usize, site: &Site<'_>, source: &str) -> Opti
             None => !is_computed && !path.contains(super::is_mark),
         };
         // bash may never expand a later operand, and `set -u` would refuse it here.
-        let is_repeatable =
-            !(path.contains(['(', '`', '\n']) || (is_conditional && index > 0 && is_computed));
-        if !(is_tested || is_pattern) || is_open || !is_repeatable {
+        let may_be_unset = is_conditional && index > 0 && is_computed;
+        if !(is_tested || is_pattern) || is_open || may_be_unset || !is_repeatable(path) {
             continue;
         }
-        // A loop over folders may well meet `lost+found`, and `||` may try again with sudo.
-        let may_be_meant = matches!(site.fate, Fate::Handled | Fate::Ignored) || (is_computed && !is_pattern);
+        // A loop over folders may well meet `lost+found`.
+        let may_be_meant = matches!(site.fate, Fate::Handled | Fate::Ignored)
+            || (is_tested && (is_computed || has_other_way));
         if !(may_be_meant && site.is_captured) {
             calls += &format!("_qg {} {path}; ", if may_be_meant { "warn" } else { "stop" });
         }

@@ -40,7 +40,7 @@ pub(crate) fn has_bare_login(text: &str) -> bool {
         };
         let words = Vec::from_iter(commands[at].iter().map(|it| it[0].as_str()));
         match (own_name(words[0]), &behind(&commands[at])[..]) {
-            _ if words.contains(&"--version") => false,
+            _ if words.iter().any(|it| *it == "--version" || it.ends_with(".sh")) => false,
             ("ssh", []) => !"fGNOQTVW".chars().any(|it| has_option(&words, it)),
             ("ssh" | "at" | "batch", _) => false,
             // A plain `sh`, or one with `-s`, is written for its input.
@@ -66,7 +66,7 @@ pub(crate) fn swallows_lines(text: &CommandText) -> bool {
     };
     let in_loop = all_statements(&body).iter().any(|(it, _)| {
         matches!(&it.command, Command::Compound(CompoundCommand::While(turns))
-            if has(&turns.condition, reads_line) && has(&turns.body, forwards_input))
+            if has(turns.condition.as_slice(), reads_line) && has(turns.body.as_slice(), forwards_input))
     });
     let shells = read_command(text)
         .commands
@@ -77,7 +77,21 @@ pub(crate) fn swallows_lines(text: &CommandText) -> bool {
 
 /// The same for a program that a shell reads from its standard input.
 pub(crate) fn swallows_program(program: &str) -> bool {
-    has_early_reader(program, |it| forwards_input(it) || reads_line(it))
+    let Ok(body) = parse_strictly(program) else {
+        return false;
+    };
+    // The shell reads a whole line, and a whole block, before it runs any of it.
+    let begins_line = |it: &Stmt| {
+        let before = program.get(..it.span.start.offset()).unwrap_or_default();
+        before.trim_end_matches([' ', '\t', '(', '{']).ends_with('\n')
+    };
+    let last = body.as_slice().iter().rposition(begins_line).unwrap_or(0);
+    readers(&body.as_slice()[..last], &body, program)
+        .iter()
+        .any(|it| {
+            let commands = wrapped_commands(it, program);
+            forwards_input(&commands) || reads_line(&commands)
+        })
 }
 
 fn reads_line(commands: &[Vec<Word>]) -> bool {
@@ -100,10 +114,16 @@ fn forwards_input(commands: &[Vec<Word>]) -> bool {
                     .split(' ')
                     .filter(|it| !it.contains('=')),
             );
-            !has_option(&own, 'n') && !has_option(&own, 'f') && !text.starts_with("-n ")
+            !has_option(&own, 'n')
+                && !has_option(&own, 'f')
+                && !text.starts_with("-n ")
+                && !whole.contains("StdinNull")
         }
         Some(WrappedCommand::Contained(inner) | WrappedCommand::InPod(inner)) => {
             let own = &words[..words.len().saturating_sub(inner.len())];
+            if has_option(own, 'd') {
+                return false;
+            }
             has_option(own, 'i')
                 || own
                     .iter()
@@ -122,7 +142,7 @@ fn has_early_reader(text: &str, is_wanted: impl Fn(&[Vec<Word>]) -> bool) -> boo
         .into_iter()
         .map(|(it, _)| it.span.start.offset());
     let last = starts.max().unwrap_or(0);
-    readers(&body, &body, text)
+    readers(body.as_slice(), &body, text)
         .iter()
         .filter(|it| is_wanted(&wrapped_commands(it, text)))
         .any(|it| {
@@ -133,7 +153,7 @@ fn has_early_reader(text: &str, is_wanted: impl Fn(&[Vec<Word>]) -> bool) -> boo
 }
 
 /// The simple commands that inherit the input of a part of a text.
-fn readers<'t>(part: &'t StmtSeq, whole: &'t StmtSeq, source: &'t str) -> Vec<&'t Stmt> {
+fn readers<'t>(part: &'t [Stmt], whole: &'t StmtSeq, source: &'t str) -> Vec<&'t Stmt> {
     use RedirectKind::{DupInput, HereDoc, HereDocStrip, HereString, Input};
     let mut functions = defined_functions(whole, source);
     let (mut pending, mut found) = (Vec::from_iter(part.iter()), Vec::new());

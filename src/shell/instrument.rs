@@ -115,6 +115,10 @@ pub(crate) fn text_for_shell(command: &CommandLine) -> String {
     let sent = in_its_shell(command, checked_text(command, text).into_owned());
     match text.split_once('\n') {
         Some((title, _)) if title.starts_with(": ") && !sent.starts_with(title) => format!("{title}\n{sent}"),
+        // A report would begin with the checks, and be cut off before the command.
+        None if sent.starts_with("_q() ") && plain_words(&text.replace(['!', '[', ']'], "x")).is_some() => {
+            format!(": {text}\n{sent}")
+        }
         _ => sent,
     }
 }

@@ -7,12 +7,12 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{Command, Stmt};
 
-use super::WARNING_MARK;
 use super::extent::extent;
 use super::fate::{Fate, LossKind, Site};
-use super::outcome::{is_test, wrapped_programs};
+use super::outcome::{is_test, silences_errors, wrapped_programs};
 use super::pipefail::Wrapping;
-use super::tree::{has_option, written_arguments};
+use super::tree::{has_option, is_repeatable, range, written_arguments};
+use super::{WARNING_MARK, is_mark};
 
 /// The definition of `_qd`, on one line so that the command keeps its line numbers.
 pub(super) static SUDO_TEST: LazyLock<String> = LazyLock::new(|| {
@@ -59,7 +59,7 @@ pub(super) fn supplies_password(site: &Site<'_>, source: &str) -> bool {
 }
 
 /// `sudo test -e FILE || …` provides for a no, not for a refusal. `sudo apt … || sudo dnf …` does expect one, and so
-/// does a test that is repeated without sudo.
+/// do a silenced `sudo -n` and a test that is repeated without sudo.
 pub(super) fn chooses_by_sudo(site: &Site<'_>, source: &str) -> bool {
     let statement = site.statement;
     if site.fate != Fate::Handled
@@ -69,9 +69,11 @@ pub(super) fn chooses_by_sudo(site: &Site<'_>, source: &str) -> bool {
     {
         return false;
     }
-    let test = written_arguments(statement, source)
-        .into_iter()
-        .skip_while(|it| it.starts_with('-'));
+    let arguments = written_arguments(statement, source);
+    if arguments.first() == Some(&"-n") && silences_errors(statement, source) {
+        return false;
+    }
+    let test = arguments.into_iter().skip_while(|it| it.starts_with('-'));
     !source.contains(&format!("|| {}", Vec::from_iter(test).join(" ")))
 }
 
@@ -88,23 +90,30 @@ pub(super) fn sudo_test(start: usize, site: &Site<'_>, is_answer: bool, source: 
         return None;
     }
     let name = simple.name.span.slice(source);
-    // The check expands the words again, so none may have an effect or add a line.
-    let words = std::iter::once(name).chain(written_arguments(site.statement, source));
-    let words = words.map(
-        |word| match ["$(", "<(", ">(", "`", "\n"].iter().any(|it| word.contains(it)) {
-            true => "''",
-            false => word,
-        },
-    );
+    let words = Vec::from_iter(std::iter::once(name).chain(written_arguments(site.statement, source)));
     // `||` would turn `set -e` off in a function that a variable names.
     let variable = name.trim_matches(['"', '$', '{', '}']);
     let holds_sudo = ["", "'", "\""]
         .iter()
         .any(|it| source.contains(&format!("{variable}={it}sudo")));
     let is_program = !name.contains('$') || name.contains("SUDO") || holds_sudo;
+    let is_timed = start != site.statement.span.start.offset();
+    // Some shells keep an assignment that stands before a function.
+    let may_wrap = is_program && !is_timed && simple.assignments.is_empty();
+    // In a script, a mark may stand for a `command` with a pipe of its own.
+    if words
+        .iter()
+        .any(|it| !is_repeatable(it) || (may_wrap && it.contains(is_mark)))
+    {
+        return may_wrap.then(|| Wrapping {
+            at: range(simple.name.span),
+            before: "_qdw ".to_owned(),
+            after: String::new(),
+        });
+    }
     let mut at = extent(site.statement, source)?;
     // A `time` belongs to the command.
-    if start != site.statement.span.start.offset() {
+    if is_timed {
         at.start = start;
     }
     Some(Wrapping {
@@ -113,7 +122,7 @@ pub(super) fn sudo_test(start: usize, site: &Site<'_>, is_answer: bool, source: 
         after: format!(
             "{} _qd \"$?\" {}; }}",
             if is_program { " ||" } else { ";" },
-            Vec::from_iter(words).join(" ")
+            words.join(" ")
         ),
     })
 }

@@ -7,10 +7,14 @@ _qd() {
   shift;
   # No subshell: without a terminal, sudo remembers a password for its parent process only.
   _qdr "$@" >/dev/null 2>&1 </dev/null && return 1;
-  case $_qdx in *k*S* | *S*k*) ;; *) return 126 ;; esac;
-  command echo 'WARNING_MARKafter sudo -kS, a refusal counts as a no; write "as root" instead' >&2;
+  # sudo may not remember a password that it has read, and then cannot be asked.
+  case $_qdx in *S*) ;; *) return 126 ;; esac;
+  command echo 'WARNING_MARKsudo -S may have refused its command, which looks like a no; write "as root" instead' >&2;
   return 1;
 };
+
+# The same for words that must be expanded only once: it also runs them.
+_qdw() { "$@" || _qd "$?" "$@"; };
 
 # Whether sudo would run the command. $_qdo refers to its options, and $_qdx has the letters of those that matter.
 _qdr() {
@@ -33,6 +37,7 @@ _qdr() {
         _qdv=${_qw#--};
         case $_qw in *=*) _qw=${_qw#*=} ;; *) _qw=- ;; esac ;;
       --login | --shell) _qdx=s$_qdx ;;
+      --stdin) _qdx=S$_qdx ;;
       --list | --validate | --version) return 0 ;;
       --preserve-env=LANG | LANG*=* | LC_*=* | DISPLAY=* | TERM=* | TZ=*) ;;
       --preserve-env*) _qde="$_qde ${_qw#*=}" ;;
@@ -66,8 +71,6 @@ _qdl() {
   shift "$_qdn";
   # With these, sudoers sees a shell instead of the command.
   case $_qdx in *[is]*) case $_qw in *NOPASSWD*"sh -c ${1-}"*) return 0 ;; *) return 2 ;; esac ;; esac;
-  # A word that a substitution makes arrives empty.
-  [ "${1-}" ] || return 2;
   "$_qdp" -n -l ${_qdu:+"-u"} ${_qdu:+"$_qdu"} ${_qdg:+"-g"} ${_qdg:+"$_qdg"} "$@" || return 1;
   case $_qdx in *D*) return 2 ;; esac;
   # A variable needs the tag SETENV, or an entry in env_keep.

@@ -485,3 +485,12 @@ pub(super) fn defined_functions<'t>(body: &'t StmtSeq, source: &'t str) -> Vec<(
     }
     found
 }
+
+/// Whether a check may expand a word once more: that runs nothing, counts nothing and adds no line.
+pub(super) fn is_repeatable(word: &str) -> bool {
+    let has_arithmetic = word.contains("${") && ["++", "--", "="].iter().any(|it| word.contains(it));
+    !has_arithmetic
+        && !["$(", "$[", "<(", ">(", "`", "\n", "$?"]
+            .iter()
+            .any(|it| word.contains(it))
+}

@@ -475,6 +475,7 @@ fn checks_leave_working_tests_alone() {
         "v=1 && if (( v++ == 1 )) && (( v == 2 )); then save x; fi",
         "v=9.5 && { [[ $v -gt 90 ]] || save x; }",
         "! grep -q x missing && save x",
+        "a=(/ /) && i=0 && [ -d \"${a[i++]}\" ] && [ $i = 1 ] && save x",
         "set +o pipefail\ncat missing | cat && save x",
         "if missing 2>/dev/null || test -e lock; then exit 1; else save x; fi",
         "if missing || true; then time save x; fi",

@@ -462,6 +462,7 @@ fn check_warns_of_exactly_the_commands_that_swallow_later_lines() {
         "while read -r it <&3; do %; save $it; done 3<list",
         "far() { %; }\ncat list | while read -r it; do far; save $it; done",
         "for it in first last; do %; save $it; done",
+        "bash -e <<'END'\ntrue\nif true; then\n%\nsave last\nfi\nEND",
         "bash -e <<'END'\n%\nsave last\nEND",
         "bash -e <<'END'\nsave last\n%\nEND",
     ];
@@ -497,6 +498,29 @@ fn warning_of_a_probe_in_a_condition_is_shown_once() {
         for way in [Way::Run, Way::Script] {
             let ran = Host::new("dash", way).run_with("", &block.replace("ASK", ask), &[]);
             assert_eq!(told(&ran).matches(" 57\n").count(), 1, "{way:?} {}", told(&ran));
+        }
+    }
+}
+
+#[test]
+fn value_that_a_program_would_misread_stops_its_command() {
+    let spares = "echo 2 | while read -r r; do if [ $r != %v ]; then rm -rf $r; fi; done";
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        for (code, good, bad) in [
+            ("date -d %v", "2024-01-05", ""),
+            ("chown %v missing || true", "0", ""),
+            ("ps -p %v || true", "1", "1\n1"),
+            (spares, "2", ""),
+        ] {
+            for value in [good, bad] {
+                host.write("value", value);
+                let ran = host.run_with(
+                    "",
+                    &format!("let v = probe \"cat value\"\nrun {}", quoted(code)),
+                    &[],
+                );
+                assert_eq!(ran.status.success(), value == good, "{code}: {}", told(&ran));
+            }
         }
     }
 }
