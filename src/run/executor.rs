@@ -57,7 +57,7 @@ pub(super) struct Executor<'w> {
     pub pace: Pace,
     /// Hosts that have failed or were skipped. The run does not start what it has stopped there.
     pub given_up: RefCell<NodeSet>,
-    /// What has been said about the probes of each step, which is said once.
+    /// The probe warnings already shown, by step and topic, so that none is repeated.
     pub noted: RefCell<BTreeSet<(Span, String)>>,
     /// Where `within` has ended a step.
     pub timed_out: RefCell<Vec<(Span, Option<NodeName>)>>,

@@ -103,7 +103,7 @@ function probe_value(place, command, limit, ok, expected,    why) {
     return "t" answer_out
 }
 
-# Says something about a probe, once for each expression and topic.
+# Prints a note about a probe, once per expression and topic.
 function note_once(topic, text,    path) {
     path = ENVIRON["QUORATE_WORK"] "/" topic "." ENVIRON["QUORATE_QUESTION"]
     if (read_lines(path) != "") return
