@@ -15,7 +15,7 @@ use super::input::judge_input_values;
 use super::input_programs::judge_program;
 use super::listed_words::constant_text;
 use super::misleading_shell::{
-    misread_change, misread_command, misread_question, misread_value, prints_json,
+    misread_change, misread_command, misread_question, misread_value, seeks_long_name,
 };
 use super::passed_command::{judge_use, place_all};
 use super::pasted_escapes::misread_escapes;
@@ -23,6 +23,7 @@ use super::scope::{Provenance, Role};
 use super::shell_variables::{note_shell_variables, report_hidden_value};
 use super::traced_values::note_use;
 use super::value_flow::Use;
+use super::value_rules::narrow_rules;
 use crate::diagnostic::{Span, Spanned};
 use crate::shell::{CommandText, NODE, Reading, find_unread_variables, read_command};
 use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable};
@@ -283,6 +284,10 @@ impl Checker<'_, '_> {
             (is_single || !is_standard) && report_hidden_value(self, text.text(), is_single, at);
         if !hides_value && !is_standard {
             note_shell_variables(self, text.text(), at);
+            if seeks_long_name(text.text()) {
+                self.findings
+                    .push_overridable(ShellWarning::LongProcessName { at });
+            }
             if let Some(misreading) = misread_command(&text, purpose == Purpose::Look("`probe`"))
                 .or_else(|| {
                     (purpose == Purpose::Act)
@@ -398,44 +403,7 @@ impl Checker<'_, '_> {
         }
         let expects_pattern = placement.names_file || placement.is_glob;
         self.note_given(variable, at, placement.needs_text, expects_pattern);
-        // A rule that no value of the type can break would only lengthen an expanded script.
-        let is_text = matches!(item, Type::String | Type::Path | Type::Any);
-        placement.hazard.take_if(|it| {
-            is_meant
-                || (!matches!(it, Hazard::Quotes | Hazard::Arithmetic)
-                    && matches!(kind, Type::Int | Type::Node | Type::Command))
-        });
-        placement.needs_item &= matches!(kind, Type::List(_) | Type::Any);
-        placement.is_joined &= matches!(kind, Type::List(_) | Type::Any);
-        // An empty pattern matches every line.
-        let is_parameter = self.scope.get(&name).is_some_and(|it| it.role == Role::Parameter);
-        placement.needs_text |= placement.is_whole_pattern && !is_parameter && *kind == Type::String;
-        placement.needs_text &= provenance == Provenance::Measured && (is_text || *kind == Type::Nodes);
-        placement.needs_one_line &= provenance == Provenance::Measured
-            && is_text
-            && !(placement.is_loop && matches!(kind, Type::List(_)));
-        placement.needs_bare_line &= provenance == Provenance::Measured && is_text;
-        placement.touches_value &= provenance == Provenance::Measured && is_text;
-        let is_measured_text = provenance == Provenance::Measured && *kind == Type::String;
-        placement.refuses_assignments = is_measured_text && placement.is_among_assignments;
-        placement.refuses_options = is_measured_text && placement.is_among_options;
-        placement.refuses_wildcard &= is_measured_text;
-        placement.refuses_pattern = placement.names_file
-            && is_text
-            && self.may_name_several(variable, kind, provenance, placement.may_be_missing);
-        placement.refuses_bool = *kind == Type::Any && prints_json(text);
-        // A mask may be shown.
-        placement.refuses_mask &=
-            placement.echo != Echo::Plain || text.replace(">&2", "").contains(['>', '|']);
-        placement.meets_login_shell &= provenance != Provenance::Written && is_text;
-        placement.may_be_evaluated &= provenance != Provenance::Written && is_text;
-        if !is_text || provenance == Provenance::Written {
-            placement.echo = Echo::Own;
-        }
-        placement.may_become_syntax &= *kind != Type::Command;
-        placement.is_wrapped &= *kind == Type::Command;
-        placement.is_followed &= *kind == Type::Command && !self.is_built_in;
-        placement.is_statement &= *kind == Type::Command && placement.hazard.is_none();
+        narrow_rules(self, &mut placement, (variable, kind), provenance, text);
         self.keep_placement(variable, at, placement);
     }
 

@@ -83,6 +83,7 @@ pub(super) fn judge_input_values(checker: &mut Checker<'_, '_>, template: &Templ
             let placement = checker.learned.placements.entry(at).or_default();
             placement.is_joined = is_line || !variable.fields.is_empty();
             placement.may_be_array = true;
+            placement.doubts_bool = true;
         }
     }
 }

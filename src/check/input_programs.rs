@@ -10,6 +10,7 @@ use super::error::misleading::Misreading;
 use super::listed_words::constant_text;
 use super::passed_command::judge_use;
 use super::program_values::{judge_plain_values, read_program};
+use super::script_files::ScriptFile;
 use super::shell_variables::find_hidden_value;
 use super::value_flow::inside;
 use crate::diagnostic::Span;
@@ -55,9 +56,16 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
     }
     programs.run_files.extend(files.run);
     programs.moved_files.extend(files.moved);
-    if let Some((_, file)) = call.named.iter().find(|(name, _)| name.node == "input-file")
-        && let Some(file) = constant_text(&file.node)
+    if let Some((_, written)) = call.named.iter().find(|(name, _)| name.node == "input-file")
+        && let Some(file) = constant_text(&written.node)
     {
+        if reads_program(&text) {
+            checker.learned.script_files.push(ScriptFile {
+                path: file.clone(),
+                command: text.clone(),
+                at: written.span,
+            });
+        }
         programs
             .moved_files
             .extend(files.filled.iter().map(|it| (file.clone(), it.clone())));

@@ -274,3 +274,11 @@ pub(super) fn misread_question(text: &str) -> Option<Misreading> {
 pub(super) fn is_bare_login(text: &str) -> bool {
     !text.contains(['\n', ';', '&']) && has_bare_login(&format!("{text}\nnext"))
 }
+
+/// `pgrep prometheus-node-exporter`
+pub(super) fn seeks_long_name(text: &str) -> bool {
+    static SEARCH: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"\bp(grep|kill)( -[acilnox]+| -[A-Z]{3,}\d?| -\d+| -[uU] [-\w]+)* ['"]?\w[-\w.]{15,}['"]?( *$| *[;&|)>\n]| 2>)"#).expect("it is tested")
+    });
+    SEARCH.is_match(text)
+}

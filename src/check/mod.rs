@@ -63,10 +63,12 @@ mod program;
 mod program_values;
 mod provenance;
 mod reading;
+mod rebuilt_numbers;
 mod removed_paths;
 mod repeated_probes;
 mod safety;
 mod scope;
+mod script_files;
 mod services;
 mod settings;
 mod several_words;
@@ -80,6 +82,7 @@ mod traced_values;
 mod types;
 mod uses;
 mod value_flow;
+mod value_rules;
 mod value_source;
 mod verdicts;
 mod visibility;
@@ -299,8 +302,14 @@ fn note_doubts(root: &dyn crate::syntax::Tree, learned: &mut checker::Learned, f
         .required_differences
         .extend(verdicts::find_required_differences(root, &definitions));
     node_texts::report_node_texts(root, &learned.node_texts, &verdicts, findings);
+    for at in output_files::find_saved_twice(root) {
+        findings.push_overridable(error::lost::ShellWarning::SavedTwice { at });
+    }
     let judged_lines = blank_lines::find_judged_lines(root, &definitions, &verdicts);
     learned.doubts_rows.extend(judged_lines);
+    learned
+        .rebuilt_numbers
+        .extend(rebuilt_numbers::find_rebuilt_numbers(root));
     let inline = misleading::find_inline(root);
     learned.doubts_rows.extend(blank_rows::find_uses_of_blank_rows(
         root,
@@ -359,6 +368,9 @@ fn make_program(
         rowless: learned.rowless,
         one_line: learned.one_line,
         doubts_rows: learned.doubts_rows,
+        rebuilt_numbers: learned.rebuilt_numbers,
+        serial_lists: learned.serial_lists,
+        script_files: learned.script_files,
         refusals: learned.refusals,
         required_differences: learned.required_differences,
         exceptions: learned.exceptions,

@@ -10,7 +10,7 @@ use super::misleading_order::collect_own;
 use super::number_origin::Origin;
 use super::numbers::origin;
 use super::output_files::{Varying, calls_saving_verb};
-use super::scope::Role;
+use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeSet};
 use crate::library::{CLUSTERS, Shipped};
@@ -135,6 +135,12 @@ impl Checker<'_, '_> {
                 let default = parameter.and_then(|it| self.words_of(it.default.as_ref()?));
                 let words = self.known_words(variable).or(default).unwrap_or_default();
                 is_unsorted = lists_unsorted_nodes(&words.join(","), self.inventory);
+            }
+            let is_measured = binding.is_some_and(|it| {
+                it.provenance == Provenance::Measured && it.kind == Type::List(Box::new(Type::String))
+            });
+            if is_measured && !self.is_built_in {
+                self.learned.serial_lists.insert(on.nodes.span);
             }
             if is_given {
                 let name = variable.name.node.clone();

@@ -1,6 +1,7 @@
 //! Finds a local file that every node, or every turn of a loop, would overwrite.
 
-use std::collections::BTreeSet;
+use std::any::Any;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::listed_words::constant_text;
 use crate::diagnostic::{Span, Spanned};
@@ -119,6 +120,75 @@ pub(super) fn find_overwritten_in_loops(root: &dyn Tree) -> Vec<Span> {
         found.extend(last.map(|it| it.span));
     }
     found
+}
+
+/// The steps and calls that overwrite the file of an earlier one, if nothing else names that file.
+pub(super) fn find_saved_twice(root: &dyn Tree) -> Vec<Span> {
+    let mut unread = BTreeMap::<String, usize>::new();
+    for file in find_all::<CommandCall>(root).into_iter().filter_map(saved_file) {
+        *unread.entry(file).or_default() += 1;
+    }
+    if unread.is_empty() {
+        return Vec::new();
+    }
+    let texts = Vec::from_iter(find_all::<Expression>(root).into_iter().filter_map(file_name));
+    unread.retain(|file, count| {
+        texts
+            .iter()
+            .filter(|it| it.contains(file.trim_start_matches("./")))
+            .count()
+            == *count
+    });
+    let (verbs, mut found) = (find_all::<Verb>(root), Vec::new());
+    for block in find_all::<Block>(root)
+        .into_iter()
+        .chain((root as &dyn Any).downcast_ref())
+    {
+        let mut saved = BTreeSet::new();
+        for statement in block {
+            let calls = match &statement.node {
+                Statement::Command(_) | Statement::On(_) => find_all::<CommandCall>(statement),
+                Statement::Verb(call) => verbs
+                    .iter()
+                    .filter(|it| it.name.node == call.name.node)
+                    .flat_map(|it| find_all(&it.body))
+                    .collect(),
+                _ => continue,
+            };
+            // Two `on` blocks may have different nodes.
+            let is_same = |it: &String| !(matches!(statement.node, Statement::On(_)) && it.contains("$node"));
+            let files = BTreeSet::from_iter(
+                calls
+                    .into_iter()
+                    .filter_map(saved_file)
+                    .filter(|it| unread.contains_key(it) && is_same(it)),
+            );
+            if !saved.is_disjoint(&files) {
+                found.push(statement.span);
+            }
+            saved.extend(files);
+        }
+    }
+    found
+}
+
+/// The `output-file=` of a command, if it depends on nothing but the node.
+fn saved_file(call: &CommandCall) -> Option<String> {
+    let (_, file) = call.named.iter().find(|(name, _)| name.node == "output-file")?;
+    if find_all::<Variable>(file)
+        .iter()
+        .any(|it| it.full_name() != "node")
+    {
+        return None;
+    }
+    file_name(&file.node).filter(|it| !it.ends_with('/') && !it.starts_with("/dev/"))
+}
+
+fn file_name(written: &Expression) -> Option<String> {
+    match written {
+        Expression::Text(template) => Some(template.with_placeholder("$node")),
+        other => constant_text(other),
+    }
 }
 
 /// A second `fetch` to the same place, and a `copy` of a file that hosts write in parallel.

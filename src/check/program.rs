@@ -10,7 +10,9 @@ use super::settings::Settings;
 use crate::diagnostic::{Span, Spanned};
 use crate::guard::Budget;
 use crate::inventory::Inventory;
-use crate::syntax::{Block, Expression, GuardCall, Script, Template, Test, Variable};
+use crate::syntax::{
+    Block, CompareOperator, Expression, FilterCall, GuardCall, Script, Template, Test, Variable,
+};
 use crate::value::{Placement, Type};
 
 /// A file that takes part: the script itself or a module it uses.
@@ -79,6 +81,12 @@ pub struct Program {
     pub(crate) one_line: BTreeSet<Span>,
     /// The filters for which a row of unknown cells, or an empty last line, may or may not be a record.
     pub(crate) doubts_rows: BTreeSet<Span>,
+    /// The fields of a `match` that must keep their zeros, each with a pattern that finds one.
+    pub(crate) rebuilt_numbers: BTreeMap<Span, Vec<(String, String)>>,
+    /// The measured lists of names that an `on` takes serially.
+    pub(crate) serial_lists: BTreeSet<Span>,
+    /// The checker reads no files, so its caller judges these.
+    pub(crate) script_files: Vec<super::script_files::ScriptFile>,
     /// The operators of the comparisons that fail the run unless their sides differ.
     pub(crate) refusals: BTreeSet<Span>,
     /// Those of them behind a guard, which unreadable text must not pass.
@@ -207,6 +215,27 @@ impl EmptyMeaning {
 }
 
 impl Program {
+    /// Whether a filter is a `section` outside the standard modules.
+    pub(crate) fn is_own_section(&self, filter: &Spanned<FilterCall>) -> bool {
+        filter.node.name.node == "section" && !self.origin(filter.span).is_standard()
+    }
+
+    /// The bare name after `is` or `is not` in a runbook. Its author may have meant a word.
+    pub(crate) fn compared_name<'e>(
+        &self,
+        operator: CompareOperator,
+        right: &'e Spanned<Expression>,
+    ) -> Option<&'e str> {
+        match (operator, &right.node) {
+            (CompareOperator::Is | CompareOperator::IsNot, Expression::Name(name))
+                if !self.origin(right.span).is_standard() =>
+            {
+                Some(name)
+            }
+            _ => None,
+        }
+    }
+
     /// Whether an operand names what a loop spares.
     pub(crate) fn spares(&self, operand: Span) -> bool {
         self.exceptions.contains(&operand) || self.spared_files.contains(&operand)

@@ -61,6 +61,17 @@ pub(super) fn note_shell_variables(checker: &mut Checker<'_, '_>, text: &str, at
             variables.inherited.entry(name).or_insert(at);
         }
     }
+    let words = text.split(|it: char| it.is_whitespace() || "\"'<>;&|()=/".contains(it));
+    // A name that stands there twice is the command's own temporary file.
+    for name in words.filter(|it| it.len() > 2 && it.contains("$$") && !text.contains(['\'', '='])) {
+        if *variables.process_names.entry(name.to_owned()).or_insert(at) != at
+            && text.matches(name).count() == 1
+        {
+            return checker
+                .findings
+                .push_overridable(ShellWarning::OtherProcessId { at });
+        }
+    }
 }
 
 /// Warns of each variable that one command sets and another expands.

@@ -271,6 +271,8 @@ pub(super) struct ShellVariables {
     pub(super) assigned: HashSet<String>,
     /// Those that a command expands without setting them, each with the first such command.
     pub(super) inherited: BTreeMap<String, Span>,
+    /// The names with `$$` in them, each with the first command that has it.
+    pub(super) process_names: BTreeMap<String, Span>,
 }
 
 /// The spans that begin inside this one.

@@ -1,6 +1,7 @@
 use std::sync::Arc;
 
 use super::describe::{describe, describe_compared, describe_demand, describe_quantifier};
+use super::doubts::unless_word;
 use super::sieve::Sieve;
 use super::spared::{unless_among_lines, unless_same_file};
 use super::{Ask, Context, EvaluateError, Frame, Polarity, Reply, Stop};
@@ -47,6 +48,9 @@ impl Context<'_> {
             } => {
                 let right = compared_with(operator.node, right);
                 let (mut one, mut two) = (self.evaluate(frame, left)?, self.evaluate(frame, &right)?);
+                if let Some(name) = self.program.compared_name(operator.node, &right) {
+                    two = unless_word(two, name, &one);
+                }
                 if self.program.refusals.contains(&operator.span) {
                     if is_written_text(&right.node) {
                         one = self.unless_nearly(one, &two);
@@ -410,7 +414,20 @@ impl Context<'_> {
         let node = name_place(&ask);
         Ok(match reply {
             Reply::Ran { status: 0, .. } => Truth::Yes,
-            Reply::Ran { status, .. } if no.contains(&Value::Int(i64::from(status))) => Truth::No,
+            Reply::Ran { status, errors, .. } if no.contains(&Value::Int(i64::from(status))) => {
+                // "Permission denied" has the same status as "not there".
+                if !errors.trim().is_empty()
+                    && !errors.contains(crate::shell::WARNING_MARK)
+                    && !self.program.origin(written.span).is_standard()
+                {
+                    let (command, said) = (
+                        super::probe::abbreviate(&ask.command),
+                        super::probe::error_summary(&errors, ""),
+                    );
+                    self.measured.note("no", messages::no_with_error(&command, &said));
+                }
+                Truth::No
+            }
             Reply::Ran {
                 status,
                 errors,

@@ -1,4 +1,5 @@
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::BuildHasher;
 use std::rc::Rc;
@@ -93,8 +94,8 @@ pub struct Measured {
     memo: Rc<Memo>,
     /// Whether the evaluation is inside a block `as root`, which also covers the facts that it calls.
     pub(super) as_root: Cell<bool>,
-    /// The standard error of a runbook's probe that has succeeded without output.
-    pub(crate) unread_errors: RefCell<String>,
+    /// What the run should print, by topic.
+    pub(crate) notes: RefCell<BTreeMap<String, String>>,
 }
 
 /// Answers a probe while the evaluation waits.
@@ -157,7 +158,7 @@ impl Measured {
     /// Nothing measured yet; `memo` knows what the same replies have come to before.
     pub fn with(memo: &Rc<Memo>) -> Measured {
         Measured {
-            unread_errors: RefCell::default(),
+            notes: RefCell::default(),
             replies: RefCell::default(),
             source: None,
             facts: RefCell::default(),
@@ -183,6 +184,10 @@ impl Measured {
             source: Some(Source(Rc::new(answer))),
             ..Measured::with(memo)
         }
+    }
+
+    pub(super) fn note(&self, topic: &str, text: String) {
+        self.notes.borrow_mut().entry(topic.to_owned()).or_insert(text);
     }
 
     /// Takes in the answer to a probe.

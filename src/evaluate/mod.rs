@@ -10,6 +10,7 @@ mod compare;
 mod condition;
 mod context;
 mod describe;
+mod doubts;
 mod error;
 mod expression;
 mod fact;

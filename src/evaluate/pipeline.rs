@@ -60,7 +60,12 @@ impl Context<'_> {
                 if filter.node.name.node == "known" {
                     value = self.without_hidden(value);
                 }
-                apply_filter(value, &filter.node, &arguments, filter.span)
+                let given = matches!(value, Value::Text(_)).then(|| value.clone());
+                let made = apply_filter(value, &filter.node, &arguments, filter.span)?;
+                if let Some(given) = given {
+                    super::doubts::doubt_filter(self, filter, &arguments, [&given, &made]);
+                }
+                Ok(made)
             }
         }
     }

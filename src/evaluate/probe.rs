@@ -52,8 +52,9 @@ impl Context<'_> {
                 if errors.contains(crate::shell::OPEN_OUTPUT_MARK) {
                     return Ok(Value::unknown(messages::output_left_open()));
                 }
-                if status == 0 && output.is_empty() && ask.command.is_own {
-                    self.measured.unread_errors.borrow_mut().push_str(&errors);
+                if status == 0 && output.is_empty() && ask.command.is_own && !errors.trim().is_empty() {
+                    self.measured
+                        .note("", messages::only_standard_error(&error_summary(&errors, "")));
                 }
                 let output = output.strip_suffix('\n').unwrap_or(&output);
                 if let Some(Value::Regex(pattern)) = self.named(frame, &call.named, "expect", &Type::Regex)? {

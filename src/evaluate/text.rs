@@ -1,3 +1,4 @@
+use super::doubts::{unless_padded, warn};
 use super::{Context, EvaluateError, ExecutionTarget, Frame, Stop};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::NodeSet;
@@ -108,6 +109,19 @@ impl Context<'_> {
                 &variable.full_name(),
             )));
         }
+        if let Some(placement) = self.program.placements.get(&at)
+            && !template.is_json_value(at)
+        {
+            let is_bool = |it: &Value| matches!(it, Value::Bool(_));
+            if placement.doubts_bool
+                && (is_bool(&value) || matches!(&value, Value::List(items) if items.iter().any(is_bool)))
+            {
+                warn(self, crate::messages::bool_as_yes(&variable.full_name()));
+            }
+            if let Some(word) = &placement.compared_word {
+                return Ok(unless_padded(value, word));
+            }
+        }
         let truth = match &value {
             Value::Bool(holds) => Some(*holds),
             // An inventory's `true` is the text `yes`.
@@ -199,6 +213,9 @@ impl Context<'_> {
                         && (words.starts_with('-') || value.to_string().contains('\\'))
                     {
                         echo = echo.max(placement.echo);
+                    }
+                    if let Some(doubt) = placement.and_then(|it| it.doubt(&value, &variable.full_name())) {
+                        warn(self, doubt);
                     }
                     has_given_command |=
                         matches!(value, Value::Command(_)) && frame.scope.get(&variable.name.node).is_some();

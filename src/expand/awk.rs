@@ -4,6 +4,7 @@ use super::awk_string;
 use super::fill_in::fill_in_awk;
 use super::names::Library;
 use crate::library::{FILTERS, JSON_PROGRAM};
+use crate::value::{DOUBTED_SHAPES, REFUSED_SHAPES, Shape};
 
 /// The parts of the library that are no filters.
 const PARTS: &[&str] = &[
@@ -25,6 +26,7 @@ const PARTS: &[&str] = &[
     include_str!("runtime/awk/column.awk"),
     include_str!("runtime/awk/fact.awk"),
     include_str!("runtime/awk/ask.awk"),
+    include_str!("runtime/awk/doubts.awk"),
     include_str!("runtime/awk/budget.awk"),
     include_str!("runtime/awk/program.awk"),
 ];
@@ -50,10 +52,27 @@ fn read_library() -> Library {
             sources.push(filter.shell);
         }
     }
-    let mut texts = vec![json_program()];
+    let mut texts = vec![
+        json_program(),
+        shape_function("refused", &REFUSED_SHAPES),
+        shape_function("doubted", &DOUBTED_SHAPES),
+    ];
     texts.extend(sources.into_iter().map(fill_in_awk));
     let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
     Library::read(&texts)
+}
+
+/// The function that looks a text up in a table of shapes.
+fn shape_function(kind: &str, shapes: &[Shape]) -> String {
+    let mut code = format!(
+        "# Why a text is {kind} at a place with these rules, or nothing.\nfunction {kind}_shape(text, letters, name) {{\n"
+    );
+    for shape in shapes {
+        let message = Vec::from_iter((shape.message)(&'\0').split('\0').map(awk_string)).join(" name ");
+        let (letter, pattern) = (shape.letter, awk_string(shape.pattern));
+        code += &format!("    if (index(letters, \"{letter}\") && text ~ {pattern}) return {message}\n");
+    }
+    code + "    return \"\"\n}\n"
 }
 
 /// The function that gives the jq program of the filter `json`.

@@ -119,39 +119,7 @@ pub(super) fn placed(
     }
     let placement = placement.cloned().unwrap_or_default();
     let default = placement.default.as_deref();
-    let rules = [
-        (placement.is_joined, 'j'),
-        (placement.needs_text && default != Some(""), 't'),
-        (placement.may_become_syntax, 's'),
-        (placement.hazard == Some(Hazard::Arithmetic), 'a'),
-        (placement.follows_name, 'n'),
-        (placement.needs_one_line, 'l'),
-        (placement.needs_bare_line, 'b'),
-        (placement.needs_bare_line && placement.is_search, 'r'),
-        (placement.may_be_evaluated, 'e'),
-        (placement.is_statement, 'g'),
-        (placement.is_wrapped, 'w'),
-        (placement.is_followed, 'c'),
-        (placement.meets_login_shell, 'u'),
-        (placement.stands_among_operators, 'o'),
-        (placement.refuses_pattern, 'p'),
-        (placement.refuses_assignments, 'v'),
-        (placement.refuses_options, 'z'),
-        (placement.refuses_wildcard, 'h'),
-        (placement.refuses_mask, 'm'),
-        (placement.refuses_bool, 'y'),
-        (placement.is_unquoted, 'x'),
-        (placement.refuses_backslash, 'k'),
-        (placement.is_loop && placement.needs_text, 'f'),
-        (placement.needs_item && default != Some(""), 'i'),
-        (is_requoted, 'q'),
-    ];
-    let rules = String::from_iter(
-        rules
-            .iter()
-            .filter(|(applies, _)| *applies)
-            .map(|(_, letter)| letter),
-    );
+    let rules = placement.rules() + if is_requoted { "q" } else { "" };
     let mut arguments = vec![variable.full_name(), rules];
     if let Some(hazard) = &placement.hazard {
         let (place, help) = hazard.describe();

@@ -143,7 +143,7 @@ impl FilterArguments {
     }
 
     /// The text of the positional argument at `index`, when it is one and is known.
-    fn text(&self, index: usize) -> Option<&str> {
+    pub(crate) fn text(&self, index: usize) -> Option<&str> {
         self.positional.get(index).and_then(text_of)
     }
 

@@ -208,6 +208,7 @@ impl Project {
         }
         // What was left out because it cannot be read would be left out of a run, too.
         self.reading = read_scripts(&loaded.modules, &loaded.script, &self.inventory, &mut problems);
+        super::read::report_script_files(self.reading.names(), &mut problems);
         let is_sound = is_readable && self.reading.is_sound();
         if !is_readable {
             // A block or script whose only statement cannot be read is not called empty on top.

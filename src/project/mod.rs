@@ -37,6 +37,7 @@ pub(crate) use overrides::INSTALLATION;
 pub use overrides::{check_overrides, drop_overridden, read_overrides};
 pub use parameters::{ask_for_value, missing_parameters};
 pub use read::read_text;
+pub(crate) use read::report_script_files;
 
 // Released paths of items that have moved.
 #[doc(hidden)]

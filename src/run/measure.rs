@@ -143,7 +143,9 @@ impl Executor<'_> {
             measured,
         };
         let result = evaluate(&evaluator, &context.frame);
-        self.note_unread_errors(context, &measured.unread_errors.take());
+        for (topic, text) in measured.notes.take() {
+            self.note_once(context, &topic, self.masked(text));
+        }
         result
     }
 

@@ -21,6 +21,7 @@ use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
 use super::extent::extent;
 use super::failed_expansion::group_lines;
 use super::fate::{Fate, LossKind, Site};
+use super::foreign_processes::check_process;
 use super::functions::export_prelude;
 use super::hoisting::hoistable;
 use super::interpreter::{interpreter_test, may_be_own_script, script_test};
@@ -136,6 +137,7 @@ fn add_checks(
 ) -> Option<Cow<'_, str>> {
     let is_plain = !text.contains("sudo")
         && !text.starts_with("test ")
+        && !text.starts_with("kill -0 ")
         && plain_words(text).is_some_and(|words| !words.first().is_some_and(|it| may_be_own_script(it)));
     let (false, Ok(body)) = (is_plain, parse_strictly(text)) else {
         return Some(Cow::Borrowed(text));
@@ -204,8 +206,9 @@ fn add_checks(
             if supplies_password(site, text) {
                 continue;
             }
-            if let Some(wrapping) = check_folders(*start, site, text) {
-                tests_folders = true;
+            let folders = check_folders(*start, site, text);
+            tests_folders |= folders.is_some();
+            if let Some(wrapping) = folders.or_else(|| check_process(*start, site, text)) {
                 rewriter.needs_signal |= site.in_subshell;
                 rewriter.wrappings.push(wrapping);
             }

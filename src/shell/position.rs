@@ -10,6 +10,7 @@ use super::behind::{passes_through_sudo_shell, split_program};
 use super::echo::{has_sure_echo, relies_on_echo};
 use super::outcome::{numeric_operands, opened_file, wrapped_program};
 use super::read::{parse_strictly, read_command};
+use super::receivers::Receiver;
 use super::removal::{find_removed_values, removes_folders};
 use super::spared::find_spared_values;
 use super::text::derived_mark;
@@ -78,11 +79,12 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         .any(|(it, _)| program_name(it, source).as_deref() == Some("eval"));
     let mut held_in_paths = find_held_in_paths(&statements, source);
     held_in_paths.extend(find_removed_values(&statements, source));
-    held_in_paths.extend(find_spared_values(&statements, source));
+    let spared = find_spared_values(&statements, source);
+    held_in_paths.extend(&spared);
     held_in_paths.extend(find_held_filters(&statements, source));
     let passed_on = find_passed_on(&statements, text);
     let mut arithmetic = String::new();
-    for (statement, in_backticks) in statements {
+    for &(statement, in_backticks) in &statements {
         arithmetic += &arithmetic_text(statement, source);
         let is_relay = |name: String| relays.contains(&name.as_str()) || (name == "set" && has_eval);
         if program_name(statement, source).is_some_and(is_relay) {
@@ -93,7 +95,7 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
                     .filter(|it| is_mark(*it)),
             );
         }
-        for (mark, mut placement) in place_in_statement(statement, source) {
+        for (mark, mut placement) in place_in_statement(statement, &statements, source) {
             if placement.echo != Echo::Plain || relies_on_echo {
                 placement.echo = other_echo;
             }
@@ -140,6 +142,8 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
         placement.follows_name &= !is_unquotable;
         placement.needs_text |=
             (placement.follows_name && placement.names_file) || held_in_paths.contains(&mark);
+        placement.refuses_padding |= spared.contains(&mark);
+        placement.needs_one_line |= spared.contains(&mark);
         // `shift` walks through arguments as a loop does.
         placement.is_loop |= held_in_paths.contains(&mark) && source.contains("shift");
         let rest = source[offset + mark.len_utf8()..]
@@ -204,7 +208,7 @@ pub(crate) fn has_misleading_quotes(text: &str) -> bool {
     MISLEADING.is_match(text)
 }
 
-fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> {
+fn place_in_statement(statement: &Stmt, all: &[(&Stmt, bool)], source: &str) -> Vec<(char, Placement)> {
     let mut found = Vec::new();
     let is_cd = matches!(program_name(statement, source).as_deref(), Some("cd" | "pushd"));
     let is_echo = program_name(statement, source).as_deref() == Some("echo");
@@ -235,6 +239,15 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
         let places = numeric_operands(&test.expression, source);
         operands.extend(places.into_iter().filter_map(|at| source.get(at)));
     }
+    let receiver = Receiver {
+        statement,
+        program: &program,
+        arguments: &arguments,
+        source,
+    };
+    let saves_values = (is_echo || program == "printf")
+        && arguments.concat().contains(is_mark)
+        && is_saved(statement, all, source);
     for (role, word) in words(statement) {
         for (mark, mut placement) in place_in_word(word, source) {
             placement.is_joined |= matches!(role, WordRole::Assigned | WordRole::Target);
@@ -315,7 +328,7 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             let is_line = program == "printf"
                 && role == WordRole::Argument
                 && arguments.first().is_some_and(|it| LINE_FORMAT.is_match(it))
-                && is_saved(statement, source);
+                && saves_values;
             placement.needs_one_line |= is_line;
             placement.needs_item |= is_line && !arguments[0].replace(' ', "").contains("=%s\\n");
             if is_echo && role == WordRole::Argument {
@@ -346,6 +359,7 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
             if operands.contains(mark) {
                 placement.hazard.get_or_insert(Hazard::Arithmetic);
             }
+            receiver.add_rules(mark, role, saves_values, &mut placement);
             found.push((mark, placement));
         }
     }
@@ -355,15 +369,14 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
                 .as_str(source, part.span)
                 .chars()
                 .filter(|it| is_mark(*it));
-            found.extend(marks.map(|mark| {
-                (
-                    mark,
-                    Placement {
-                        is_joined: true,
-                        ..Placement::default()
-                    },
-                )
-            }));
+            for mark in marks {
+                let mut placement = Placement {
+                    is_joined: true,
+                    ..Placement::default()
+                };
+                receiver.add_rules(mark, WordRole::Other, false, &mut placement);
+                found.push((mark, placement));
+            }
         }
     }
     for here in here_documents(statement) {
@@ -379,10 +392,7 @@ fn place_in_statement(statement: &Stmt, source: &str) -> Vec<(char, Placement)> 
 }
 
 /// Whether the output of a statement goes into a file, also from the end of a pipe or a block around it.
-fn is_saved(statement: &Stmt, source: &str) -> bool {
-    let Ok(body) = parse_strictly(source) else {
-        return false;
-    };
+fn is_saved(statement: &Stmt, all: &[(&Stmt, bool)], source: &str) -> bool {
     let writes = |writer: &Stmt| {
         let mut outputs = writer
             .redirects
@@ -399,8 +409,8 @@ fn is_saved(statement: &Stmt, source: &str) -> bool {
         .redirects
         .iter()
         .any(|it| it.span.slice(source).ends_with(">&2"));
-    let mut around = all_statements(&body)
-        .into_iter()
+    let mut around = all
+        .iter()
         .map(|(it, _)| it)
         .filter(|it| range(it.span).contains(&start));
     !is_shown

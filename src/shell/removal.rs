@@ -64,11 +64,18 @@ pub(super) fn removes_folders(statement: &Stmt, source: &str) -> bool {
 
 /// The expansions that must not be empty, such as `$name` in `rm -r old/$name`.
 pub(super) fn removed_expansions(statement: &Stmt, source: &str) -> Vec<String> {
-    if !removes_folders(statement, source) {
+    let mut arguments = written_arguments(statement, source);
+    if arguments.contains(&"-delete") && wrapped_program(statement, source).as_deref() == Some("find") {
+        let start = arguments.iter().position(|it| *it == "find").unwrap_or(0);
+        arguments = arguments
+            .drain(start..)
+            .take_while(|it| !it.starts_with('-'))
+            .collect();
+    } else if !removes_folders(statement, source) {
         return Vec::new();
     }
     let mut found = Vec::new();
-    for word in written_arguments(statement, source) {
+    for word in arguments {
         if let Some(name) = LAST_NAME.captures(word).filter(|_| !word.contains(['\'', '\\']))
             && name[2] != *word.trim_matches('"')
             && !name[2].contains(is_mark)

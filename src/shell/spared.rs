@@ -6,6 +6,7 @@ use regex::Regex;
 use shuck_ast::{BinaryOp, Command, CompoundCommand, Stmt};
 
 use super::is_mark;
+use super::outcome::wrapped_program;
 use super::removal::removes_folders;
 use super::tree::{with_inner, written_arguments};
 use super::variables::loop_variables;
@@ -38,7 +39,7 @@ pub(super) fn find_spared_values(statements: &[(&Stmt, bool)], source: &str) -> 
         let removes = |statement: &Stmt| {
             with_inner(statement)
                 .iter()
-                .any(|it| removes_folders(it, source) && names_item(&written_arguments(it, source).concat()))
+                .any(|it| takes_away(it, source) && names_item(&written_arguments(it, source).concat()))
         };
         if !removes(turns) || TEST_FOR_EMPTY.is_match(source) {
             continue;
@@ -70,4 +71,16 @@ pub(super) fn find_spared_values(statements: &[(&Stmt, bool)], source: &str) -> 
     }
     found.retain(|it| is_mark(*it));
     found
+}
+
+/// Whether a statement removes or moves its arguments, or prints them for `xargs rm`.
+fn takes_away(statement: &Stmt, source: &str) -> bool {
+    static PIPED: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"done *\|[^\n;]*xargs [^\n;|]*\brm\b").expect("it is tested"));
+    match wrapped_program(statement, source).as_deref() {
+        Some("mv" | "rm") => true,
+        Some("find") => written_arguments(statement, source).contains(&"-delete"),
+        Some("echo" | "printf") => statement.redirects.is_empty() && PIPED.is_match(source),
+        _ => removes_folders(statement, source),
+    }
 }

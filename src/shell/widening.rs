@@ -20,14 +20,7 @@ pub(super) fn widens_if_empty(program: &str, arguments: &[&str], mark: char) -> 
     let Some(index) = arguments.iter().position(|it| it.contains(mark)) else {
         return false;
     };
-    // With `-exec`, the program is the one that `find` starts.
-    if let [.., "!" | "\\!" | "'!'" | "-not", test] = arguments[..index]
-        && test.len() > 3
-        && test.starts_with('-')
-    {
-        return true;
-    }
-    if is_excepted_by_find(arguments, index) || (program == "ls" && arguments[..index].ends_with(&["-I"])) {
+    if is_exception(program, arguments, index) {
         return true;
     }
     let word = arguments[index].trim_start_matches(['\'', '"']);
@@ -79,6 +72,18 @@ pub(super) fn widens_if_empty(program: &str, arguments: &[&str], mark: char) -> 
         }
         _ => false,
     }
+}
+
+/// Whether an argument names what `find` or `ls` leaves out.
+pub(super) fn is_exception(program: &str, arguments: &[&str], index: usize) -> bool {
+    // With `-exec`, the program is the one that `find` starts.
+    if let [.., "!" | "\\!" | "'!'" | "-not", test] = arguments[..index]
+        && test.len() > 3
+        && test.starts_with('-')
+    {
+        return true;
+    }
+    is_excepted_by_find(arguments, index) || (program == "ls" && arguments[..index].ends_with(&["-I"]))
 }
 
 /// Whether an argument belongs to a test inside `! ( … )`, or before `-prune`.

@@ -8,6 +8,7 @@ mod order;
 mod placement;
 mod quote;
 mod secret;
+mod shape;
 mod spelling;
 mod stored;
 mod table;
@@ -23,13 +24,14 @@ pub(crate) use order::{
     Reading, Unordered, bare_text, is_ambiguous, is_local_date, is_time_of_day, readings, sort_readings,
     text_of, two_readings, visible_line,
 };
-pub(crate) use placement::{Hazard, Placement, names_several};
+pub(crate) use placement::{Hazard, Placement, ProgramCode, names_several};
 pub(crate) use quote::{CommandKind, Echo, Privilege, StatusChecks, Transfer, name_command};
 pub use quote::{CommandLine, as_root_anywhere, as_root_text, quote, with_environment};
 pub use secret::Secret;
 pub(crate) use secret::{
     DECODE_TEXT, has_mask, masked_secrets, note_masked_output, receive_secret, unmasked_forms,
 };
+pub(crate) use shape::{DOUBTED_SHAPES, REFUSED_SHAPES, Shape};
 pub(crate) use stored::StoredValue;
 pub use table::{Row, Table};
 pub use truth::Truth;

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::quote::has_stray_line_end;
+use super::shape::{DOUBTED_SHAPES, REFUSED_SHAPES, find_shape};
 use super::{Echo, Type, Value, has_mask, quote};
 use crate::messages;
 
@@ -22,6 +23,15 @@ pub(crate) enum Hazard {
     NoWord,
     /// In the program of `ssh`, `eval` or `sh -c`.
     SecondShell,
+}
+
+/// What a program other than the shell reads in a value.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ProgramCode {
+    /// `&` and backslashes, as sed does in a replacement.
+    Replacement,
+    Escapes,
+    Variables,
 }
 
 /// The place of a value in a command or a path.
@@ -87,6 +97,23 @@ pub(crate) struct Placement {
     pub refuses_bool: bool,
     /// Whether `echo` prints it in a value of type `command`, which may run where `echo` reads backslashes.
     pub refuses_backslash: bool,
+    /// Whether it would match nothing with a blank at an end, and that would count as an answer.
+    pub refuses_padding: bool,
+    /// The same for several numbers in one text.
+    pub refuses_numbers: bool,
+    /// Whether sed would put its match in place of a measured `&`.
+    pub refuses_ampersand: bool,
+    /// The written word that `test` compares it with.
+    pub compared_word: Option<String>,
+    /// Whether the run warns if it is empty or `null`.
+    pub doubts_empty: bool,
+    /// The same if it begins with `~/`, or has a blank at an end.
+    pub doubts_edges: bool,
+    /// The same if it is one text that looks like a list.
+    pub doubts_items: bool,
+    /// The same if it turns out to be a boolean.
+    pub doubts_bool: bool,
+    pub code: Option<ProgramCode>,
     /// Whether it is data in a template of `match`.
     pub refuses_brace: bool,
     /// Whether it follows `=~`, where quotes turn a regular expression into plain text.
@@ -156,29 +183,57 @@ impl Placement {
     /// Whether some value would be refused here, or not quoted as usual.
     pub(crate) fn has_rule(&self) -> bool {
         self.hazard.is_some()
-            || self.is_joined
             || self.needs_text
             || self.needs_item
-            || self.needs_one_line
-            || self.needs_bare_line
-            || self.refuses_mask
-            || self.refuses_bool
-            || self.refuses_pattern
-            || self.refuses_assignments
-            || self.refuses_options
-            || self.refuses_wildcard
-            || self.refuses_backslash
-            || self.is_unquoted
             || self.is_whole_command
             || self.touches_value
-            || self.is_statement
-            || self.is_wrapped
-            || self.is_followed
-            || self.meets_login_shell
-            || self.stands_among_operators
-            || self.may_be_evaluated
-            || self.may_become_syntax
-            || self.follows_name
+            || self.doubts_bool
+            || !self.rules().is_empty()
+    }
+
+    /// A letter for each rule of the place, as `placed_words` and the table of shapes know them.
+    pub(crate) fn rules(&self) -> String {
+        let default = self.default.as_deref();
+        let rules = [
+            (self.is_joined, 'j'),
+            (self.needs_text && default != Some(""), 't'),
+            (self.may_become_syntax, 's'),
+            (self.hazard == Some(Hazard::Arithmetic), 'a'),
+            (self.follows_name, 'n'),
+            (self.needs_one_line, 'l'),
+            (self.needs_bare_line, 'b'),
+            (self.needs_bare_line && self.is_search, 'r'),
+            (self.may_be_evaluated, 'e'),
+            (self.is_statement, 'g'),
+            (self.is_wrapped, 'w'),
+            (self.is_followed, 'c'),
+            (self.meets_login_shell, 'u'),
+            (self.stands_among_operators, 'o'),
+            (self.refuses_pattern, 'p'),
+            (self.refuses_assignments, 'v'),
+            (self.refuses_options, 'z'),
+            (self.refuses_wildcard, 'h'),
+            (self.refuses_mask, 'm'),
+            (self.refuses_bool, 'y'),
+            (self.is_unquoted, 'x'),
+            (self.refuses_backslash, 'k'),
+            (self.is_loop && self.needs_text, 'f'),
+            (self.needs_item && default != Some(""), 'i'),
+            (self.refuses_padding, 'B'),
+            (self.refuses_numbers, 'K'),
+            (self.refuses_ampersand, 'R'),
+            (self.doubts_empty && default != Some(""), 'E'),
+            (self.doubts_edges, 'W'),
+            (self.doubts_items, 'L'),
+            (self.code == Some(ProgramCode::Replacement), 'S'),
+            (self.code == Some(ProgramCode::Escapes), 'P'),
+            (self.code == Some(ProgramCode::Variables), 'D'),
+        ];
+        rules
+            .iter()
+            .filter(|(applies, _)| *applies)
+            .map(|(_, letter)| letter)
+            .collect()
     }
 
     /// The same place, between the texts of the values that it touches.
@@ -194,18 +249,20 @@ impl Placement {
     pub(crate) fn trust_written_value(&mut self) {
         (self.needs_text, self.touches_value, self.refuses_brace) = (false, false, false);
         (self.refuses_assignments, self.refuses_options) = (false, false);
+        self.code = None;
+        self.trust_shape();
     }
 
-    /// Whether a program would take further assignments or options in a text for the value of the first.
-    fn swallows_words(&self, text: &str) -> bool {
-        static ASSIGNMENTS: LazyLock<Regex> = LazyLock::new(|| {
-            Regex::new(r"(?s)^[A-Za-z_][A-Za-z0-9_]*=.*[ \t\n][A-Za-z_][A-Za-z0-9_]*=").expect("it is tested")
-        });
-        static OPTIONS: LazyLock<Regex> = LazyLock::new(|| {
-            Regex::new(r"^--?[A-Za-z][-A-Za-z0-9_.]*=[^ \t\n]*[ \t\n]+--?[A-Za-z]").expect("it is tested")
-        });
-        (self.refuses_assignments && ASSIGNMENTS.is_match(text))
-            || (self.refuses_options && OPTIONS.is_match(text))
+    /// Drops the rules for a text that nobody has seen.
+    pub(crate) fn trust_shape(&mut self) {
+        (self.refuses_padding, self.refuses_numbers, self.refuses_ampersand) = (false, false, false);
+        (self.doubts_empty, self.doubts_edges, self.doubts_items) = (false, false, false);
+        self.compared_word = None;
+    }
+
+    /// Why a value that may stand here is unlikely to be meant.
+    pub(crate) fn doubt(&self, value: &Value, name: &str) -> Option<String> {
+        find_shape(&DOUBTED_SHAPES, &self.rules(), &value.flat_texts(), name)
     }
 
     /// The value as words of a command, or why it cannot stand here.
@@ -266,23 +323,11 @@ impl Placement {
         {
             return Err(messages::ended_line(&name));
         }
-        if self.refuses_backslash && items.iter().any(|it| has_echo_escape(it)) {
-            return Err(messages::echoed_backslash(&name));
-        }
-        if self.meets_login_shell && items.iter().any(|it| is_changed_by_login_shell(it)) {
-            return Err(messages::through_login_shell(&name));
+        if let Some(why) = find_shape(&REFUSED_SHAPES, &self.rules(), &items, name) {
+            return Err(why);
         }
         if self.refuses_pattern && items.iter().any(|it| names_several(it) || it.starts_with("~/")) {
             return Err(messages::quoted_pattern(&name));
-        }
-        if self.refuses_wildcard && items.iter().any(|it| has_wildcard(it)) {
-            return Err(messages::quoted_wildcard(&name));
-        }
-        if items.iter().any(|it| self.swallows_words(it)) {
-            return Err(messages::swallowed_words(&name));
-        }
-        if self.may_be_evaluated && items.iter().any(|it| has_active_subscript(it)) {
-            return Err(messages::evaluated_value(&name));
         }
         if self.needs_one_line && items.concat().contains('\n') {
             return Err(messages::lines_as_one_word(&name));
@@ -355,13 +400,6 @@ fn numbered_stem(name: &str) -> Option<&str> {
     (!stem.is_empty() || name.bytes().all(|it| it.is_ascii_digit())).then_some(stem)
 }
 
-/// Whether a single word has a `*` or a class, as in `n[12]`. Several words, as in a crontab, are more likely plain text.
-fn has_wildcard(text: &str) -> bool {
-    static WILDCARD: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"\*|.\[[-0-9a-z][-0-9a-z]+\]").expect("it is tested"));
-    WILDCARD.is_match(text) && !text.contains([' ', '\t', '\n'])
-}
-
 /// A command with an `x` for each part in quotes.
 fn unquoted(command: &str) -> String {
     static QUOTED: LazyLock<Regex> = LazyLock::new(|| {
@@ -374,22 +412,6 @@ fn has_second_statement(command: &str) -> bool {
     let bare = unquoted(command);
     let bare = bare.trim_end_matches(';');
     ["&&", "||", ";", "\n"].iter().any(|it| bare.contains(it))
-}
-
-fn has_echo_escape(text: &str) -> bool {
-    let begins_escape = |it: &str| it.starts_with(|it| "abcefnrtv01234567".contains(it));
-    text.contains("\\\\") || text.split('\\').skip(1).any(begins_escape)
-}
-
-fn is_changed_by_login_shell(text: &str) -> bool {
-    let begins_name = |it: &str| it.starts_with(|it| is_name_letter(it) || it == '-');
-    text.contains('\n') || text.contains("$$") || text.split('$').skip(1).any(begins_name)
-}
-
-fn has_active_subscript(text: &str) -> bool {
-    static SUBSCRIPT: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"[A-Za-z0-9_]\[[^\]]*(\$[({]|`)").expect("it is tested"));
-    SUBSCRIPT.is_match(text)
 }
 
 fn is_name_letter(letter: char) -> bool {

@@ -35,6 +35,7 @@ mod messages;
 mod misreadings;
 mod mistakes;
 mod node_sets;
+mod odd_values;
 mod own_machine;
 mod packages;
 mod patch_night;

@@ -5394,6 +5394,22 @@ const PAIRS: &[(&str, &str)] = &[
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
     (
+        r#"on a < run 'touch t.$$'; run 'rm -f t.$$' >"#,
+        r#"on a < run 'id >t.$$ && mv t.$$ a'; run 'id >t.$$ && mv t.$$ b' >"#,
+    ),
+    (
+        r#"on a < require (not (succeeds "pgrep -x prometheus-node-exporter")) >"#,
+        r#"on a < require (not (succeeds "pgrep -x prometheus-node")) >"#,
+    ),
+    (
+        r#"on a < run "id" output-file="o.txt"; run "date" output-file="o.txt" >"#,
+        r#"on a < run "id" output-file="o.txt"; run "cat" input-file="o.txt"; run "date" output-file="o.txt" >"#,
+    ),
+    (
+        r#"verb v(d: string) < run "dump $d" output-file="o.sql" >; on a < v x; v y >"#,
+        r#"verb v(d: string) < run "dump $d" output-file="o-$d" >; on a < v x; v y >"#,
+    ),
+    (
         r#"on a < require (not ((probe "code") matches /500\|502/)) >"#,
         r#"on a < require (not ((probe "code") matches /500|502/)) >"#,
     ),

@@ -80,6 +80,46 @@ pub(in crate::check) enum ShellWarning {
         #[label("later lines may never run")]
         at: Span,
     },
+    #[error("each step gets a new shell, so `$$` is another number than in the earlier step")]
+    #[diagnostic(
+        code(check::misleading),
+        severity(Warning),
+        help("make the name once, as in `let file = run \"mktemp\"`")
+    )]
+    OtherProcessId {
+        #[label("another file")]
+        at: Span,
+    },
+    #[error("Linux keeps 15 characters of a process's name, so this one never matches")]
+    #[diagnostic(
+        code(check::misleading),
+        severity(Warning),
+        help("write its first 15 characters, or use `pidof`")
+    )]
+    LongProcessName {
+        #[label("finds no process")]
+        at: Span,
+    },
+    #[error("an earlier step has saved its output to the same file, so only the last one stays")]
+    #[diagnostic(
+        code(check::misleading),
+        severity(Warning),
+        help("give each step a file of its own")
+    )]
+    SavedTwice {
+        #[label("overwrites it")]
+        at: Span,
+    },
+    #[error("a shell that reads this file as input ignores the options of its `#!` line")]
+    #[diagnostic(
+        code(check::misleading),
+        severity(Warning),
+        help("give them to the shell, as in `run \"bash -e\"`")
+    )]
+    IgnoredOptions {
+        #[label("goes on after a failure")]
+        at: Span,
+    },
     #[error("{}", crate::messages::spaced_item(.name))]
     #[diagnostic(code(check::misleading), severity(Warning))]
     SpacedItem { name: String },

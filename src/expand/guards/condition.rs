@@ -77,6 +77,9 @@ impl Expander<'_> {
                 let right = compared_with(operator.node, right);
                 let mut one = self.expression(function, scope, left)?;
                 let mut two = self.expression(function, scope, &right)?;
+                if let Some(name) = self.plan.program.compared_name(operator.node, &right) {
+                    two = format!("unless_word({two}, {}, {one})", awk_string(name));
+                }
                 if self.plan.program.refusals.contains(&operator.span) {
                     if is_written_text(&right.node) {
                         one = format!("unless_nearly({one}, {two})");
@@ -130,7 +133,12 @@ impl Expander<'_> {
             Expression::Succeeds(arguments) => {
                 let (command, limit) = self.asked_command(function, scope, arguments)?;
                 let no = self.statuses(function, scope, &arguments.named, "no", "1")?;
-                Ok(format!("succeeds(place, {command}, {limit}, {no})"))
+                let is_own = if self.plan.program.origin(written.span).is_standard() {
+                    ""
+                } else {
+                    ", 1"
+                };
+                Ok(format!("succeeds(place, {command}, {limit}, {no}{is_own})"))
             }
             _ => self.truth(function, scope, written),
         }

@@ -354,7 +354,7 @@ impl Expander<'_> {
 
     /// The same for the part of a template at `at`. It is unknown if it is empty beside the `/` of another value.
     pub fn variable_in(&mut self, scope: &Scope, template: &Template, variable: &Variable, at: Span) -> Code {
-        let code = self.variable(scope, variable)?;
+        let mut code = self.variable(scope, variable)?;
         if template.is_json_value(at) {
             let name = self
                 .plan
@@ -367,6 +367,12 @@ impl Expander<'_> {
             ));
         }
         let placement = self.plan.program.placements.get(&at);
+        if placement.is_some_and(|it| it.doubts_bool) {
+            code = format!("doubt_bool({code}, {})", awk_string(&variable.full_name()));
+        }
+        if let Some(word) = placement.and_then(|it| it.compared_word.as_ref()) {
+            code = format!("unless_padded({code}, {})", awk_string(word));
+        }
         if !placement.is_some_and(|it| it.touches_value && it.default.as_deref() != Some("")) {
             return Ok(code);
         }
@@ -429,7 +435,10 @@ impl Expander<'_> {
                 format!("expand_nodes({})", awk_string(text))
             }
             NodeExpression::Value(variable) => {
-                let code = self.variable(scope, variable)?;
+                let mut code = self.variable(scope, variable)?;
+                if self.plan.program.serial_lists.contains(&written.span) {
+                    code = format!("doubt_order({code})");
+                }
                 format!("as_nodes({code}, {})", awk_string(&variable.name.node))
             }
             NodeExpression::Expression(expression) => {

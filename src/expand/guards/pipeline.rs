@@ -45,7 +45,18 @@ impl Expander<'_> {
                     }
                     FilterForm::Plain(arguments) => {
                         let arguments = self.filter_arguments(function, scope, &filter.node, arguments)?;
-                        calls.push((&filter.node.name.node, arguments));
+                        let program = &self.plan.program;
+                        for (field, pattern) in
+                            program.rebuilt_numbers.get(&filter.span).into_iter().flatten()
+                        {
+                            calls.push(("doubt_zeros", vec![awk_string(field), awk_string(pattern)]));
+                        }
+                        let name = if program.is_own_section(filter) {
+                            "own_section"
+                        } else {
+                            &filter.node.name.node
+                        };
+                        calls.push((name, arguments));
                     }
                 }
             }

@@ -201,7 +201,8 @@ impl Expander<'_> {
                 && variable.fields.is_empty()
                 && context.target == Target::Hand
                 && placement.is_none();
-            let depends_on_place = is_json || placement.is_some_and(|it| it.touches_value);
+            let depends_on_place =
+                is_json || placement.is_some_and(|it| it.touches_value || it.compared_word.is_some());
             let name = match found
                 .iter()
                 .find(|(known, _)| *known == written && !depends_on_place)

@@ -377,6 +377,9 @@ impl Background {
         let is_readable = !line.problems.has_errors();
         let earlier = (&named[..], known.collect());
         let program = check_next_line(&line.modules, &main, earlier, &line.inventory, &mut line.problems);
+        if let Some(program) = &program {
+            crate::project::report_script_files(program, &mut line.problems);
+        }
         // What is carried out is called as it was typed.
         // Advice about earlier lines was given with them.
         line.problems

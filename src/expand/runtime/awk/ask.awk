@@ -114,13 +114,14 @@ function note_once(topic, text,    path) {
 }
 
 # Whether a command succeeds. `no` lists the exit statuses that mean no, separated by spaces.
-function succeeds(place, command, limit, no,    why) {
+function succeeds(place, command, limit, no, shows_errors,    why) {
     why = answer(place, command, limit)
     if (why != "") return why
     if (answer_silent != "") return "?" not_answered()
     if (answer_status == 0) return "byes"
-    if (index(" " no " ", " " answer_status " ")) return "bno"
-    return "?" ended_with() said_last()
+    if (!index(" " no " ", " " answer_status " ")) return "?" ended_with() said_last()
+    if (shows_errors && trim(answer_err) != "" && answer_err !~ /quorate-warning: /) note_once("no", @no_with_error(answer_command, said_last()))
+    return "bno"
 }
 
 # Describes a probe: its command, node and exit status.

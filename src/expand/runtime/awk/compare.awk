@@ -87,6 +87,7 @@ function unless_nearly(v, written,    text, lines, count, at, place, word) {
     count = split(text, lines, "\n")
     if (written !~ /^L/) written = list_add("L", written)
     for (place = 1; place <= item_count(written); place++) if (show(item(written, place)) "" == text "") return v
+    if (text == "") warn_once("empty", @empty_differs())
     for (place = 1; place <= item_count(written); place++) {
         word = show(item(written, place))
         if (word == "") continue

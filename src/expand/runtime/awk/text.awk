@@ -29,11 +29,10 @@ function word_list(v,    tag, count, at, words) {
 #   j  it touches other text        t  it may not be empty          i  a list may not be empty
 #   l  it must be one line          b  no stray line end            p  no * or ~/ in a file name
 #   s  it could become syntax       o  it stands among operators    n  it follows a name
-#   a  it stands in arithmetic      e  bash may evaluate it         g  it is a statement among others
+#   a  it stands in arithmetic      c  its line goes on             g  it is a statement among others
 #   r  grep searches for it         m  it may have a mask           q  the whole command is in quotes
-#   f  it is the list of a loop     w  it follows a wrapper         u  sudo hands it to a shell
-#   c  its line goes on             k  echo reads its backslash     x  it gets no quotes
-#   v  it is one assignment         z  it is one option             h  it is a pattern of case
+#   f  it is the list of a loop     w  it follows a wrapper         x  it gets no quotes
+# `refused_shape` and `doubted_shape` know further letters.
 function placed_words(v, name, rules, place, help, special,    list, count, at, text, word, words) {
     v = known_words(v, name)
     if (failed(v)) return v
@@ -54,13 +53,8 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
         text = show(item(list, at)) ""
         if (index(rules, "t") && text == "") return "!f" @empty_in_path(name)
         if ((index(rules, "b") && has_stray_line_end(text)) || (index(rules, "r") && text ~ /\n$/)) return "!f" @ended_line(name)
-        if (index(rules, "k") && text ~ /\\[abcefnrtv0-7\\]/) return "!f" @echoed_backslash(name)
-        if (index(rules, "u") && text ~ /\n|[$][-A-Za-z0-9_$]/) return "!f" @through_login_shell(name)
+        if ((word = refused_shape(text, rules, name)) != "") return "!f" word
         if (index(rules, "p") && (names_several(text) || text ~ /^~\//)) return "!f" @quoted_pattern(name)
-        if (index(rules, "h") && text ~ /[*]|.\[[-0-9a-z][-0-9a-z]+\]/ && text !~ /[ \t\n]/) return "!f" @quoted_wildcard(name)
-        if (index(rules, "v") && text ~ /^[A-Za-z_][A-Za-z0-9_]*=.*[ \t\n][A-Za-z_][A-Za-z0-9_]*=/) return "!f" @swallowed_words(name)
-        if (index(rules, "z") && text ~ /^--?[A-Za-z][-A-Za-z0-9_.]*=[^ \t\n]*[ \t\n]+--?[A-Za-z]/) return "!f" @swallowed_words(name)
-        if (index(rules, "e") && text ~ /[A-Za-z0-9_]\[[^]]*(\$[({]|`)/) return "!f" @evaluated_value(name)
         if (index(rules, "a") && item(list, at) ~ /^i/) text = read_whole(text) ""
         word = quote(text) ""
         if (index(rules, "a") && text !~ "^-?(0[0-7]?|[1-9][0-9]*)([-+/](0[0-7]?|[1-9][0-9]*))*$") word = "''"
@@ -69,6 +63,7 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
         if (index(rules, "o") && word == text && text ~ /[%\/]|^[^A-Za-z0-9_]/) word = "'" text "'"
         if (at == 1 && index(rules, "s") && word == text && text ~ /[=,^]|\.\.|^[0-9]+$/) word = "'" text "'"
         if (at == 1 && index(rules, "n") && word ~ /^[A-Za-z0-9_]/) word = "'" text "'"
+        warn_once("shape", doubted_shape(text, rules, name))
         words = words (at > 1 ? " " : "") word
     }
     if (index(rules, "x")) words = show(v)

@@ -1,0 +1,74 @@
+//! Finds the numbers that `match` takes out of a name, and that a text puts into the same name again.
+
+use std::collections::{BTreeMap, HashSet};
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+use super::listed_words::constant_text;
+use crate::diagnostic::{Span, Spanned};
+use crate::syntax::{FilterCall, FilterForm, Template, TemplatePart, Tree, find_all};
+
+/// An `int` field, with the parts of a name before and after it.
+static FIELD: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"([-\w.:]*)\{(\w+): *int\}").expect("it is tested"));
+
+/// For each such `match`, its fields, each with a pattern that finds a leading zero in it.
+pub(super) fn find_rebuilt_numbers(root: &dyn Tree) -> BTreeMap<Span, Vec<(String, String)>> {
+    let (mut prefixes, mut suffixes, mut joined) = (HashSet::new(), HashSet::new(), HashSet::new());
+    for template in find_all::<Template>(root) {
+        for pair in template.parts.windows(2) {
+            match (&pair[0].node, &pair[1].node) {
+                (TemplatePart::Text(text), TemplatePart::Variable(_)) => {
+                    prefixes.extend(text.rsplit(ends_name).next())
+                }
+                (TemplatePart::Variable(_), TemplatePart::Text(text)) => {
+                    suffixes.extend(text.split(ends_name).next())
+                }
+                (_, TemplatePart::Variable(value)) => {
+                    joined.extend(value.fields.last().map(|it| it.node.as_str()))
+                }
+                _ => {}
+            }
+        }
+    }
+    prefixes.remove("");
+    suffixes.remove("");
+    let mut found = BTreeMap::<_, Vec<_>>::new();
+    for filter in find_all::<Spanned<FilterCall>>(root) {
+        let (FilterForm::Plain(arguments), "match") = (&filter.node.form, filter.node.name.node.as_str())
+        else {
+            continue;
+        };
+        let Some(template) = arguments
+            .positional
+            .first()
+            .and_then(|it| constant_text(&it.node))
+        else {
+            continue;
+        };
+        for field in FIELD.captures_iter(&template) {
+            let before = &field[1];
+            let after = template[field.get_match().end()..]
+                .split(ends_name)
+                .next()
+                .unwrap_or_default();
+            if prefixes.contains(before)
+                || (before.is_empty() && suffixes.contains(after))
+                || joined.contains(&field[2])
+            {
+                let start = if before.is_empty() { "(^|[^0-9])" } else { before };
+                let pattern = format!("{start}0[0-9]+{after}").replace('.', "[.]");
+                found
+                    .entry(filter.span)
+                    .or_default()
+                    .push((field[2].to_owned(), pattern));
+            }
+        }
+    }
+    found
+}
+
+fn ends_name(letter: char) -> bool {
+    !letter.is_alphanumeric() && !"-_.:".contains(letter)
+}

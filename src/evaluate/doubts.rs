@@ -1,0 +1,80 @@
+//! Results that follow the manual, but that the data makes unlikely to be meant. `doubts.awk` does the same.
+
+use super::Context;
+use crate::diagnostic::{Span, Spanned};
+use crate::library::{FilterArguments, read_regex, show_line};
+use crate::messages;
+use crate::syntax::FilterCall;
+use crate::value::{Value, text_of};
+
+/// Has the run print a warning, once for each statement. A simulated host prints nothing of use.
+pub(super) fn warn(context: &Context<'_>, text: String) {
+    if !context.inventory.is_simulated {
+        context.measured.note(&text, format!("warning: {text}"));
+    }
+}
+
+/// Warns if `section` leaves out a second match, or `match` drops zeros that a name needs.
+pub(super) fn doubt_filter(
+    context: &Context<'_>,
+    filter: &Spanned<FilterCall>,
+    arguments: &FilterArguments,
+    [given, made]: [&Value; 2],
+) {
+    let count = |value: &Value, pattern: &str| {
+        let (text, regex) = (text_of(value)?, read_regex(pattern).ok()?);
+        Some(text.lines().filter(|it| regex.is_match(it)).count())
+    };
+    for (field, pattern) in context
+        .program
+        .rebuilt_numbers
+        .get(&filter.span)
+        .into_iter()
+        .flatten()
+    {
+        if count(given, pattern) > Some(0) {
+            warn(context, messages::lost_zeros(field));
+        }
+    }
+    if context.program.is_own_section(filter)
+        && let Some(pattern) = arguments.text(0)
+        && let Some(taken) = count(made, pattern)
+        && count(given, pattern) > Some(taken)
+    {
+        warn(context, messages::later_section(&pattern));
+    }
+}
+
+/// Warns if `on … serially` takes a measured list in another order.
+pub(super) fn doubt_order(context: &Context<'_>, list: &Value, at: Span) {
+    if !context.program.serial_lists.contains(&at) {
+        return;
+    }
+    let names = list.flat_texts();
+    if !names
+        .iter()
+        .filter_map(|it| context.inventory.find(it))
+        .is_sorted()
+    {
+        warn(context, messages::measured_order().to_owned());
+    }
+}
+
+/// What a bare name stands for, or unknown if the text beside it is that very name, as in `role is master`.
+pub(super) fn unless_word(named: Value, name: &str, other: &Value) -> Value {
+    let is_word = matches!(other, Value::Text(text) if &**text == name);
+    if is_word && !named.is_unknown() && !matches!(named, Value::Node(_)) && named.to_string() != name {
+        return Value::unknown(messages::ambiguous(&messages::name_or_word(&name)));
+    }
+    named
+}
+
+/// A text for `test`, or unknown if only blanks or further lines keep it from being the word beside it.
+pub(super) fn unless_padded(value: Value, word: &str) -> Value {
+    match text_of(&value) {
+        Some(text) if &**text != word && text.split('\n').any(|it| it.trim_ascii() == word) => {
+            Value::unknown(messages::padded_word(&show_line(word)))
+        }
+        _ => value,
+    }
+}

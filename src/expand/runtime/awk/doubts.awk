@@ -1,0 +1,60 @@
+# Results that follow the manual, but that the data makes unlikely to be meant.
+
+# Prints a warning, once per expression and topic.
+function warn_once(topic, text) {
+    if (text != "") note_once(topic, "warning: " text)
+}
+
+# The number of a text's lines that match.
+function matching_lines(v, pattern,    lines, at, count) {
+    for (at = text_lines(substr(v, 2), lines); at > 0; at--) if (is_match(lines[at], pattern)) count++
+    return count + 0
+}
+
+# Passes a text on to `match`, and warns if a field would lose zeros that a name needs.
+function filter_doubt_zeros(value, field, pattern) {
+    if (value ~ /^[tp]/ && matching_lines(value, "x" pattern)) warn_once("zeros", @lost_zeros(field))
+    return value
+}
+
+# The filter `section`, with a warning if it leaves out a second match.
+function filter_own_section(value, from, until, or_none,    made) {
+    made = filter_section(value, from, until, or_none)
+    if (made !~ /^t/) return made
+    from = as_pattern(from)
+    if (matching_lines(value, from) > matching_lines(made, from)) warn_once("section", @later_section(written_pattern(from)))
+    return made
+}
+
+# Passes a measured list on to `on`, and warns if that takes it in another order.
+function doubt_order(list,    at, name, seen, written) {
+    if (list !~ /^L/) return list
+    for (at = 1; at <= item_count(list); at++) {
+        name = find_node(show(item(list, at)))
+        if (name == "") return list
+        if (!seen[name]++) written = written (at > 1 ? " " : "") name
+    }
+    if (as_nodes(list, "") != "N" written) warn_once("order", @measured_order())
+    return list
+}
+
+# Passes a value on, and warns if it is or has a boolean.
+function doubt_bool(v, name,    at) {
+    if (v ~ /^b/) warn_once("bool", @bool_as_yes(name))
+    if (v ~ /^L/) for (at = item_count(v); at > 0; at--) doubt_bool(item(v, at), name)
+    return v
+}
+
+# What a bare name stands for, or unknown if the text beside it is that very name.
+function unless_word(named, name, other,    why) {
+    if (other != "t" name || named ~ /^[!?n]/ || show(named) "" == name) return named
+    why = @name_or_word(name)
+    return "?" @ambiguous(why)
+}
+
+# A text for `test`, or unknown if only blanks or further lines keep it from being the word beside it.
+function unless_padded(v, word,    lines, at) {
+    if (v !~ /^[tp]/ || substr(v, 2) == word) return v
+    for (at = split(substr(v, 2), lines, "\n"); at > 0; at--) if (trim(lines[at]) "" == word) return "?" @padded_word(show_line(word))
+    return v
+}

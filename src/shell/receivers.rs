@@ -1,0 +1,106 @@
+//! What the program that receives a value makes of an odd one. An unknown program is taken to want one plain word.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+use shuck_ast::{Command, CompoundCommand, Stmt};
+
+use super::tree::{WordRole, has_option};
+use super::widening::is_exception;
+use crate::value::{Placement, ProgramCode};
+
+/// With one of these, the author expects an empty value.
+static EXPECTS_EMPTY: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"(\[|\btest|&&|\|\||!| -[ao]) -[nz] |\$\{\w+:[-=+?]|= ?(""|'')|(""|'')[|)]|\[ "?[$\p{Co}][\w"]* \]"#)
+        .expect("it is tested")
+});
+
+const PRINTERS: [&str; 6] = [":", "echo", "logger", "mail", "printf", "wall"];
+const NUMERIC_TESTS: [&str; 6] = [" -eq ", " -ge ", " -gt ", " -le ", " -lt ", " -ne "];
+
+/// A statement that has values among its words.
+pub(super) struct Receiver<'s> {
+    pub statement: &'s Stmt,
+    pub program: &'s str,
+    pub arguments: &'s [&'s str],
+    pub source: &'s str,
+}
+
+impl Receiver<'_> {
+    /// `is_saved` says whether what the statement prints goes into a file.
+    pub(super) fn add_rules(&self, mark: char, role: WordRole, is_saved: bool, placement: &mut Placement) {
+        let (program, arguments) = (self.program, self.arguments);
+        let Some((before, after)) = self.source.split_once(mark) else {
+            return;
+        };
+        let is_printed =
+            (role == WordRole::Argument && PRINTERS.contains(&program)) || before.trim_end().ends_with("<<<");
+        let is_test = ["[", "test"].contains(&program)
+            || matches!(
+                self.statement.command,
+                Command::Compound(CompoundCommand::Conditional(_))
+            );
+        let is_number = is_test
+            && NUMERIC_TESTS
+                .iter()
+                .any(|it| before.ends_with(it) || after.starts_with(it));
+        let asks_for_text = is_test && [" -n ", " -z "].iter().any(|it| before.ends_with(it));
+        let is_array = before.rfind("=(") > before.rfind(')');
+        let is_search = program.ends_with("grep");
+        placement.doubts_bool = !is_printed || is_saved;
+        placement.doubts_empty =
+            placement.doubts_bool && !EXPECTS_EMPTY.is_match(self.source) && !self.source.contains("= null");
+        placement.doubts_edges =
+            !(is_printed || is_number || asks_for_text || (is_search && has_option(arguments, 'x')));
+        // `grep` takes each line for a pattern, and `ps` reads a row of ids.
+        placement.doubts_items = is_array
+            || (role == WordRole::Argument && !(is_printed || is_test || is_search || program == "ps"));
+        if is_test && before.ends_with(' ') && after.chars().next().is_none_or(|it| " ;\n".contains(it)) {
+            placement.compared_word = compared_word(before, after);
+        }
+        let Some(index) = arguments.iter().position(|it| it.contains(mark)) else {
+            return;
+        };
+        placement.refuses_padding =
+            is_exception(program, arguments, index) || (program == "ps" && before.ends_with("p "));
+        placement.refuses_numbers = program == "kill";
+        let word = arguments[index].split(mark).next().unwrap_or_default();
+        placement.code = match program {
+            "sed" if ends_in_replacement(word) => Some(ProgramCode::Replacement),
+            "printf" if index == 0 => Some(ProgramCode::Escapes),
+            _ if placement.is_awk_variable => Some(ProgramCode::Escapes),
+            _ if self.statement.span.slice(self.source).contains("systemd-run ")
+                && !arguments.contains(&"--scope") =>
+            {
+                Some(ProgramCode::Variables)
+            }
+            _ => None,
+        };
+        placement.refuses_ampersand = placement.code == Some(ProgramCode::Replacement);
+    }
+}
+
+/// The plain word on the other side of `=` or `!=`.
+fn compared_word(before: &str, after: &str) -> Option<String> {
+    let other = [" = ", " == ", " != "]
+        .iter()
+        .find_map(|sign| match after.strip_prefix(sign) {
+            Some(rest) => rest.split([' ', ';', '\n']).next(),
+            None => before.strip_suffix(sign)?.rsplit(' ').next(),
+        })?;
+    let word = ['"', '\'']
+        .iter()
+        .find_map(|it| other.strip_prefix(*it)?.strip_suffix(*it))
+        .unwrap_or(other);
+    (crate::value::quote(word) == word).then(|| word.to_owned())
+}
+
+/// Whether the start of a program of sed ends after the second `/` of `s/a/b/`.
+fn ends_in_replacement(program: &str) -> bool {
+    static ESCAPE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r#"\\.|['"]"#).expect("it is tested"));
+    static COMMAND: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"(?:^|[\s;{=]|^[\d,$]+|^/[^/]*/)s([/|#,@:!~%])").expect("it is tested"));
+    let program = ESCAPE.replace_all(program, "");
+    let last = COMMAND.captures_iter(&program).last();
+    last.is_some_and(|it| program[it.get_match().end()..].matches(&it[1]).count() == 1)
+}

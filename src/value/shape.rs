@@ -1,0 +1,82 @@
+//! The shapes of text that a command would misread. A run and an expanded script share this table.
+
+use std::fmt::Display;
+use std::sync::OnceLock;
+
+use regex::Regex;
+
+use crate::messages;
+
+/// A kind of text that some places refuse, or warn of.
+pub(crate) struct Shape {
+    /// Names it among the rules of a place; see `Placement::rules`.
+    pub letter: char,
+    /// Must mean the same to awk.
+    pub pattern: &'static str,
+    pub message: fn(&dyn Display) -> String,
+    compiled: OnceLock<Regex>,
+}
+
+const fn shape(letter: char, pattern: &'static str, message: fn(&dyn Display) -> String) -> Shape {
+    Shape {
+        letter,
+        pattern,
+        message,
+        compiled: OnceLock::new(),
+    }
+}
+
+const PADDED: &str = "^[ \t][^\n]*$|^[^\n]*[ \t]$";
+const NUMBERS: &str = "^ *[0-9]+( +[0-9]+)+ *$";
+
+/// These fail the step.
+pub(crate) static REFUSED_SHAPES: [Shape; 9] = [
+    shape('k', r"\\[abcefnrtv0-7\\]", messages::echoed_backslash),
+    shape('u', "\n|[$][-A-Za-z0-9_$]", messages::through_login_shell),
+    // Several words, as in a crontab, are more likely plain text.
+    shape(
+        'h',
+        "^[^ \t\n]*([*]|[^ \t\n]\\[[-0-9a-z][-0-9a-z]+\\])[^ \t\n]*$",
+        messages::quoted_wildcard,
+    ),
+    shape(
+        'v',
+        "^[A-Za-z_][A-Za-z0-9_]*=.*[ \t\n][A-Za-z_][A-Za-z0-9_]*=",
+        messages::swallowed_words,
+    ),
+    shape(
+        'z',
+        "^--?[A-Za-z][-A-Za-z0-9_.]*=[^ \t\n]*[ \t\n]+--?[A-Za-z]",
+        messages::swallowed_words,
+    ),
+    shape('e', r"[A-Za-z0-9_]\[[^]]*([$][({]|`)", messages::evaluated_value),
+    shape('B', PADDED, messages::padded_value),
+    shape('K', NUMBERS, messages::numbers_as_one_word),
+    shape('R', r"(^|[^\\])&", messages::code_to_program),
+];
+
+/// These may be meant, so the run only warns.
+pub(crate) static DOUBTED_SHAPES: [Shape; 9] = [
+    shape('E', "^$", messages::empty_value),
+    shape('E', "^null$", messages::null_value),
+    shape('W', PADDED, messages::padded_value),
+    shape('W', "^~/", messages::quoted_tilde),
+    shape('L', "^ *[^ \t\n]+(\n *[^ \t\n]+)+$", messages::lines_as_one_word),
+    shape('L', NUMBERS, messages::numbers_as_one_word),
+    shape('S', r"(^|[^\\])(&|\\[A-Za-z0-9])", messages::code_to_program),
+    shape('P', r"\\", messages::code_to_program),
+    shape('D', "[$][${]|^[$]", messages::code_to_program),
+];
+
+/// The message for the first text that has a shape which the rules name.
+pub(super) fn find_shape(shapes: &[Shape], rules: &str, texts: &[String], name: &str) -> Option<String> {
+    for text in texts {
+        for shape in shapes.iter().filter(|it| rules.contains(it.letter)) {
+            let compile = || Regex::new(&format!("(?s){}", shape.pattern)).expect("it is tested");
+            if shape.compiled.get_or_init(compile).is_match(text) {
+                return Some((shape.message)(&name));
+            }
+        }
+    }
+    None
+}

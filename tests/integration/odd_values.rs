@@ -1,0 +1,232 @@
+//! Measured values that are unlikely to be meant as they arrive.
+
+use std::process::Command;
+
+use crate::local_host::{Host, Way, told};
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+enum Outcome {
+    Quiet,
+    Warns,
+    Stops,
+}
+use Outcome::{Quiet, Stops, Warns};
+
+fn hosts() -> [Host; 3] {
+    let hosts = [Way::Run, Way::Script, Way::Script].map(|way| Host::new("dash", way));
+    hosts[2].replace_program("awk", "busybox");
+    hosts
+}
+
+fn outcome(host: &Host, value: &str, block: &str) -> Outcome {
+    host.write("value", value);
+    let ran = host.run(&format!("let v = probe \"cat value\"\n{block}"));
+    assert!(!told(&ran).contains("check::"), "{block}: {}", told(&ran));
+    match ran.status.code() {
+        Some(0) if told(&ran).contains(" warning:") => Warns,
+        Some(0) => Quiet,
+        Some(1 | 4) => Stops,
+        _ => panic!("{block}: {}", told(&ran)),
+    }
+}
+
+#[test]
+fn unknown_program_gets_the_words_of_bash_or_the_run_says_so() {
+    for host in hosts() {
+        for code in [
+            "save $v",
+            "save -x $v end",
+            "nice save $v",
+            "if true; then save $v; fi",
+        ] {
+            for value in ["a", "a-1.2", "", " a", "a\t", "1 2", "a\nb", " 9\n10"] {
+                host.finish(
+                    Command::new("bash"),
+                    &["-c", &format!("v=$1; {code} && save"), "bash", value],
+                );
+                let in_bash = host.take("saved");
+                let found = outcome(&host, value, &format!("run \"{code} && save\""));
+                // `save` prints the same for no argument and an empty one.
+                let is_same = host.take("saved") == in_bash && !value.is_empty();
+                assert_eq!(
+                    found,
+                    if is_same { Quiet } else { Warns },
+                    "{:?} {code} {value:?}",
+                    host.way
+                );
+            }
+        }
+    }
+}
+
+/// A block, a value that passes in silence, and one that does not.
+const BLOCKS: &[(&str, &str, &str, Outcome)] = &[
+    (r#"run "test $v != master""#, "slave", " master", Stops),
+    (r#"run "[[ master != $v ]]""#, "a\nb", "a\nmaster", Stops),
+    (r#"require (succeeds "test $v != master")"#, "slave", "", Warns),
+    (r#"require ($v is not "failed")"#, "fine", "", Warns),
+    (r#"run "find bin ! -name $v""#, "a b", " 2", Stops),
+    (r#"require (not (succeeds "ps -p $v"))"#, "4194303", "  1", Stops),
+    (
+        r#"require (not (succeeds "kill -0 $v"))"#,
+        "4194303",
+        "1 2",
+        Stops,
+    ),
+    (r#"run "a=($v) && save \"\${a[@]}\"""#, "a", "a\nb", Warns),
+    (r#"run "save --host=$v""#, "a b", "null", Warns),
+    (r#"run "save $v""#, "a~/", "~/backup", Warns),
+    (r#"run "echo host=$v >out""#, " a\nb", "", Warns),
+    (r#"run "[ -z $v ] || save $v""#, "", " a", Warns),
+    (r#"run "sed s/1/$v/ value""#, r"a\&b", "a&b", Stops),
+    (r#"run "sed 's|a/b|x'$v'|' value""#, "a/b", r"CORP\nagios", Warns),
+    (r#"run "sed s/$v/1/ value""#, "a&b", " a", Warns),
+    (r#"run "awk -v a=$v 1 value""#, "a&b", r"a\tb", Warns),
+    (
+        r#"let j = $v | json; run "A=${j.a} save""#,
+        r#"{"a":"yes"}"#,
+        r#"{"a":true}"#,
+        Warns,
+    ),
+    (
+        r#"let j = $v | json; run "cat" input="a=${j.a}\n""#,
+        r#"{"a":1}"#,
+        r#"{"a":false}"#,
+        Warns,
+    ),
+    (
+        r#"show ($v | section /^db/)"#,
+        "db1\ndb2\n\nx",
+        "db1\n\ndb2",
+        Warns,
+    ),
+    (
+        r#"for b in ($v | match "b-{n: int}") < run "save b-${b.n}" >"#,
+        "b-0 b-107 05",
+        "b-007",
+        Warns,
+    ),
+    (
+        r#"for b in ($v | match "{n: int}.sql") < run "save ${b.n}.sql" >"#,
+        "100.sql",
+        "01.sql",
+        Warns,
+    ),
+    (
+        r#"for d in ($v | match "{y: int}-{m: int}") < run "save ${d.y}${d.m}" >"#,
+        "2001-11",
+        "2024-05",
+        Warns,
+    ),
+    (
+        r#"for b in ($v | match "b-{n: number}") < run "test b-${b.n} = b-007" >"#,
+        "b-007",
+        "b-7",
+        Stops,
+    ),
+    (
+        r#"for r in ($v | csv | where role is not master) < note ${r.role} >"#,
+        "role,master\na,b",
+        "role,master\nmaster,-",
+        Stops,
+    ),
+    (
+        r#"for r in ($v | csv | where role is not (master)) < run "save ${r.master}" >"#,
+        "role,master\nmaster,-",
+        "role,master\nmaster,",
+        Warns,
+    ),
+    (
+        r#"run "mkdir -p d/a && n=\$(cat value) && find d/\$n -delete"; note $v"#,
+        "a",
+        "",
+        Stops,
+    ),
+];
+
+#[test]
+fn odd_value_stops_or_warns_and_its_neighbour_passes() {
+    let mut wrong = Vec::new();
+    for host in hosts() {
+        for (block, usual, odd, expected) in BLOCKS {
+            let found = [usual, odd].map(|it| outcome(&host, it, block));
+            if found != [Quiet, *expected] {
+                wrong.push(format!("{:?} {block}: {found:?}", host.way));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn loop_of_the_shell_keeps_the_item_that_it_spares() {
+    for host in &hosts()[..2] {
+        for (removal, end) in [
+            (r"rm \$f", ""),
+            (r"mv \$f gone", ""),
+            (r"find \$f -delete", ""),
+            (r"echo \$f", " | xargs rm"),
+        ] {
+            for value in ["k2", "", " k2", "k1\nk2"] {
+                ["k1", "k2"].iter().for_each(|it| host.write(it, ""));
+                let block = format!(
+                    r#"run "set -eo pipefail; for f in k?; do if [ \$f != $v ]; then {removal}; fi; done{end}""#
+                );
+                assert_eq!(
+                    outcome(host, value, &block),
+                    if value == "k2" { Quiet } else { Stops },
+                    "{block}"
+                );
+                assert!(host.file("k2").exists(), "{block} {value:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn measured_order_is_kept_or_reported() {
+    for host in hosts() {
+        for (value, warns) in [("a\nb", false), ("b\na", true)] {
+            host.write("value", value);
+            let ran = host.run_whole(
+                "let l = locally < probe \"cat value\" | lines >\non $l serially < note \"$node\" >",
+                &[],
+            );
+            assert!(ran.status.success(), "{}", told(&ran));
+            assert_eq!(told(&ran).contains(" warning:"), warns, "{}", told(&ran));
+        }
+    }
+}
+
+#[test]
+fn error_behind_a_no_is_shown() {
+    for host in hosts() {
+        let ran = host.run(r#"require (not (succeeds "expr 70000 + 1 >&2 && false"))"#);
+        assert!(
+            ran.status.success() && told(&ran).contains("70001"),
+            "{}",
+            told(&ran)
+        );
+    }
+}
+
+#[test]
+fn check_warns_of_a_script_that_differs_as_input() {
+    let host = Host::new("dash", Way::Run);
+    for shell in ["sh", "bash", "bash -s"] {
+        for script in [
+            "#!/bin/bash\nsave 1\n",
+            "#!/bin/bash -e\nfalse\nsave 1\n",
+            "#!/bin/bash -e\nset -e\nfalse\nsave 1\n",
+            "#!/bin/bash\nsave {1,2}\n",
+        ] {
+            host.write("job", script);
+            let [by_name, as_input] = ["chmod +x job && ./job", &format!("{shell} <job")].map(|code| {
+                host.finish(Command::new("bash"), &["-c", code]);
+                host.take("saved")
+            });
+            let findings = host.findings(&format!("run \"{shell}\" input-file=\"job\""));
+            assert_eq!(findings.is_empty(), by_name == as_input, "{shell} {script}");
+        }
+    }
+}
