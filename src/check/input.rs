@@ -5,7 +5,7 @@ use super::empty_values::{must_have_text, require_text};
 use super::program::EmptyMeaning;
 use super::scope::Provenance;
 use crate::syntax::{Expression, Template, TemplatePart, Variable};
-use crate::value::Type;
+use crate::value::{ProgramCode, Type};
 
 /// Whether a value without a final newline may have several lines. `None` if it has one, or needs no warning.
 /// A probe's output has lost its own, and `read` drops such a line.
@@ -61,10 +61,18 @@ pub(super) fn judge_input_values(checker: &mut Checker<'_, '_>, template: &Templ
     if checker.is_built_in {
         return;
     }
+    let mut line = String::new();
     for (index, part) in template.parts.iter().enumerate() {
-        let TemplatePart::Variable(variable) = &part.node else {
-            continue;
+        let variable = match &part.node {
+            TemplatePart::Variable(variable) => variable,
+            TemplatePart::Text(text) => {
+                line += text;
+                line.drain(..line.rfind('\n').map_or(0, |at| at + 1));
+                continue;
+            }
         };
+        let code = place_in_line(&line);
+        line.push('x');
         let next = template.parts.get(index + 1).map(|it| &it.node);
         let (name, at) = (variable.name.node.clone(), part.span);
         let previous = template.parts.get(index.wrapping_sub(1)).map(|it| &it.node);
@@ -76,6 +84,12 @@ pub(super) fn judge_input_values(checker: &mut Checker<'_, '_>, template: &Templ
         let Some(binding) = checker.scope.get(&name) else {
             continue;
         };
+        if code.is_some()
+            && binding.provenance != Provenance::Written
+            && matches!(binding.kind, Type::String | Type::Path | Type::Any | Type::Row(_))
+        {
+            checker.learned.placements.entry(at).or_default().code = code;
+        }
         if binding.kind == Type::Any && !splits_input && !checker.is_list(variable, &binding.kind) {
             // On a line of its own, a list may be meant as a line for each item.
             let is_line = matches!(next, Some(TemplatePart::Text(it)) if it.starts_with('\n'))
@@ -86,4 +100,15 @@ pub(super) fn judge_input_values(checker: &mut Checker<'_, '_>, template: &Templ
             placement.doubts_bool = true;
         }
     }
+}
+
+/// What surrounds a value that follows this start of a line.
+fn place_in_line(start: &str) -> Option<ProgramCode> {
+    if start.matches('"').count() % 2 == 1 {
+        return Some(ProgramCode::DoubleQuotes);
+    }
+    if start.matches('\'').count() % 2 == 1 {
+        return Some(ProgramCode::SingleQuotes);
+    }
+    (!start.is_empty() && start.trim().is_empty()).then_some(ProgramCode::Indentation)
 }

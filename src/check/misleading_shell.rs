@@ -92,9 +92,10 @@ static SIGN_IN_TEST: LazyLock<Regex> =
 static FINAL_CD: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"\S\s*(&&|;|\n)\s*cd [^\s;&|)']+\s*$").expect("it is tested"));
 
-/// `{1..VALUE}`
-static BRACED_RANGE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\{(\p{Co}\.\.[\w\p{Co}]+|\w+\.\.\p{Co})\}").expect("it is tested"));
+/// `{1..VALUE}` and `folder/{VALUE}`
+static BRACED_RANGE: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"\{(\p{Co}\.\.[\w\p{Co}]+|\w+\.\.\p{Co})\}|/\{\p{Co}\}").expect("it is tested")
+});
 
 pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<Misreading> {
     let text = command.text();

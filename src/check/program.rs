@@ -11,7 +11,7 @@ use crate::diagnostic::{Span, Spanned};
 use crate::guard::Budget;
 use crate::inventory::Inventory;
 use crate::syntax::{
-    Block, CompareOperator, Expression, FilterCall, GuardCall, Script, Template, Test, Variable,
+    Block, CompareOperator, Expression, FilterCall, FilterForm, GuardCall, Script, Template, Test, Variable,
 };
 use crate::value::{Placement, Type};
 
@@ -215,9 +215,15 @@ impl EmptyMeaning {
 }
 
 impl Program {
-    /// Whether a filter is a `section` outside the standard modules.
-    pub(crate) fn is_own_section(&self, filter: &Spanned<FilterCall>) -> bool {
-        filter.node.name.node == "section" && !self.origin(filter.span).is_standard()
+    /// Whether a filter has this name, and stands outside the standard modules.
+    pub(crate) fn is_own_filter(&self, filter: &Spanned<FilterCall>, name: &str) -> bool {
+        filter.node.name.node == name && !self.origin(filter.span).is_standard()
+    }
+
+    /// Whether it is such a `sort` without columns.
+    pub(crate) fn sorts_own_list(&self, filter: &Spanned<FilterCall>) -> bool {
+        self.is_own_filter(filter, "sort")
+            && !matches!(&filter.node.form, FilterForm::SortBy(keys) if !keys.is_empty())
     }
 
     /// The bare name after `is` or `is not` in a runbook. Its author may have meant a word.

@@ -19,8 +19,12 @@ pub(super) fn find_rebuilt_numbers(root: &dyn Tree) -> BTreeMap<Span, Vec<(Strin
     for template in find_all::<Template>(root) {
         for pair in template.parts.windows(2) {
             match (&pair[0].node, &pair[1].node) {
-                (TemplatePart::Text(text), TemplatePart::Variable(_)) => {
-                    prefixes.extend(text.rsplit(ends_name).next())
+                (TemplatePart::Text(text), TemplatePart::Variable(value)) => {
+                    prefixes.extend(text.rsplit(ends_name).next());
+                    // A sign alone stands between the parts of a date.
+                    if text.len() == 1 && "-_.:/".contains(text.as_str()) {
+                        joined.extend(value.fields.last().map(|it| it.node.as_str()));
+                    }
                 }
                 (TemplatePart::Variable(_), TemplatePart::Text(text)) => {
                     suffixes.extend(text.split(ends_name).next())

@@ -57,6 +57,7 @@ pub(super) fn narrow_rules(
     placement
         .code
         .take_if(|_| !is_text || provenance == Provenance::Written);
+    placement.refuses_amount &= *item != Type::Int;
     placement.doubts_items &= item == kind;
     placement.doubts_bool &=
         *item == Type::Any && provenance == Provenance::Measured && !text.contains("yes");

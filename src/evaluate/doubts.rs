@@ -1,5 +1,9 @@
 //! Results that follow the manual, but that the data makes unlikely to be meant. `doubts.awk` does the same.
 
+use std::sync::LazyLock;
+
+use regex::Regex;
+
 use super::Context;
 use crate::diagnostic::{Span, Spanned};
 use crate::library::{FilterArguments, read_regex, show_line};
@@ -36,12 +40,27 @@ pub(super) fn doubt_filter(
             warn(context, messages::lost_zeros(field));
         }
     }
-    if context.program.is_own_section(filter)
+    if context.program.is_own_filter(filter, "section")
         && let Some(pattern) = arguments.text(0)
         && let Some(taken) = count(made, pattern)
         && count(given, pattern) > Some(taken)
     {
         warn(context, messages::later_section(&pattern));
+    }
+}
+
+/// Warns if sorted names have numbers that are out of order, as `V10.sql` before `V2.sql`.
+pub(super) fn doubt_sort(context: &Context<'_>, sorted: &Value) {
+    static NUMBERED: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new("^([^0-9]*)([0-9]+)($|[^A-Za-z0-9])").expect("it is tested"));
+    let Value::List(items) = sorted else { return };
+    let names = Vec::from_iter(items.iter().filter_map(|it| NUMBERED.captures(text_of(it)?)));
+    let number = |digits: &str| digits.parse::<f64>().ok();
+    if names
+        .windows(2)
+        .any(|it| it[0][1] == it[1][1] && number(&it[0][2]) > number(&it[1][2]))
+    {
+        warn(context, messages::sorted_by_letters().to_owned());
     }
 }
 

@@ -18,9 +18,13 @@ impl Context<'_> {
         let mut value = value;
         for chain in filters.chunk_by(|one, two| one.node.is_pure() && two.node.is_pure()) {
             let apply = |value| {
-                chain
-                    .iter()
-                    .try_fold(value, |value, filter| self.filter(frame, value, filter))
+                chain.iter().try_fold(value, |value, filter| {
+                    let made = self.filter(frame, value, filter)?;
+                    if self.program.sorts_own_list(filter) {
+                        super::doubts::doubt_sort(self, &made);
+                    }
+                    Ok(made)
+                })
             };
             value = match chain[0].node.is_pure() {
                 true => despite_masks(value, apply)?,

@@ -4,6 +4,7 @@ use super::{Ask, Context, EvaluateError, ExecutionTarget, Frame, Reply, Stop};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{NodeName, NodeSet};
 use crate::messages;
+use crate::shell::{WARNING_MARK, has_fallback};
 use crate::syntax::{CommandCall, Expression, On, OnOption};
 use crate::value::{Column, CommandLine, Privilege, Row, Table, Type, Value, has_mask};
 
@@ -55,6 +56,13 @@ impl Context<'_> {
                 if status == 0 && output.is_empty() && ask.command.is_own && !errors.trim().is_empty() {
                     self.measured
                         .note("", messages::only_standard_error(&error_summary(&errors, "")));
+                } else if ask.command.is_own
+                    && !errors.trim().is_empty()
+                    && !errors.contains(WARNING_MARK)
+                    && has_fallback(ask.command.as_str())
+                {
+                    self.measured
+                        .note("", messages::went_on_after(&error_summary(&errors, "")));
                 }
                 let output = output.strip_suffix('\n').unwrap_or(&output);
                 if let Some(Value::Regex(pattern)) = self.named(frame, &call.named, "expect", &Type::Regex)? {

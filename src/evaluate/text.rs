@@ -74,6 +74,15 @@ impl Context<'_> {
             {
                 return Ok(Value::unknown(why));
             }
+            if let Some(placement) = self
+                .program
+                .placements
+                .get(&part.span)
+                .filter(|it| it.code.is_some())
+                && let Some(doubt) = placement.doubt(&value, &variable.full_name())
+            {
+                warn(self, doubt);
+            }
         }
         if has_secret {
             return self.secret_value(frame, template);

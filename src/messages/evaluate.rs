@@ -110,6 +110,12 @@ messages! {
     measured_order() = "`on` takes nodes in the order of their names, not in that of this list; to keep it, write `for host in LIST < on $host < ... > >`";
     name_or_word(name) = "`{name}` names a column or fact, but is also the text beside it; write \"{name}\" for the text, or ({name}) for the value";
     empty_differs() = "a guard passes because a value is empty, and so differs from every word; compare with the word that you expect";
+    went_on_after(said) = "standard error{said}";
+    sorted_by_letters() = "`sort` orders names by their letters, which puts 10 before 9; take the number with `match`, and write `sort by`";
+    ends_quotes(name) = "`${name}` has a quote mark, backslash or line break, and `input=` does not escape it; pass it as an argument, as with `jq -n --arg` or `psql -v`";
+    loses_indentation(name) = "`${name}` has several lines, and only the first is indented; indent each with `| lines | each`";
+    no_whole_number(name) = "`${name}` is no whole number, so `test` cannot compare it; compare it in the runbook, as with `more than`";
+    read_as_octal(name) = "`${name}` has a leading zero, so `%d` reads it as octal; write `%s`, or read it as an `int`";
     no_with_error(command, said) = "`{command}` counts as a no{said}";
     not_text_here(name, place, help) = "the value of `${name}` would not stay text {place}; {help}";
     its_output() = "its output was";

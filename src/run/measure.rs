@@ -353,7 +353,7 @@ impl Executor<'_> {
     }
 
     /// A `wait` asks the same probe again and again.
-    fn note_once(&self, context: &ExecutionContext, topic: &str, text: String) {
+    pub(super) fn note_once(&self, context: &ExecutionContext, topic: &str, text: String) {
         if self.noted.borrow_mut().insert((context.span, topic.to_owned())) {
             self.record(EventKind::Note {
                 place: context.place(),

@@ -1,24 +1,33 @@
 //! In a folder that the login may not enter, every file seems to be missing, and a pattern matches nothing.
 
-use shuck_ast::{Command, CompoundCommand};
+use shuck_ast::{Command, CompoundCommand, Stmt, StmtSeq};
 
 use super::WARNING_MARK;
 use super::bash_words::unquoted_text;
 use super::extent::extent;
 use super::fate::{Fate, Site};
 use super::outcome::{names_status, silences_errors, wrapped_programs};
-use super::pipefail::{Wrapping, reads_last_argument};
-use super::tree::{WordRole, is_repeatable, range, words};
+use super::pipefail::{Wrapping, is_one_command, reads_last_argument};
+use super::sites::Statuses;
+use super::sudo::may_run_sudo;
+use super::tree::{WordRole, all_statements, is_repeatable, range, words, written_arguments};
 
 /// Folders that every login may enter. A test there stays as it is written.
 const OPEN_FOLDERS: [&str; 7] = ["", ".", "/dev", "/etc", "/run", "/tmp", "/var/run"];
 
-/// Defines `_qg stop|warn PATH`, which looks at the last folder of the path that the login can see.
+/// These change neither the user nor the folder.
+const PLAIN_WRAPPERS: [&str; 4] = ["command", "ionice", "nice", "timeout"];
+
+/// Defines `_qg stop|warn PATH`, which looks at the last folder of the path that the login can see. It follows
+/// up to five links, which seem broken if they point into a closed folder. The last name of the path counts as
+/// such a link only after `stop-L` or `warn-L`.
 pub(super) fn folder_test() -> String {
     format!(
-        "_qg() {{ _qf=${{2-}} _qw=; until [ -e \"$_qf\" ]; do case $_qf in ?*/*) _qw=${{_qf##*/}} _qf=${{_qf%/*}} ;; *) return 0 ;; esac; done; \
+        "_qg() {{ _qf=${{2-}} _qw= _qgn=; until [ -e \"$_qf\" ]; do \
+         if [ -h \"$_qf\" ] && [ \"$_qw${{1#????}}\" ] && [ \"$_qgn\" != xxxxx ]; then _qgn=x$_qgn _qw=$(command readlink -- \"$_qf\") || return 0; \
+         case $_qw:$_qf in [!/]*:*/*) _qf=${{_qf%/*}}/$_qw ;; *) _qf=$_qw ;; esac; continue; fi; case $_qf in ?*/*) _qw=${{_qf##*/}} _qf=${{_qf%/*}} ;; *) return 0 ;; esac; done; \
          [ \"$_qw\" ] && [ -d \"$_qf\" ] || return 0; [ -e \"$_qf/.\" ] && case $_qw in *[*?]*) [ -r \"$_qf\" ] ;; esac && return; \
-         _qw=\"this user may not look into $_qf\"; [ \"$1\" = warn ] || _q 126 \"$_qw; without 'as root', that\"; \
+         _qw=\"this user may not look into $_qf\"; [ \"${{1%-L}}\" = warn ] || _q 126 \"$_qw; without 'as root', that\"; \
          command echo \"{WARNING_MARK}$_qw, so its files count as missing\" >&2; }}; "
     )
 }
@@ -40,12 +49,19 @@ pub(super) fn check_folders(start: usize, site: &Site<'_>, source: &str) -> Opti
         statement.command,
         Command::Compound(CompoundCommand::Conditional(_))
     );
-    let is_test = is_conditional || matches!(&programs[..], [only] if only == "[" || only == "test");
+    let program = programs.last().map_or("", String::as_str);
+    let is_test = is_conditional
+        || (["[", "compgen", "test"].contains(&program)
+            && programs
+                .iter()
+                .all(|it| it == program || PLAIN_WRAPPERS.contains(&it.as_str())));
     // Other programs complain of the pattern, or read it themselves.
-    let takes_files = programs.iter().any(|it| it == "sudo")
-        && programs
-            .last()
-            .is_some_and(|it| ["[", "ls", "rm", "stat", "test"].contains(&it.as_str()));
+    let program = match written_arguments(statement, source).first() {
+        Some(first) if program.is_empty() || program.contains('$') => first,
+        _ => program,
+    };
+    let takes_files = may_run_sudo(statement, source)
+        && ["[", "ls", "rm", "stat", "tee", "test", "touch", "truncate"].contains(&program);
     // Another operand may decide, the text may ask again, or its author expects trouble.
     let has_other_way = [" && -", " || -", " && !", " || !", " -a ", " -o "]
         .iter()
@@ -58,7 +74,7 @@ pub(super) fn check_folders(start: usize, site: &Site<'_>, source: &str) -> Opti
     for (index, (role, word)) in words(statement).into_iter().enumerate() {
         let (path, before) = (word.span.slice(source), source.get(..word.span.start.offset())?);
         let is_tested = is_test
-            && [" -d ", " -e ", " -f ", " -h ", " -L ", " -s ", " -S "]
+            && [" -d ", " -e ", " -f ", " -G ", " -h ", " -L ", " -s ", " -S "]
                 .iter()
                 .any(|it| before.ends_with(it));
         let is_pattern =
@@ -77,7 +93,12 @@ pub(super) fn check_folders(start: usize, site: &Site<'_>, source: &str) -> Opti
         let may_be_meant = matches!(site.fate, Fate::Handled | Fate::Ignored)
             || (is_tested && (is_computed || has_other_way));
         if !(may_be_meant && site.is_captured) {
-            calls += &format!("_qg {} {path}; ", if may_be_meant { "warn" } else { "stop" });
+            let reaction = if may_be_meant { "warn" } else { "stop" };
+            let follows_link = is_tested && ![" -G ", " -h ", " -L "].iter().any(|it| before.ends_with(it));
+            calls += &format!("_qg {reaction}{} {path}; ", if follows_link { "-L" } else { "" });
+        }
+        if is_pattern && !site.is_captured {
+            calls.extend(check_matched_folders(path));
         }
     }
     if calls.is_empty() {
@@ -93,4 +114,55 @@ pub(super) fn check_folders(start: usize, site: &Site<'_>, source: &str) -> Opti
         before: format!("{{ {calls}"),
         after: "; }".to_owned(),
     })
+}
+
+/// A pattern for folders passes over the closed ones.
+fn check_matched_folders(pattern: &str) -> Option<String> {
+    let (folders, rest) = pattern.split_once("*/")?;
+    let is_whole = folders.matches(['"', '\'']).count() % 2 == 0 && !folders.contains('{');
+    (is_whole && !rest.is_empty()).then(|| {
+        format!(
+            "for _qgd in {folders}*; do case $_qgd in *lost+found) ;; *) _qg warn \"$_qgd/.\" ;; esac; done; "
+        )
+    })
+}
+
+/// The warnings before each `for` over a pattern.
+pub(super) fn check_looped_folders(body: &StmtSeq, source: &str, statuses: &Statuses<'_>) -> Vec<Wrapping> {
+    let check = |statement: &Stmt| {
+        let Command::Compound(CompoundCommand::For(turns)) = &statement.command else {
+            return None;
+        };
+        let mut calls = String::new();
+        for (role, word) in words(statement) {
+            let path = word.span.slice(source);
+            if role == WordRole::Other
+                && path.contains('/')
+                && is_repeatable(path)
+                && unquoted_text(word, source).contains(['*', '?'])
+            {
+                calls += &format!(
+                    "_qg warn {path}; {}",
+                    check_matched_folders(path).unwrap_or_default()
+                );
+            }
+        }
+        let written = source.get(range(turns.span))?;
+        let written = &written[..written.rfind("done")? + "done".len()];
+        let at = turns.span.start.offset()..turns.span.start.offset() + written.len();
+        let is_captured = statuses
+            .sites
+            .range((at.start, 0)..(at.end, 0))
+            .all(|(_, it)| it.is_captured);
+        (!calls.is_empty()
+            && !source.contains("failglob")
+            && !is_captured
+            && (written.contains(super::is_mark) || is_one_command(written)))
+        .then(|| Wrapping {
+            at,
+            before: format!("{{ {calls}"),
+            after: "; }".to_owned(),
+        })
+    };
+    Vec::from_iter(all_statements(body).into_iter().filter_map(|(it, _)| check(it)))
 }

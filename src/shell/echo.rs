@@ -90,7 +90,7 @@ fn assigned_escapes<'s>(body: &StmtSeq, source: &'s str) -> Vec<&'s str> {
         .flat_map(|(it, _)| assignments(it))
         .map(|it| it.span.slice(source));
     assigned
-        .filter(|it| has_escape(it) && !it.contains("$("))
+        .filter(|it| has_escape(it) && !it.contains("$(") && !it.starts_with("IFS="))
         .collect()
 }
 

@@ -15,7 +15,7 @@ use shuck_ast::{Command, Stmt};
 use super::WARNING_MARK;
 use super::arithmetic::{ArithmeticChecks, check_loop_bounds, find_guards, number_test};
 use super::bash::{in_bash, needs_bash, options_of_sh};
-use super::closed_folders::{check_folders, folder_test};
+use super::closed_folders::{check_folders, check_looped_folders, folder_test};
 use super::dash::time_fallback;
 use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
 use super::extent::extent;
@@ -136,7 +136,8 @@ fn add_checks(
     tests_scripts: bool,
 ) -> Option<Cow<'_, str>> {
     let is_plain = !text.contains("sudo")
-        && !text.starts_with("test ")
+        && !text.contains("test ")
+        && !text.starts_with("compgen ")
         && !text.starts_with("kill -0 ")
         && plain_words(text).is_some_and(|words| !words.first().is_some_and(|it| may_be_own_script(it)));
     let (false, Ok(body)) = (is_plain, parse_strictly(text)) else {
@@ -182,6 +183,9 @@ fn add_checks(
             (rewriter.tests_numbers, rewriter.needs_signal) = (true, true);
             rewriter.wrappings.push(bounds);
         }
+        let loops = check_looped_folders(&body, text, &statuses);
+        tests_folders = !loops.is_empty();
+        rewriter.wrappings.extend(loops);
         let guards = find_guards(&body, text);
         for (part, after) in find_cut_off_parts(&body, text, &guards) {
             let before = "{ ".to_owned();

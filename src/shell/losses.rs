@@ -150,6 +150,23 @@ pub(crate) fn is_pipe(text: &str) -> bool {
     matches!(body.first().map(|it| &it.command), Some(Command::Binary(it)) if super::tree::is_pipe(it.op))
 }
 
+/// Whether a text chooses its way by a status. Then only its standard error tells an error from a no.
+pub(crate) fn has_fallback(text: &str) -> bool {
+    if !["||", "if ", "while ", "until ", "! "]
+        .iter()
+        .any(|it| text.contains(it))
+    {
+        return false;
+    }
+    parse_strictly(text).is_ok_and(|body| {
+        let statuses = follow_statuses(&body, text);
+        statuses
+            .sites
+            .values()
+            .any(|it| matches!(it.fate, Fate::Handled | Fate::Tested))
+    })
+}
+
 /// Removes the warnings of the checks from a command's standard error, and returns the different ones.
 pub(crate) fn take_warnings(errors: &mut String) -> Vec<String> {
     let mut warnings = Vec::new();

@@ -63,11 +63,13 @@ impl Receiver<'_> {
         };
         placement.refuses_padding =
             is_exception(program, arguments, index) || (program == "ps" && before.ends_with("p "));
+        placement.refuses_amount = is_number && !placement.is_joined && self.statement.redirects.is_empty();
         placement.refuses_numbers = program == "kill";
         let word = arguments[index].split(mark).next().unwrap_or_default();
         placement.code = match program {
             "sed" if ends_in_replacement(word) => Some(ProgramCode::Replacement),
             "printf" if index == 0 => Some(ProgramCode::Escapes),
+            "printf" if prints_decimal(arguments[0], index) => Some(ProgramCode::Octal),
             _ if placement.is_awk_variable => Some(ProgramCode::Escapes),
             _ if self.statement.span.slice(self.source).contains("systemd-run ")
                 && !arguments.contains(&"--scope") =>
@@ -103,4 +105,13 @@ fn ends_in_replacement(program: &str) -> bool {
     let program = ESCAPE.replace_all(program, "");
     let last = COMMAND.captures_iter(&program).last();
     last.is_some_and(|it| program[it.get_match().end()..].matches(&it[1]).count() == 1)
+}
+
+/// Whether a format of `printf` has `%d` for the argument with this number.
+fn prints_decimal(format: &str, number: usize) -> bool {
+    let format = format.replace("%%", "");
+    format
+        .split('%')
+        .nth(number)
+        .is_some_and(|it| it.trim_start_matches(char::is_numeric).starts_with(['d', 'i']))
 }

@@ -24,7 +24,7 @@ pub(super) static SUDO_TEST: LazyLock<String> = LazyLock::new(|| {
 });
 
 /// Whether a statement may start `sudo`: by name, behind a wrapper, or from a variable.
-fn may_run_sudo(statement: &Stmt, source: &str) -> bool {
+pub(super) fn may_run_sudo(statement: &Stmt, source: &str) -> bool {
     static VARIABLE: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r#"^"?\$\{?(\w+|[@*])(:?-[^}]*)?[^/]*$"#).expect("it is tested"));
     let Command::Simple(simple) = &statement.command else {

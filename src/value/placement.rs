@@ -32,6 +32,11 @@ pub(crate) enum ProgramCode {
     Replacement,
     Escapes,
     Variables,
+    Octal,
+    /// The rest are places in the text of `input=`.
+    DoubleQuotes,
+    SingleQuotes,
+    Indentation,
 }
 
 /// The place of a value in a command or a path.
@@ -103,6 +108,8 @@ pub(crate) struct Placement {
     pub refuses_numbers: bool,
     /// Whether sed would put its match in place of a measured `&`.
     pub refuses_ampersand: bool,
+    /// Whether `test` compares it as a number, and its error for `95%` could choose a branch.
+    pub refuses_amount: bool,
     /// The written word that `test` compares it with.
     pub compared_word: Option<String>,
     /// Whether the run warns if it is empty or `null`.
@@ -228,6 +235,11 @@ impl Placement {
             (self.code == Some(ProgramCode::Replacement), 'S'),
             (self.code == Some(ProgramCode::Escapes), 'P'),
             (self.code == Some(ProgramCode::Variables), 'D'),
+            (self.code == Some(ProgramCode::Octal), 'O'),
+            (self.code == Some(ProgramCode::DoubleQuotes), 'Q'),
+            (self.code == Some(ProgramCode::SingleQuotes), 'A'),
+            (self.code == Some(ProgramCode::Indentation), 'I'),
+            (self.refuses_amount, 'N'),
         ];
         rules
             .iter()

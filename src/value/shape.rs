@@ -30,7 +30,7 @@ const PADDED: &str = "^[ \t][^\n]*$|^[^\n]*[ \t]$";
 const NUMBERS: &str = "^ *[0-9]+( +[0-9]+)+ *$";
 
 /// These fail the step.
-pub(crate) static REFUSED_SHAPES: [Shape; 9] = [
+pub(crate) static REFUSED_SHAPES: [Shape; 10] = [
     shape('k', r"\\[abcefnrtv0-7\\]", messages::echoed_backslash),
     shape('u', "\n|[$][-A-Za-z0-9_$]", messages::through_login_shell),
     // Several words, as in a crontab, are more likely plain text.
@@ -52,11 +52,12 @@ pub(crate) static REFUSED_SHAPES: [Shape; 9] = [
     shape('e', r"[A-Za-z0-9_]\[[^]]*([$][({]|`)", messages::evaluated_value),
     shape('B', PADDED, messages::padded_value),
     shape('K', NUMBERS, messages::numbers_as_one_word),
+    shape('N', "^ *-?[0-9]+[.,%A-Za-z]", messages::no_whole_number),
     shape('R', r"(^|[^\\])&", messages::code_to_program),
 ];
 
 /// These may be meant, so the run only warns.
-pub(crate) static DOUBTED_SHAPES: [Shape; 9] = [
+pub(crate) static DOUBTED_SHAPES: [Shape; 13] = [
     shape('E', "^$", messages::empty_value),
     shape('E', "^null$", messages::null_value),
     shape('W', PADDED, messages::padded_value),
@@ -65,6 +66,10 @@ pub(crate) static DOUBTED_SHAPES: [Shape; 9] = [
     shape('L', NUMBERS, messages::numbers_as_one_word),
     shape('S', r"(^|[^\\])(&|\\[A-Za-z0-9])", messages::code_to_program),
     shape('P', r"\\", messages::code_to_program),
+    shape('O', "^0+([89]|[1-9][0-9]+)$", messages::read_as_octal),
+    shape('Q', "[\"\n\\\\]", messages::ends_quotes),
+    shape('A', "(^|[^'])'($|[^'])", messages::ends_quotes),
+    shape('I', "\n[^ \t\n]", messages::loses_indentation),
     shape('D', "[$][${]|^[$]", messages::code_to_program),
 ];
 

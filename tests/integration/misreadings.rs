@@ -1320,6 +1320,7 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
+    (r#"locally < run "printf %.1f 0.15 >saved" >"#, Some(r#"0.2"#)),
     (
         r#"locally < let l = probe "seq 3" | lines; require (none of $l have it is 7); require (exactly 2 of $l have it more than 1); run "save x" >"#,
         Some(r#"[x]"#),
@@ -5393,6 +5394,10 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"let l = [x y] | join ","; on a < run "mkdir d/{$l}" >"#,
+        r#"let l = [x y] | each "d/$it"; on a < run "mkdir $l" >"#,
+    ),
     (
         r#"on a < run 'touch t.$$'; run 'rm -f t.$$' >"#,
         r#"on a < run 'id >t.$$ && mv t.$$ a'; run 'id >t.$$ && mv t.$$ b' >"#,

@@ -61,6 +61,38 @@ fn unknown_program_gets_the_words_of_bash_or_the_run_says_so() {
 
 /// A block, a value that passes in silence, and one that does not.
 const BLOCKS: &[(&str, &str, &str, Outcome)] = &[
+    (
+        r#"run "[ $v -gt 90 ] && save full || save fine""#,
+        " 95",
+        "95%",
+        Stops,
+    ),
+    (r#"run "printf %s-%d 1 $v""#, "07", "010", Warns),
+    (
+        r#"run "cat" input="{\"user\": \"$v\"}\n""#,
+        "O'Brien",
+        r"CORP\tom",
+        Warns,
+    ),
+    (
+        r#"run "cat" input="SELECT '$v';\n""#,
+        "O''Brien",
+        "O'Brien",
+        Warns,
+    ),
+    (r#"run "cat" input="data: |\n  $v\n""#, "a\n  b", "a\nb", Warns),
+    (
+        r#"for f in ($v | lines | sort) < note $f >"#,
+        "V02.sql\nV10.sql\nW1.sql",
+        "V2.sql\nV10.sql",
+        Warns,
+    ),
+    (
+        r#"for d in ($v | match "{y: int}-{m: int}") < run "save ${d.y}.${d.m}" >"#,
+        "2001-11",
+        "2024-05",
+        Warns,
+    ),
     (r#"run "test $v != master""#, "slave", " master", Stops),
     (r#"run "[[ master != $v ]]""#, "a\nb", "a\nmaster", Stops),
     (r#"require (succeeds "test $v != master")"#, "slave", "", Warns),
@@ -201,12 +233,19 @@ fn measured_order_is_kept_or_reported() {
 #[test]
 fn error_behind_a_no_is_shown() {
     for host in hosts() {
-        let ran = host.run(r#"require (not (succeeds "expr 70000 + 1 >&2 && false"))"#);
-        assert!(
-            ran.status.success() && told(&ran).contains("70001"),
-            "{}",
-            told(&ran)
-        );
+        for block in [
+            r#"require (not (succeeds "ASK"))"#,
+            r#"run "ASK || save 1""#,
+            r#"run "if ASK; then save 1; fi""#,
+            r#"require ((probe "ASK && echo busy || echo idle") is "idle")"#,
+        ] {
+            let ran = host.run(&block.replace("ASK", "expr 70000 + 1 >&2 && false"));
+            assert!(
+                ran.status.success() && told(&ran).contains("70001"),
+                "{}",
+                told(&ran)
+            );
+        }
     }
 }
 

@@ -543,8 +543,8 @@ impl Misreading {
                 "write `let name = on …` first, without parentheses",
             ),
             Self::ValueInRange => (
-                "bash does not expand a range that has a value in it",
-                "loop over `(probe \"seq 1 $n\" | lines)`",
+                "bash does not take a range or list in braces from a value",
+                "loop over a list, such as `(probe \"seq 1 $n\" | lines)`",
             ),
             Self::EmptyInRemoval => (
                 "this value is empty by default, in a call or on some node, and a command then removes another folder",

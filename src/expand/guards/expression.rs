@@ -250,6 +250,9 @@ impl Expander<'_> {
                     if placement.is_some_and(|it| it.refuses_brace) {
                         code = format!("without_brace({code}, {name})");
                     }
+                    if let Some(placement) = placement.filter(|it| it.code.is_some()) {
+                        code = format!("doubt_input({code}, {}, {name})", awk_string(&placement.rules()));
+                    }
                     if refuses_row {
                         code = format!("no_row({code}, {name})");
                     }

@@ -51,13 +51,16 @@ impl Expander<'_> {
                         {
                             calls.push(("doubt_zeros", vec![awk_string(field), awk_string(pattern)]));
                         }
-                        let name = if program.is_own_section(filter) {
+                        let name = if program.is_own_filter(filter, "section") {
                             "own_section"
                         } else {
                             &filter.node.name.node
                         };
                         calls.push((name, arguments));
                     }
+                }
+                if self.plan.program.sorts_own_list(filter) {
+                    calls.push(("doubt_sort", vec!["0".to_owned()]));
                 }
             }
             code = self.chain_call(code, calls);

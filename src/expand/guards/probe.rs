@@ -165,13 +165,20 @@ impl Expander<'_> {
         let limit = self.probe_limit(function, scope, &call.named)?;
         let ok = self.statuses(function, scope, &call.named, "ok", "0")?;
         let expected = call.named.iter().find(|(name, _)| name.node == "expect");
-        let Some((_, expected)) = expected else {
-            return Ok(format!("probe_value(place, {command}, {limit}, {ok})"));
+        let code = match expected {
+            Some((_, expected)) => format!(
+                "probe_value(place, {command}, {limit}, {ok}, {})",
+                self.expression(function, scope, expected)?
+            ),
+            None => format!("probe_value(place, {command}, {limit}, {ok})"),
         };
-        let expected = self.expression(function, scope, expected)?;
-        Ok(format!(
-            "probe_value(place, {command}, {limit}, {ok}, {expected})"
-        ))
+        let shows_errors = !self.plan.program.origin(call.command.span).is_standard()
+            && matches!(&call.command.node, Expression::Text(text) if crate::shell::has_fallback(&text.with_placeholder("x")));
+        Ok(if shows_errors {
+            format!("doubt_errors({code})")
+        } else {
+            code
+        })
     }
 
     /// How long a probe may take, in seconds.

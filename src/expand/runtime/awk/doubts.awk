@@ -12,8 +12,8 @@ function matching_lines(v, pattern,    lines, at, count) {
 }
 
 # Passes a text on to `match`, and warns if a field would lose zeros that a name needs.
-function filter_doubt_zeros(value, field, pattern) {
-    if (value ~ /^[tp]/ && matching_lines(value, "x" pattern)) warn_once("zeros", @lost_zeros(field))
+function filter_doubt_zeros(value, name, pattern) {
+    if (value ~ /^[tp]/ && matching_lines(value, "x" pattern)) warn_once("zeros", @lost_zeros(name))
     return value
 }
 
@@ -27,12 +27,12 @@ function filter_own_section(value, from, until, or_none,    made) {
 }
 
 # Passes a measured list on to `on`, and warns if that takes it in another order.
-function doubt_order(list,    at, name, seen, written) {
+function doubt_order(list,    at, name, taken, written) {
     if (list !~ /^L/) return list
     for (at = 1; at <= item_count(list); at++) {
         name = find_node(show(item(list, at)))
         if (name == "") return list
-        if (!seen[name]++) written = written (at > 1 ? " " : "") name
+        if (!taken[name]++) written = written (at > 1 ? " " : "") name
     }
     if (as_nodes(list, "") != "N" written) warn_once("order", @measured_order())
     return list
@@ -57,4 +57,33 @@ function unless_padded(v, word,    lines, at) {
     if (v !~ /^[tp]/ || substr(v, 2) == word) return v
     for (at = split(substr(v, 2), lines, "\n"); at > 0; at--) if (trim(lines[at]) "" == word) return "?" @padded_word(show_line(word))
     return v
+}
+
+# Passes on the output of a probe that has a fallback, and prints its standard error.
+function doubt_errors(v) {
+    if (v ~ /^t/ && trim(answer_err) != "" && answer_err !~ /quorate-warning: /) note_once("unread", @went_on_after(said_last()))
+    return v
+}
+
+# Passes on a part of an input, and warns if it has a shape that these letters name.
+function doubt_input(v, letters, name) {
+    if (v ~ /^[tpL]/) warn_once("shape", doubted_shape(show(v), letters, name))
+    return v
+}
+
+# Passes on a sorted list, and warns if its names have numbers that are out of order.
+function filter_doubt_sort(list, unused,    at, name, stem, digits, last_stem, last_digits, falls) {
+    if (list !~ /^L/) return list
+    for (at = item_count(list); at > 0; at--) {
+        name = item(list, at)
+        if (name !~ /^[tp][^0-9]*[0-9]+($|[^A-Za-z0-9])/) continue
+        match(name, /[0-9]+/)
+        stem = substr(name, 1, RSTART - 1)
+        digits = substr(name, RSTART, RLENGTH)
+        if (stem == last_stem && digits + 0 > last_digits + 0) falls = 1
+        last_stem = stem
+        last_digits = digits
+    }
+    if (falls) warn_once("sort", @sorted_by_letters())
+    return list
 }
