@@ -107,7 +107,10 @@ fn place_in_line(start: &str) -> Option<ProgramCode> {
     if start.matches('"').count() % 2 == 1 {
         return Some(ProgramCode::DoubleQuotes);
     }
-    if start.matches('\'').count() % 2 == 1 {
+    let is_apostrophe = start
+        .rsplit_once('\'')
+        .is_some_and(|it| it.0.ends_with(char::is_lowercase));
+    if start.matches('\'').count() % 2 == 1 && !is_apostrophe {
         return Some(ProgramCode::SingleQuotes);
     }
     (!start.is_empty() && start.trim().is_empty()).then_some(ProgramCode::Indentation)

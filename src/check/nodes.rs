@@ -155,6 +155,9 @@ impl Checker<'_, '_> {
     /// Warns of a loop over a parameter that has lost the order in which it was given.
     pub(super) fn judge_turns(&mut self, list: &Spanned<Expression>) {
         super::lost_order::judge_ordered_use(self, list);
+        if let (Some(Origin::Ordered(sort)), false) = (origin(list, &self.scope), self.is_built_in) {
+            self.learned.serial_lists.insert(sort);
+        }
         let Expression::Variable(variable) = &list.node else {
             return;
         };

@@ -10,9 +10,7 @@ use super::settings::Settings;
 use crate::diagnostic::{Span, Spanned};
 use crate::guard::Budget;
 use crate::inventory::Inventory;
-use crate::syntax::{
-    Block, CompareOperator, Expression, FilterCall, FilterForm, GuardCall, Script, Template, Test, Variable,
-};
+use crate::syntax::{Block, Expression, GuardCall, Script, Template, Test, Variable};
 use crate::value::{Placement, Type};
 
 /// A file that takes part: the script itself or a module it uses.
@@ -83,7 +81,7 @@ pub struct Program {
     pub(crate) doubts_rows: BTreeSet<Span>,
     /// The fields of a `match` that must keep their zeros, each with a pattern that finds one.
     pub(crate) rebuilt_numbers: BTreeMap<Span, Vec<(String, String)>>,
-    /// The measured lists of names that an `on` takes serially.
+    /// The measured lists of names that an `on` takes serially, and the sorts that a `for` follows.
     pub(crate) serial_lists: BTreeSet<Span>,
     /// The checker reads no files, so its caller judges these.
     pub(crate) script_files: Vec<super::script_files::ScriptFile>,
@@ -215,33 +213,6 @@ impl EmptyMeaning {
 }
 
 impl Program {
-    /// Whether a filter has this name, and stands outside the standard modules.
-    pub(crate) fn is_own_filter(&self, filter: &Spanned<FilterCall>, name: &str) -> bool {
-        filter.node.name.node == name && !self.origin(filter.span).is_standard()
-    }
-
-    /// Whether it is such a `sort` without columns.
-    pub(crate) fn sorts_own_list(&self, filter: &Spanned<FilterCall>) -> bool {
-        self.is_own_filter(filter, "sort")
-            && !matches!(&filter.node.form, FilterForm::SortBy(keys) if !keys.is_empty())
-    }
-
-    /// The bare name after `is` or `is not` in a runbook. Its author may have meant a word.
-    pub(crate) fn compared_name<'e>(
-        &self,
-        operator: CompareOperator,
-        right: &'e Spanned<Expression>,
-    ) -> Option<&'e str> {
-        match (operator, &right.node) {
-            (CompareOperator::Is | CompareOperator::IsNot, Expression::Name(name))
-                if !self.origin(right.span).is_standard() =>
-            {
-                Some(name)
-            }
-            _ => None,
-        }
-    }
-
     /// Whether an operand names what a loop spares.
     pub(crate) fn spares(&self, operand: Span) -> bool {
         self.exceptions.contains(&operand) || self.spared_files.contains(&operand)

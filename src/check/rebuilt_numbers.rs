@@ -37,7 +37,7 @@ pub(super) fn find_rebuilt_numbers(root: &dyn Tree) -> BTreeMap<Span, Vec<(Strin
         }
     }
     prefixes.remove("");
-    suffixes.remove("");
+    suffixes.retain(|it| it.contains(char::is_alphanumeric));
     let mut found = BTreeMap::<_, Vec<_>>::new();
     for filter in find_all::<Spanned<FilterCall>>(root) {
         let (FilterForm::Plain(arguments), "match") = (&filter.node.form, filter.node.name.node.as_str())
@@ -61,8 +61,14 @@ pub(super) fn find_rebuilt_numbers(root: &dyn Tree) -> BTreeMap<Span, Vec<(Strin
                 || (before.is_empty() && suffixes.contains(after))
                 || joined.contains(&field[2])
             {
-                let start = if before.is_empty() { "(^|[^0-9])" } else { before };
-                let pattern = format!("{start}0[0-9]+{after}").replace('.', "[.]");
+                let all = field.get_match();
+                let start = if all.start() == 0 && before.is_empty() {
+                    "(^|[^0-9.])"
+                } else {
+                    ""
+                };
+                let (head, tail) = (&template[..all.start() + before.len()], &template[all.end()..]);
+                let pattern = format!("{start}{}0[0-9]+{}", rough_pattern(head), rough_pattern(tail));
                 found
                     .entry(filter.span)
                     .or_default()
@@ -75,4 +81,17 @@ pub(super) fn find_rebuilt_numbers(root: &dyn Tree) -> BTreeMap<Span, Vec<(Strin
 
 fn ends_name(letter: char) -> bool {
     !letter.is_alphanumeric() && !"-_.:".contains(letter)
+}
+
+/// A pattern that matches at least what a part of a template does.
+fn rough_pattern(part: &str) -> String {
+    static PIECE: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"\{[^}]*\}|\s+|[^-\w:]").expect("it is tested"));
+    let pattern = PIECE.replace_all(part, |piece: &regex::Captures<'_>| match &piece[0] {
+        "." => "[.]",
+        field if field.ends_with("int}") => "[0-9]+",
+        field if field.starts_with('{') => ".*",
+        _ => "[^0-9]+",
+    });
+    pattern.into_owned()
 }

@@ -23,7 +23,7 @@ impl ScriptFile {
             .unwrap_or_default();
         let has_errexit = |line: &str| {
             line.split_whitespace()
-                .any(|it| it.rfind('-') == Some(0) && it.contains('e'))
+                .any(|it| it == "errexit" || (it.rfind('-') == Some(0) && it.contains('e')))
         };
         let sets_errexit =
             has_errexit(command.text()) || script.lines().any(|it| it.starts_with("set ") && has_errexit(it));

@@ -63,7 +63,12 @@ pub(super) fn note_shell_variables(checker: &mut Checker<'_, '_>, text: &str, at
     }
     let words = text.split(|it: char| it.is_whitespace() || "\"'<>;&|()=/".contains(it));
     // A name that stands there twice is the command's own temporary file.
-    for name in words.filter(|it| it.len() > 2 && it.contains("$$") && !text.contains(['\'', '='])) {
+    for name in words.filter(|it| {
+        it.contains(char::is_alphanumeric)
+            && !it.contains('[')
+            && it.contains("$$")
+            && !text.contains(['\'', '='])
+    }) {
         if *variables.process_names.entry(name.to_owned()).or_insert(at) != at
             && text.matches(name).count() == 1
         {

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use super::describe::{describe, describe_compared, describe_demand, describe_quantifier};
-use super::doubts::unless_word;
+use super::doubts::{compared_name, unless_word};
 use super::sieve::Sieve;
 use super::spared::{unless_among_lines, unless_same_file};
 use super::{Ask, Context, EvaluateError, Frame, Polarity, Reply, Stop};
@@ -48,7 +48,7 @@ impl Context<'_> {
             } => {
                 let right = compared_with(operator.node, right);
                 let (mut one, mut two) = (self.evaluate(frame, left)?, self.evaluate(frame, &right)?);
-                if let Some(name) = self.program.compared_name(operator.node, &right) {
+                if let Some(name) = compared_name(self.program, operator.node, &right) {
                     two = unless_word(two, name, &one);
                 }
                 if self.program.refusals.contains(&operator.span) {
@@ -416,10 +416,7 @@ impl Context<'_> {
             Reply::Ran { status: 0, .. } => Truth::Yes,
             Reply::Ran { status, errors, .. } if no.contains(&Value::Int(i64::from(status))) => {
                 // "Permission denied" has the same status as "not there".
-                if !errors.trim().is_empty()
-                    && !errors.contains(crate::shell::WARNING_MARK)
-                    && !self.program.origin(written.span).is_standard()
-                {
+                if crate::shell::is_complaint(&errors) && !self.program.origin(written.span).is_standard() {
                     let (command, said) = (
                         super::probe::abbreviate(&ask.command),
                         super::probe::error_summary(&errors, ""),

@@ -5,10 +5,11 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::Context;
+use crate::check::Program;
 use crate::diagnostic::{Span, Spanned};
 use crate::library::{FilterArguments, read_regex, show_line};
 use crate::messages;
-use crate::syntax::FilterCall;
+use crate::syntax::{CompareOperator, Expression, FilterCall, FilterForm};
 use crate::value::{Value, text_of};
 
 /// Has the run print a warning, once for each statement. A simulated host prints nothing of use.
@@ -40,7 +41,7 @@ pub(super) fn doubt_filter(
             warn(context, messages::lost_zeros(field));
         }
     }
-    if context.program.is_own_filter(filter, "section")
+    if is_own_section(context.program, filter)
         && let Some(pattern) = arguments.text(0)
         && let Some(taken) = count(made, pattern)
         && count(given, pattern) > Some(taken)
@@ -88,12 +89,40 @@ pub(super) fn unless_word(named: Value, name: &str, other: &Value) -> Value {
     named
 }
 
-/// A text for `test`, or unknown if only blanks or further lines keep it from being the word beside it.
+/// A text for `test`, or unknown if only blanks keep it from being the word beside it.
 pub(super) fn unless_padded(value: Value, word: &str) -> Value {
     match text_of(&value) {
-        Some(text) if &**text != word && text.split('\n').any(|it| it.trim_ascii() == word) => {
+        Some(text) if &**text != word && text.trim_ascii() == word => {
             Value::unknown(messages::padded_word(&show_line(word)))
         }
         _ => value,
+    }
+}
+
+/// Whether a filter is a `section` outside the standard modules.
+pub(crate) fn is_own_section(program: &Program, filter: &Spanned<FilterCall>) -> bool {
+    filter.node.name.node == "section" && !program.origin(filter.span).is_standard()
+}
+
+/// Whether a filter is a `sort` without columns that sets the order of a loop.
+pub(crate) fn sorts_turns(program: &Program, filter: &Spanned<FilterCall>) -> bool {
+    program.serial_lists.contains(&filter.span)
+        && filter.node.name.node == "sort"
+        && !matches!(&filter.node.form, FilterForm::SortBy(keys) if !keys.is_empty())
+}
+
+/// The bare name after `is` or `is not` in a runbook. Its author may have meant a word.
+pub(crate) fn compared_name<'e>(
+    program: &Program,
+    operator: CompareOperator,
+    right: &'e Spanned<Expression>,
+) -> Option<&'e str> {
+    match (operator, &right.node) {
+        (CompareOperator::Is | CompareOperator::IsNot, Expression::Name(name))
+            if !program.origin(right.span).is_standard() =>
+        {
+            Some(name)
+        }
+        _ => None,
     }
 }

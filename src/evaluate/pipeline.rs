@@ -20,7 +20,7 @@ impl Context<'_> {
             let apply = |value| {
                 chain.iter().try_fold(value, |value, filter| {
                     let made = self.filter(frame, value, filter)?;
-                    if self.program.sorts_own_list(filter) {
+                    if super::doubts::sorts_turns(self.program, filter) {
                         super::doubts::doubt_sort(self, &made);
                     }
                     Ok(made)

@@ -4,7 +4,7 @@ use super::{Ask, Context, EvaluateError, ExecutionTarget, Frame, Reply, Stop};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{NodeName, NodeSet};
 use crate::messages;
-use crate::shell::{WARNING_MARK, has_fallback};
+use crate::shell::{has_fallback, is_complaint};
 use crate::syntax::{CommandCall, Expression, On, OnOption};
 use crate::value::{Column, CommandLine, Privilege, Row, Table, Type, Value, has_mask};
 
@@ -56,11 +56,7 @@ impl Context<'_> {
                 if status == 0 && output.is_empty() && ask.command.is_own && !errors.trim().is_empty() {
                     self.measured
                         .note("", messages::only_standard_error(&error_summary(&errors, "")));
-                } else if ask.command.is_own
-                    && !errors.trim().is_empty()
-                    && !errors.contains(WARNING_MARK)
-                    && has_fallback(ask.command.as_str())
-                {
+                } else if ask.command.is_own && is_complaint(&errors) && has_fallback(ask.command.as_str()) {
                     self.measured
                         .note("", messages::went_on_after(&error_summary(&errors, "")));
                 }

@@ -98,14 +98,14 @@ messages! {
     ended_line(name) = "`${name}` has a stray line end, which the command would get as a part of the word; remove it with `| trim`";
     lines_as_one_word(name) = "`${name}` has several lines, which the command would get as one name; make a list of it with `| lines`";
     padded_value(name) = "`${name}` has a blank at an end, which the command gets as a part of the word; remove it with `| trim`";
-    padded_word(word) = "it is `{word}` with blanks or further lines, which `test` would take for another word; use `| trim` or `| lines`";
+    padded_word(word) = "it is `{word}` with blanks, which `test` would take for another word; remove them with `| trim`";
     numbers_as_one_word(name) = "`${name}` has several numbers, which the command gets as one word; make a list of it with `| split \" \"`";
     code_to_program(name) = "`${name}` has a `&`, `$` or backslash that this program reads as code; escape it, or pass the value in the environment";
     empty_value(name) = "`${name}` is empty in this command; test for that first with `if`";
     null_value(name) = "`${name}` is the word `null`, which jq prints for a missing key; write `jq -e`";
     quoted_tilde(name) = "`${name}` begins with `~/`, which is no home folder in a value";
     bool_as_yes(name) = "`${name}` is a boolean, and arrives as `yes` or `no`; for `true` or `false`, choose the word with `if`";
-    lost_zeros(field) = "the `int` field `{field}` drops its leading zeros, so a name made of it differs; declare it as `number`";
+    lost_zeros(field) = "the `int` field `{field}` drops its leading zeros, so a name made of it differs; leave out its type";
     later_section(pattern) = "/{pattern}/ matches again further down, but `section` takes only the first";
     measured_order() = "`on` takes nodes in the order of their names, not in that of this list; to keep it, write `for host in LIST < on $host < ... > >`";
     name_or_word(name) = "`{name}` names a column or fact, but is also the text beside it; write \"{name}\" for the text, or ({name}) for the value";

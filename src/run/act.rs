@@ -14,7 +14,7 @@ use crate::journal::{CaughtBy, EventKind, RunFailureKind, StepResult, before_cut
 use crate::library::Observation;
 use crate::messages;
 use crate::plan::{ServiceTarget, Step, describe_step};
-use crate::shell::{OPEN_OUTPUT_MARK, has_fallback, starts_units, take_warnings};
+use crate::shell::{OPEN_OUTPUT_MARK, has_fallback, is_complaint, starts_units, take_warnings};
 use crate::syntax::{CommandCall, Expression, TemplatePart, Test};
 use crate::transport::{Input, Outcome, Purpose, Question, QuestionKind, Request, TransportError};
 use crate::value::{CommandLine, Transfer, Type, Value};
@@ -394,7 +394,7 @@ impl Executor<'_> {
             && warning.is_none()
             && warnings.is_empty()
             && act.command.is_own
-            && !errors.trim().is_empty()
+            && is_complaint(&errors)
             && has_fallback(act.command.as_str());
         let complaint = hides_errors.then(|| messages::went_on_after(&error_summary(&errors, "")));
         self.record(EventKind::StepEnded {
@@ -413,7 +413,7 @@ impl Executor<'_> {
             }
         }
         if let Some(text) = complaint {
-            self.note_once(context, &text.clone(), text);
+            self.note_once(context, "", text);
         }
         if let Some(text) = warning {
             self.record(EventKind::Note { place, text });

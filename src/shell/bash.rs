@@ -429,12 +429,12 @@ fn is_bash_call(name: &str, arguments: &[&str]) -> bool {
     }
 }
 
-/// Whether a word has only the escapes and conversions that POSIX demands of `printf`. dash rounds `%f` differently.
+/// Whether a word has only the escapes and conversions that POSIX gives `printf`.
 fn is_portable_format(word: &str) -> bool {
     static PATTERNS: LazyLock<[Regex; 2]> = LazyLock::new(|| {
         [
             r#"\\([$`"\\])|\$\([^)]*\)|\$\{[^}]*\}"#,
-            r"^([^\\%]|\\[\\abfnrtv0-7]|%[-+ #0-9.*\p{Co}]*[%bcdiosuxX])*$",
+            r"^([^\\%]|\\[\\abfnrtv0-7]|%[-+ #0-9.*\p{Co}]*[%bcdeEfgGiosuxX])*$",
         ]
         .map(|it| Regex::new(it).expect("it is tested"))
     });

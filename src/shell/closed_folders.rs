@@ -122,7 +122,8 @@ fn check_matched_folders(pattern: &str) -> Option<String> {
     let is_whole = folders.matches(['"', '\'']).count() % 2 == 0 && !folders.contains('{');
     (is_whole && !rest.is_empty()).then(|| {
         format!(
-            "for _qgd in {folders}*; do case $_qgd in *lost+found) ;; *) _qg warn \"$_qgd/.\" ;; esac; done; "
+            "for _qgd in {folders}*; do case $_qgd in *lost+found) ;; *) [ ! -d \"$_qgd\" ] || [ -e \"$_qgd/.\" ] \
+             || {{ _qg warn \"$_qgd/.\"; break; }} ;; esac; done; "
         )
     })
 }

@@ -20,6 +20,8 @@ pub(super) fn check_process(start: usize, site: &Site<'_>, source: &str) -> Opti
         || start != statement.span.start.offset()
         || site.fate == Fate::Ignored
         || !is_repeatable(reads_file.unwrap_or(process))
+        || (statement.span.slice(source).contains("2>&1")
+            && !statement.span.slice(source).contains("/dev/null"))
         || names_status(process)
         || reads_last_argument(source)
         || ["$!", "/proc/", "ps -", "sudo kill -0", "sudo -n kill -0"]

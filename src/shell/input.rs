@@ -90,7 +90,8 @@ pub(crate) fn swallows_program(program: &str) -> bool {
         .iter()
         .any(|it| {
             let commands = wrapped_commands(it, program);
-            let is_bare_cat = matches!(&commands[..], [only] if only.len() == 1 && only[0][0] == "cat");
+            let is_bare_cat = matches!(&commands[..], [only] if only.len() == 1 && only[0][0] == "cat")
+                && !program.contains(">(cat");
             forwards_input(&commands) || reads_line(&commands) || is_bare_cat
         })
 }

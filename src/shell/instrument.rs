@@ -503,7 +503,7 @@ impl Rewriter<'_> {
         };
         let tests = expansions
             .iter()
-            .map(|it| format!("case \"{it}\" in '') _q 126 'rm -r with an empty name' ;; esac; "));
+            .map(|it| format!("case \"{it}\" in '') _q 126 'a removal with an empty name' ;; esac; "));
         self.needs_signal |= site.in_subshell;
         self.wrappings.push(Wrapping {
             // A `time` belongs to the command.

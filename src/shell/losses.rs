@@ -160,11 +160,29 @@ pub(crate) fn has_fallback(text: &str) -> bool {
     }
     parse_strictly(text).is_ok_and(|body| {
         let statuses = follow_statuses(&body, text);
-        statuses
+        let mut choices = statuses
             .sites
             .values()
-            .any(|it| matches!(it.fate, Fate::Handled | Fate::Tested))
+            .filter(|it| matches!(it.fate, Fate::Handled | Fate::Tested));
+        choices.any(|it| !is_silent_test(it.statement, text))
     })
+}
+
+/// `test -f FILE` and its like never complain.
+fn is_silent_test(statement: &Stmt, text: &str) -> bool {
+    let arguments = written_arguments(statement, text);
+    matches!(program_name(statement, text).as_deref(), Some("[" | "test"))
+        && arguments
+            .iter()
+            .find(|it| **it != "!")
+            .is_some_and(|it| it.starts_with('-'))
+}
+
+/// Whether standard error is worth a note. A check's warning has its own, and a trace of `set -x` may show passwords.
+pub(crate) fn is_complaint(errors: &str) -> bool {
+    !errors.trim().is_empty()
+        && !errors.contains(WARNING_MARK)
+        && !errors.lines().any(|it| it.starts_with('+'))
 }
 
 /// Removes the warnings of the checks from a command's standard error, and returns the different ones.

@@ -82,7 +82,7 @@ pub(crate) use input::{has_bare_login, reads_program, sh_reads_program, swallows
 pub(crate) use instrument::{as_typed, checked_text, in_its_shell, runs_in_bash, text_for_shell};
 pub(crate) use letters::LookAlike;
 pub(crate) use looking::{is_complete, is_known_program, only_looks};
-pub(crate) use losses::{comes_apart, find_losses, has_fallback, is_pipe, take_warnings};
+pub(crate) use losses::{comes_apart, find_losses, has_fallback, is_complaint, is_pipe, take_warnings};
 pub(crate) use options::may_skip_errexit;
 pub(crate) use pipefail::{has_lossy_pipe, may_read_check};
 pub(crate) use position::{has_misleading_quotes, place_values};

@@ -57,13 +57,21 @@ impl Receiver<'_> {
             || (role == WordRole::Argument && !(is_printed || is_test || is_search || program == "ps"));
         if is_test && before.ends_with(' ') && after.chars().next().is_none_or(|it| " ;\n".contains(it)) {
             placement.compared_word = compared_word(before, after);
+            // No line of several is that word to `test`.
+            placement.doubts_items =
+                placement.compared_word.is_some() && (before.ends_with("!= ") || after.starts_with(" !="));
         }
         let Some(index) = arguments.iter().position(|it| it.contains(mark)) else {
             return;
         };
         placement.refuses_padding =
             is_exception(program, arguments, index) || (program == "ps" && before.ends_with("p "));
-        placement.refuses_amount = is_number && !placement.is_joined && self.statement.redirects.is_empty();
+        // An earlier test may keep the value from this place.
+        let is_screened = ["case ", " =~ ", "= ", "grep "]
+            .iter()
+            .any(|it| before.contains(it));
+        placement.refuses_amount =
+            is_number && !placement.is_joined && self.statement.redirects.is_empty() && !is_screened;
         placement.refuses_numbers = program == "kill";
         let word = arguments[index].split(mark).next().unwrap_or_default();
         placement.code = match program {

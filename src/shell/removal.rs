@@ -65,7 +65,14 @@ pub(super) fn removes_folders(statement: &Stmt, source: &str) -> bool {
 /// The expansions that must not be empty, such as `$name` in `rm -r old/$name`.
 pub(super) fn removed_expansions(statement: &Stmt, source: &str) -> Vec<String> {
     let mut arguments = written_arguments(statement, source);
-    if arguments.contains(&"-delete") && wrapped_program(statement, source).as_deref() == Some("find") {
+    // With a test for names, an empty folder may be meant as "all of them".
+    let has_filter = arguments
+        .iter()
+        .any(|it| ["-iname", "-name", "-path", "-regex"].contains(it));
+    if arguments.contains(&"-delete")
+        && !has_filter
+        && wrapped_program(statement, source).as_deref() == Some("find")
+    {
         let start = arguments.iter().position(|it| *it == "find").unwrap_or(0);
         arguments = arguments
             .drain(start..)

@@ -63,6 +63,7 @@ pub(super) fn find_spared_values(statements: &[(&Stmt, bool)], source: &str) -> 
             };
             let test = test.span.slice(source).replace('"', "");
             if let Some(sides) = COMPARISON.captures(&test).filter(|it| names_item(&it[0]))
+                && !reads_content(&sides[0])
                 && sides[0].contains(" != ") == removes_at_yes
             {
                 found.extend(sides[0].chars());
@@ -83,4 +84,11 @@ fn takes_away(statement: &Stmt, source: &str) -> bool {
         Some("echo" | "printf") => statement.redirects.is_empty() && PIPED.is_match(source),
         _ => removes_folders(statement, source),
     }
+}
+
+/// Whether a test compares what a file holds, which may well have several lines.
+fn reads_content(test: &str) -> bool {
+    ["$(cat ", "$(head ", "$(tail ", "$(<"]
+        .iter()
+        .any(|it| test.contains(it))
 }

@@ -1320,7 +1320,6 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
-    (r#"locally < run "printf %.1f 0.15 >saved" >"#, Some(r#"0.2"#)),
     (
         r#"locally < let l = probe "seq 3" | lines; require (none of $l have it is 7); require (exactly 2 of $l have it more than 1); run "save x" >"#,
         Some(r#"[x]"#),

@@ -94,7 +94,7 @@ const BLOCKS: &[(&str, &str, &str, Outcome)] = &[
         Warns,
     ),
     (r#"run "test $v != master""#, "slave", " master", Stops),
-    (r#"run "[[ master != $v ]]""#, "a\nb", "a\nmaster", Stops),
+    (r#"run "[[ master != $v ]]""#, "slave", "a\nmaster", Warns),
     (r#"require (succeeds "test $v != master")"#, "slave", "", Warns),
     (r#"require ($v is not "failed")"#, "fine", "", Warns),
     (r#"run "find bin ! -name $v""#, "a b", " 2", Stops),
@@ -151,7 +151,7 @@ const BLOCKS: &[(&str, &str, &str, Outcome)] = &[
         Warns,
     ),
     (
-        r#"for b in ($v | match "b-{n: number}") < run "test b-${b.n} = b-007" >"#,
+        r#"for b in ($v | match "b-{n}") < run "test b-${b.n} = b-007" >"#,
         "b-007",
         "b-7",
         Stops,
@@ -268,4 +268,41 @@ fn check_warns_of_a_script_that_differs_as_input() {
             assert_eq!(findings.is_empty(), by_name == as_input, "{shell} {script}");
         }
     }
+}
+
+#[test]
+fn command_that_expects_an_odd_value_passes_in_silence() {
+    for host in &hosts()[..2] {
+        for (value, block) in [
+            ("active\nfailed", r#"run "[ $v = active ] || save 1""#),
+            ("4G", r#"run "case $v in *G) save 1 ;; *) [ $v -gt 5 ] ;; esac""#),
+            (
+                "a\nb",
+                r#"run "set -e; for f in value; do c=\$(cat \$f); [ \"\$c\" = $v ] || rm \$f; done""#,
+            ),
+            (
+                "22.04.3",
+                r#"for r in ($v | match "{a: int}.{b: int}.{c: int}") < note "is ${r.a}." >"#,
+            ),
+            (
+                "web2\nweb10",
+                r#"require (($v | lines | sort) is ($v | lines | sort))"#,
+            ),
+            ("can't", r#"run "cat" input="Today's error: $v\n""#),
+        ] {
+            assert_eq!(outcome(host, value, block), Quiet, "{:?} {block}", host.way);
+        }
+    }
+}
+
+#[test]
+fn trace_of_a_successful_step_is_not_shown() {
+    let host = Host::new("dash", Way::Run);
+    host.write("settings", "TOKEN=hunter2x\n");
+    let ran = host.run("run 'set -ex; . ./settings; fails || save $TOKEN'");
+    assert!(
+        ran.status.success() && !told(&ran).contains("hunter2x"),
+        "{}",
+        told(&ran)
+    );
 }

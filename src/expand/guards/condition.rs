@@ -77,7 +77,8 @@ impl Expander<'_> {
                 let right = compared_with(operator.node, right);
                 let mut one = self.expression(function, scope, left)?;
                 let mut two = self.expression(function, scope, &right)?;
-                if let Some(name) = self.plan.program.compared_name(operator.node, &right) {
+                if let Some(name) = crate::evaluate::compared_name(&self.plan.program, operator.node, &right)
+                {
                     two = format!("unless_word({two}, {}, {one})", awk_string(name));
                 }
                 if self.plan.program.refusals.contains(&operator.span) {

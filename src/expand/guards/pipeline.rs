@@ -2,7 +2,7 @@ use super::encode::awk_string;
 use super::expression::{Code, Scope};
 use super::function::{Function, uses};
 use crate::diagnostic::Spanned;
-use crate::evaluate::describe;
+use crate::evaluate::{describe, is_own_section, sorts_turns};
 use crate::expand::ExpandError;
 use crate::expand::expander::Expander;
 use crate::syntax::{Arguments, Expression, FilterCall, FilterForm, Written};
@@ -51,7 +51,7 @@ impl Expander<'_> {
                         {
                             calls.push(("doubt_zeros", vec![awk_string(field), awk_string(pattern)]));
                         }
-                        let name = if program.is_own_filter(filter, "section") {
+                        let name = if is_own_section(program, filter) {
                             "own_section"
                         } else {
                             &filter.node.name.node
@@ -59,7 +59,7 @@ impl Expander<'_> {
                         calls.push((name, arguments));
                     }
                 }
-                if self.plan.program.sorts_own_list(filter) {
+                if sorts_turns(&self.plan.program, filter) {
                     calls.push(("doubt_sort", vec!["0".to_owned()]));
                 }
             }

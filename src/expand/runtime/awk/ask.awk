@@ -120,7 +120,7 @@ function succeeds(place, command, limit, no, shows_errors,    why) {
     if (answer_silent != "") return "?" not_answered()
     if (answer_status == 0) return "byes"
     if (!index(" " no " ", " " answer_status " ")) return "?" ended_with() said_last()
-    if (shows_errors && trim(answer_err) != "" && answer_err !~ /quorate-warning: /) note_once("no", @no_with_error(answer_command, said_last()))
+    if (shows_errors && is_complaint(answer_err)) note_once("no", @no_with_error(answer_command, said_last()))
     return "bno"
 }
 

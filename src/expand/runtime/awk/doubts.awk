@@ -52,16 +52,20 @@ function unless_word(named, name, other,    why) {
     return "?" @ambiguous(why)
 }
 
-# A text for `test`, or unknown if only blanks or further lines keep it from being the word beside it.
-function unless_padded(v, word,    lines, at) {
-    if (v !~ /^[tp]/ || substr(v, 2) == word) return v
-    for (at = split(substr(v, 2), lines, "\n"); at > 0; at--) if (trim(lines[at]) "" == word) return "?" @padded_word(show_line(word))
-    return v
+# A text for `test`, or unknown if only blanks keep it from being the word beside it.
+function unless_padded(v, word) {
+    if (v !~ /^[tp]/ || substr(v, 2) == word || trim(substr(v, 2)) "" != word) return v
+    return "?" @padded_word(show_line(word))
+}
+
+# Whether standard error is worth a note. A trace of `set -x` may show passwords.
+function is_complaint(errors) {
+    return trim(errors) != "" && errors !~ /quorate-warning: |(^|\n)[+]/
 }
 
 # Passes on the output of a probe that has a fallback, and prints its standard error.
 function doubt_errors(v) {
-    if (v ~ /^t/ && trim(answer_err) != "" && answer_err !~ /quorate-warning: /) note_once("unread", @went_on_after(said_last()))
+    if (v ~ /^t/ && is_complaint(answer_err)) note_once("unread", @went_on_after(said_last()))
     return v
 }
 
