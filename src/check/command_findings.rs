@@ -413,7 +413,7 @@ fn hidden_status(sign: &'static str, at: Span) -> CommandError {
     let help = if sign == "|" {
         "quorate cannot check each part of this pipe; write `2>&1 |` for `|&`, or move the command into a script"
     } else {
-        "replace `;` with `&&`, or write two statements"
+        "replace `;` with `&&`, or with `|| true;` if it may fail"
     };
     CommandError::HiddenStatus { sign, at, help }
 }

@@ -17,6 +17,7 @@ use super::listed_words::constant_text;
 use super::misleading_shell::{
     misread_change, misread_command, misread_question, misread_value, seeks_long_name,
 };
+use super::number_origin::Origin;
 use super::passed_command::{judge_use, place_all};
 use super::pasted_escapes::misread_escapes;
 use super::scope::{Provenance, Role};
@@ -383,6 +384,16 @@ impl Checker<'_, '_> {
             Some(misreading) => self.warn_misleading(misreading, at),
             None if *kind == Type::String => self.judge_words(variable, &texts, &placement, at),
             None => {}
+        }
+        let origin = self
+            .scope
+            .get(&name)
+            .and_then(|it| self.scope.origins.get(&it.span));
+        if origin == Some(&Origin::JoinedOptions)
+            && (placement.is_among_options || placement.is_loop)
+            && placement.hazard.is_none()
+        {
+            self.warn_misleading(Misreading::TextAsOneName, at);
         }
         if placement.is_program || placement.hazard.is_some() {
             self.place_program((variable, kind, at), placement.is_program, provenance);

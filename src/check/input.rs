@@ -3,7 +3,7 @@
 use super::checker::Checker;
 use super::empty_values::{must_have_text, require_text};
 use super::program::EmptyMeaning;
-use super::scope::Provenance;
+use super::scope::{Provenance, Role};
 use crate::syntax::{Expression, Template, TemplatePart, Variable};
 use crate::value::{ProgramCode, Type};
 
@@ -72,7 +72,8 @@ pub(super) fn judge_input_values(checker: &mut Checker<'_, '_>, template: &Templ
             }
         };
         let code = place_in_line(&line);
-        line.push('x');
+        let is_in_line = line.contains(|it: char| !it.is_whitespace() && it != '\0');
+        line.push('\0');
         let next = template.parts.get(index + 1).map(|it| &it.node);
         let (name, at) = (variable.name.node.clone(), part.span);
         let previous = template.parts.get(index.wrapping_sub(1)).map(|it| &it.node);
@@ -84,11 +85,20 @@ pub(super) fn judge_input_values(checker: &mut Checker<'_, '_>, template: &Templ
         let Some(binding) = checker.scope.get(&name) else {
             continue;
         };
-        if code.is_some()
+        if (code.is_some() || is_in_line)
             && binding.provenance != Provenance::Written
             && matches!(binding.kind, Type::String | Type::Path | Type::Any | Type::Row(_))
         {
-            checker.learned.placements.entry(at).or_default().code = code;
+            let placement = checker.learned.placements.entry(at).or_default();
+            // A verb may well get an empty text on purpose.
+            let is_doubted =
+                is_in_line && binding.provenance == Provenance::Measured && binding.role != Role::Parameter;
+            (placement.code, placement.is_in_line) = (code, true);
+            (
+                placement.doubts_empty,
+                placement.doubts_edges,
+                placement.doubts_items,
+            ) = (is_doubted, is_doubted, is_doubted);
         }
         if binding.kind == Type::Any && !splits_input && !checker.is_list(variable, &binding.kind) {
             // On a line of its own, a list may be meant as a line for each item.

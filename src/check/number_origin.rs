@@ -22,6 +22,8 @@ pub(super) enum Origin {
     Pattern,
     /// A text that has the items of a list, with spaces between them.
     Joined,
+    /// The same, where each item is an option.
+    JoinedOptions,
     /// A column of rows whose type only the run knows.
     Column,
     /// The whole output of a command.

@@ -203,7 +203,12 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
             return Some(Origin::Trimmed);
         }
         Expression::Pipeline { filters, .. } if joins_words(&filters.last()?.node) => {
-            return Some(Origin::Joined);
+            let has_options = filters.iter().any(|it| matches!(&it.node.form, FilterForm::Each(item) if matches!(&item.node, Expression::Text(text) if text.with_placeholder("x").starts_with('-'))));
+            return Some(if has_options {
+                Origin::JoinedOptions
+            } else {
+                Origin::Joined
+            });
         }
         Expression::Pipeline { filters, .. } if filters.last()?.node.name.node == "sum" => {
             filters.last()?.node.name.span

@@ -53,7 +53,7 @@ pub(super) fn doubt_filter(
 /// Warns if sorted names have numbers that are out of order, as `V10.sql` before `V2.sql`.
 pub(super) fn doubt_sort(context: &Context<'_>, sorted: &Value) {
     static NUMBERED: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new("^([^0-9]*)([0-9]+)($|[^A-Za-z0-9])").expect("it is tested"));
+        LazyLock::new(|| Regex::new("^([^-0-9][^0-9]*|)([0-9]+)($|[^A-Za-z0-9])").expect("it is tested"));
     let Value::List(items) = sorted else { return };
     let names = Vec::from_iter(items.iter().filter_map(|it| NUMBERED.captures(text_of(it)?)));
     let number = |digits: &str| digits.parse::<f64>().ok();

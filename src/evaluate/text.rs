@@ -74,11 +74,7 @@ impl Context<'_> {
             {
                 return Ok(Value::unknown(why));
             }
-            if let Some(placement) = self
-                .program
-                .placements
-                .get(&part.span)
-                .filter(|it| it.code.is_some())
+            if let Some(placement) = self.program.placements.get(&part.span).filter(|it| it.is_in_line)
                 && let Some(doubt) = placement.doubt(&value, &variable.full_name())
             {
                 warn(self, doubt);

@@ -98,7 +98,14 @@ fn needs_bash_for(text: &str, is_whole: bool) -> bool {
     }
     // dash passes `set -e` on to a substitution, and would leave it before it reads `$?`.
     let loses_status = sets_errexit(&body, text) && STATUS_IN_SUBSTITUTION.is_match(text);
-    let may_differ = loses_status || statements.iter().any(|(it, _)| may_differ_in_dash(it, text));
+    // Only bash reads a quoted `~` in its search path.
+    let searches_home = statements
+        .iter()
+        .flat_map(|(it, _)| assignments(it))
+        .map(|it| it.span.slice(text))
+        .any(|it| it.starts_with("PATH=\"") && it.contains("~/"));
+    let may_differ =
+        loses_status || searches_home || statements.iter().any(|(it, _)| may_differ_in_dash(it, text));
     // `check` asks the author about these.
     is_whole && may_differ && !has_doubtful_echo(text) && !may_evaluate_braces(text)
 }

@@ -93,5 +93,5 @@ pub(super) fn time_fallback(text: &str) -> &'static str {
     if !body.is_some_and(|body| all_statements(&body).iter().any(is_timed)) {
         return "";
     }
-    r#"command -v time >/dev/null || eval 'time() { bash --norc -c "time \"\$@\"" time "$@"; }'; "#
+    r#"command -v time >/dev/null || eval 'time() { _qtp=; [ "$1" != -p ] || { _qtp=-p; shift; }; bash --norc -c "time $_qtp \"\$@\"" time "$@"; }'; "#
 }

@@ -55,6 +55,21 @@ impl Receiver<'_> {
         // `grep` takes each line for a pattern, and `ps` reads a row of ids.
         placement.doubts_items = is_array
             || (role == WordRole::Argument && !(is_printed || is_test || is_search || program == "ps"));
+        let has_other_text = match (program, arguments) {
+            ("printf", [format, ..]) => format
+                .replace("%s", "")
+                .replace("\\n", "")
+                .contains(char::is_alphanumeric),
+            _ => placement.is_joined || arguments.iter().filter(|it| !it.starts_with('-')).count() > 1,
+        };
+        placement.is_in_line = is_printed && is_saved && has_other_text;
+        // In bash, `echo $v` drops the blanks that `cut` would count.
+        placement.doubts_edges |= placement.is_in_line || (is_printed && after.starts_with(" | cut "));
+        placement.doubts_items |= placement.is_in_line;
+        if before.ends_with("=(") && after.starts_with(')') {
+            placement.code = Some(ProgramCode::Array);
+            return;
+        }
         if is_test && before.ends_with(' ') && after.chars().next().is_none_or(|it| " ;\n".contains(it)) {
             placement.compared_word = compared_word(before, after);
             // No line of several is that word to `test`.

@@ -33,6 +33,8 @@ pub(crate) enum ProgramCode {
     Escapes,
     Variables,
     Octal,
+    /// The only item of an array of bash.
+    Array,
     /// The rest are places in the text of `input=`.
     DoubleQuotes,
     SingleQuotes,
@@ -120,6 +122,8 @@ pub(crate) struct Placement {
     pub doubts_items: bool,
     /// The same if it turns out to be a boolean.
     pub doubts_bool: bool,
+    /// Whether it is a part of a line that goes into a file or an input, and not a word of its own.
+    pub is_in_line: bool,
     pub code: Option<ProgramCode>,
     /// Whether it is data in a template of `match`.
     pub refuses_brace: bool,
@@ -232,6 +236,9 @@ impl Placement {
             (self.doubts_empty && default != Some(""), 'E'),
             (self.doubts_edges, 'W'),
             (self.doubts_items, 'L'),
+            (self.doubts_items && !self.is_in_line, 'C'),
+            (self.doubts_edges && !self.is_in_line, 'T'),
+            (self.doubts_items && self.code == Some(ProgramCode::Array), 'M'),
             (self.code == Some(ProgramCode::Replacement), 'S'),
             (self.code == Some(ProgramCode::Escapes), 'P'),
             (self.code == Some(ProgramCode::Variables), 'D'),

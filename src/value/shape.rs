@@ -57,13 +57,15 @@ pub(crate) static REFUSED_SHAPES: [Shape; 10] = [
 ];
 
 /// These may be meant, so the run only warns.
-pub(crate) static DOUBTED_SHAPES: [Shape; 13] = [
+pub(crate) static DOUBTED_SHAPES: [Shape; 15] = [
     shape('E', "^$", messages::empty_value),
     shape('E', "^null$", messages::null_value),
     shape('W', PADDED, messages::padded_value),
-    shape('W', "^~/", messages::quoted_tilde),
-    shape('L', "^ *[^ \t\n]+(\n *[^ \t\n]+)+$", messages::lines_as_one_word),
-    shape('L', NUMBERS, messages::numbers_as_one_word),
+    shape('W', "^[^\n]*[\r\n]+$|^\n+[^\n]+$", messages::ended_line),
+    shape('M', "[^ \t\n][ \t\n]+[^ \t\n]", messages::words_as_one_item),
+    shape('T', "^~/", messages::quoted_tilde),
+    shape('L', "^ *[^ \t\n]+(\n *[^ \t\n]+)+$", messages::lines_kept),
+    shape('C', NUMBERS, messages::numbers_as_one_word),
     shape('S', r"(^|[^\\])(&|\\[A-Za-z0-9])", messages::code_to_program),
     shape('P', r"\\", messages::code_to_program),
     shape('O', "^0+([89]|[1-9][0-9]+)$", messages::read_as_octal),

@@ -1321,6 +1321,11 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
 /// Runbooks, and what they save. `None` if they must stop before that.
 const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
+        r#"locally < run 'mkdir -p own && cp bin/save own/arch && HOME=$PWD && PATH="~/own:$PATH" && arch x' >"#,
+        Some(r#"[x]"#),
+    ),
+    (r#"locally < run "time -p save x" >"#, Some(r#"[x]"#)),
+    (
         r#"locally < let l = probe "seq 3" | lines; require (none of $l have it is 7); require (exactly 2 of $l have it more than 1); run "save x" >"#,
         Some(r#"[x]"#),
     ),
@@ -5393,6 +5398,10 @@ const PAIRS: &[(&str, &str)] = &[
 ];
 
 const WHOLE_PAIRS: &[(&str, &str)] = &[
+    (
+        r#"let o = [x y] | each "--exclude=$it" | join " "; on a < run "tar -cf t $o d" >"#,
+        r#"let o = [x y] | each "--exclude=$it"; on a < run "tar -cf t $o d" >"#,
+    ),
     (
         r#"let l = [x y] | join ","; on a < run "mkdir d/{$l}" >"#,
         r#"let l = [x y] | each "d/$it"; on a < run "mkdir $l" >"#,

@@ -108,7 +108,10 @@ const BLOCKS: &[(&str, &str, &str, Outcome)] = &[
     (r#"run "a=($v) && save \"\${a[@]}\"""#, "a", "a\nb", Warns),
     (r#"run "save --host=$v""#, "a b", "null", Warns),
     (r#"run "save $v""#, "a~/", "~/backup", Warns),
-    (r#"run "echo host=$v >out""#, " a\nb", "", Warns),
+    (r#"run "echo $v >out""#, " a\nb", "", Warns),
+    (r#"run "a=$v && save \"\$a\"""#, "a b\nc", "f\n\n", Warns),
+    (r#"run "a=($v) && save \"\${a[0]}\"""#, "a", "a.log b.log", Warns),
+    (r#"run "echo $v | cut -d' ' -f1""#, "1 a", "  1 a", Warns),
     (r#"run "[ -z $v ] || save $v""#, "", " a", Warns),
     (r#"run "sed s/1/$v/ value""#, r"a\&b", "a&b", Stops),
     (r#"run "sed 's|a/b|x'$v'|' value""#, "a/b", r"CORP\nagios", Warns),
@@ -305,4 +308,41 @@ fn trace_of_a_successful_step_is_not_shown() {
         "{}",
         told(&ran)
     );
+}
+
+#[test]
+fn value_that_would_break_its_line_is_reported() {
+    for host in &hosts()[..2] {
+        for block in [
+            r#"run "echo listen $v:80 >out""#,
+            r#"run "echo listen $v:80 | tee out""#,
+            r#"run "tee out" input="listen $v:80\n""#,
+        ] {
+            for value in ["a", "a\n", "1 2", "~/a", "", "a ", "a\n\n", "a\r\n", "a\nb"] {
+                let found = outcome(host, value, block);
+                let line = host.take("out").unwrap_or_default();
+                let is_broken = line.lines().count() > 1 || line.contains(" :") || line.contains('\r');
+                assert_eq!(
+                    found,
+                    if is_broken { Warns } else { Quiet },
+                    "{:?} {block} {value:?}",
+                    host.way
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn prompt_warns_of_a_pipe_that_chooses_a_branch() {
+    let host = Host::new("dash", Way::Run);
+    for (code, warns) in [
+        ("du missing | cut -f1 || echo none", true),
+        ("ls | grep -c bin; id", false),
+    ] {
+        host.write("typed", &format!("locally < probe \"{code}\" >\n"));
+        let session = format!("{} repl <typed", env!("CARGO_BIN_EXE_quorate"));
+        let ran = host.finish(Command::new("sh"), &["-c", &session]);
+        assert_eq!(told(&ran).contains("check::lost_status"), warns, "{}", told(&ran));
+    }
 }

@@ -250,7 +250,7 @@ impl Expander<'_> {
                     if placement.is_some_and(|it| it.refuses_brace) {
                         code = format!("without_brace({code}, {name})");
                     }
-                    if let Some(placement) = placement.filter(|it| it.code.is_some()) {
+                    if let Some(placement) = placement.filter(|it| it.is_in_line) {
                         code = format!("doubt_input({code}, {}, {name})", awk_string(&placement.rules()));
                     }
                     if refuses_row {

@@ -282,8 +282,17 @@ impl Background {
         line.only_probes = only_probes(&script.statements);
         self.check(&mut line, name, folder, is_wanted);
         if line.only_probes {
-            line.problems
-                .retain(|problem| ![HIDDEN_STATUS, "check::lost_status"].contains(&problem.code().as_str()));
+            // A person sees what has failed, but not that a checked pipe has chosen another branch than bash would.
+            let has_choice = ["||", "$?", "if "].iter().any(|it| text.contains(it));
+            let is_pipe = |at: Span| {
+                text.get(at.start.saturating_sub(base) as usize..)
+                    .is_some_and(|it| it.starts_with('|'))
+            };
+            line.problems.retain(|problem| match problem.code().as_str() {
+                HIDDEN_STATUS => false,
+                "check::lost_status" => has_choice && problem.span().is_some_and(is_pipe),
+                _ => true,
+            });
         }
         line
     }

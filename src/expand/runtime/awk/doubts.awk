@@ -70,8 +70,9 @@ function doubt_errors(v) {
 }
 
 # Passes on a part of an input, and warns if it has a shape that these letters name.
-function doubt_input(v, letters, name) {
-    if (v ~ /^[tpL]/) warn_once("shape", doubted_shape(show(v), letters, name))
+function doubt_input(v, letters, name,    at) {
+    if (v ~ /^[tp]/) warn_once("shape", doubted_shape(show(v), letters, name))
+    if (v ~ /^L/) for (at = 1; at <= item_count(v); at++) doubt_input(item(v, at), letters, name)
     return v
 }
 
@@ -80,7 +81,7 @@ function filter_doubt_sort(list, unused,    at, name, stem, digits, last_stem, l
     if (list !~ /^L/) return list
     for (at = item_count(list); at > 0; at--) {
         name = item(list, at)
-        if (name !~ /^[tp][^0-9]*[0-9]+($|[^A-Za-z0-9])/) continue
+        if (name ~ /^t-/ || name !~ /^[tp][^0-9]*[0-9]+($|[^A-Za-z0-9])/) continue
         match(name, /[0-9]+/)
         stem = substr(name, 1, RSTART - 1)
         digits = substr(name, RSTART, RLENGTH)
