@@ -203,7 +203,7 @@ pub(super) fn origin(written: &Spanned<Expression>, scope: &Scope) -> Option<Ori
             return Some(Origin::Trimmed);
         }
         Expression::Pipeline { filters, .. } if joins_words(&filters.last()?.node) => {
-            let has_options = filters.iter().any(|it| matches!(&it.node.form, FilterForm::Each(item) if matches!(&item.node, Expression::Text(text) if text.with_placeholder("x").starts_with('-'))));
+            let has_options = filters.iter().any(|it| makes_options(&it.node));
             return Some(if has_options {
                 Origin::JoinedOptions
             } else {
@@ -487,4 +487,12 @@ fn tight_operands<'w>(
     let is_tight = before.span.end == operator.span.start && operator.span.end == after.span.start;
     let are_literals = before.node.plain_literal().is_some() && after.node.plain_literal().is_some();
     (operator.node == ArithmeticOperator::Subtract && is_tight && are_literals).then_some((before, after))
+}
+
+/// `each "--exclude=$it"`
+fn makes_options(filter: &FilterCall) -> bool {
+    let FilterForm::Each(item) = &filter.form else {
+        return false;
+    };
+    matches!(&item.node, Expression::Text(text) if text.with_placeholder("x").starts_with('-'))
 }

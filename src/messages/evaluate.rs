@@ -97,13 +97,13 @@ messages! {
     echoed_backslash(name) = "`${name}` has a backslash, which `echo` may read as an escape; print it with `printf`";
     ended_line(name) = "`${name}` has a stray line end, which the command would get as a part of the word; remove it with `| trim`";
     lines_as_one_word(name) = "`${name}` has several lines, which the command would get as one name; make a list of it with `| lines`";
-    padded_value(name) = "`${name}` has a blank at an end, which the command gets as a part of the word; remove it with `| trim`";
+    padded_value(name) = "`${name}` begins or ends with whitespace, which the command would get too; remove it with `| trim`";
     padded_word(word) = "it is `{word}` with blanks, which `test` would take for another word; remove them with `| trim`";
     numbers_as_one_word(name) = "`${name}` has several numbers, which the command gets as one word; make a list of it with `| split \" \"`";
     code_to_program(name) = "`${name}` has a `&`, `$` or backslash that this program reads as code; escape it, or pass the value in the environment";
     empty_value(name) = "`${name}` is empty in this command; test for that first with `if`";
     null_value(name) = "`${name}` is the word `null`, which jq prints for a missing key; write `jq -e`";
-    quoted_tilde(name) = "`${name}` begins with `~/`, which is no home folder in a value";
+    quoted_tilde(name) = "`${name}` begins with `~/`, which the shell does not expand in a value; use the full path";
     bool_as_yes(name) = "`${name}` is a boolean, and arrives as `yes` or `no`; for `true` or `false`, choose the word with `if`";
     lost_zeros(field) = "the `int` field `{field}` drops its leading zeros, so a name made of it differs; leave out its type";
     later_section(pattern) = "/{pattern}/ matches again further down, but `section` takes only the first";
@@ -114,7 +114,7 @@ messages! {
     sorted_by_letters() = "`sort` orders names by their letters, which puts 10 before 9; take the number with `match`, and write `sort by`";
     ends_quotes(name) = "`${name}` has a quote mark, backslash or line break, and `input=` does not escape it; pass it as an argument, as with `jq -n --arg` or `psql -v`";
     loses_indentation(name) = "`${name}` has several lines, and only the first is indented; indent each with `| lines | each`";
-    no_whole_number(name) = "`${name}` is no whole number, so `test` cannot compare it; compare it in the runbook, as with `more than`";
+    no_whole_number(name) = "`${name}` is not a whole number, so `test` cannot compare it; compare it in the runbook, as with `more than`";
     read_as_octal(name) = "`${name}` has a leading zero, so `%d` reads it as octal; write `%s`, or read it as an `int`";
     words_as_one_item(name) = "`${name}` has several words, which become one item of the array; make a list of it with `| lines` or `| split \" \"`";
     lines_kept(name) = "`${name}` has several lines, and arrives with its line breaks; for a word each, add `| lines`";

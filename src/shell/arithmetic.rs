@@ -11,6 +11,7 @@ use regex::Regex;
 use shuck_ast::{BinaryOp, Command, CompoundCommand, Stmt, StmtSeq};
 
 use super::WARNING_MARK;
+use super::extent::loop_extent;
 use super::fate::{Fate, Site};
 use super::outcome::{ends_badly, is_bash_test, names_status, numeric_operands};
 use super::pipefail::{Wrapping, is_one_command};
@@ -120,15 +121,14 @@ pub(super) fn check_loop_bounds(body: &StmtSeq, text: &str) -> Vec<Wrapping> {
         let Command::Compound(CompoundCommand::ArithmeticFor(turns)) = &statement.command else {
             return None;
         };
-        let written = text.get(range(turns.span))?;
-        let written = &written[..written.rfind("done")? + "done".len()];
+        let at = loop_extent(range(turns.span), text)?;
+        let written = &text[at.clone()];
         let mut head = written.split_once("((")?.1.split(';');
         let own = read_variables(&head.next()?.replace('=', "+"));
         let mut bounds = read_variables(head.next()?);
         bounds.retain(|it| !own.contains(it));
-        let start = turns.span.start.offset();
         (!bounds.is_empty() && is_one_command(written)).then(|| Wrapping {
-            at: start..start + written.len(),
+            at,
             before: format!(
                 "{{ _qn 0 - {0} {0} {1}; ",
                 Reaction::Stop.word(),

@@ -4,7 +4,7 @@ use shuck_ast::{Command, CompoundCommand, Stmt, StmtSeq};
 
 use super::WARNING_MARK;
 use super::bash_words::unquoted_text;
-use super::extent::extent;
+use super::extent::{extent, loop_extent};
 use super::fate::{Fate, Site};
 use super::outcome::{names_status, silences_errors, wrapped_programs};
 use super::pipefail::{Wrapping, is_one_command, reads_last_argument};
@@ -148,9 +148,8 @@ pub(super) fn check_looped_folders(body: &StmtSeq, source: &str, statuses: &Stat
                 );
             }
         }
-        let written = source.get(range(turns.span))?;
-        let written = &written[..written.rfind("done")? + "done".len()];
-        let at = turns.span.start.offset()..turns.span.start.offset() + written.len();
+        let at = loop_extent(range(turns.span), source)?;
+        let written = &source[at.clone()];
         let is_captured = statuses
             .sites
             .range((at.start, 0)..(at.end, 0))

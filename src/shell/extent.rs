@@ -38,3 +38,9 @@ pub(super) fn extent(statement: &Stmt, text: &str) -> Option<Range<usize>> {
     let written = text.get(at.clone())?;
     (written.contains(is_mark) || is_one_command(written)).then_some(at)
 }
+
+/// Where a loop stands, up to its `done`.
+pub(super) fn loop_extent(rough: Range<usize>, text: &str) -> Option<Range<usize>> {
+    let length = text.get(rough.clone())?.rfind("done")? + "done".len();
+    Some(rough.start..rough.start + length)
+}

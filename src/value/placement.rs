@@ -272,7 +272,7 @@ impl Placement {
         self.trust_shape();
     }
 
-    /// Drops the rules for a text that nobody has seen.
+    /// Drops the rules for empty, padded or list-like text, which only measured values need.
     pub(crate) fn trust_shape(&mut self) {
         (self.refuses_padding, self.refuses_numbers, self.refuses_ampersand) = (false, false, false);
         (self.doubts_empty, self.doubts_edges, self.doubts_items) = (false, false, false);

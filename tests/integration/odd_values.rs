@@ -281,7 +281,7 @@ fn command_that_expects_an_odd_value_passes_in_silence() {
             ("4G", r#"run "case $v in *G) save 1 ;; *) [ $v -gt 5 ] ;; esac""#),
             (
                 "a\nb",
-                r#"run "set -e; for f in value; do c=\$(cat \$f); [ \"\$c\" = $v ] || rm \$f; done""#,
+                r#"run "set -e; for f in value; do [ \"\$(cat \$f || true)\" = $v ] || rm \$f; done""#,
             ),
             (
                 "22.04.3",

@@ -80,7 +80,7 @@ pub(in crate::check) enum ShellWarning {
         #[label("later lines may never run")]
         at: Span,
     },
-    #[error("each step gets a new shell, so `$$` is another number than in the earlier step")]
+    #[error("each step gets a new shell, so `$$` differs from the earlier step")]
     #[diagnostic(
         code(check::misleading),
         severity(Warning),
