@@ -29,6 +29,14 @@ type Known = (&'static str, Type);
 impl Checker<'_, '_> {
     /// Warns of an `input=` that differs from the text that was read.
     pub(super) fn judge_input(&mut self, call: &CommandCall) {
+        let mut named = call.named.iter();
+        if let Some((_, input)) =
+            named.find(|(name, _)| ["input", "input-file"].contains(&name.node.as_str()))
+            && let Expression::Text(command) = &call.command.node
+            && crate::shell::reads_input_in_background(self.shell_text(command).text())
+        {
+            self.warn_misleading(Misreading::InputInBackground, input.span);
+        }
         let Some((_, input)) = call.named.iter().find(|(name, _)| name.node == "input") else {
             return;
         };
@@ -42,9 +50,6 @@ impl Checker<'_, '_> {
             return;
         };
         let command = self.shell_text(command);
-        if crate::shell::reads_input_in_background(command.text()) {
-            self.warn_misleading(Misreading::InputInBackground, input.span);
-        }
         let words = Vec::from_iter(command.text().split_whitespace());
         let redirects = |sign: &str| {
             let mut pairs = words.iter().zip(words.iter().skip(1).chain([&""]));

@@ -300,7 +300,15 @@ pub(super) fn judge(
         let mut warnings = Vec::from_iter(own.map(|(kind, at)| ShellWarning::lost(*kind, false, sign(*at))));
         let relayed = find_relayed_programs(text.text());
         let mut programs = reading.inner_texts.iter().chain(&relayed);
-        warnings.extend(programs.find_map(|(program, at)| lost_in_second_shell(program, place(at), is_lost)));
+        warnings.extend(programs.find_map(|(program, at)| {
+            // Definitions cannot fail.
+            let first = text.text().get(at.clone()).and_then(|it| it.split_once('"'));
+            let rest = program
+                .strip_prefix(crate::shell::UNKNOWN)
+                .and_then(|it| it.strip_prefix([';', '\n']));
+            let rest = rest.filter(|_| first.is_some_and(|it| crate::shell::passes_definitions(it.1)));
+            lost_in_second_shell(rest.unwrap_or(program), place(at), is_lost)
+        }));
         if let Some(at) = losses
             .checked_pipe
             .filter(|_| usage.has_ok && warnings.is_empty())

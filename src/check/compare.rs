@@ -129,6 +129,8 @@ impl Checker<'_, '_> {
                 line.map(|line| format!("to read the text as a number, {line}"))
             } else if is_text(&one) && is_text(&two) && operator != O::Add {
                 Some(format!("read each text as a number: `(… | {READ_NUMBER})`"))
+            } else if (is_text(&one) || is_text(&two)) && operator != O::Add {
+                Some(format!("read the text as a number: `(… | {READ_NUMBER})`"))
             } else if is_text(&one) || is_text(&two) {
                 Some("join strings by interpolation: \"$one$two\"".to_owned())
             } else if matches!((&one, &two), (Type::List(_), Type::List(_))) && operator == O::Subtract {

@@ -11,10 +11,10 @@ use regex::Regex;
 use shuck_ast::{BinaryOp, Command, CompoundCommand, Stmt, StmtSeq};
 
 use super::WARNING_MARK;
-use super::extent::loop_extent;
+use super::extent::{is_one_command, loop_extent};
 use super::fate::{Fate, Site};
 use super::outcome::{ends_badly, is_bash_test, names_status, numeric_operands};
-use super::pipefail::{Wrapping, is_one_command};
+use super::pipefail::Wrapping;
 use super::tree::{
     all_statements, arithmetic_text, assignments, defined_functions, last_in_brackets, program_name, range,
     substitutions,

@@ -6,6 +6,7 @@ use regex::Regex;
 use shuck_ast::{Command, Stmt, StmtTerminator};
 
 use super::outcome::may_fail_in_pipe;
+use super::pipefail::runs_shell_code;
 use super::read::parse_strictly;
 use super::status::follow_statuses;
 use super::tree::{all_statements, is_pipe, program_name, range, with_inner};
@@ -92,5 +93,12 @@ pub(super) fn has_job_for_bash(statement: &Stmt, source: &str) -> bool {
         && source.contains("wait")
         && with_inner(statement).iter().skip(1).any(is_job);
     let kills_trap = is_job(&statement) && source.contains("kill ") && source.contains("trap ");
-    feeds_job || kills_trap || (is_job(&statement) && statement.span.slice(source).contains("<&0"))
+    // dash keeps a copy of the output that it redirects for a function, and so holds a pipe open.
+    let holds_output = is_job(&statement)
+        && !statement.redirects.is_empty()
+        && program_name(statement, source).is_some_and(|it| it == "eval" || runs_shell_code(&it, source));
+    holds_output
+        || feeds_job
+        || kills_trap
+        || (is_job(&statement) && statement.span.slice(source).contains("<&0"))
 }

@@ -14,7 +14,7 @@ use super::background::has_job_for_bash;
 use super::bash_words::{
     has_letter_pattern, is_bash_arithmetic, is_bash_parameter, is_bash_variable, is_bash_word, unquoted_text,
 };
-use super::dash::{captures_timing, may_give_other_status, may_redirect_differently};
+use super::dash::{captures_timing, may_give_other_status, may_open_special_file, may_redirect_differently};
 use super::echo::{has_doubtful_echo, is_option};
 use super::plain::plain_words;
 use super::read::parse_strictly;
@@ -228,6 +228,9 @@ fn may_differ_in_dash(statement: &Stmt, source: &str) -> bool {
         || (name == "unset" && arguments.iter().any(|it| source.contains(&format!("{it}()"))))
         // dash reads a byte at a time, and a kernel setting then gives only its first.
         || (name == "read" && source.contains("/proc/sys"))
+        || may_open_special_file(statement, source)
+        // dash exits if there are too few arguments.
+        || (name == "shift" && source[statement.span.start.offset()..].lines().next().is_some_and(|it| it.contains("||")))
         || words(statement).iter().any(|(_, word)| is_pattern(word))
         || patterns(statement).iter().any(|it| has_letter_pattern(it.span.slice(source)))
 }

@@ -4,10 +4,10 @@ use shuck_ast::{Command, CompoundCommand, Stmt, StmtSeq};
 
 use super::WARNING_MARK;
 use super::bash_words::unquoted_text;
-use super::extent::{extent, loop_extent};
+use super::extent::{extent, is_one_command, loop_extent};
 use super::fate::{Fate, Site};
 use super::outcome::{names_status, silences_errors, wrapped_programs};
-use super::pipefail::{Wrapping, is_one_command, reads_last_argument};
+use super::pipefail::{Wrapping, reads_last_argument};
 use super::sites::Statuses;
 use super::sudo::may_run_sudo;
 use super::tree::{WordRole, all_statements, is_repeatable, range, words, written_arguments};

@@ -67,6 +67,29 @@ pub(super) fn may_redirect_differently(statement: &Stmt, source: &str) -> bool {
     files.any(|(file, _)| is_output(file) || (is_special && source.contains(&format!("{file} ||"))))
 }
 
+/// Whether a value may name a kernel setting for `read`, or a port under `/dev/tcp`. A script has only its mark.
+pub(super) fn may_open_special_file(statement: &Stmt, source: &str) -> bool {
+    let mut files = statement
+        .redirects
+        .iter()
+        .filter_map(|it| opened_file(it, source));
+    let is_given = |file: &str| {
+        let name = file.trim_matches(['"', '$', '{', '}']);
+        file.trim_start_matches("/proc/").starts_with(is_mark)
+            || (file.contains('$')
+                && source
+                    .split(&format!("{name}="))
+                    .skip(1)
+                    .any(|it| it.starts_with(is_mark)))
+    };
+    files.any(|(file, writes)| {
+        let name = program_name(statement, source);
+        let only_opens = matches!(name.as_deref(), Some("" | ":" | "true" | "echo" | "exec"))
+            && written_arguments(statement, source).is_empty();
+        is_given(file) && (only_opens || (!writes && source.contains("read ")))
+    })
+}
+
 /// `{ time …; } 2>&1` is for bash's own `time`. dash starts the program, whose report has another form.
 pub(super) fn captures_timing(statement: &Stmt, source: &str) -> bool {
     let is_timed = |it: &Stmt| match &it.command {

@@ -66,7 +66,7 @@ pub(crate) fn expands_for_second_shell(text: &str) -> bool {
         let is_quoted = arguments.any(|it| it.starts_with('"') && it.contains(expansion))
             || here_documents(statement).next().is_some();
         let is_eval = program_name(statement, text).as_deref() == Some("eval");
-        if !is_quoted || is_eval || expansion.starts_with("$(date") {
+        if !is_quoted || is_eval || expansion.starts_with("$(date") || passes_definitions(expansion) {
             return false;
         }
         let expansion = expansion.replace('"', "");
@@ -78,6 +78,11 @@ pub(crate) fn expands_for_second_shell(text: &str) -> bool {
                 program.contains(&expansion) && program.trim() != expansion
             })
     })
+}
+
+/// Whether a text begins with the substitution that hands this shell's functions or variables to another.
+pub(crate) fn passes_definitions(text: &str) -> bool {
+    text.starts_with("$(declare -") || text.starts_with("$(typeset -")
 }
 
 /// Whether this shell fills in a part of a script or of a cron job that it writes, which is to run later.

@@ -5,7 +5,7 @@ use std::ops::Range;
 use shuck_ast::{Command, Stmt};
 
 use super::is_mark;
-use super::pipefail::is_one_command;
+use super::read::parse_strictly;
 use super::tree::{WordRole, assignments, range, words};
 
 /// Where a statement stands, with its redirections and without a `!`.
@@ -43,4 +43,10 @@ pub(super) fn extent(statement: &Stmt, text: &str) -> Option<Range<usize>> {
 pub(super) fn loop_extent(rough: Range<usize>, text: &str) -> Option<Range<usize>> {
     let length = text.get(rough.clone())?.rfind("done")? + "done".len();
     Some(rough.start..rough.start + length)
+}
+
+pub(super) fn is_one_command(part: &str) -> bool {
+    // The lines of a here-document follow the whole pipeline.
+    let part = part.replace("<<<", "<").replace("<<-", "<").replace("<<", "<");
+    parse_strictly(&part).is_ok_and(|body| body.len() == 1)
 }

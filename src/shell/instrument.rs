@@ -14,10 +14,8 @@ use shuck_ast::{Command, Stmt};
 
 use super::WARNING_MARK;
 use super::arithmetic::{ArithmeticChecks, check_loop_bounds, find_guards, number_test};
-use super::bash::{in_bash, needs_bash, options_of_sh};
+use super::bash::needs_bash;
 use super::closed_folders::{check_folders, check_looped_folders, folder_test};
-use super::dash::time_fallback;
-use super::echo::{BASH_ECHO, PLAIN_ECHO, echoes_data};
 use super::extent::extent;
 use super::failed_expansion::group_lines;
 use super::fate::{Fate, LossKind, Site};
@@ -29,14 +27,17 @@ use super::outcome::{
     is_bash_test, is_strict_test, looks_for_program, looks_for_trouble, may_fail, may_fail_in_pipe,
     may_misprint, opened_file, silences_errors, tells_trouble_from_no,
 };
-use super::pipefail::{Wrapping, doubts_answer, find_cut_off_parts, pipe_checks, reads_last_argument};
+use super::pipefail::{
+    Wrapping, check_cut_off_parts, doubts_answer, has_error_trap, is_pipe_part, pipe_checks,
+    reads_last_argument,
+};
 use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::removal::removed_expansions;
 use super::status::follow_statuses;
 use super::sudo::{SUDO_TEST, chooses_by_sudo, sudo_test, supplies_password};
 use super::tree::{all_statements, here_documents, nested_backticks, program_name};
-use crate::value::{CommandLine, Echo, StatusChecks, quote};
+use crate::value::StatusChecks;
 
 /// With the quotes for ssh and sudo, a longer text might pass Linux's limit where the command alone does not.
 const LONGEST_CHECKED: usize = 48 << 10;
@@ -58,78 +59,12 @@ struct PossibleCall {
     after: String,
 }
 
-/// The text with its checks. `text` is the command itself, or what sudoers have made of it.
-pub(crate) fn checked_text<'t>(command: &CommandLine, text: &'t str) -> Cow<'t, str> {
-    let checked = with_checks(command, text);
-    if command.echo == Echo::Plain {
-        return Cow::Owned(format!("{PLAIN_ECHO}{checked}"));
-    }
-    if command.echo == Echo::Bash || (command.status_checks != StatusChecks::None && echoes_data(text)) {
-        return Cow::Owned(format!("{BASH_ECHO}{checked}"));
-    }
-    checked
-}
-
-fn with_checks<'t>(command: &CommandLine, text: &'t str) -> Cow<'t, str> {
-    if !command.checks_pipes && command.status_checks == StatusChecks::None {
-        return Cow::Borrowed(text);
-    }
-    // Where the checks do not fit, `check` has said so. The pipes are still checked, or else the command fails.
-    let checked = add_checks(
-        text,
-        command.checks_pipes,
-        command.status_checks,
-        command.tests_scripts,
-    );
-    checked
-        .or_else(|| instrument(text, command.checks_pipes, StatusChecks::None))
-        .unwrap_or(Cow::Borrowed(
-            "echo 'quorate cannot check the parts of this pipe' >&2; exit 2",
-        ))
-}
-
-/// A finished text, in bash if the command needs that.
-pub(crate) fn in_its_shell(command: &CommandLine, text: String) -> String {
-    if runs_in_bash(command) {
-        in_bash(&format!("{}{text}", options_of_sh(command.as_str())))
-    } else {
-        time_fallback(command.as_str()).to_owned() + &text
-    }
-}
-
-pub(crate) fn runs_in_bash(command: &CommandLine) -> bool {
-    command.may_need_bash && needs_bash(command.as_str())
-}
-
-/// A command as a person would give it to `sh`.
-pub(crate) fn as_typed(command: &CommandLine) -> String {
-    let text = command.as_str();
-    if !runs_in_bash(command) {
-        return text.to_owned();
-    }
-    format!("bash -c {}", quote(&format!("{}{text}", options_of_sh(text))))
-}
-
-/// All that `sh` gets for a command. A title stays in the first line.
-pub(crate) fn text_for_shell(command: &CommandLine) -> String {
-    let text = command.as_str();
-    let sent = in_its_shell(command, checked_text(command, text).into_owned());
-    match text.split_once('\n') {
-        Some((title, _)) if title.starts_with(": ") && !sent.starts_with(title) => format!("{title}\n{sent}"),
-        // A report would begin with the checks, and be cut off before the command.
-        None if sent.starts_with("_q() ") && plain_words(&text.replace(['!', '[', ']'], "x")).is_some() => {
-            format!(": {text}\n{sent}")
-        }
-        _ => sent,
-    }
-}
-
 /// `None` if the checks cannot be placed. A text that no shell can read stays as it is.
 pub(super) fn instrument(text: &str, checks_pipes: bool, checks: StatusChecks) -> Option<Cow<'_, str>> {
     add_checks(text, checks_pipes, checks, false)
 }
 
-fn add_checks(
+pub(super) fn add_checks(
     text: &str,
     checks_pipes: bool,
     checks: StatusChecks,
@@ -164,19 +99,21 @@ fn add_checks(
         tests_numbers: false,
         scripts: 0,
     };
+    let is_bash = checks != StatusChecks::None && needs_bash(text);
     if checks_pipes {
         rewriter.wrappings = pipe_checks(
             text,
             statuses.pipelines.values(),
             checks,
             rewriter.has_unseen_functions,
+            is_bash,
         )?;
         rewriter.needs_signal = statuses.pipelines.values().any(|it| doubts_answer(it, checks));
     }
     let pipes = rewriter.wrappings.len();
     let (mut sudo_tests, mut tests_folders) = (Vec::new(), false);
     if checks != StatusChecks::None {
-        if needs_bash(text) {
+        if is_bash {
             rewriter.wrappings.extend(group_lines(&body, text));
         }
         for bounds in check_loop_bounds(&body, text) {
@@ -187,12 +124,9 @@ fn add_checks(
         tests_folders = !loops.is_empty();
         rewriter.wrappings.extend(loops);
         let guards = find_guards(&body, text);
-        for (part, after) in find_cut_off_parts(&body, text, &guards) {
-            let before = "{ ".to_owned();
-            rewriter
-                .wrappings
-                .extend(extent(part, text).map(|at| Wrapping { at, before, after }));
-        }
+        rewriter
+            .wrappings
+            .extend(check_cut_off_parts(&body, text, &guards));
         for ((start, end), site) in &statuses.sites {
             let arithmetic = ArithmeticChecks {
                 site,
@@ -301,7 +235,7 @@ impl Rewriter<'_> {
             prelude += &number_test();
         }
         if self.tests_files {
-            prelude += "_qo() { case $_qf in /dev/tcp/* | /dev/udp/*) return 0 ;; esac; [ $_qs = 0 ] || { [ -$1 \"$_qf\" ] && [ ! -d \"$_qf\" ]; } || _qs=126; }; ";
+            prelude += "_qo() { case $_qf in /dev/tcp/* | /dev/udp/*) [ -z \"${BASH-}\" ] || return 0 ;; esac; [ $_qs = 0 ] || { [ -$1 \"$_qf\" ] && [ ! -d \"$_qf\" ]; } || _qs=126; }; ";
         }
         prelude
             + &format!(
@@ -435,8 +369,9 @@ impl Rewriter<'_> {
             (true, false) => format!(" || {{ _qs=$?; {tests}_q $_qs {what}{lost}; }}; }}"),
             (true, true) => after_call.clone(),
         };
-        // In `! { a; }`, bash runs an `ERR` trap for `a`.
-        if statement.negated && text.contains("ERR") {
+        // Only in braces does bash run an `ERR` trap for the `a` of `! a` or `a | b`.
+        let is_piped = !runs_more && is_pipe_part(text, &at);
+        if (statement.negated || is_piped) && has_error_trap(text) {
             after.insert_str(after.len() - "; }".len(), " && :");
         }
         self.needs_signal |= site.in_subshell;

@@ -48,6 +48,7 @@ mod receivers;
 mod removal;
 mod rollbacks;
 mod scripts;
+mod sending;
 mod services;
 mod sites;
 mod spared;
@@ -74,12 +75,13 @@ pub(crate) use disruption::{Disruption, Opacity, find_disruptions, installs, opa
 pub(crate) use documents::has_open_document;
 pub(crate) use echo::{has_doubtful_echo, has_escape};
 pub(crate) use ended::{Ended, start_instead_of_restart, starts_units};
-pub(crate) use escapes::{drops_backslash, expands_for_second_shell, expands_in_saved_code};
+pub(crate) use escapes::{
+    drops_backslash, expands_for_second_shell, expands_in_saved_code, passes_definitions,
+};
 pub(crate) use fate::LossKind;
 pub(crate) use functions::find_relayed_programs;
 pub use harmless::{CarriedOut, find_carried_out, is_harmless, is_harmless_text};
 pub(crate) use input::{has_bare_login, reads_program, sh_reads_program, swallows_lines, swallows_program};
-pub(crate) use instrument::{as_typed, checked_text, in_its_shell, runs_in_bash, text_for_shell};
 pub(crate) use letters::LookAlike;
 pub(crate) use looking::{is_complete, is_known_program, only_looks};
 pub(crate) use losses::{comes_apart, find_losses, has_fallback, is_complaint, is_pipe, take_warnings};
@@ -92,6 +94,7 @@ pub(crate) use programs::{ProgramCall, find_program_calls};
 pub(crate) use read::read_command;
 pub(crate) use rollbacks::find_rollback;
 pub(crate) use scripts::{find_script_files, is_script, relays_input, shell_options};
+pub(crate) use sending::{as_typed, checked_text, in_its_shell, runs_in_bash, text_for_shell};
 pub(crate) use services::{killed, managed};
 pub(crate) use text::{CommandText, NODE, UNKNOWN, is_mark};
 pub(crate) use variables::{

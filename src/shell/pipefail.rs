@@ -7,12 +7,15 @@
 
 use std::collections::HashMap;
 use std::ops::Range;
+use std::sync::LazyLock;
 
-use shuck_ast::{Command, Stmt, StmtSeq};
+use regex::Regex;
+use shuck_ast::{Command, StmtSeq};
 
 use super::WARNING_MARK;
+use super::extent::{extent, is_one_command};
 use super::fate::{Fate, LossyPipeline};
-use super::outcome::only_answers;
+use super::outcome::{names_status, only_answers};
 use super::read::parse_strictly;
 use super::status::follow_statuses;
 use super::tree::{all_statements, flatten, is_pipe, program_name, range};
@@ -76,12 +79,32 @@ pub(super) fn reads_last_argument(text: &str) -> bool {
         .any(|sign| text.split(sign).skip(1).any(is_whole))
 }
 
+/// Whether a text may set an `ERR` trap, perhaps in a file that it reads.
+pub(super) fn has_error_trap(text: &str) -> bool {
+    static READS_FILE: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"(?m)(^|[;&]|then)\s*(\.|source) ").expect("it is tested"));
+    (text.contains("trap ") && text.contains("ERR")) || READS_FILE.is_match(text)
+}
+
+/// Whether the statement at this place has the sign of a pipe on either side.
+pub(super) fn is_pipe_part(text: &str, at: &Range<usize>) -> bool {
+    let is_space = |it: char| it.is_whitespace() || it == '\\';
+    let (before, after) = (
+        text[..at.start].trim_end_matches(is_space),
+        text[at.end..].trim_start_matches(is_space),
+    );
+    (after.starts_with('|') && !after.starts_with("||"))
+        || (before.ends_with('|') && !before.ends_with("||"))
+        || before.ends_with("|&")
+}
+
 /// What to put around each part. `None` if a pipeline cannot be checked, such as one with bash's `|&`.
 pub(super) fn pipe_checks<'p>(
     text: &str,
     pipelines: impl Iterator<Item = &'p LossyPipeline>,
     checks: StatusChecks,
     has_unseen_functions: bool,
+    is_bash: bool,
 ) -> Option<Vec<Wrapping>> {
     let mut wrappings = Vec::new();
     // Setting a trap changes `$?` and `$_`, which a part may read.
@@ -96,7 +119,7 @@ pub(super) fn pipe_checks<'p>(
         ("", "")
     };
     // With `set -E`, the wrapper of a part killed by SIGPIPE would run this trap.
-    let has_error_trap = text.contains("trap ") && text.contains("ERR");
+    let has_error_trap = has_error_trap(text);
     let untrap = if has_error_trap {
         "case $- in *E*) _qr=$(trap -p ERR); trap - ERR ;; esac; "
     } else {
@@ -110,7 +133,7 @@ pub(super) fn pipe_checks<'p>(
     };
     for pipeline in pipelines {
         let (statuses, output) = spare_descriptors(text)?;
-        let parts = find_parts(text, pipeline)?;
+        let parts = find_parts(text, pipeline, is_bash)?;
         let count = parts.len();
         // Before parts that read all of their input, a SIGPIPE comes from elsewhere, such as a lost connection.
         let last_closer = 1 + parts
@@ -135,10 +158,13 @@ pub(super) fn pipe_checks<'p>(
                 ),
                 _ => String::new(),
             };
-            let retrap = if has_error_trap && runs_shell_code(&text[at.clone()], text) {
-                "eval \"${_qr-}\"; "
+            let retrap = if has_error_trap {
+                format!(
+                    "! {} || eval \"${{_qr-}}\"; ",
+                    keeps_error_trap(&text[at.clone()], text)
+                )
             } else {
-                ""
+                String::new()
             };
             // A trap also reports after `exit`, and leaves `set -e` in force.
             let before =
@@ -159,6 +185,19 @@ pub(super) fn pipe_checks<'p>(
         }
     }
     Some(wrappings)
+}
+
+/// Shell code that tests whether bash would run the `ERR` trap inside a part of a pipe.
+fn keeps_error_trap(part: &str, text: &str) -> String {
+    let name = part.split_whitespace().next().unwrap_or_default();
+    if runs_shell_code(part, text) {
+        return ":".to_owned();
+    }
+    if !name.chars().all(|it| it.is_alphanumeric() || "-_.:".contains(it)) {
+        return "false".to_owned();
+    }
+    // A file may have defined the function.
+    format!("declare -F -- {name} >/dev/null 2>&1")
 }
 
 /// Whether the text stops if the last part says yes and an earlier one fails. Python, for one, ends with 1 when `head`
@@ -191,13 +230,13 @@ fn doubt_of_answer(pipeline: &LossyPipeline, checks: StatusChecks, count: usize)
     ]
 }
 
-/// The commands before a `grep -q` under `pipefail`, each with what follows it. A match may end them with SIGPIPE, which
+/// Wraps the commands before a `grep -q` under `pipefail`. A match may end them with SIGPIPE, which
 /// turns the yes into a no. That must not pass a guard; elsewhere the no stays, because a change may have been cut off.
-pub(super) fn find_cut_off_parts<'t>(
-    body: &'t StmtSeq,
+pub(super) fn check_cut_off_parts(
+    body: &StmtSeq,
     text: &str,
     guards: &HashMap<Range<usize>, bool>,
-) -> Vec<(&'t Stmt, String)> {
+) -> Vec<Wrapping> {
     let mut found = Vec::new();
     if !text.contains("pipefail") || text.contains("PIPESTATUS") || text.contains("141") {
         return found;
@@ -218,7 +257,14 @@ pub(super) fn find_cut_off_parts<'t>(
             let after = format!("; _qs=$?; [ $_qs != {PIPE_CLOSED} ] || {reaction}; exit $_qs; }}");
             let mut parts = Vec::new();
             flatten(&pipe.left, &mut parts, &mut Vec::new());
-            found.extend(parts.into_iter().map(|it| (it, after.clone())));
+            for part in parts {
+                let (written, mut before) = (part.span.slice(text), "{ ".to_owned());
+                if has_error_trap(text) && !names_status(written) && !reads_last_argument(written) {
+                    before += &format!("{} || trap - ERR; ", keeps_error_trap(written, text));
+                }
+                let after = after.clone();
+                found.extend(extent(part, text).map(|at| Wrapping { at, before, after }));
+            }
         }
     }
     found
@@ -259,20 +305,21 @@ pub(super) fn runs_shell_code(part: &str, text: &str) -> bool {
         || definitions.iter().any(|it| text.contains(it))
 }
 
-pub(super) fn is_one_command(part: &str) -> bool {
-    // The lines of a here-document follow the whole pipeline.
-    let part = part.replace("<<<", "<").replace("<<-", "<").replace("<<", "<");
-    parse_strictly(&part).is_ok_and(|body| body.len() == 1)
-}
-
 /// The first and the last part end where they can be read as one command.
-fn find_parts(text: &str, pipeline: &LossyPipeline) -> Option<Vec<Range<usize>>> {
+fn find_parts(text: &str, pipeline: &LossyPipeline, is_bash: bool) -> Option<Vec<Range<usize>>> {
     let (first, last) = (*pipeline.signs.first()?, *pipeline.signs.last()? + 1);
     let rough = first - text[pipeline.rough_start..first].trim_start_matches("! ").len();
     let before = text[..rough].char_indices().rev();
     let brackets = before.take_while(|(_, it)| it.is_whitespace() || "({".contains(*it));
     let mut starts = std::iter::once(rough).chain(brackets.map(|(at, _)| at));
-    let start = starts.find(|start| is_one_command(&text[*start..first]))?;
+    let mut start = starts.find(|start| is_one_command(&text[*start..first]))?;
+    // In bash, `time` measures the whole pipeline.
+    let timed = ["time -p ", "time "]
+        .iter()
+        .find_map(|it| text[start..].strip_prefix(it));
+    if let Some(timed) = timed.filter(|it| !it.starts_with('-') && is_bash) {
+        start = text.len() - timed.len();
+    }
 
     let is_boundary = |at: &usize| {
         let (before, after) = (&text[..*at], &text[*at..]);

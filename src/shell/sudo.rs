@@ -11,6 +11,7 @@ use super::extent::extent;
 use super::fate::{Fate, LossKind, Site};
 use super::outcome::{is_test, silences_errors, wrapped_programs};
 use super::pipefail::Wrapping;
+use super::text::is_quoted_value;
 use super::tree::{has_option, is_repeatable, range, written_arguments};
 use super::{WARNING_MARK, is_mark};
 
@@ -86,10 +87,12 @@ pub(super) fn sudo_test(start: usize, site: &Site<'_>, is_answer: bool, source: 
         site.fate,
         Fate::Tested | Fate::Lost(LossKind::Grep | LossKind::GrepAnswer | LossKind::GrepLines, _)
     );
-    if !(is_answer || is_tested) || site.is_call || !may_run_sudo(site.statement, source) {
+    let name = simple.name.span.slice(source);
+    // A script has a mark where a run sees that the value is `sudo`.
+    let is_value = is_quoted_value(name) && !simple.args.is_empty();
+    if !(is_answer || is_tested) || site.is_call || !(is_value || may_run_sudo(site.statement, source)) {
         return None;
     }
-    let name = simple.name.span.slice(source);
     let words = Vec::from_iter(std::iter::once(name).chain(written_arguments(site.statement, source)));
     // `||` would turn `set -e` off in a function that a variable names.
     let variable = name.trim_matches(['"', '$', '{', '}']);

@@ -56,6 +56,13 @@ impl CommandText {
         self.values.push(known.filter(|words| !words.is_empty()));
     }
 
+    /// Adds a value that may be any shell code.
+    pub(crate) fn add_code(&mut self, at: Span) {
+        self.add_value(None, at);
+        let mark = self.text.pop().map(derived_mark);
+        self.text.extend(mark);
+    }
+
     /// Says what the value that is written at `at` is.
     pub(crate) fn set_value(&mut self, at: Span, words: Vec<String>) {
         let piece = self.pieces.iter().find(|piece| piece.at == at);
@@ -130,6 +137,12 @@ impl CommandText {
 /// Whether a letter stands for a part of a word that is not written out.
 pub(crate) fn is_mark(letter: char) -> bool {
     (FIRST_MARK..=u32::from(UNKNOWN)).contains(&u32::from(letter))
+}
+
+/// Whether a word is nothing but a value, which has its quotes.
+pub(super) fn is_quoted_value(word: &str) -> bool {
+    word.parse::<char>()
+        .is_ok_and(|it| (FIRST_MARK..FIRST_DERIVED).contains(&u32::from(it)))
 }
 
 /// The mark for what the shell makes of a value, by `read` or `${name%.log}`. That may have lost its special characters.

@@ -770,6 +770,9 @@ fn working_script_does_what_its_shell_does() {
     ];
     let bash = [
         "fails &>/dev/null || save failed",
+        "shift 2 || true\nsave on",
+        "TIMEFORMAT=timed; { time fine | { cat >/dev/null && seq 99999 | sort | tail -n 1 >&2; }; } 2>saved",
+        "rm -f gate && mkfifo gate && f() { cat gate && :; } && x=$(f >/dev/null 2>&1 &) && echo >gate && save on",
         "if command -v missing fine >/dev/null; then save yes; else save no; fi",
         "set -- a.log b.log\nsave ${#@} \"${@%.log}\"",
         "ulimit -f 8 && grep 'file size' /proc/self/limits >saved",

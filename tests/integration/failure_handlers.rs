@@ -524,3 +524,40 @@ fn value_that_a_program_would_misread_stops_its_command() {
         }
     }
 }
+
+#[test]
+fn error_trap_runs_only_where_bash_runs_it() {
+    let host = Host::new("dash", Way::Run);
+    host.write("library", "trap 'save trap' ERR\nhelper() { fails; fine; }\n");
+    let mut wrong = Vec::new();
+    for start in [
+        "set -eE; trap 'save trap' ERR",
+        "set -eEo pipefail; trap 'save trap' ERR",
+        "set -eE; . ./library",
+    ] {
+        for line in [
+            "fails | grep -q word",
+            "yes | grep -q y",
+            "fails 2>log | grep word >log",
+            "if fails | grep -q word; then :; fi",
+            "fine | grep -q other",
+            "fine | cat",
+            "! fails",
+            ". ./library; helper | grep -q word",
+        ] {
+            let code = format!("{start}\n{line}\nsave end");
+            let in_bash = (
+                host.finish(Command::new("bash"), &["-c", &code]).status.success(),
+                host.take("saved"),
+            );
+            let found = (
+                host.run(&format!("run {}", quoted(&code))).status.success(),
+                host.take("saved"),
+            );
+            if found != in_bash {
+                wrong.push((code, found, in_bash));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:?}");
+}
