@@ -89,6 +89,7 @@ pub(super) fn place_all(
         };
         judge_use(checker, variable, &place, *at);
         placement.is_whole_command = *kind == Type::Command && place.is_whole();
+        placement.is_inner_command = *kind == Type::Command && !place.is_whole() && !checker.is_built_in;
     }
     placements
 }

@@ -22,6 +22,7 @@ pub(super) enum Sent<'t> {
 pub(super) fn sent_parts<'t>(
     template: &'t Template,
     known: impl Fn(&Spanned<TemplatePart>) -> Option<String>,
+    is_code: impl Fn(&Spanned<TemplatePart>) -> bool,
     finish: impl FnOnce(&str) -> (String, bool),
 ) -> Vec<Sent<'t>> {
     let (mut text, mut values) = (CommandText::default(), Vec::new());
@@ -30,7 +31,11 @@ pub(super) fn sent_parts<'t>(
             (TemplatePart::Text(piece), _) => text.add_text(piece, part.span),
             (_, Some(words)) => text.add_text(&words, part.span),
             (TemplatePart::Variable(variable), None) => {
-                text.add_value(None, part.span);
+                if is_code(part) {
+                    text.add_code(part.span);
+                } else {
+                    text.add_value(None, part.span);
+                }
                 values.extend(text.text().chars().next_back().map(|mark| (mark, variable, part)));
             }
         }
@@ -97,14 +102,6 @@ impl Form {
         }
         (text_for_shell(&command), runs_in_bash(&command))
     }
-}
-
-/// Awk code for a value of type `command` that has one text inside another command, one by itself, and one as written.
-pub(super) fn all_forms([embedded, whole, written]: [String; 3]) -> String {
-    if embedded == whole && embedded == written {
-        return embedded;
-    }
-    format!("command_forms({embedded}, {whole}, {written})")
 }
 
 /// Awk code that applies the rule of a value's place; see `placed_words`.

@@ -1,4 +1,4 @@
-use super::guards::expression::Scope;
+use super::guards::scope::Scope;
 use crate::evaluate::{ExecutionTarget, Frame};
 use crate::inventory::NodeName;
 use crate::value::Value;

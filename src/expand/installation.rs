@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::expander::Expander;
 use super::guards::encode::{awk_string, encode_value};
-use super::guards::expression::Scope;
 use super::guards::function::Function;
+use super::guards::scope::Scope;
 use super::steps::lines::{function, single};
 use super::steps::word::Word;
 use crate::check::Setting;

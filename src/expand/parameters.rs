@@ -3,6 +3,7 @@
 use super::ExpandError;
 use super::codegen_context::{CodegenContext, ShellVariable};
 use super::expander::Expander;
+use super::guards::embedding::command_constant;
 use super::guards::encode::{awk_string, encode_type};
 use super::inputs::Parameters;
 use super::steps::lines::{comment, single};
@@ -96,14 +97,12 @@ impl Expander<'_> {
                 awk_string(&encode_type(&definition.kind))
             );
             if definition.kind == Type::Command && !is_secret_default {
-                let (written, checked) = (awk_string(&format!("c{text}")), self.command_constant(&text));
+                let (written, checked) = (awk_string(&format!("c{text}")), command_constant(self, &text));
                 if checked != written {
                     code = format!("({code} == {written} ? {checked} : {code})");
                 }
-                // Inside another command, even the default has only the checks of its pipes.
-                let is_checked = !self.plan.program.embeds_command(name) || !self.needs_own_shell(&text);
-                let checked = single(if is_checked { &text } else { "" });
-                // There, any other command counts as one of several parts.
+                let checked = single(&text);
+                // Inside another command, any other command counts as one of several parts.
                 let rest = if self.plan.program.embeds_command(name) {
                     " ';'"
                 } else {

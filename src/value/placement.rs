@@ -143,6 +143,8 @@ pub(crate) struct Placement {
     pub is_statement: bool,
     /// Whether it is a `command` with nothing around it.
     pub is_whole_command: bool,
+    /// Whether it is a `command` inside a command that gets checks.
+    pub is_inner_command: bool,
     /// Whether it follows a wrapper such as `sudo`, which would get only the first part of a `command`.
     pub is_wrapped: bool,
     /// Whether `sudo -i` or `sudo -s` hands it to a shell. They escape all but `$`, and lose line breaks.
@@ -197,6 +199,7 @@ impl Placement {
             || self.needs_text
             || self.needs_item
             || self.is_whole_command
+            || self.is_inner_command
             || self.touches_value
             || self.doubts_bool
             || !self.rules().is_empty()
@@ -284,35 +287,36 @@ impl Placement {
         find_shape(&DOUBTED_SHAPES, &self.rules(), &value.flat_texts(), name)
     }
 
+    /// The text of a `command` as a part of another, or why it cannot stand here.
+    pub(crate) fn code(&self, text: String, name: &str) -> Result<String, String> {
+        let last_line = unquoted(&text)
+            .lines()
+            .last()
+            .unwrap_or_default()
+            .replace('\t', " ");
+        if self.is_followed && last_line.contains(" #") {
+            return Err(messages::comment_hides_rest(&name));
+        }
+        if self.is_wrapped && has_second_statement(&text) {
+            return Err(messages::wrapped_parts(&name));
+        }
+        let has_parts = text.contains("&&") || text.contains("||") || text.contains([';', '#', '\n']);
+        if !self.is_statement || !has_parts {
+            return Ok(text);
+        }
+        // Braces need a statement.
+        let filler = if text.trim_start().starts_with('#') {
+            ":\n"
+        } else {
+            ""
+        };
+        Ok(format!("{{ {filler}{text}\n}}"))
+    }
+
     /// The value as words of a command, or why it cannot stand here.
     pub(crate) fn words(&self, value: &Value, name: &str) -> Result<String, String> {
         let items = match value {
-            Value::Command(_) => {
-                let text = value.command_words();
-                let last_line = unquoted(&text)
-                    .lines()
-                    .last()
-                    .unwrap_or_default()
-                    .replace('\t', " ");
-                if self.is_followed && last_line.contains(" #") {
-                    return Err(messages::comment_hides_rest(&name));
-                }
-                if self.is_wrapped && has_second_statement(&text) {
-                    return Err(messages::wrapped_parts(&name));
-                }
-                let has_parts = text.contains("&&") || text.contains("||") || text.contains([';', '#', '\n']);
-                return Ok(if self.is_statement && has_parts {
-                    // Braces need a statement.
-                    let filler = if text.trim_start().starts_with('#') {
-                        ":\n"
-                    } else {
-                        ""
-                    };
-                    format!("{{ {filler}{text}\n}}")
-                } else {
-                    text
-                });
-            }
+            Value::Command(_) => return self.code(value.command_words(), name),
             Value::Bool(_) if self.refuses_bool => return Err(messages::bool_in_json(&name)),
             Value::List(_) => value.flat_texts(),
             other if self.hazard == Some(Hazard::Arithmetic) && other.kind() == Type::Int => {

@@ -24,6 +24,7 @@ mod golden_run;
 mod installation;
 mod interruptions;
 mod inventories;
+mod joined_commands;
 mod journal;
 mod judged_lists;
 mod layers;

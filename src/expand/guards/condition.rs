@@ -1,6 +1,8 @@
+use super::embedding::in_call;
 use super::encode::awk_string;
-use super::expression::{Code, Scope, compare_function, lazily, measures};
+use super::expression::{compare_function, lazily, measures};
 use super::function::Function;
+use super::scope::{Code, Scope};
 use crate::check::conventions::LOSING;
 use crate::diagnostic::Spanned;
 use crate::evaluate::{Polarity, describe};
@@ -361,12 +363,15 @@ impl Expander<'_> {
                 at: call.name.span,
             });
         };
-        let mut codes = self.bound(function, scope, &guard.module, &guard.parameters, &call.arguments)?;
+        let (codes, name) = in_call(self, |it| {
+            let codes = it.bound(function, scope, &guard.module, &guard.parameters, &call.arguments);
+            (codes, it.guard_function(&guard))
+        });
+        let (mut codes, name) = (codes?, name?);
         let losing = guard.parameters.iter().position(|it| it.name == LOSING);
         if let Some((at, key)) = losing.zip(scope.stopping.as_ref()) {
             codes[at] = format!("losing_also({}, {}, place)", codes[at], awk_string(key));
         }
-        let name = self.guard_function(&guard)?;
         // A guard is not asked when what it is given already fails.
         for code in &mut codes {
             if measures(code) {

@@ -1,17 +1,18 @@
 use std::sync::Arc;
 
-use super::encode::{awk_string, encode_columns, encode_type, encode_value};
-use super::expression::{Code, Scope, is_computable};
+use super::embedding::{command_argument, constant_code, outlines_key};
+use super::encode::{awk_string, encode_columns, encode_type};
+use super::expression::is_computable;
 use super::function::Function;
+use super::scope::{Code, Scope};
 use crate::check::{FactDefinition, GuardDefinition, ParameterDefinition};
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::Polarity;
 use crate::expand::ExpandError;
-use crate::expand::checked::{Form, all_forms};
 use crate::expand::expander::Expander;
 use crate::messages;
 use crate::syntax::{Arguments, Block, Expression, NodeExpression, On, Statement};
-use crate::value::{Type, Value};
+use crate::value::Type;
 
 impl Expander<'_> {
     /// The value of an argument whose type is known: bare words and texts are read as that type.
@@ -26,11 +27,8 @@ impl Expander<'_> {
             let value = self.compute(&scope.known, |evaluator, frame| {
                 evaluator.default_value(frame, written, wanted)
             });
-            if let Some(command @ Value::Command(_)) = &value {
-                return Ok(self.command_constant(&command.to_string()));
-            }
             if let Some(value) = value.filter(|value| value.unsure().is_none()) {
-                return Ok(awk_string(&encode_value(&value)));
+                return Ok(constant_code(self, &value));
             }
         }
         let code = self.loose_argument(function, scope, written, wanted)?;
@@ -49,12 +47,7 @@ impl Expander<'_> {
             return self.expression(function, scope, &whole);
         }
         match (&written.node, wanted) {
-            (Expression::Text(template), Type::Command) => {
-                let mut code = |form| self.command_in_form(scope, template, form);
-                let forms = [code(Form::Embedded)?, code(Form::Question)?, code(Form::Written)?];
-                self.has_command_forms |= forms.iter().any(|it| *it != forms[0]);
-                Ok(all_forms(forms))
-            }
+            (Expression::Text(template), Type::Command) => command_argument(self, scope, template),
             (Expression::Group(inner), _) if wanted.holds_commands() => {
                 self.loose_argument(function, scope, inner, wanted)
             }
@@ -120,7 +113,12 @@ impl Expander<'_> {
 
     /// The function of a fact, which is written once.
     fn fact_function(&mut self, fact: &Arc<FactDefinition>) -> Code {
-        let key = format!("fact {}.{}", fact.module, fact.name);
+        let key = format!(
+            "fact {}.{}{}",
+            fact.module,
+            fact.name,
+            outlines_key(self, &fact.parameters)
+        );
         if let Some(name) = self.functions.known(&key) {
             return Ok(name);
         }
@@ -189,7 +187,12 @@ impl Expander<'_> {
 
     /// The function of a guard, which is written once.
     pub fn guard_function(&mut self, guard: &Arc<GuardDefinition>) -> Code {
-        let key = format!("guard {}.{}", guard.module, guard.name);
+        let key = format!(
+            "guard {}.{}{}",
+            guard.module,
+            guard.name,
+            outlines_key(self, &guard.parameters)
+        );
         if let Some(name) = self.functions.known(&key) {
             return Ok(name);
         }

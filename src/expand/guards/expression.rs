@@ -1,10 +1,10 @@
-use std::rc::Rc;
-
+use super::embedding::{constant_code, in_call};
 use super::encode::{awk_string, encode_value};
 use super::function::Function;
+use super::scope::{Code, Scope};
 use crate::check::Program;
 use crate::diagnostic::{Span, Spanned};
-use crate::evaluate::{ExecutionTarget, Frame, Polarity, describe};
+use crate::evaluate::{Polarity, describe};
 use crate::expand::ExpandError;
 use crate::expand::expander::Expander;
 use crate::syntax::{
@@ -12,75 +12,6 @@ use crate::syntax::{
     Variable,
 };
 use crate::value::{Type, Value};
-
-pub(crate) type Code = Result<String, ExpandError>;
-
-/// What names mean at one place of the awk program.
-#[derive(Debug, Clone)]
-pub(crate) struct Scope {
-    /// The module whose names are seen.
-    pub module: Rc<str>,
-    /// The variables, each with the code that yields it; newest last.
-    pub variables: Vec<(String, String)>,
-    /// What is known before the run, for what can be computed now.
-    pub known: Frame,
-    /// Whether a row or a node of a `where` lends its names.
-    pub looks_at_rows: bool,
-    /// The key of the service whose `before stop` this is.
-    pub stopping: Option<String>,
-}
-
-impl Scope {
-    /// The body of a fact or guard: it sees what it is given.
-    pub fn fresh(module: &str) -> Scope {
-        Scope {
-            module: module.into(),
-            variables: Vec::new(),
-            known: Frame::fresh(module, ExecutionTarget::Nowhere),
-            looks_at_rows: false,
-            stopping: None,
-        }
-    }
-
-    /// The same with one more variable.
-    #[must_use]
-    pub fn with(&self, name: &str, code: &str) -> Scope {
-        let mut scope = self.clone();
-        scope.variables.push((name.to_owned(), code.to_owned()));
-        scope.hide_constant(name);
-        scope
-    }
-
-    /// Keeps a constant or client of the same name from being put in for a variable.
-    pub fn hide_constant(&mut self, name: &str) {
-        self.known = self.known.without(name);
-    }
-
-    fn variable(&self, name: &str) -> Option<&str> {
-        let mut newest_first = self.variables.iter().rev();
-        newest_first
-            .find(|(known, _)| known == name)
-            .map(|(_, code)| code.as_str())
-    }
-
-    /// The local variables of the function at hand, which a function of its own must be given.
-    pub fn locals(&self) -> Vec<String> {
-        let is_name = |code: &str| {
-            code.chars()
-                .all(|letter| letter.is_ascii_alphanumeric() || letter == '_')
-        };
-        let mut locals: Vec<String> = Vec::new();
-        for (_, code) in &self.variables {
-            if is_name(code) && !locals.contains(code) {
-                locals.push(code.clone());
-            }
-        }
-        if self.looks_at_rows {
-            locals.push("row".to_owned());
-        }
-        locals
-    }
-}
 
 impl Expander<'_> {
     /// The value of an expression, as a value, if it hangs on nothing that is measured.
@@ -104,9 +35,12 @@ impl Expander<'_> {
         if let Some(value) = self.constant(scope, written)
             && !matches!(value, Value::Regex(_) | Value::Secret(_))
         {
-            return Ok(awk_string(&encode_value(&value)));
+            return Ok(constant_code(self, &value));
         }
-        let code = self.expression_form(function, scope, written)?;
+        let code = match written.node {
+            Expression::Call { .. } => in_call(self, |it| it.expression_form(function, scope, written))?,
+            _ => self.expression_form(function, scope, written)?,
+        };
         Ok(self.unless_map(code, written.span))
     }
 

@@ -2,6 +2,7 @@
 
 pub(super) mod condition;
 pub(super) mod definition;
+pub(super) mod embedding;
 pub(super) mod encode;
 pub(super) mod expression;
 pub(super) mod function;
@@ -9,3 +10,4 @@ pub(super) mod inventory;
 pub(super) mod pipeline;
 pub(super) mod probe;
 pub(super) mod role;
+pub(super) mod scope;

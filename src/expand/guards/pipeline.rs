@@ -1,6 +1,6 @@
 use super::encode::awk_string;
-use super::expression::{Code, Scope};
 use super::function::{Function, uses};
+use super::scope::{Code, Scope};
 use crate::diagnostic::Spanned;
 use crate::evaluate::{describe, is_own_section, sorts_turns};
 use crate::expand::ExpandError;

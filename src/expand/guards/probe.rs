@@ -1,12 +1,13 @@
 //! Commands and probes in facts and guards, as awk code.
 
+use super::embedding::{choose_variant, is_inner_command};
 use super::encode::awk_string;
-use super::expression::{Code, Scope};
 use super::function::Function;
+use super::scope::{Code, Scope};
 use crate::diagnostic::Spanned;
 use crate::evaluate::{ExecutionTarget, Frame};
 use crate::expand::ExpandError;
-use crate::expand::checked::{Form, Sent, all_forms, placed, sent_parts};
+use crate::expand::checked::{Form, Sent, placed, sent_parts};
 use crate::expand::expander::Expander;
 use crate::syntax::{CommandCall, Expression, Quoting, Template, TemplatePart};
 use crate::value::{CommandLine, Type, Value};
@@ -21,13 +22,10 @@ impl Expander<'_> {
             Expression::Text(template) => self.command_text(scope, template),
             Expression::Group(inner) => self.command(function, scope, inner),
             Expression::Word(word) => Ok(awk_string(&format!("c{word}"))),
-            _ => {
-                let code = match self.constant(scope, written) {
-                    Some(Value::Command(_)) => self.argument(function, scope, written, &Type::Command)?,
-                    _ => self.expression(function, scope, written)?,
-                };
-                Ok(format!("command_of({code})"))
-            }
+            _ => Ok(format!(
+                "command_of({})",
+                self.expression(function, scope, written)?
+            )),
         }
     }
 
@@ -54,10 +52,17 @@ impl Expander<'_> {
 
     /// A command text, its values put in.
     pub fn command_text(&mut self, scope: &Scope, template: &Template) -> Code {
-        self.command_in_form(scope, template, Form::Question)
+        choose_variant(self, scope, template, |it, scope, template| {
+            it.command_in_form(scope, template, Form::Question)
+        })
     }
 
-    pub(super) fn command_in_form(&mut self, scope: &Scope, template: &Template, form: Form) -> Code {
+    pub(in crate::expand) fn command_in_form(
+        &mut self,
+        scope: &Scope,
+        template: &Template,
+        form: Form,
+    ) -> Code {
         let line = self.compute(&scope.known, |evaluator, frame| {
             evaluator.command_line(frame, template)
         });
@@ -66,30 +71,37 @@ impl Expander<'_> {
         }
         let mut code = "\"c\"".to_owned();
         for part in self.sent_parts(scope, template, form) {
-            code = match part {
-                Sent::Text(text) if code == "\"c\"" => awk_string(&format!("c{text}")),
-                Sent::Text(text) => format!("command_text({code}, {})", awk_string(&text)),
-                Sent::Value {
-                    variable,
-                    part,
-                    is_requoted,
-                } => {
-                    let placement = self.plan.program.placements.get(&part.span);
-                    let value = placed(
-                        self.variable_in(scope, template, variable, part.span)?,
-                        variable,
-                        placement,
-                        is_requoted,
-                    );
-                    format!(
-                        "command_add({code}, {value}, {})",
-                        awk_string(&variable.name.node)
-                    )
-                }
-            };
+            code = self.append_part(scope, template, &code, part)?;
         }
         let trims = u8::from(template.quoting != Quoting::Single);
         Ok(format!("command_end({code}, {trims})"))
+    }
+
+    /// Code that appends a part of a template to the command that `code` yields.
+    pub(super) fn append_part(
+        &mut self,
+        scope: &Scope,
+        template: &Template,
+        code: &str,
+        part: Sent<'_>,
+    ) -> Code {
+        Ok(match part {
+            Sent::Text(text) if code == "\"c\"" => awk_string(&format!("c{text}")),
+            Sent::Text(text) => format!("command_text({code}, {})", awk_string(&text)),
+            Sent::Value {
+                variable,
+                part,
+                is_requoted,
+            } => {
+                let placement = self.plan.program.placements.get(&part.span);
+                let value = self.variable_in(scope, template, variable, part.span)?;
+                let value = placed(value, variable, placement, is_requoted);
+                format!(
+                    "command_add({code}, {value}, {})",
+                    awk_string(&variable.name.node)
+                )
+            }
+        })
     }
 
     /// A command with its checks, and with the values that are known now.
@@ -117,7 +129,8 @@ impl Expander<'_> {
                 words.as_str().to_owned()
             })
         };
-        sent_parts(template, known, |text| match is_standard {
+        let is_code = |part: &Spanned<TemplatePart>| is_inner_command(self, scope, part);
+        sent_parts(template, known, is_code, |text| match is_standard {
             true => (text.to_owned(), false),
             false => {
                 let mut command = self.own_command(text);
@@ -133,23 +146,10 @@ impl Expander<'_> {
         })
     }
 
-    fn own_command(&self, text: &str) -> CommandLine {
+    pub(super) fn own_command(&self, text: &str) -> CommandLine {
         let frame = Frame::fresh("", ExecutionTarget::Nowhere);
         let command = self.compute(&frame, |evaluator, _| Ok(evaluator.own_command(text)));
         command.unwrap_or_else(|| CommandLine::from_quoted(text))
-    }
-
-    /// Whether a command would lose its bash or some checks inside another command.
-    pub(in crate::expand) fn needs_own_shell(&self, text: &str) -> bool {
-        Form::Embedded.of(self.own_command(text)).0 != Form::Question.of(self.own_command(text)).0
-    }
-
-    /// Code that yields a value of type `command`.
-    pub fn command_constant(&mut self, text: &str) -> String {
-        let forms = [Form::Embedded, Form::Question, Form::Written]
-            .map(|form| awk_string(&format!("c{}", form.of(self.own_command(text)).0)));
-        self.has_command_forms |= forms.iter().any(|it| *it != forms[0]);
-        all_forms(forms)
     }
 
     /// `probe "command"` as a value.

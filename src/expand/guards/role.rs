@@ -1,8 +1,8 @@
 use std::sync::Arc;
 
 use super::encode::awk_string;
-use super::expression::Scope;
 use super::function::Function;
+use super::scope::Scope;
 use crate::check::ServiceDefinition;
 use crate::check::conventions::VOTES;
 use crate::diagnostic::Spanned;

@@ -26,6 +26,7 @@ impl Expander<'_> {
         gives: bool,
     ) -> Result<Vec<String>, ExpandError> {
         let mut inner = context.inner(&verb.module);
+        let outer_outlines = self.outlines.len();
         let mut all = self.bind_arguments(context, &mut inner, verb, arguments)?;
         if verb.irreversible {
             all.push(vec![self.irreversible_line(&inner, verb, name)?]);
@@ -40,6 +41,7 @@ impl Expander<'_> {
             all.extend(self.before_membership(membership, host)?);
         }
         let lines = self.steps(&inner, body, gives)?;
+        self.outlines.truncate(outer_outlines);
         if hosts.is_empty() {
             all.push(match verb.undoes_with_caller {
                 true => lines,

@@ -5,9 +5,10 @@ use crate::expand::ExpandError;
 use crate::expand::checked::{Form, Sent, placed};
 use crate::expand::codegen_context::{CodegenContext, Target};
 use crate::expand::expander::Expander;
+use crate::expand::guards::embedding::{choose_variant, is_inner_command};
 use crate::expand::guards::encode::awk_string;
-use crate::expand::guards::expression::Scope;
 use crate::expand::guards::function::Function;
+use crate::expand::guards::scope::Scope;
 use crate::messages;
 use crate::plan::describe_test;
 use crate::syntax::{Expression, Quoting, Template, Test, Variable};
@@ -162,6 +163,18 @@ impl Expander<'_> {
         template: &Template,
         form: Form,
     ) -> Result<Word, ExpandError> {
+        if template
+            .parts
+            .iter()
+            .any(|it| is_inner_command(self, &context.scope, it))
+        {
+            let question = self.ask(context, "put_text", "joined command", |it, _, context| {
+                choose_variant(it, &context.scope, template, |it, scope, template| {
+                    it.command_in_form(scope, template, form)
+                })
+            })?;
+            return Ok(self.answer(&question));
+        }
         let parts = self.sent_parts(&context.scope, template, form);
         let (mut before, mut text, plan) = (Vec::new(), String::new(), self.plan);
         // What stands there several times is asked for once.

@@ -92,3 +92,10 @@ function filter_doubt_sort(list, unused,    at, name, stem, digits, last_stem, l
     if (falls) warn_once("sort", @sorted_by_letters())
     return list
 }
+
+# Passes on a command for which the command around it has no variant, and warns if it loses bash or a check.
+function doubt_inner_command(v, name) {
+    if (v ~ /^c/ && command_of(v) != "c" show(v))
+        warn_once("inner", "this script has no checks for `$" name "` inside another command; run it alone")
+    return v
+}

@@ -240,9 +240,27 @@ function command_forms(embedded, whole, written) {
     return failed(whole) ? whole : embedded "\034" substr(whole, 2) "\034" substr(written, 2)
 }
 
+# Adds the words of one value to the forms of its command, for a variant of another command that contains it.
+function keep_part(forms, words) {
+    return failed(forms) ? forms : forms "\034" substr(words, 2)
+}
+
+# The words of a command's value with this number.
+function kept_part(v, number,    forms) {
+    split(v, forms, "\034")
+    return "c" forms[3 + number]
+}
+
+# Whether a command is this text, with the words of a value at each separator.
+function has_outline(v, outline,    pieces, count, at, text) {
+    count = split(outline, pieces, "\034")
+    for (at = 1; at <= count; at++) text = text pieces[at] (at < count ? substr(kept_part(v, at), 2) : "")
+    return v ~ /^c/ && trim(text) "" == trim(as_written(v)) ""
+}
+
 # A value as a part of a text. The checks of a command stay out of it.
 function as_written(v,    forms) {
-    return v ~ /^c/ && split(v, forms, "\034") == 3 ? forms[3] : show(v)
+    return v ~ /^c/ && split(v, forms, "\034") >= 3 ? forms[3] : show(v)
 }
 
 # A command as the program of a second shell, which gets the checks of its pipes.
@@ -270,7 +288,7 @@ function command_end(command, trims) {
 
 # Returns a value if it is a command, otherwise an error.
 function command_of(v,    forms) {
-    if (v ~ /^c/ && split(v, forms, "\034") == 3) return "c" forms[2]
+    if (v ~ /^c/ && split(v, forms, "\034") >= 3) return "c" forms[2]
     if (failed(v) || substr(v, 1, 1) == "c") return v
     if (is_unknown(v)) return "!f" @not_measured("the command", substr(v, 2))
     return "!f" @is_not(show(v), @declared_command())

@@ -1,0 +1,128 @@
+//! A script gives the result of a run for a command that is put together from others.
+
+use crate::local_host::{Host, Way, quoted, told};
+
+const INNER: [&str; 9] = [
+    "save %v",
+    "ls missing-%v &>/dev/null",
+    "save {a,b}%v",
+    "[[ %v == x* ]]",
+    "missing %v | grep -q x",
+    "fine <missing/%v",
+    "cd missing%v && fine",
+    "fails %v | cat",
+    "save {1..2}",
+];
+
+const OUTER: [&str; 5] = [
+    "cd . && $c",
+    "nice $c",
+    "$c || save other",
+    "! $c",
+    "$c && $c && [[ -d . ]]",
+];
+
+/// Definitions with OUTER, and their call with INNER.
+const ROUTES: [(&str, &str); 5] = [
+    ("verb ask(c: command) < require (succeeds OUTER) >", "ask INNER"),
+    (
+        "guard passes(c: command) < check succeeds OUTER >",
+        "require passes INNER",
+    ),
+    (
+        "fact works(c: command): bool < succeeds OUTER >\nverb ask(c: command) < require (works($c)) >",
+        "ask INNER",
+    ),
+    (
+        "verb ask(all: command...) < for c in $all < run OUTER > >",
+        "ask all=[\"fine\" INNER]",
+    ),
+    (
+        "verb last(d: command) < run \"true && $d\" >\nverb ask(c: command) < last OUTER >",
+        "ask INNER",
+    ),
+];
+
+#[test]
+fn inner_command_keeps_its_shell_and_checks() {
+    let hosts = [Way::Run, Way::Script].map(|way| Host::new("dash", way));
+    for (number, inner) in INNER.iter().enumerate() {
+        for (turn, (head, call)) in ROUTES.iter().enumerate() {
+            let outer = OUTER[(number + turn) % OUTER.len()];
+            let head = head.replace("OUTER", &format!("\"{outer}\""));
+            // The first call has another command, so that the second cannot share its code.
+            let first = call.replace(
+                "INNER",
+                if outer.starts_with('!') {
+                    "\"false $v\""
+                } else {
+                    "\"fine $v\""
+                },
+            );
+            let call = call.replace("INNER", &quoted(inner));
+            let block = format!("let v = probe \"echo \\\"x y\\\"\"\n{first}\n{call}");
+            let [run, script] = hosts.each_ref().map(|host| {
+                let ran = host.run_with(&head, &block, &[]);
+                assert_ne!(ran.status.code(), Some(3), "{}", told(&ran));
+                ((ran.status.code(), host.take("saved")), told(&ran))
+            });
+            assert_eq!(script.0, run.0, "{head}\n{block}\n{}\n{}", run.1, script.1);
+        }
+    }
+}
+
+#[test]
+fn parameter_gets_the_shell_that_its_value_needs() {
+    let most_pids = std::fs::read_to_string("/proc/sys/kernel/pid_max").expect("Linux has it");
+    let (path, most_pids) = (
+        "path = \"/proc/sys/kernel/pid_max\"",
+        format!("[{}]", most_pids.trim()),
+    );
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port is free");
+    let port = listener.local_addr().expect("it is bound").port();
+    let port = format!("string = \"/dev/tcp/127.0.0.1/{port}\"");
+    for (name, host) in Host::all() {
+        for (parameter, code, saved) in [
+            ("command = \"save {a,b}\"", "cd . && %v", "[a][b]"),
+            (path, "read -r n <%v && save $n", &most_pids),
+            (
+                path,
+                "f=%v && while read -r n; do save $n || exit; done <\"$f\"",
+                &most_pids,
+            ),
+            (&port, "if echo >%v; then save open; fi", "[open]"),
+        ] {
+            let ran = host.run_with(
+                &format!("param v: {parameter}"),
+                &format!("run {}", quoted(code)),
+                &[],
+            );
+            assert_eq!(
+                host.take("saved").as_deref(),
+                Some(saved),
+                "{name} {code}: {}",
+                told(&ran)
+            );
+        }
+    }
+}
+
+#[test]
+fn refusal_of_sudo_in_a_value_is_no_answer() {
+    for (name, host) in Host::all() {
+        host.replace_program("sudo", "false");
+        for kind in ["string", "command", "string..."] {
+            let ran = host.run_with(
+                &format!("param v: {kind} = \"sudo\""),
+                "run \"if $v fine; then save yes; else save no; fi\"",
+                &[],
+            );
+            assert_eq!(
+                (ran.status.code(), host.take("saved")),
+                (Some(1), None),
+                "{name} {kind}: {}",
+                told(&ran)
+            );
+        }
+    }
+}
