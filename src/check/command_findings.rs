@@ -294,7 +294,14 @@ pub(super) fn judge(
     }
     let is_refused = !found.is_empty();
     let mut judged: Vec<Judged> = found.into_iter().map(Judged::Finding).collect();
-    if !is_refused && !usage.is_standard {
+    if is_refused {
+        // The prompt accepts a `;`, and must still warn of a pipe that chooses a branch.
+        let choices = losses
+            .kinds
+            .iter()
+            .filter(|(kind, _)| *kind == LossKind::EarlierFallback && usage.loses(kind));
+        judged.extend(choices.map(|(kind, at)| Judged::Shell(ShellWarning::lost(*kind, false, sign(*at)))));
+    } else if !usage.is_standard {
         let is_lost = |kind: &LossKind| usage.loses(kind);
         let own = losses.kinds.iter().filter(|(kind, _)| is_lost(kind));
         let mut warnings = Vec::from_iter(own.map(|(kind, at)| ShellWarning::lost(*kind, false, sign(*at))));

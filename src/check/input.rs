@@ -85,6 +85,9 @@ pub(super) fn judge_input_values(checker: &mut Checker<'_, '_>, template: &Templ
         let Some(binding) = checker.scope.get(&name) else {
             continue;
         };
+        if code.is_some() && binding.kind == Type::Secret {
+            checker.learned.placements.entry(at).or_default().code = code;
+        }
         if (code.is_some() || is_in_line)
             && binding.provenance != Provenance::Written
             && matches!(binding.kind, Type::String | Type::Path | Type::Any | Type::Row(_))

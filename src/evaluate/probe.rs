@@ -4,7 +4,7 @@ use super::{Ask, Context, EvaluateError, ExecutionTarget, Frame, Reply, Stop};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{NodeName, NodeSet};
 use crate::messages;
-use crate::shell::{has_fallback, is_complaint};
+use crate::shell::{complaint_topic, has_fallback, is_complaint};
 use crate::syntax::{CommandCall, Expression, On, OnOption};
 use crate::value::{Column, CommandLine, Privilege, Row, Table, Type, Value, has_mask};
 
@@ -57,8 +57,8 @@ impl Context<'_> {
                     self.measured
                         .note("", messages::only_standard_error(&error_summary(&errors, "")));
                 } else if ask.command.is_own && is_complaint(&errors) && has_fallback(ask.command.as_str()) {
-                    self.measured
-                        .note("", messages::went_on_after(&error_summary(&errors, "")));
+                    let text = messages::went_on_after(&error_summary(&errors, ""));
+                    self.measured.note(&complaint_topic(&text), text);
                 }
                 let output = output.strip_suffix('\n').unwrap_or(&output);
                 if let Some(Value::Regex(pattern)) = self.named(frame, &call.named, "expect", &Type::Regex)? {

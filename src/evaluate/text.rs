@@ -63,7 +63,12 @@ impl Context<'_> {
             if needs_words && matches!(value, Value::Row(_) | Value::Table(_)) {
                 return Ok(Value::unknown(crate::messages::not_words(&variable.full_name())));
             }
-            if let Value::Secret(_) = value {
+            if let Value::Secret(secret) = &value {
+                if let Some(placement) = self.program.placements.get(&part.span)
+                    && let Some(doubt) = placement.doubt(&Value::text(secret.reveal()), &variable.full_name())
+                {
+                    warn(self, doubt);
+                }
                 has_secret = true;
                 continue;
             }

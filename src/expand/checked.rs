@@ -2,9 +2,13 @@
 
 use super::guards::encode::awk_string;
 use crate::diagnostic::Spanned;
-use crate::shell::{BASH_TEXT, CommandText, checked_text, runs_in_bash, text_for_shell};
+use crate::shell::{
+    BASH_TEXT, CommandText, checked_text, has_open_document, is_mark, runs_in_bash, text_for_shell,
+};
 use crate::syntax::{Quoting, Template, TemplatePart, Variable};
 use crate::value::{CommandLine, Hazard, Placement, StatusChecks};
+
+const LONGEST_TITLE: usize = 150;
 
 /// A part of what a script sends.
 pub(super) enum Sent<'t> {
@@ -100,8 +104,31 @@ impl Form {
                 return (checked_text(&command, command.as_str()).into_owned(), false);
             }
         }
-        (text_for_shell(&command), runs_in_bash(&command))
+        (
+            with_title(text_for_shell(&command), &command),
+            runs_in_bash(&command),
+        )
     }
+}
+
+/// Ends a checked text with a comment that the script prints in its place. A first line would shift the others.
+fn with_title(sent: String, command: &CommandLine) -> String {
+    let written = command.as_str().trim();
+    let is_open = written.ends_with('\\') || has_open_document(written);
+    if command.status_checks == StatusChecks::None
+        || sent.trim() == written
+        || sent.starts_with(": ")
+        || is_open
+    {
+        return sent;
+    }
+    // A value could end the comment.
+    let line = Vec::from_iter(written.lines().map(str::trim))
+        .join("; ")
+        .replace(is_mark, "...");
+    let title = String::from_iter(line.chars().filter(|it| !it.is_control()).take(LONGEST_TITLE));
+    let rest = if title.len() < line.len() { "..." } else { "" };
+    format!("{sent}\n#: {title}{rest}")
 }
 
 /// Awk code that applies the rule of a value's place; see `placed_words`.

@@ -14,7 +14,9 @@ use crate::journal::{CaughtBy, EventKind, RunFailureKind, StepResult, before_cut
 use crate::library::Observation;
 use crate::messages;
 use crate::plan::{ServiceTarget, Step, describe_step};
-use crate::shell::{OPEN_OUTPUT_MARK, has_fallback, is_complaint, starts_units, take_warnings};
+use crate::shell::{
+    OPEN_OUTPUT_MARK, complaint_topic, has_fallback, is_complaint, starts_units, take_warnings,
+};
 use crate::syntax::{CommandCall, Expression, TemplatePart, Test};
 use crate::transport::{Input, Outcome, Purpose, Question, QuestionKind, Request, TransportError};
 use crate::value::{CommandLine, Transfer, Type, Value};
@@ -413,7 +415,7 @@ impl Executor<'_> {
             }
         }
         if let Some(text) = complaint {
-            self.note_once(context, "", text);
+            self.note_once(context, &complaint_topic(&text), text);
         }
         if let Some(text) = warning {
             self.record(EventKind::Note { place, text });

@@ -185,6 +185,11 @@ pub(crate) fn is_complaint(errors: &str) -> bool {
         && !errors.lines().any(|it| it.starts_with('+'))
 }
 
+/// Complaints that differ only in their numbers share one note.
+pub(crate) fn complaint_topic(complaint: &str) -> String {
+    complaint.replace(|it: char| !it.is_ascii_alphabetic(), "")
+}
+
 /// Removes the warnings of the checks from a command's standard error, and returns the different ones.
 pub(crate) fn take_warnings(errors: &mut String) -> Vec<String> {
     let mut warnings = Vec::new();

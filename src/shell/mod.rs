@@ -84,7 +84,9 @@ pub use harmless::{CarriedOut, find_carried_out, is_harmless, is_harmless_text};
 pub(crate) use input::{has_bare_login, reads_program, sh_reads_program, swallows_lines, swallows_program};
 pub(crate) use letters::LookAlike;
 pub(crate) use looking::{is_complete, is_known_program, only_looks};
-pub(crate) use losses::{comes_apart, find_losses, has_fallback, is_complaint, is_pipe, take_warnings};
+pub(crate) use losses::{
+    comes_apart, complaint_topic, find_losses, has_fallback, is_complaint, is_pipe, take_warnings,
+};
 pub(crate) use options::may_skip_errexit;
 pub(crate) use pipefail::{has_lossy_pipe, may_read_check};
 pub(crate) use position::{has_misleading_quotes, place_values};

@@ -126,3 +126,27 @@ fn refusal_of_sudo_in_a_value_is_no_answer() {
         }
     }
 }
+
+#[test]
+fn script_reports_a_command_without_its_checks() {
+    let host = Host::new("dash", Way::Script);
+    for code in [
+        "fails %v | cat",
+        "[[ -d . ]] && fails %v",
+        "set +e\nfine %v\nfails",
+    ] {
+        for step in ["run CODE", "require (succeeds CODE)"] {
+            let ran = host.run_with(
+                "param v: string = \"a\"",
+                &step.replace("CODE", &quoted(code)),
+                &["v=a\nsave b"],
+            );
+            assert!(
+                told(&ran).contains("fails") && !told(&ran).contains("_q"),
+                "{}",
+                told(&ran)
+            );
+            assert_eq!((ran.status.success(), host.take("saved")), (false, None));
+        }
+    }
+}

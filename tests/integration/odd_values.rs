@@ -346,3 +346,48 @@ fn prompt_warns_of_a_pipe_that_chooses_a_branch() {
         assert_eq!(told(&ran).contains("check::lost_status"), warns, "{}", told(&ran));
     }
 }
+
+#[test]
+fn secret_that_would_break_its_line_is_reported_and_not_shown() {
+    for host in hosts() {
+        for (input, breaking) in [
+            (r#"p=\"$p\"\n"#, "tiger\"lily"),
+            (r"p='$p'\n", "tiger'"),
+            (r"p: |\n  $p\n", "tiger\nlily"),
+        ] {
+            for secret in [breaking, "tiger$lily"] {
+                host.write("secret", secret);
+                let ran = host.run_with(
+                    "param p: secret",
+                    &format!("run \"cat >saved\" input=\"{input}\""),
+                    &["p=@secret"],
+                );
+                let told = told(&ran);
+                assert!(ran.status.success() && !told.contains("tiger"), "{told}");
+                assert_eq!(
+                    told.contains("note: warning:"),
+                    secret == breaking,
+                    "{input}: {told}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn harmless_complaint_of_one_host_hides_no_other() {
+    for host in hosts() {
+        for (node, text) in [("a", "deprecated"), ("b", "corrupt"), ("c", "deprecated")] {
+            host.write(node, text);
+        }
+        for step in ["run CODE", "require ((probe CODE) is \"word\")"] {
+            let step = step.replace("CODE", "\"cat $node >&2 && false || fine\"");
+            let ran = host.run_whole(&format!("on web serially < {step} >"), &[]);
+            assert!(
+                ran.status.success() && told(&ran).contains("corrupt"),
+                "{}",
+                told(&ran)
+            );
+        }
+    }
+}

@@ -11,10 +11,11 @@ use crate::expand::codegen_context::{CodegenContext, Target};
 use crate::expand::expander::Expander;
 use crate::expand::guards::encode::awk_string;
 use crate::library::may_leave_daemon;
+use crate::messages;
 use crate::plan::{Step, describe_test};
 use crate::shell::find_power_command;
 use crate::syntax::{CommandCall, Expression, Quoting, Template, TemplatePart, Variable, find_all};
-use crate::value::{Type, Value};
+use crate::value::{ProgramCode, Type, Value};
 
 impl Expander<'_> {
     /// The line of a command that goes to the node in hand, or is carried out on this machine.
@@ -306,6 +307,8 @@ impl Expander<'_> {
         for stretch in parts.chunk_by(|one, next| secret_in(one).is_none() && secret_in(next).is_none()) {
             if let Some(name) = secret_in(&stretch[0]) {
                 word += &format!("\"${name}\"");
+                let placement = self.plan.program.placements.get(&stretch[0].span);
+                before.extend(doubt_secret(&name, placement.and_then(|it| it.code)).map(|it| vec![it]));
                 continue;
             }
             let alone = Expression::Text(Template {
@@ -353,4 +356,16 @@ impl Expander<'_> {
 /// Stands for a variable, and can be a part of a unit's name.
 fn mark(variable: &str) -> String {
     format!("@:{variable}:@")
+}
+
+/// A line that warns if the secret in this variable would break its place in an input.
+fn doubt_secret(name: &str, place: Option<ProgramCode>) -> Option<String> {
+    let (pattern, doubt) = match place? {
+        ProgramCode::DoubleQuotes => (r#"*[\"\\]* | *"$newline"*"#, messages::ends_quotes(&name)),
+        ProgramCode::SingleQuotes => (r"*[!\']\'[!\']*", messages::ends_quotes(&name)),
+        ProgramCode::Indentation => (r#"*"$newline"[![:space:]]?*"#, messages::loses_indentation(&name)),
+        _ => return None,
+    };
+    let note = single(&format!("  note: warning: {doubt}"));
+    Some(format!("case .${name}. in {pattern}) say {note} >&2 ;; esac"))
 }

@@ -65,6 +65,7 @@ function answer(place, command, limit,    seconds, number, path) {
     sub(/^(%(root|login|module) )+/, "", answer_command)
     if (answer_command ~ /^: / && index(answer_command, "\n"))
         answer_command = substr(answer_command, 3, index(answer_command, "\n") - 3)
+    if (match(answer_command, /\n#: [^\n]*$/)) answer_command = substr(answer_command, RSTART + 4)
     if (length(answer_command) > 160 && match(substr(answer_command, 1, 60), / [^ ]*$/))
         answer_command = substr(answer_command, 1, RSTART) "..."
     if (!(number in answered)) read_answer(number)

@@ -64,8 +64,11 @@ function is_complaint(errors) {
 }
 
 # Passes on the output of a probe that has a fallback, and prints its standard error.
-function doubt_errors(v) {
-    if (v ~ /^t/ && is_complaint(answer_err)) note_once("unread", @went_on_after(said_last()))
+function doubt_errors(v,    topic) {
+    if (v !~ /^t/ || !is_complaint(answer_err)) return v
+    topic = said_last()
+    gsub(/[^A-Za-z]/, "", topic)
+    note_once("unread" substr(topic, 1, 120), @went_on_after(said_last()))
     return v
 }
 

@@ -53,7 +53,8 @@ act() {
     called=$2
     case $2 in
     ': '*"$newline"*) called=${2#: } called=${called%%"$newline"*} ;;
-    '_qh() '*) called=${2#*'esac; }; '} ;;
+    '_qh() '*) called=${2#*'esac; }; '} called=${called%"$newline#: "*} ;;
+    *"$newline#: "*) called=${2##*"$newline#: "} ;;
     esac
     show_output "$1" "$called"
     judge_outcome "$1" "$called"
