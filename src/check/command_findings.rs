@@ -96,12 +96,6 @@ impl Program {
         }
     }
 
-    /// Whether a parameter of type `command` is a part of another command.
-    pub(crate) fn embeds_command(&self, parameter: &str) -> bool {
-        let mut uses = self.command_parameters.iter();
-        uses.any(|(name, _, place)| name == parameter && !place.is_whole())
-    }
-
     /// Reports a parameter's value that a step would refuse for its place in a command.
     pub(crate) fn report_given_value(&self, parameter: &str, value: &Value, problems: &mut Problems) {
         let text = value.to_string();

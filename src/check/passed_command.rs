@@ -57,6 +57,9 @@ pub(super) fn place_all(
     );
     let mut programs = Vec::new();
     for ((mark, offset, at), (_, placement)) in marks.iter().zip(&mut placements) {
+        placement.is_inner_command = !checker.is_built_in
+            && by_place.get(at).is_some_and(|it| *it.1 == Type::Command)
+            && text.text().trim().len() > mark.len_utf8();
         if let Some((variable, kind)) = by_place.get(at)
             && (**kind == Type::Command || *offset == 0)
             && placement.hazard.is_none()
@@ -89,7 +92,6 @@ pub(super) fn place_all(
         };
         judge_use(checker, variable, &place, *at);
         placement.is_whole_command = *kind == Type::Command && place.is_whole();
-        placement.is_inner_command = *kind == Type::Command && !place.is_whole() && !checker.is_built_in;
     }
     placements
 }

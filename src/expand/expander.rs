@@ -5,6 +5,7 @@ use super::Expansion;
 use super::awk::LIBRARY;
 use super::guards::function::Function;
 use super::names::{Library, Names, is_shell_word, slug};
+use super::outlines::Outlines;
 use super::runtime::{ShellFeatures, shell_library};
 use crate::check::ServiceDefinition;
 use crate::diagnostic::{SourceMap, Span};
@@ -55,10 +56,7 @@ pub(crate) struct Expander<'a> {
     pub leaves_daemons: bool,
     /// Whether some value of type `command` has a text of its own for when it runs by itself.
     pub has_command_forms: bool,
-    /// Whether some value of type `command` stands inside another command.
-    pub embeds_commands: bool,
-    /// What such a value may be here: the commands of the parameters and of the calls that are being written.
-    pub outlines: Vec<String>,
+    pub outlines: Outlines,
     /// The facts that give a command, which the script runs without checks.
     pub command_facts: Vec<String>,
     /// Whether the statement at hand names instances of a service.
@@ -109,8 +107,10 @@ impl<'a> Expander<'a> {
             turns: BTreeSet::new(),
             leaves_daemons: false,
             has_command_forms: false,
-            embeds_commands: plan.program.placements.values().any(|it| it.is_inner_command),
-            outlines: Vec::new(),
+            outlines: Outlines {
+                are_needed: plan.program.placements.values().any(|it| it.is_inner_command),
+                ..Outlines::default()
+            },
             command_facts: Vec::new(),
             names_instances: false,
             has_plain_stops: false,

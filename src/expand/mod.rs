@@ -23,6 +23,7 @@ mod inputs;
 mod installation;
 mod names;
 mod options;
+mod outlines;
 mod parameters;
 mod runtime;
 mod script;

@@ -3,7 +3,7 @@
 use super::ExpandError;
 use super::codegen_context::{CodegenContext, ShellVariable};
 use super::expander::Expander;
-use super::guards::embedding::command_constant;
+use super::guards::embedding::encode_command;
 use super::guards::encode::{awk_string, encode_type};
 use super::inputs::Parameters;
 use super::steps::lines::{comment, single};
@@ -97,20 +97,18 @@ impl Expander<'_> {
                 awk_string(&encode_type(&definition.kind))
             );
             if definition.kind == Type::Command && !is_secret_default {
-                let (written, checked) = (awk_string(&format!("c{text}")), command_constant(self, &text));
+                let (written, checked) = (
+                    awk_string(&format!("c{text}")),
+                    awk_string(&encode_command(self, &text)),
+                );
+                self.outlines.end_argument(name);
                 if checked != written {
                     code = format!("({code} == {written} ? {checked} : {code})");
                 }
                 let checked = single(&text);
-                // Inside another command, any other command counts as one of several parts.
-                let rest = if self.plan.program.embeds_command(name) {
-                    " ';'"
-                } else {
-                    ""
-                };
                 parameters
                     .read
-                    .push(format!("warn_unchecked {name} \"${variable}\" {checked}{rest}"));
+                    .push(format!("warn_unchecked {name} \"${variable}\" {checked}"));
             }
             if definition.kind.is_list_of_texts() {
                 parameters
@@ -140,6 +138,7 @@ impl Expander<'_> {
                 "read_parameter {variable} \"${variable}\" {question} {one} {name}="
             ));
         }
+        self.outlines.enter();
         Ok(parameters)
     }
 

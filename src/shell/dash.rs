@@ -74,13 +74,8 @@ pub(super) fn may_open_special_file(statement: &Stmt, source: &str) -> bool {
         .iter()
         .filter_map(|it| opened_file(it, source));
     let is_given = |file: &str| {
-        let name = file.trim_matches(['"', '$', '{', '}']);
-        file.trim_start_matches("/proc/").starts_with(is_mark)
-            || (file.contains('$')
-                && source
-                    .split(&format!("{name}="))
-                    .skip(1)
-                    .any(|it| it.starts_with(is_mark)))
+        let is_assigned = file.contains('$') && source.contains(is_mark);
+        is_assigned || file.trim_start_matches("/proc/").starts_with(is_mark)
     };
     files.any(|(file, writes)| {
         let name = program_name(statement, source);

@@ -189,13 +189,16 @@ pub(super) fn pipe_checks<'p>(
 
 /// Shell code that tests whether bash would run the `ERR` trap inside a part of a pipe.
 fn keeps_error_trap(part: &str, text: &str) -> String {
-    let name = part.split_whitespace().next().unwrap_or_default();
+    static NAME: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"^\s*(?:\w+=[^\s"'`(]*\s+)*([-\w.:]+|\$\w+|"\$(\w+|\{\w+\})")(\s|$)"#)
+            .expect("it is tested")
+    });
     if runs_shell_code(part, text) {
         return ":".to_owned();
     }
-    if !name.chars().all(|it| it.is_alphanumeric() || "-_.:".contains(it)) {
+    let Some(name) = NAME.captures(part).map(|it| it[1].to_owned()) else {
         return "false".to_owned();
-    }
+    };
     // A file may have defined the function.
     format!("declare -F -- {name} >/dev/null 2>&1")
 }

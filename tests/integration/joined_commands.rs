@@ -150,3 +150,46 @@ fn script_reports_a_command_without_its_checks() {
         }
     }
 }
+
+#[test]
+fn script_takes_many_commands_and_values() {
+    let host = Host::new("dash", Way::Script);
+    host.replace_program("awk", "mawk");
+    let names = ["a", "b", "c", "d", "e", "f"];
+    let head = names
+        .map(|it| format!("param {it}: command = \"save {{{it},}}\"\n"))
+        .concat()
+        + "param v: string = \"\"\n\
+           verb both(a: command, b: command) < run \"$a && $b\" >\n\
+           verb twice(a: command, b: command) < both \"$a && $b\" \"nice $b\" >\n\
+           verb differ(a: command, b: command) < if $a is not $b < run $a > >\n\
+           guard lists(all: command...) < check ($all | first) is ($all | last) >";
+    for (block, saved) in [
+        (
+            "run \"$a && $b && $c && $d && $e && $f\"".to_owned(),
+            "[a][b][c][d][e][f]".to_owned(),
+        ),
+        ("twice \"$a 1\" $c".to_owned(), "[a][1][c][c]".to_owned()),
+        (
+            format!("run \"set -e{}\"", "\\n$a $v".repeat(200)),
+            "[a][]".repeat(200),
+        ),
+        (
+            "differ \"save $v | cat\" \"save '' | cat\"".to_owned(),
+            String::new(),
+        ),
+        (
+            format!("require lists all=[{}]", "\"fine | cat\" ".repeat(200)),
+            String::new(),
+        ),
+    ] {
+        let ran = host.run_with(&head, &block, &[]);
+        assert_eq!(
+            (ran.status.code(), host.take("saved").unwrap_or_default()),
+            (Some(0), saved),
+            "{}",
+            told(&ran)
+        );
+        assert!(host.take("script").is_some_and(|it| it.len() < 400_000));
+    }
+}

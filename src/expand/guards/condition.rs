@@ -1,4 +1,3 @@
-use super::embedding::in_call;
 use super::encode::awk_string;
 use super::expression::{compare_function, lazily, measures};
 use super::function::Function;
@@ -363,11 +362,11 @@ impl Expander<'_> {
                 at: call.name.span,
             });
         };
-        let (codes, name) = in_call(self, |it| {
-            let codes = it.bound(function, scope, &guard.module, &guard.parameters, &call.arguments);
-            (codes, it.guard_function(&guard))
-        });
-        let (mut codes, name) = (codes?, name?);
+        let outer = self.outlines.begin_call();
+        let mut codes = self.bound(function, scope, &guard.module, &guard.parameters, &call.arguments)?;
+        self.outlines.enter();
+        let name = self.guard_function(&guard)?;
+        self.outlines.end_call(outer);
         let losing = guard.parameters.iter().position(|it| it.name == LOSING);
         if let Some((at, key)) = losing.zip(scope.stopping.as_ref()) {
             codes[at] = format!("losing_also({}, {}, place)", codes[at], awk_string(key));

@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use super::embedding::{command_argument, constant_code, outlines_key};
+use super::embedding::{command_argument, constant_code, fact_arguments};
 use super::encode::{awk_string, encode_columns, encode_type};
 use super::expression::is_computable;
 use super::function::Function;
@@ -44,7 +44,7 @@ impl Expander<'_> {
         wanted: &Type,
     ) -> Code {
         if let Some(whole) = self.whole_command(written).filter(|_| wanted.holds_commands()) {
-            return self.expression(function, scope, &whole);
+            return self.loose_argument(function, scope, &whole, wanted);
         }
         match (&written.node, wanted) {
             (Expression::Text(template), Type::Command) => command_argument(self, scope, template),
@@ -69,19 +69,30 @@ impl Expander<'_> {
             {
                 self.name(function, scope, word, written.span)
             }
+            _ if wanted.holds_commands() && self.constant(scope, written).is_none() => {
+                self.outlines.pass_on(&written.node);
+                self.expression(function, scope, written)
+            }
             _ => self.expression(function, scope, written),
         }
     }
 
     /// A call of a fact with the values that it is given.
-    pub fn fact_call(&mut self, scope: &Scope, name: &str, arguments: Vec<String>) -> Code {
+    pub fn fact_call(
+        &mut self,
+        function: &mut Function,
+        scope: &Scope,
+        name: &str,
+        arguments: &[Spanned<Expression>],
+    ) -> Code {
         let Some(fact) = self.plan.program.fact(&scope.module, name).cloned() else {
             return Ok(awk_string(&format!(
                 "!f{}",
                 messages::no_such_name(&"fact", &name)
             )));
         };
-        let mut given = arguments.into_iter();
+        let outer = self.outlines.begin_call();
+        let mut given = fact_arguments(self, function, scope, &fact, arguments)?.into_iter();
         let mut codes = Vec::new();
         for parameter in &fact.parameters {
             codes.push(if parameter.is_rest {
@@ -105,20 +116,18 @@ impl Expander<'_> {
                     (None, None) => awk_string(&format!("!f{}", messages::missing_argument(&parameter.name))),
                 }
             });
+            self.outlines.end_argument(&parameter.name);
         }
+        self.outlines.enter();
         let function = self.fact_function(&fact)?;
+        self.outlines.end_call(outer);
         let codes: String = codes.iter().map(|code| format!(", {code}")).collect();
         Ok(format!("{function}(place{codes})"))
     }
 
     /// The function of a fact, which is written once.
     fn fact_function(&mut self, fact: &Arc<FactDefinition>) -> Code {
-        let key = format!(
-            "fact {}.{}{}",
-            fact.module,
-            fact.name,
-            outlines_key(self, &fact.parameters)
-        );
+        let key = format!("fact {}.{}{}", fact.module, fact.name, self.outlines.key());
         if let Some(name) = self.functions.known(&key) {
             return Ok(name);
         }
@@ -187,12 +196,7 @@ impl Expander<'_> {
 
     /// The function of a guard, which is written once.
     pub fn guard_function(&mut self, guard: &Arc<GuardDefinition>) -> Code {
-        let key = format!(
-            "guard {}.{}{}",
-            guard.module,
-            guard.name,
-            outlines_key(self, &guard.parameters)
-        );
+        let key = format!("guard {}.{}{}", guard.module, guard.name, self.outlines.key());
         if let Some(name) = self.functions.known(&key) {
             return Ok(name);
         }
@@ -370,6 +374,7 @@ impl Expander<'_> {
                 (None, None) if parameter.is_rest => "\"L\"".to_owned(),
                 (None, None) => awk_string(&format!("!f{}", messages::missing_argument(&parameter.name))),
             });
+            self.outlines.end_argument(&parameter.name);
         }
         Ok(codes)
     }

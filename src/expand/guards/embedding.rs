@@ -3,20 +3,22 @@
 //! A run joins the two texts, and then chooses the shell and adds the checks. A script cannot parse a command, so it
 //! gets a finished variant of the outer one for each command that its callers pass.
 
-use super::encode::{awk_string, encode_value};
+use super::encode::{awk_string, encode_list, encode_value};
+use super::function::Function;
 use super::scope::{Code, Scope};
-use crate::check::ParameterDefinition;
+use crate::check::FactDefinition;
 use crate::diagnostic::{Span, Spanned};
+use crate::expand::ExpandError;
 use crate::expand::checked::{Form, Sent};
 use crate::expand::expander::Expander;
 use crate::shell::UNKNOWN;
-use crate::syntax::{Template, TemplatePart, Variable};
-use crate::value::Value;
+use crate::syntax::{Expression, Template, TemplatePart, Variable};
+use crate::value::{Type, Value};
 
 /// Beyond this many variants of one command, the script warns instead.
 const MOST_VARIANTS: usize = 256;
 
-const FORMS: [Form; 3] = [Form::Embedded, Form::Question, Form::Written];
+const FORMS: [Form; 3] = [Form::Written, Form::Question, Form::Embedded];
 
 /// A command with the texts of its inner commands written out.
 #[derive(Clone)]
@@ -29,82 +31,90 @@ struct Variant {
 
 /// Code for a value that is known now. Each command in it gets its checks.
 pub(in crate::expand) fn constant_code(expander: &mut Expander<'_>, value: &Value) -> String {
-    match value {
-        Value::Command(_) => command_constant(expander, &value.to_string()),
-        Value::List(items) if items.iter().any(|it| matches!(it, Value::Command(_))) => {
-            let mut list = "\"L\"".to_owned();
-            for item in items.iter() {
-                list = format!("list_add({list}, {})", constant_code(expander, item));
-            }
-            list
-        }
-        _ => awk_string(&encode_value(value)),
-    }
-}
-
-/// Code that yields a value of type `command`.
-pub(in crate::expand) fn command_constant(expander: &mut Expander<'_>, text: &str) -> String {
-    let forms = FORMS.map(|form| awk_string(&format!("c{}", form.of(expander.own_command(text)).0)));
-    command_value(expander, forms, text.to_owned(), &[])
-}
-
-/// The same for a text with values.
-pub(super) fn command_argument(expander: &mut Expander<'_>, scope: &Scope, template: &Template) -> Code {
-    choose_variant(expander, scope, template, |it, scope, template| {
-        let [embedded, whole, written] = FORMS.map(|form| it.command_in_form(scope, template, form));
-        let (mut outline, mut words) = (String::new(), Vec::new());
-        for part in it.sent_parts(scope, template, Form::Written) {
-            match &part {
-                Sent::Text(text) => outline += text,
-                Sent::Value { .. } => {
-                    outline.push(UNKNOWN);
-                    words.push(it.append_part(scope, template, "\"c\"", part)?);
-                }
-            }
-        }
-        Ok(command_value(it, [embedded?, whole?, written?], outline, &words))
+    awk_string(&match value {
+        Value::Command(_) => encode_command(expander, &value.to_string()),
+        Value::List(items) => encode_list(items.iter().map(|item| match item {
+            Value::Command(_) => encode_command(expander, &item.to_string()),
+            _ => encode_value(item),
+        })),
+        _ => encode_value(value),
     })
 }
 
-/// `outline` is the command as written, with a mark for each of the `words`.
-fn command_value(
-    expander: &mut Expander<'_>,
-    forms: [String; 3],
-    outline: String,
-    words: &[String],
-) -> String {
-    let words = if expander.embeds_commands { words } else { &[] };
-    if expander.embeds_commands && !expander.outlines.contains(&outline) {
-        expander.outlines.push(outline);
-    }
-    if words.is_empty() && forms.iter().all(|it| *it == forms[0]) {
-        return forms[0].clone();
+/// A command that is known now, as `command_forms` would join it.
+pub(in crate::expand) fn encode_command(expander: &mut Expander<'_>, text: &str) -> String {
+    expander.outlines.pass(text.to_owned());
+    let forms = FORMS.map(|form| form.of(expander.own_command(text)).0);
+    if forms.iter().all(|it| it == text) {
+        return format!("c{text}");
     }
     expander.has_command_forms = true;
-    let mut code = format!("command_forms({})", forms.join(", "));
-    for word in words {
-        code = format!("keep_part({code}, {word})");
-    }
-    code
+    format!("c{}", forms.join("\u{1c}"))
 }
 
-/// Writes a call, whose commands are not seen after it.
-pub(in crate::expand) fn in_call<T>(
+/// Code for a text with values that is passed as a command.
+pub(super) fn command_argument(expander: &mut Expander<'_>, scope: &Scope, template: &Template) -> Code {
+    choose_variant(expander, scope, template, |it, scope, template| {
+        let mut forms = Vec::new();
+        for form in FORMS {
+            forms.push(it.command_in_form(scope, template, form)?);
+        }
+        let (mut outline, mut words) = (String::new(), Vec::new());
+        for part in it.sent_parts(scope, template, Form::Written) {
+            if let Sent::Text(text) = &part {
+                outline += text;
+            } else if it.outlines.are_needed {
+                outline.push(UNKNOWN);
+                words.push(format!(
+                    "\"\\034\" {}",
+                    it.append_part(scope, template, "\"c\"", part)?
+                ));
+            }
+        }
+        if !has_inner_command(it, scope, template) {
+            it.outlines.pass(outline);
+        }
+        if !words.is_empty() {
+            forms.push(words.join(" "));
+        } else if forms.iter().all(|it| *it == forms[0]) {
+            return Ok(forms.swap_remove(0));
+        }
+        it.has_command_forms = true;
+        Ok(format!("command_forms({})", forms.join(", ")))
+    })
+}
+
+/// Code for each argument of a fact, which reads them as its types itself.
+pub(super) fn fact_arguments(
     expander: &mut Expander<'_>,
-    write: impl FnOnce(&mut Expander<'_>) -> T,
-) -> T {
-    let outer = expander.outlines.len();
-    let written = write(expander);
-    expander.outlines.truncate(outer);
-    written
+    function: &mut Function,
+    scope: &Scope,
+    fact: &FactDefinition,
+    arguments: &[Spanned<Expression>],
+) -> Result<Vec<String>, ExpandError> {
+    let mut codes = Vec::new();
+    for (index, argument) in arguments.iter().enumerate() {
+        codes.push(if fact.takes_command(index) {
+            expander.loose_argument(function, scope, argument, &Type::Command)?
+        } else {
+            expander.expression(function, scope, argument)?
+        });
+        if let Some(parameter) = fact.parameters.get(index).or(fact.parameters.last()) {
+            expander.outlines.end_argument(&parameter.name);
+        }
+    }
+    Ok(codes)
 }
 
-/// What sets apart the functions of one fact or guard: the commands that it may get.
-pub(super) fn outlines_key(expander: &Expander<'_>, parameters: &[ParameterDefinition]) -> String {
-    if expander.outlines.is_empty() || !parameters.iter().any(|it| it.kind.holds_commands()) {
-        return String::new();
-    }
-    format!("{:?}", expander.outlines)
+pub(in crate::expand) fn has_inner_command(
+    expander: &Expander<'_>,
+    scope: &Scope,
+    template: &Template,
+) -> bool {
+    template
+        .parts
+        .iter()
+        .any(|it| is_inner_command(expander, scope, it))
 }
 
 /// Whether a part is a value of type `command` that only the script will know, beside other text.
@@ -131,34 +141,33 @@ pub(in crate::expand) fn choose_variant(
     template: &Template,
     write: impl Fn(&mut Expander<'_>, &Scope, &Template) -> Code,
 ) -> Code {
+    let unchecked = write(expander, scope, template)?;
+    if !has_inner_command(expander, scope, template) {
+        return Ok(unchecked);
+    }
     let mut variants = vec![Variant {
         conditions: Vec::new(),
         scope: scope.clone(),
         template: template.clone(),
     }];
-    let mut fallback = scope.clone();
     // From the end, so that the indices of the other parts stay.
     for (index, part) in template.parts.iter().enumerate().rev() {
         let (TemplatePart::Variable(variable), true) = (&part.node, is_inner_command(expander, scope, part))
         else {
             continue;
         };
-        let (name, code) = (&variable.name.node, expander.variable(scope, variable)?);
-        fallback = fallback.with(
-            name,
-            &format!("doubt_inner_command({code}, {})", awk_string(name)),
-        );
+        let code = expander.variable(scope, variable)?;
+        let outlines = expander.outlines.of(&variable.name.node);
         let pairs = variants
             .iter()
-            .flat_map(|it| expander.outlines.iter().rev().map(move |outline| (it, outline)));
+            .flat_map(|it| outlines.iter().map(move |outline| (it, outline)));
         let filled = pairs.filter_map(|(it, outline)| write_out(expander, it, index, &code, outline));
         variants = filled.take(MOST_VARIANTS).collect();
     }
-    variants.retain(|it| !it.conditions.is_empty());
+    let otherwise = format!("doubt_unchecked({unchecked})");
     if variants.is_empty() {
-        return write(expander, &fallback, template);
+        return Ok(otherwise);
     }
-    let otherwise = in_call(expander, |it| write(it, &fallback, template))?;
     // Nested conditions would overflow the parser of mawk.
     let mut choices = Vec::new();
     for variant in variants {

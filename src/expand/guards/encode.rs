@@ -39,12 +39,7 @@ pub fn encode_value(value: &Value) -> String {
         Value::Service(name) => format!("S{name}"),
         Value::Command(_) => format!("c{value}"),
         Value::Secret(_) => "!fa secret cannot appear in an expanded script".to_owned(),
-        Value::List(values) => {
-            let items = values
-                .iter()
-                .map(|value| format!("{ITEM}{}", hide_marks(&encode_value(value))));
-            format!("L{}", items.collect::<String>())
-        }
+        Value::List(values) => encode_list(values.iter().map(encode_value)),
         Value::Table(table) => encode_table(table),
         Value::Row(row) => format!("R{}{ITEM}{}", encode_columns(&row.columns), encode_cells(row)),
         Value::Regex(pattern) => encode_pattern(pattern),
@@ -127,6 +122,13 @@ fn hide_marks(text: &str) -> String {
     text.replace('\u{1b}', "\u{1b}e")
         .replace('\u{1e}', "\u{1b}r")
         .replace('\u{1f}', "\u{1b}u")
+}
+
+/// A list of encoded values.
+pub(super) fn encode_list(items: impl Iterator<Item = String>) -> String {
+    items.fold("L".to_owned(), |list, item| {
+        list + &format!("{ITEM}{}", hide_marks(&item))
+    })
 }
 
 /// An encoded value as one line, for a variable of the shell.

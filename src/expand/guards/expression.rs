@@ -1,4 +1,4 @@
-use super::embedding::{constant_code, in_call};
+use super::embedding::constant_code;
 use super::encode::{awk_string, encode_value};
 use super::function::Function;
 use super::scope::{Code, Scope};
@@ -37,10 +37,7 @@ impl Expander<'_> {
         {
             return Ok(constant_code(self, &value));
         }
-        let code = match written.node {
-            Expression::Call { .. } => in_call(self, |it| it.expression_form(function, scope, written))?,
-            _ => self.expression_form(function, scope, written)?,
-        };
+        let code = self.expression_form(function, scope, written)?;
         Ok(self.unless_map(code, written.span))
     }
 
@@ -72,17 +69,7 @@ impl Expander<'_> {
             Expression::Text(template) => self.text(scope, template, "text_add"),
             Expression::Name(name) => self.name(function, scope, name, at),
             Expression::Variable(variable) => self.variable(scope, variable),
-            Expression::Call { name, arguments } => {
-                let mut codes = Vec::new();
-                for (index, argument) in arguments.iter().enumerate() {
-                    let fact = self.plan.program.fact(&scope.module, &name.node);
-                    codes.push(match fact.is_some_and(|it| it.takes_command(index)) {
-                        true => self.loose_argument(function, scope, argument, &Type::Command)?,
-                        false => self.expression(function, scope, argument)?,
-                    });
-                }
-                self.fact_call(scope, &name.node, codes)
-            }
+            Expression::Call { name, arguments } => self.fact_call(function, scope, &name.node, arguments),
             Expression::List(items) => {
                 let mut list = "\"L\"".to_owned();
                 for item in items {
@@ -243,7 +230,7 @@ impl Expander<'_> {
             .program
             .names_fact(&scope.module, name, scope.looks_at_rows)
         {
-            return self.fact_call(scope, name, Vec::new()).map(Some);
+            return self.fact_call(&mut Function::new(""), scope, name, &[]).map(Some);
         }
         let group = self.plan.program.group(&scope.module, name);
         if self.plan.inventory.group(group).is_some() {

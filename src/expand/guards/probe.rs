@@ -12,6 +12,9 @@ use crate::expand::expander::Expander;
 use crate::syntax::{CommandCall, Expression, Quoting, Template, TemplatePart};
 use crate::value::{CommandLine, Type, Value};
 
+/// The parser of mawk takes only about 60 nested calls, so a long command is joined in stages.
+const MOST_NESTED_PARTS: usize = 16;
+
 impl Expander<'_> {
     /// The command of a command text: each value is exactly one quoted word, a list several.
     pub fn command(&mut self, function: &mut Function, scope: &Scope, written: &Spanned<Expression>) -> Code {
@@ -69,9 +72,16 @@ impl Expander<'_> {
         if let (Some(line), false) = (line, scope.looks_at_rows) {
             return Ok(awk_string(&format!("c{}", form.of(line).0)));
         }
-        let mut code = "\"c\"".to_owned();
-        for part in self.sent_parts(scope, template, form) {
+        let (mut code, mut earlier) = ("\"c\"".to_owned(), String::new());
+        for (index, part) in self.sent_parts(scope, template, form).into_iter().enumerate() {
+            if index > 0 && index % MOST_NESTED_PARTS == 0 {
+                earlier += &format!("(unfinished_command = {code}) != \"\" && ");
+                code = "unfinished_command".to_owned();
+            }
             code = self.append_part(scope, template, &code, part)?;
+        }
+        if !earlier.is_empty() {
+            code = format!("({earlier}1 ? {code} : \"\")");
         }
         let trims = u8::from(template.quoting != Quoting::Single);
         Ok(format!("command_end({code}, {trims})"))

@@ -26,8 +26,9 @@ impl Expander<'_> {
         gives: bool,
     ) -> Result<Vec<String>, ExpandError> {
         let mut inner = context.inner(&verb.module);
-        let outer_outlines = self.outlines.len();
+        let outer_outlines = self.outlines.begin_call();
         let mut all = self.bind_arguments(context, &mut inner, verb, arguments)?;
+        self.outlines.enter();
         if verb.irreversible {
             all.push(vec![self.irreversible_line(&inner, verb, name)?]);
         }
@@ -41,7 +42,7 @@ impl Expander<'_> {
             all.extend(self.before_membership(membership, host)?);
         }
         let lines = self.steps(&inner, body, gives)?;
-        self.outlines.truncate(outer_outlines);
+        self.outlines.end_call(outer_outlines);
         if hosts.is_empty() {
             all.push(match verb.undoes_with_caller {
                 true => lines,

@@ -5,7 +5,7 @@ use crate::expand::ExpandError;
 use crate::expand::checked::{Form, Sent, placed};
 use crate::expand::codegen_context::{CodegenContext, Target};
 use crate::expand::expander::Expander;
-use crate::expand::guards::embedding::{choose_variant, is_inner_command};
+use crate::expand::guards::embedding::{choose_variant, has_inner_command};
 use crate::expand::guards::encode::awk_string;
 use crate::expand::guards::function::Function;
 use crate::expand::guards::scope::Scope;
@@ -163,11 +163,7 @@ impl Expander<'_> {
         template: &Template,
         form: Form,
     ) -> Result<Word, ExpandError> {
-        if template
-            .parts
-            .iter()
-            .any(|it| is_inner_command(self, &context.scope, it))
-        {
+        if has_inner_command(self, &context.scope, template) {
             let question = self.ask(context, "put_text", "joined command", |it, _, context| {
                 choose_variant(it, &context.scope, template, |it, scope, template| {
                     it.command_in_form(scope, template, form)

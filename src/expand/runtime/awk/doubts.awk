@@ -96,9 +96,8 @@ function filter_doubt_sort(list, unused,    at, name, stem, digits, last_stem, l
     return list
 }
 
-# Passes on a command for which the command around it has no variant, and warns if it loses bash or a check.
-function doubt_inner_command(v, name) {
-    if (v ~ /^c/ && command_of(v) != "c" show(v))
-        warn_once("inner", "this script has no checks for `$" name "` inside another command; run it alone")
+# Passes on a command with an inner command that was unknown when the script was written.
+function doubt_unchecked(v) {
+    if (!failed(v)) warn_once("inner", "this script has no checks for the `command` inside the next one; give it to `quorate expand --set`, or use `quorate run`")
     return v
 }

@@ -5,19 +5,19 @@ function text_add(text, v) {
     if (failed(text) || is_unknown(text)) return text
     if (failed(v)) return v
     if (unsure(v) != "") return "?" unsure(v)
-    return text as_written(v)
+    return text show(v)
 }
 
 # Appends a value to a message for the operator. An unknown value is shown as unknown.
 function say_add(text, v) {
     if (failed(text)) return text
-    return failed(v) ? v : text as_written(v)
+    return failed(v) ? v : text show(v)
 }
 
 # A value as words of a command, quoted.
 function word_list(v,    tag, count, at, words) {
     tag = substr(v, 1, 1)
-    if (tag == "c") return show(v)
+    if (tag == "c") return embedded_text(v)
     if (tag != "L") return quote(show(v))
     count = item_count(v)
     for (at = 1; at <= count; at++) words = words (at > 1 ? " " : "") quote(show(item(v, at)))
@@ -39,7 +39,8 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
     if (substr(v, 1, 1) == "c") {
         if (index(rules, "c") && unquoted(v) ~ /[ \t]#[^\n]*$/) return "!f" @comment_hides_rest(name)
         if (index(rules, "w") && has_second_statement(v)) return "!f" @wrapped_parts(name)
-        text = index(rules, "g") && show(v) ~ /&&|[|][|]|[;#\n]/ ? "{ " (show(v) ~ /^[ \t\n]*#/ ? ":\n" : "") show(v) "\n}" : show(v)
+        text = index(rules, "w") ? show(v) : embedded_text(v)
+        if (index(rules, "g") && text ~ /&&|[|][|]|[;#\n]/) text = "{ " (text ~ /^[ \t\n]*#/ ? ":\n" : "") text "\n}"
         return "c" (index(rules, "q") ? quote(text) : text)
     }
     list = substr(v, 1, 1) == "L" ? v : list_add("L", v)
@@ -234,38 +235,34 @@ function one_line(v, name) {
     return v ~ /^[tp]/ && index(v, "\n") ? "?" @lines_as_one_word(name) : v
 }
 
-# A command with one text for the inside of another command, one for when it runs by itself, and one as written.
-function command_forms(embedded, whole, written) {
-    if (failed(embedded)) return embedded
-    return failed(whole) ? whole : embedded "\034" substr(whole, 2) "\034" substr(written, 2)
-}
-
-# Adds the words of one value to the forms of its command, for a variant of another command that contains it.
-function keep_part(forms, words) {
-    return failed(forms) ? forms : forms "\034" substr(words, 2)
+# A command as written, with one text for when it runs by itself and one for the inside of another command. `words` has
+# each of its values after a separator.
+function command_forms(written, whole, embedded, words) {
+    if (failed(written)) return written
+    return failed(whole) ? whole : written "\034" substr(whole, 2) "\034" substr(embedded, 2) words
 }
 
 # The words of a command's value with this number.
 function kept_part(v, number,    forms) {
     split(v, forms, "\034")
-    return "c" forms[3 + number]
+    return forms[3 + number]
 }
 
 # Whether a command is this text, with the words of a value at each separator.
 function has_outline(v, outline,    pieces, count, at, text) {
     count = split(outline, pieces, "\034")
     for (at = 1; at <= count; at++) text = text pieces[at] (at < count ? substr(kept_part(v, at), 2) : "")
-    return v ~ /^c/ && trim(text) "" == trim(as_written(v)) ""
+    return v ~ /^c/ && trim(text) "" == trim(show(v)) ""
 }
 
-# A value as a part of a text. The checks of a command stay out of it.
-function as_written(v,    forms) {
+# The text of a command with the checks of its pipes.
+function embedded_text(v,    forms) {
     return v ~ /^c/ && split(v, forms, "\034") >= 3 ? forms[3] : show(v)
 }
 
 # A command as the program of a second shell, which gets the checks of its pipes.
 function with_pipe_checks(v) {
-    return v ~ /^c/ ? "t" show(v) : v
+    return v ~ /^c/ ? "t" embedded_text(v) : v
 }
 
 # Appends a value to a command, which starts as "c". `name` names the value in errors.

@@ -18,8 +18,9 @@ function spelling_mark(v) {
     return index(v, "=") ? index(v, "=") : index(v, "~")
 }
 
-# A value without its spelling.
+# A value without its spelling, and a command without its checks.
 function unspelled(v) {
+    if (v ~ /^c/ && index(v, "\034")) return substr(v, 1, index(v, "\034") - 1)
     return spelling_mark(v) ? substr(v, 1, spelling_mark(v) - 1) : v
 }
 

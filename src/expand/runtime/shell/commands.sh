@@ -363,8 +363,8 @@ settle() {
 
 # Warns if the parameter NAME is a COMMAND that was not there when the script was written, and may need checks or bash.
 warn_unchecked() {
-    case $2${4-} in
-    "$3${4-}") ;;
+    case $2 in
+    "$3") ;;
     *[\|\;\`\$\{\[\(\\]* | *"$newline"* | *\&[\&\>]* | *echo\ -* | *source\ *)
         say "warning: this script has no checks for the command in $1=; write it again with \`quorate expand --set $1=...\`" >&2
         ;;
