@@ -13,7 +13,7 @@ const LONGEST_SCRIPT: usize = 240;
 /// The function that does for the operator's shell what `quote` does.
 pub(super) const SHELL_WORD: (&str, &str) = (
     "shell_word",
-    r#"case $1 in '' | *[!A-Za-z0-9%+,./:=@_-]*) printf "'%s'" "$(printf %s "$1" | sed "s/'/'\\\\''/g")" ;; *) printf %s "$1" ;; esac"#,
+    r#"case $* in '' | *[!A-Za-z0-9%+,./:=@_-]*) printf "'%s'" "$(printf %s "$1" | sed "s/'/'\\\\''/g")" ;; *) printf %s "$1" ;; esac"#,
 );
 
 /// What follows a `$` in the operator's shell, for a value that needs no quotes on the node, or does not get there.
@@ -29,6 +29,11 @@ pub(super) fn mark_words(expansion: &str) -> String {
 /// The same for any text, which the node's shell is to read as one word.
 pub(super) fn mark_text(expansion: &str) -> String {
     mark_words(&format!("({} \"${expansion}\")", SHELL_WORD.0))
+}
+
+/// The same in quotes, even if it needs none as a word.
+pub(super) fn mark_quoted(name: &str) -> String {
+    mark_words(&format!("({} \"${name}\" !)", SHELL_WORD.0))
 }
 
 /// A command as the program of a further shell on the node.

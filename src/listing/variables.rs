@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::line::{Line, expand_marks, mark, mark_text, mark_words, quote_program};
+use super::line::{Line, expand_marks, mark, mark_quoted, mark_text, mark_words, quote_program};
 use crate::diagnostic::Spanned;
 use crate::evaluate::{Stop, describe};
 use crate::inventory::NodeName;
@@ -165,7 +165,8 @@ impl Variables {
         }
         // Each call of a verb has its own variables, because its `finally` may run after the next call.
         let (base, statement) = (
-            name.trim_start_matches('_').replace('-', "_"),
+            // A name in capitals may be one of the shell's own.
+            name.trim_start_matches('_').replace('-', "_").to_lowercase(),
             path.without_nodes(),
         );
         let statement = statement.as_str();
@@ -210,6 +211,7 @@ impl Variables {
         is_sent: bool,
     ) -> String {
         let simulated = words.resolver.value(whole, written);
+        let placement = words.resolver.plan.program.placements.get(&written.span);
         let name = match words.resolver.value(scope, written) {
             Some(Value::Secret(_)) => {
                 let name = describe(&written.node).replace(|it: char| !it.is_ascii_alphanumeric(), "_");
@@ -218,22 +220,29 @@ impl Variables {
                     .extend((!self.secrets.contains(&name)).then(|| name.clone()));
                 name
             }
-            Some(value) => return value.command_words(),
+            Some(value) => {
+                let placed = placement
+                    .filter(|_| is_sent)
+                    .and_then(|it| it.words(&value, "").ok());
+                return placed.unwrap_or_else(|| value.command_words());
+            }
             None => self.use_variable(words, (path, scope), written, simulated.as_ref()),
         };
-        let placement = words.resolver.plan.program.placements.get(&written.span);
         if placement.is_some_and(|it| it.needs_text || it.needs_item || it.misreads_empty) {
             self.required.push(name.clone());
         }
         self.echoes_value |= placement.is_some_and(|it| it.echo != Echo::Own);
+        // Bare, it could join a name or a `>`, or be syntax in braces.
+        let needs_quotes =
+            placement.is_some_and(|it| it.may_become_syntax || it.follows_name || it.stands_among_operators);
         let word = match simulated {
             _ if !is_sent => return mark(&name),
             Some(Value::Int(_) | Value::Bool(_) | Value::Node(_)) => mark(&name),
             Some(Value::List(_) | Value::Nodes(_) | Value::Command(_)) => mark_words(&name),
+            _ if needs_quotes => return mark_quoted(&name),
             _ => mark_text(&name),
         };
-        // Digits before `>` would be a descriptor.
-        if placement.is_some_and(|it| it.may_become_syntax) {
+        if needs_quotes {
             return format!("''{word}");
         }
         word
@@ -301,7 +310,7 @@ impl Variables {
         call: &CommandCall,
     ) -> Line {
         let Command {
-            line,
+            mut line,
             is_complete,
             as_root,
             ..
@@ -316,6 +325,9 @@ impl Variables {
                 false => Line::of_title(self.mention(place.0, &line.to_string())),
             };
         }
+        // The lines are for real hosts, even if a simulation has found them.
+        let is_own = !plan.program.origin(call.command.span).is_standard();
+        line.may_need_bash |= is_own;
         let mut line = match is_complete {
             true => Line::new(&as_typed(&line), as_root),
             false => {
@@ -323,9 +335,9 @@ impl Variables {
                     .write_text(words, place, &call.command, true)
                     .trim()
                     .to_owned();
-                let is_own = !plan.program.origin(call.command.span).is_standard();
-                let needs_bash = std::mem::take(&mut self.echoes_value) || needs_bash(line.as_str());
-                if is_own && !plan.inventory.is_simulated && needs_bash {
+                let needs_bash = (std::mem::take(&mut self.echoes_value) && !plan.inventory.is_simulated)
+                    || needs_bash(line.as_str());
+                if is_own && needs_bash {
                     text = format!("bash -c {}", quote_program(&text));
                 }
                 Line::new(&text, as_root)
