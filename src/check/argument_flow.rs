@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use super::command_use::CommandUse;
 use super::number_origin::Edge;
-use super::value_flow::{PathFlow, ProgramFlow, ShellVariables, Traces, ValueSources};
+use super::value_flow::{PathFlow, ProgramFlow, ShellVariables, TextFlow, Traces, ValueSources};
 use crate::diagnostic::Span;
 
 /// What a call gives a parameter.
@@ -45,6 +45,7 @@ pub(super) struct ArgumentFlow {
     /// The parameters at whose edge no empty value may stand.
     pub(super) decisive_edges: HashSet<(Span, Edge)>,
     pub(super) shell_variables: ShellVariables,
+    pub(super) texts: TextFlow,
     pub(super) traces: Traces,
     pub(super) sources: ValueSources,
     pub(super) paths: PathFlow,

@@ -4,6 +4,7 @@ use super::argument_flow::Argument;
 use super::checker::{Checker, Definition};
 use super::collect::Found;
 use super::empty_values::note_passed_exceptions;
+use super::error::lost::ShellWarning;
 use super::error::misleading::Misreading;
 use super::error::{NameError, TypeError};
 use super::findings::list_names;
@@ -41,8 +42,12 @@ impl Checker<'_, '_> {
             return;
         };
         super::removed_paths::note_input(self, call, input.span);
-        self.refuse_rows(&input.node);
         self.refuse_masks(input);
+        if matches!(&input.node, Expression::Word(it) if it.contains(['.', '/']) || self.scope.get(it).is_some())
+        {
+            self.findings
+                .push_overridable(ShellWarning::BareInput { at: input.span });
+        }
         if let Some(at) = find_table(&input.node, &self.scope) {
             self.warn_misleading(Misreading::TableAsText, at);
         }

@@ -147,6 +147,7 @@ pub(super) struct Learned {
     pub(super) named_values: super::scope::KnownValues,
     pub(super) item_fields: BTreeMap<Span, Vec<String>>,
     pub(super) rowless: BTreeSet<Span>,
+    pub(super) conversions: BTreeMap<Span, String>,
     pub(super) one_line: BTreeSet<Span>,
     pub(super) doubts_rows: BTreeSet<Span>,
     pub(super) rebuilt_numbers: BTreeMap<Span, Vec<(String, String)>>,
@@ -570,8 +571,7 @@ impl Checker<'_, '_> {
 
     /// Each use of a name, with its declaration.
     pub(super) fn references(&self) -> BTreeMap<Span, Span> {
-        let references = self.learned.seen.references.iter();
-        references.map(|it| (it.at, it.declared)).collect()
+        BTreeMap::from_iter(self.learned.seen.references.iter().map(|it| (it.at, it.declared)))
     }
 
     /// Remembers a call; what it needs is looked at when all bodies are known.

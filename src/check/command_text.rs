@@ -11,7 +11,6 @@ use super::error::lost::{ShellWarning, Usage};
 use super::error::misleading::Misreading;
 use super::fit::name_type;
 use super::given::{begins_with_home, parts_given_to};
-use super::input::judge_input_values;
 use super::input_programs::judge_program;
 use super::listed_words::constant_text;
 use super::misleading_shell::{
@@ -22,12 +21,13 @@ use super::passed_command::{judge_use, place_all};
 use super::pasted_escapes::misread_escapes;
 use super::scope::{Provenance, Role};
 use super::shell_variables::{note_shell_variables, report_hidden_value};
+use super::text_parts::{note_argument, note_destination, note_parts, note_split_input};
 use super::traced_values::note_use;
-use super::value_flow::Use;
+use super::value_flow::{Destination, Use};
 use super::value_rules::narrow_rules;
 use crate::diagnostic::{Span, Spanned};
 use crate::shell::{CommandText, NODE, Reading, find_unread_variables, read_command};
-use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable};
+use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable, find_all};
 use crate::value::{Echo, Hazard, Placement, Type, quote};
 
 impl Checker<'_, '_> {
@@ -111,14 +111,21 @@ impl Checker<'_, '_> {
                 "output-file" => note_use(self, Use::OutputFile, value),
                 _ => {}
             }
-            if let ("input", Expression::Group(inner)) = (name.node.as_str(), &value.node)
-                && let Expression::Text(template) = &inner.node
-                && template.parts.len() > 1
-            {
-                judge_input_values(self, template, splits_input);
+            let destination = match name.node.as_str() {
+                "input" if is_message => Destination::Screen,
+                "input" if splits_input => Destination::Words,
+                "input" => Destination::Input,
+                "output-file" | "input-file" => Destination::Argument,
+                _ => continue,
+            };
+            note_destination(self, destination, value.span);
+            if destination == Destination::Words {
+                for template in find_all::<Template>(value) {
+                    note_split_input(self, template);
+                }
             }
             if let ("input", Expression::Text(template)) = (name.node.as_str(), &mut value.node) {
-                judge_input_values(self, template, splits_input);
+                note_parts(self, template);
                 template.parts.retain(|part| !self.takes_secret(&part.node));
             }
         }
@@ -252,6 +259,7 @@ impl Checker<'_, '_> {
                 if let Some((_, placement)) = placement {
                     let mut placement = placement.clone();
                     placement.touches_value = template.values_beside(at) != [None, None];
+                    note_argument(self, &placement, text.text(), at);
                     self.judge_source(variable, &kind, &mut placement, (at, purpose == Purpose::Act));
                     self.place_value((variable, &kind, at), placement, text.text());
                 }

@@ -10,14 +10,17 @@ use super::fit::{are_alike, fits, has_order, is_numeric, is_text, name_type};
 use super::hints::READ_NUMBER;
 use super::inventory_types::{inventory_type, note_compared};
 use super::listed_words::constant_text;
-use super::misleading::{compares_constants, find_absorbed, names_value};
+use super::misleading::{compares_constants, find_absorbed, names_value, uses_row};
 use super::node_texts::{judge_quoted_node, note_lookup, note_node_text};
 use super::number_origin::Origin;
 use super::numbers::{find_date, warn_of_order, warn_of_product};
+use super::text_parts::note_destination;
 use super::traced_values::note_use;
-use super::value_flow::Use;
+use super::value_flow::{Destination, Use};
 use crate::diagnostic::{Span, Spanned};
-use crate::syntax::{ArithmeticOperator, CompareOperator, Expression, Literal, Quantifier, Written};
+use crate::syntax::{
+    ArithmeticOperator, CompareOperator, Expression, Literal, Quantifier, Variable, Written, find_all,
+};
 use crate::value::{Type, read_version};
 
 impl Checker<'_, '_> {
@@ -176,7 +179,10 @@ impl Checker<'_, '_> {
         if !self.rows.is_empty() && compares_constants(&left.node, right) {
             self.warn_misleading(Misreading::QuotedColumn, left.span);
         }
-        if matches!((&left.node, &right.node), (Expression::Name(one), Expression::Name(two)) if one == two) {
+        if operator.node != O::Matches {
+            note_destination(self, Destination::Comparison, left.span.join(right.span));
+        }
+        if is_compared_with_itself(self, left, right) {
             self.warn_misleading(Misreading::ComparedWithItself, right.span);
         }
         if matches!(&right.node, Expression::Regex(pattern) if names_value(pattern, &self.scope)) {
@@ -409,4 +415,28 @@ fn is_measure(kind: &Type) -> bool {
         kind,
         Type::Int | Type::Number | Type::Duration | Type::Size | Type::Percent
     )
+}
+
+/// Inside two lists, `it`, `$it` and a bare column all belong to the inner one.
+fn is_compared_with_itself(checker: &Checker<'_, '_>, left: &Written, right: &Written) -> bool {
+    if matches!((&left.node, &right.node), (Expression::Name(one), Expression::Name(two)) if one == two) {
+        return true;
+    }
+    if checker.rows.len() < 2 || checker.is_built_in {
+        return false;
+    }
+    let is_column = |name: &str| name == "it" || checker.is_column(name);
+    let [one, two] = [left, right].map(|side| {
+        find_all::<Variable>(side)
+            .into_iter()
+            .find(|it| it.name.node == "it")
+    });
+    let are_two_fields = match (one, two) {
+        (Some(one), Some(two)) => {
+            !one.fields.is_empty() && !two.fields.is_empty() && one.full_name() != two.full_name()
+        }
+        (None, None) => true,
+        _ => false,
+    };
+    !are_two_fields && uses_row(left, &is_column) && uses_row(right, &is_column)
 }

@@ -55,6 +55,7 @@ pub(super) fn check_bodies(
     checker.verbs();
     checker.models();
     checker.script(main, extent);
+    super::text_parts::place_parts(&mut checker);
     // A literal empty string is intentional.
     for at in checker.scope.flow.written_uses() {
         if let Some(placement) = checker.learned.placements.get_mut(&at) {
@@ -110,6 +111,7 @@ impl Checker<'_, '_> {
             if let Some(Statement::Value(value)) = entry.item.body.last().map(|it| &it.node) {
                 self.findings
                     .push_value(warn_of_quotient(value, &entry.item.kind, &self.scope));
+                super::text_parts::note_conversion(self, value.span, &kind, &entry.item.kind);
                 super::numbers::remember_fact(&entry.name, value, &mut self.scope);
                 if entry.item.kind == Type::Nodes {
                     super::lost_order::judge_ordered_argument(self, value);

@@ -78,6 +78,7 @@ mod skipped_lines;
 mod statements;
 mod symbol_table;
 mod text_edges;
+mod text_parts;
 mod traced_values;
 mod types;
 mod uses;
@@ -365,6 +366,7 @@ fn make_program(
         picking_sorts,
         named_values: learned.named_values,
         item_fields: learned.item_fields,
+        conversions: learned.conversions,
         rowless: learned.rowless,
         one_line: learned.one_line,
         doubts_rows: learned.doubts_rows,

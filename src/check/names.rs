@@ -473,7 +473,6 @@ impl Checker<'_, '_> {
         placement: &mut Placement,
         (at, acts): (Span, bool),
     ) {
-        self.learned.rowless.extend(self.scope.parts_behind(variable));
         // `misread_value` sees a text that is written out and printed directly.
         let is_seen = placement.echo == Echo::Plain && self.known_words(variable).is_some();
         if (placement.echo == Echo::Plain || (placement.echo == Echo::Bash && placement.is_assigned))

@@ -56,21 +56,6 @@ pub(super) fn remember(name: &Spanned<String>, value: &Spanned<Expression>, scop
             scope.read_tables.insert(name.span);
         }
     }
-    if !is_report(&value.node) {
-        scope.text_parts.insert(name.span, scope.parts_of(&value.node));
-    }
-}
-
-/// Whether a text is like `"report: $table"`, which is meant for people.
-fn is_report(written: &Expression) -> bool {
-    let Expression::Text(template) = written else {
-        return false;
-    };
-    let mut parts = template.parts.iter();
-    parts
-        .clone()
-        .any(|it| matches!(&it.node, TemplatePart::Text(text) if text.contains([' ', '\n'])))
-        && parts.all(|it| !matches!(&it.node, TemplatePart::Variable(it) if !it.fields.is_empty()))
 }
 
 /// Whether a value may be a list that was sorted elsewhere.

@@ -8,8 +8,9 @@ use super::misleading_filters::{find_cut_version, report_filters};
 use super::number_origin::Origin;
 use super::numbers::{find_order, may_bring_order, origin, warn_of_ranking};
 use super::scope::Provenance;
+use super::text_parts::note_destination;
 use super::traced_values::note_use;
-use super::value_flow::Use;
+use super::value_flow::{Destination, Use};
 use crate::diagnostic::Spanned;
 use crate::library::{FilterArguments, ParameterKind, filter_names, find_filter};
 use crate::syntax::{Arguments, CommandCall, Expression, FilterCall, FilterForm, On, TemplatePart, find_all};
@@ -77,7 +78,7 @@ impl Checker<'_, '_> {
         }
         for (index, filter) in filters.iter().enumerate() {
             match &filter.node.form {
-                FilterForm::Each(value) => self.refuse_rows(&value.node),
+                FilterForm::Each(value) => note_destination(self, Destination::Screen, value.span),
                 _ if matches!(filter.node.name.node.as_str(), "first" | "last") => {
                     let sort = find_order(source, &filters[..index], &self.scope);
                     let is_reversed = index > 0 && filters[index - 1].node.name.node == "reverse";
@@ -105,13 +106,6 @@ impl Checker<'_, '_> {
                 }
                 _ => {}
             }
-        }
-    }
-
-    /// Makes a text unknown if a whole row, or a JSON array of objects, goes into it.
-    pub(super) fn refuse_rows(&mut self, written: &Expression) {
-        if !self.is_built_in {
-            self.learned.rowless.extend(self.scope.parts_of(written));
         }
     }
 

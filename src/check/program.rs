@@ -75,6 +75,8 @@ pub struct Program {
     pub(crate) item_fields: BTreeMap<Span, Vec<String>>,
     /// The values in texts that may not be a whole row, which would be written as `name value`.
     pub(crate) rowless: BTreeSet<Span>,
+    /// The values from JSON that become a `string` on their way to a host, each as it is written.
+    pub(crate) conversions: BTreeMap<Span, String>,
     /// The measured texts that name a file, and so are unknown if they have several lines.
     pub(crate) one_line: BTreeSet<Span>,
     /// The filters for which a row of unknown cells, or an empty last line, may or may not be a record.

@@ -1,11 +1,11 @@
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use super::argument_flow::ArgumentFlow;
 use super::number_origin::{Edge, EdgeValue, Origin};
 use super::value_flow::{Content, ProgramText};
 use crate::diagnostic::Span;
-use crate::syntax::{Expression, Template, TemplatePart, Variable};
+use crate::syntax::{Template, Variable};
 use crate::value::Type;
 
 /// A name that a script gives to a value.
@@ -160,8 +160,6 @@ pub(super) struct Scope {
     pub(super) looked_up: HashSet<String>,
     /// The values that an `if` or a `require` has shown not to be empty here, by their full names.
     pub(super) filled: Vec<String>,
-    /// For each name of a text, the places of the values that went into it and may be rows.
-    pub(super) text_parts: HashMap<Span, BTreeSet<Span>>,
     /// The names of tables from `columns` and `csv`, whose type only the run knows.
     pub(super) read_tables: HashSet<Span>,
     pub(super) flow: ArgumentFlow,
@@ -234,39 +232,11 @@ impl Scope {
         }
     }
 
-    /// The places of the values in a text, also in the texts that it is made of. A table that is not from JSON may be meant
-    /// as it prints.
-    pub(super) fn parts_of(&self, written: &Expression) -> BTreeSet<Span> {
-        let template = match written {
-            Expression::Variable(variable) => return self.parts_behind(variable),
-            Expression::Text(template) => template,
-            _ => return BTreeSet::new(),
-        };
-        let mut parts = BTreeSet::new();
-        for part in &template.parts {
-            let TemplatePart::Variable(variable) = &part.node else {
-                continue;
-            };
-            let kind = self.get(&variable.name.node).map(|it| &it.kind);
-            if !matches!(kind, Some(Type::String | Type::Int)) && !self.is_table(variable) {
-                parts.insert(part.span);
-            }
-            parts.extend(self.parts_behind(variable));
-        }
-        parts
-    }
-
     pub(super) fn is_table(&self, variable: &Variable) -> bool {
         let binding = self
             .get(&variable.name.node)
             .filter(|_| variable.fields.is_empty());
         binding.is_some_and(|it| matches!(it.kind, Type::Table(_)) || self.read_tables.contains(&it.span))
-    }
-
-    pub(super) fn parts_behind(&self, variable: &Variable) -> BTreeSet<Span> {
-        let binding = self.get(&variable.name.node);
-        let parts = binding.and_then(|it| self.text_parts.get(&it.span));
-        parts.cloned().unwrap_or_default()
     }
 
     /// Whether a loop is around.

@@ -9,6 +9,7 @@ use super::fit::{fits, name_type, show_type};
 use super::listed_words::constant_text;
 use super::misleading_shell::has_expansion;
 use super::scope::Provenance;
+use super::text_parts::{note_conversion, note_parts};
 use crate::diagnostic::{Span, Spanned, nearest};
 use crate::syntax::{Arguments, Block, Expression, On, Quoting, Statement, Template, TemplatePart, Variable};
 use crate::value::{Column, Placement, Type, Value};
@@ -198,11 +199,13 @@ impl Checker<'_, '_> {
                 } else if !fits(&kind, wanted) {
                     self.wrong_type(what, &show_type(wanted), &kind, at, help_for(&kind, wanted));
                 }
+                note_conversion(self, at, &kind, wanted);
                 return kind;
             }
             _ => {}
         }
         let kind = self.infer(written);
+        note_conversion(self, at, &kind, wanted);
         self.findings
             .push_value(super::numbers::warn_of_quotient(written, wanted, &self.scope));
         if !fits(&kind, wanted) && kind != Type::Secret {
@@ -357,6 +360,7 @@ impl Checker<'_, '_> {
     /// Looks at the values in a text.
     pub(super) fn template(&mut self, template: &Template) {
         super::input_programs::note_text(self, template);
+        note_parts(self, template);
         self.find_fields(template);
         for part in &template.parts {
             let TemplatePart::Variable(variable) = &part.node else {
@@ -437,6 +441,10 @@ impl Checker<'_, '_> {
                 Type::List(inner) => {
                     inner_lists.push(item.span);
                     *inner
+                }
+                Type::Nodes if items.iter().any(|it| constant_text(&it.node).is_some()) => {
+                    inner_lists.push(item.span);
+                    Type::Nodes
                 }
                 other => other,
             };

@@ -6,7 +6,7 @@ use std::ops::Range;
 use crate::diagnostic::Span;
 use crate::shell::CommandText;
 use crate::syntax::Variable;
-use crate::value::Type;
+use crate::value::{ProgramCode, Type};
 
 /// For each declaration, where its value is written: after its `=`, in the body of a fact, or at each call.
 #[derive(Debug, Default)]
@@ -263,6 +263,46 @@ impl Traces {
         }
         found
     }
+}
+
+/// The values in texts, and where texts end up.
+#[derive(Debug, Default)]
+pub(super) struct TextFlow {
+    pub(super) parts: BTreeMap<Span, TextPart>,
+    pub(super) conversions: BTreeSet<Span>,
+    pub(super) destinations: BTreeMap<Destination, Vec<Span>>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Destination {
+    /// A command only prints it, or sends it to people.
+    Screen,
+    Comparison,
+    Argument,
+    Sed,
+    Input,
+    /// An input that is split into arguments.
+    Words,
+}
+
+/// A value in a text that is no command.
+#[derive(Debug)]
+pub(super) struct TextPart {
+    pub(super) declared: Span,
+    pub(super) quoting: Option<ProgramCode>,
+    /// Whether it would be in a replacement if sed got the text.
+    pub(super) is_replacement: bool,
+    pub(super) is_measured_in_line: bool,
+    pub(super) may_be_empty: bool,
+    pub(super) is_in_word: bool,
+    pub(super) is_alone_on_line: bool,
+    /// Whether only the run knows its type.
+    pub(super) is_open: bool,
+    pub(super) is_field: bool,
+    /// Whether it is an item of a list, and has several items itself.
+    pub(super) is_inner_list: bool,
+    pub(super) may_be_row: bool,
+    pub(super) is_in_report: bool,
 }
 
 /// The variables of the shell in all commands.

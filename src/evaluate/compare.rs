@@ -522,8 +522,19 @@ fn matches_expression(left: &Value, right: &Value, doubts_anchors: bool, at: Spa
     {
         return Ok(Truth::Unknown(messages::literal_match(expression).into()));
     }
-    // A row prints without the quotes of its JSON.
-    if matches!(left, Value::Row(_) | Value::Table(_)) && expression.contains('"') {
+    // A row prints without the quotes and the words of its JSON.
+    let has_json_word = ["true", "false", "null"].iter().any(|it| expression.contains(it));
+    let is_for_json = match left {
+        Value::Row(_) | Value::Table(_) => has_json_word || expression.contains('"'),
+        Value::List(items) => {
+            has_json_word
+                && items
+                    .iter()
+                    .any(|it| matches!(it, Value::Bool(_) | Value::Row(_)))
+        }
+        _ => false,
+    };
+    if is_for_json {
         return Ok(Truth::Unknown(messages::matches_no_json(expression).into()));
     }
     let is_explicit = expression.contains("\\A") || expression.contains("\\z");

@@ -126,7 +126,10 @@ impl Context<'_> {
             if placement.doubts_bool
                 && (is_bool(&value) || matches!(&value, Value::List(items) if items.iter().any(is_bool)))
             {
-                warn(self, crate::messages::bool_as_yes(&variable.full_name()));
+                warn(
+                    self,
+                    crate::messages::bool_as_yes(&format!("${}", variable.full_name())),
+                );
             }
             if let Some(word) = &placement.compared_word {
                 return Ok(unless_padded(value, word));

@@ -101,10 +101,11 @@ messages! {
     padded_word(word) = "it is `{word}` with blanks, which `test` would take for another word; remove them with `| trim`";
     numbers_as_one_word(name) = "`${name}` has several numbers, which the command gets as one word; make a list of it with `| split \" \"`";
     code_to_program(name) = "`${name}` has a `&`, `$` or backslash that this program reads as code; escape it, or pass the value in the environment";
-    empty_value(name) = "`${name}` is empty in this command; test for that first with `if`";
+    empty_value(name) = "`${name}` is empty; test for that first with `if`";
     null_value(name) = "`${name}` is the word `null`, which jq prints for a missing key; write `jq -e`";
     quoted_tilde(name) = "`${name}` begins with `~/`, which the shell does not expand in a value; use the full path";
-    bool_as_yes(name) = "`${name}` is a boolean, and arrives as `yes` or `no`; for `true` or `false`, choose the word with `if`";
+    items_in_text(name) = "`${name}` has several items, and they share one place in this text; take each with `for`, or `join` them";
+    bool_as_yes(name) = "`{name}` is a boolean, and arrives as `yes` or `no`; for `true` or `false`, choose the word with `if`";
     lost_zeros(field) = "the `int` field `{field}` drops its leading zeros, so a name made of it differs; leave out its type";
     later_section(pattern) = "/{pattern}/ matches again further down, but `section` takes only the first";
     measured_order() = "`on` takes nodes in the order of their names, not in that of this list; to keep it, write `for host in LIST < on $host < ... > >`";
@@ -112,7 +113,7 @@ messages! {
     empty_differs() = "a guard passes because a value is empty, and so differs from every word; compare with the word that you expect";
     went_on_after(said) = "standard error{said}";
     sorted_by_letters() = "`sort` orders names by their letters, which puts 10 before 9; take the number with `match`, and write `sort by`";
-    ends_quotes(name) = "`${name}` has a quote mark, backslash or line break, and `input=` does not escape it; pass it as an argument, as with `jq -n --arg` or `psql -v`";
+    ends_quotes(name) = "`${name}` has a quote mark, backslash or line break, and a text does not escape it; pass it as an argument, as with `jq -n --arg` or `psql -v`";
     loses_indentation(name) = "`${name}` has several lines, and only the first is indented; indent each with `| lines | each`";
     no_whole_number(name) = "`${name}` is not a whole number, so `test` cannot compare it; compare it in the runbook, as with `more than`";
     read_as_octal(name) = "`${name}` has a leading zero, so `%d` reads it as octal; write `%s`, or read it as an `int`";

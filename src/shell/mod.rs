@@ -94,6 +94,7 @@ pub use power::find_power_command;
 pub(crate) use power::{is_elsewhere, reboots_now, takes_down};
 pub(crate) use programs::{ProgramCall, find_program_calls};
 pub(crate) use read::read_command;
+pub(crate) use receivers::ends_in_replacement;
 pub(crate) use rollbacks::find_rollback;
 pub(crate) use scripts::{find_script_files, is_script, relays_input, shell_options};
 pub(crate) use sending::{as_typed, checked_text, in_its_shell, runs_in_bash, text_for_shell};

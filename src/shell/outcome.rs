@@ -515,3 +515,14 @@ pub(super) fn counts(statement: &Stmt, source: &str) -> bool {
     let arguments = written_arguments(statement, source);
     is_grep(statement, source) && (has_option(&arguments, 'c') || arguments.contains(&"--count"))
 }
+
+/// Whether the status of a job chooses what runs next.
+pub(super) fn chooses_by_wait(source: &str) -> bool {
+    let has_fallback = |rest: &str| {
+        let fallback = rest.lines().next().and_then(|it| it.split_once("||"));
+        fallback.is_some_and(|it| !["exit", "true", "=1"].iter().any(|word| it.1.contains(word)))
+    };
+    source.contains("if wait ")
+        || source.contains("! wait ")
+        || source.split("wait ").skip(1).any(has_fallback)
+}

@@ -121,7 +121,7 @@ fn compared_word(before: &str, after: &str) -> Option<String> {
 }
 
 /// Whether the start of a program of sed ends after the second `/` of `s/a/b/`.
-fn ends_in_replacement(program: &str) -> bool {
+pub(crate) fn ends_in_replacement(program: &str) -> bool {
     static ESCAPE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r#"\\.|['"]"#).expect("it is tested"));
     static COMMAND: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"(?:^|[\s;{=]|^[\d,$]+|^/[^/]*/)s([/|#,@:!~%])").expect("it is tested"));

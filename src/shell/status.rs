@@ -187,6 +187,7 @@ impl<'t> Scan<'t> {
         Surroundings {
             shell: fate,
             in_subshell: true,
+            chooses: super::outcome::chooses_by_wait(self.source),
             ..around.with(fate)
         }
     }

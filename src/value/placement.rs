@@ -122,6 +122,8 @@ pub(crate) struct Placement {
     pub doubts_items: bool,
     /// The same if it turns out to be a boolean.
     pub doubts_bool: bool,
+    /// The same if it turns out to have several items or fields.
+    pub doubts_list: bool,
     /// Whether it is a part of a line that goes into a file or an input, and not a word of its own.
     pub is_in_line: bool,
     pub code: Option<ProgramCode>,
@@ -250,6 +252,7 @@ impl Placement {
             (self.code == Some(ProgramCode::SingleQuotes), 'A'),
             (self.code == Some(ProgramCode::Indentation), 'I'),
             (self.refuses_amount, 'N'),
+            (self.doubts_list, 'J'),
         ];
         rules
             .iter()
@@ -284,6 +287,14 @@ impl Placement {
 
     /// Why a value that may stand here is unlikely to be meant.
     pub(crate) fn doubt(&self, value: &Value, name: &str) -> Option<String> {
+        let is_several = match value {
+            Value::List(items) => items.len() > 1,
+            Value::Nodes(nodes) => nodes.len() > 1,
+            _ => matches!(value, Value::Row(_)),
+        };
+        if self.doubts_list && is_several {
+            return Some(messages::items_in_text(&name));
+        }
         find_shape(&DOUBTED_SHAPES, &self.rules(), &value.flat_texts(), name)
     }
 

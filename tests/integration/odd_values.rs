@@ -19,8 +19,12 @@ fn hosts() -> [Host; 3] {
 }
 
 fn outcome(host: &Host, value: &str, block: &str) -> Outcome {
+    outcome_with(host, value, "", block)
+}
+
+fn outcome_with(host: &Host, value: &str, head: &str, block: &str) -> Outcome {
     host.write("value", value);
-    let ran = host.run(&format!("let v = probe \"cat value\"\n{block}"));
+    let ran = host.run_with(head, &format!("let v = probe \"cat value\"\n{block}"), &[]);
     assert!(!told(&ran).contains("check::"), "{block}: {}", told(&ran));
     match ran.status.code() {
         Some(0) if told(&ran).contains(" warning:") => Warns,
@@ -66,6 +70,36 @@ const BLOCKS: &[(&str, &str, &str, Outcome)] = &[
         " 95",
         "95%",
         Stops,
+    ),
+    (
+        r#"if "2.tgz" is not "${v}.tgz" < run "save" >"#,
+        "2",
+        "2\r",
+        Stops,
+    ),
+    (
+        r#"let j = $v | json; require ("${j.a}" is not "down")"#,
+        r#"{"a":"up"}"#,
+        r#"{"a":{"b":"down"}}"#,
+        Stops,
+    ),
+    (
+        r#"let j = $v | json; require (not ($j.a matches /false/))"#,
+        r#"{"a":["up"]}"#,
+        r#"{"a":[true,false]}"#,
+        Stops,
+    ),
+    (
+        r#"let j = $v | json; require (not ($j.a matches /false/))"#,
+        r#"{"a":"up"}"#,
+        r#"{"a":{"b":false}}"#,
+        Stops,
+    ),
+    (
+        r#"let rules = $v | json | each "allow $it;"; run "save $rules end""#,
+        "[1,2]",
+        "[1,[2,3]]",
+        Warns,
     ),
     (r#"run "printf %s-%d 1 $v""#, "07", "010", Warns),
     (
@@ -389,5 +423,105 @@ fn harmless_complaint_of_one_host_hides_no_other() {
                 told(&ran)
             );
         }
+    }
+}
+
+#[test]
+fn text_gets_the_rules_of_its_destination_on_every_route() {
+    let texts = [
+        ("a=${j.a}", "1", "true", Warns),
+        ("a=${j.a}", "1", r#""""#, Warns),
+        ("${j.a}:80", "1", r#""1 ""#, Warns),
+        ("a='${j.a}'", "1", r#""O'B""#, Warns),
+        ("a: ${j.a}.", "[1]", "[1,2]", Warns),
+        ("a=${j.a}", "1", r#"{"b":1}"#, Stops),
+    ];
+    let routes = [
+        ("", "let t = TEXT\nUSE"),
+        ("verb put(t: string) < USE >", "let u = TEXT\nput $u"),
+        ("", "for t in ([x] | each TEXT) < USE >"),
+        (
+            "fact made: string < let j = locally < probe \"cat value\" | json >; TEXT >",
+            "note \"${j.b}\"\nlet t = made\nUSE",
+        ),
+    ];
+    let uses = [
+        r#"run "cat" input="$t\n""#,
+        r#"run "save $t""#,
+        r#"run "echo $t >out""#,
+    ];
+    let mut cases = Vec::new();
+    for (turn, route) in routes.into_iter().enumerate() {
+        for (number, text) in texts.into_iter().enumerate() {
+            cases.push((route, text, uses[(turn + number) % uses.len()]));
+        }
+        cases.push((
+            route,
+            ("s/1/${j.a}/", "2", r#""a&b""#, Stops),
+            r#"run "sed $t value""#,
+        ));
+    }
+    cases.push((("verb put(t: string) < USE >", "put $j.a"), texts[0], uses[1]));
+    let mut wrong = Vec::new();
+    for host in &hosts()[..2] {
+        for ((head, block), (text, usual, odd, expected), step) in &cases {
+            let [head, block] =
+                [head, block].map(|it| it.replace("USE", step).replace("TEXT", &format!("\"{text}\"")));
+            let block = format!("let j = $v | json\n{block}");
+            let found =
+                [usual, odd].map(|it| outcome_with(host, &format!(r#"{{"a":{it},"b":1}}"#), &head, &block));
+            if found != [Quiet, *expected] {
+                wrong.push(format!("{:?} {head} {block:?} {odd}: {found:?}", host.way));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn check_warns_of_an_inner_item_that_hides_the_outer() {
+    let host = Host::new("dash", Way::Run);
+    for (test, is_reported) in [
+        ("it is $it", true),
+        ("$it is \"${it}.bak\"", true),
+        ("$it.id is $it.id", true),
+        ("$it.id is $it.parent", false),
+        ("it is 1", false),
+    ] {
+        let block =
+            format!("let j = probe \"cat f\" | json\nrequire (all of $j.a have (some of $it.b have {test}))");
+        assert_eq!(
+            host.findings(&block).contains(&"misleading".to_owned()),
+            is_reported,
+            "{test}"
+        );
+    }
+}
+
+#[test]
+fn check_tells_a_slip_from_its_neighbour() {
+    let host = Host::new("dash", Way::Run);
+    for (slip, meant) in [
+        (r#"run "cat" input=a.sql"#, r#"run "cat" input="a.sql""#),
+        (r#"let t = "a"; run "cat $t" input=t"#, r#"run "cat" input=t"#),
+        (
+            r#"run "cat & wait \$!" input-file=cluster.toml"#,
+            r#"run "cat" input-file=cluster.toml"#,
+        ),
+        (
+            "let w = web; show ([$w x] | count)",
+            "let w = web; show ([$w $w] | count)",
+        ),
+        (
+            r#"run "fails | sort >f & if wait \$!; then save; fi""#,
+            r#"run "fails | sort >f & wait \$! || exit 1""#,
+        ),
+        (
+            r#"run "f() { fine; } && bash -c \"\$(fine); f\"""#,
+            r#"run "f() { fine; } && bash -c \"\$(declare -f f); f\"""#,
+        ),
+    ] {
+        let found = [slip, meant].map(|it| host.findings(it));
+        assert!(!found[0].is_empty() && found[1].is_empty(), "{slip}: {found:?}");
     }
 }

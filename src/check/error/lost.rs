@@ -90,6 +90,16 @@ pub(in crate::check) enum ShellWarning {
         #[label("another file")]
         at: Span,
     },
+    #[error("the command gets this word itself as its input")]
+    #[diagnostic(
+        code(check::misleading),
+        severity(Warning),
+        help("write `$` before a name, `input-file=` for a file, or quotes for the word")
+    )]
+    BareInput {
+        #[label("a bare word")]
+        at: Span,
+    },
     #[error("Linux keeps 15 characters of a process's name, so this one never matches")]
     #[diagnostic(
         code(check::misleading),

@@ -435,8 +435,8 @@ impl Misreading {
                 "send a number: `let bytes = $size / 1B`, or `let seconds = $time / 1s`, which rounds down",
             ),
             Self::ComparedWithItself => (
-                "this name is compared with itself",
-                "if it is a word, put it in quotes",
+                "both sides mean the same item",
+                "put a word in quotes; `it` is the innermost item, so give an outer one a name with `for`, or use `in`",
             ),
             Self::LostSteady => (
                 "`holds` drops the `steady` values of this guard, so `holding` does not see them change",

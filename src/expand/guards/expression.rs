@@ -1,6 +1,6 @@
 use super::embedding::constant_code;
 use super::encode::{awk_string, encode_value};
-use super::function::Function;
+use super::function::{Function, Stages};
 use super::scope::{Code, Scope};
 use crate::check::Program;
 use crate::diagnostic::{Span, Spanned};
@@ -37,7 +37,10 @@ impl Expander<'_> {
         {
             return Ok(constant_code(self, &value));
         }
-        let code = self.expression_form(function, scope, written)?;
+        let mut code = self.expression_form(function, scope, written)?;
+        if let Some(name) = self.plan.program.conversions.get(&written.span) {
+            code = format!("doubt_bool({code}, {})", awk_string(name));
+        }
         Ok(self.unless_map(code, written.span))
     }
 
@@ -140,8 +143,9 @@ impl Expander<'_> {
 
     /// A text with its values put in, by `text_add` or, for people, by `say_add`.
     pub fn text(&mut self, scope: &Scope, template: &Template, add: &str) -> Code {
-        let mut code = "\"t\"".to_owned();
+        let (mut code, mut stages) = ("\"t\"".to_owned(), Stages::default());
         for (index, part) in template.parts.iter().enumerate() {
+            stages.before_part(&mut code);
             let piece = match &part.node {
                 TemplatePart::Text(text) => awk_string(&format!("t{text}")),
                 TemplatePart::Variable(variable) => {
@@ -171,7 +175,9 @@ impl Expander<'_> {
                     if placement.is_some_and(|it| it.refuses_brace) {
                         code = format!("without_brace({code}, {name})");
                     }
-                    if let Some(placement) = placement.filter(|it| it.is_in_line) {
+                    if let Some(placement) =
+                        placement.filter(|it| add == "text_add" && it.is_in_line && !it.rules().is_empty())
+                    {
                         code = format!("doubt_input({code}, {}, {name})", awk_string(&placement.rules()));
                     }
                     if refuses_row {
@@ -188,7 +194,7 @@ impl Expander<'_> {
                 _ => format!("{add}({code}, {piece})"),
             };
         }
-        Ok(code)
+        Ok(stages.finish(code))
     }
 
     /// What is said to a person: an unknown value is shown as such.
@@ -292,7 +298,10 @@ impl Expander<'_> {
         }
         let placement = self.plan.program.placements.get(&at);
         if placement.is_some_and(|it| it.doubts_bool) {
-            code = format!("doubt_bool({code}, {})", awk_string(&variable.full_name()));
+            code = format!(
+                "doubt_bool({code}, {})",
+                awk_string(&format!("${}", variable.full_name()))
+            );
         }
         if let Some(word) = placement.and_then(|it| it.compared_word.as_ref()) {
             code = format!("unless_padded({code}, {})", awk_string(word));

@@ -102,3 +102,29 @@ pub(crate) fn uses(code: &str, name: &str) -> bool {
         !before.is_some_and(is_name) && !after.is_some_and(is_name)
     })
 }
+
+/// Joins a long text in stages, because the parser of mawk takes only about 60 nested calls.
+#[derive(Default)]
+pub(super) struct Stages {
+    earlier: String,
+    parts: usize,
+}
+
+impl Stages {
+    const MOST_PARTS: usize = 20;
+
+    pub fn before_part(&mut self, code: &mut String) {
+        self.parts += 1;
+        if self.parts.is_multiple_of(Self::MOST_PARTS) {
+            self.earlier += &format!("(unfinished_text = {code}) != \"\" && ");
+            *code = "unfinished_text".to_owned();
+        }
+    }
+
+    pub fn finish(self, code: String) -> String {
+        if self.earlier.is_empty() {
+            return code;
+        }
+        format!("({}1 ? {code} : \"\")", self.earlier)
+    }
+}

@@ -2,7 +2,7 @@
 
 use super::embedding::{choose_variant, is_inner_command};
 use super::encode::awk_string;
-use super::function::Function;
+use super::function::{Function, Stages};
 use super::scope::{Code, Scope};
 use crate::diagnostic::Spanned;
 use crate::evaluate::{ExecutionTarget, Frame};
@@ -11,9 +11,6 @@ use crate::expand::checked::{Form, Sent, placed, sent_parts};
 use crate::expand::expander::Expander;
 use crate::syntax::{CommandCall, Expression, Quoting, Template, TemplatePart};
 use crate::value::{CommandLine, Type, Value};
-
-/// The parser of mawk takes only about 60 nested calls, so a long command is joined in stages.
-const MOST_NESTED_PARTS: usize = 16;
 
 impl Expander<'_> {
     /// The command of a command text: each value is exactly one quoted word, a list several.
@@ -72,17 +69,12 @@ impl Expander<'_> {
         if let (Some(line), false) = (line, scope.looks_at_rows) {
             return Ok(awk_string(&format!("c{}", form.of(line).0)));
         }
-        let (mut code, mut earlier) = ("\"c\"".to_owned(), String::new());
-        for (index, part) in self.sent_parts(scope, template, form).into_iter().enumerate() {
-            if index > 0 && index % MOST_NESTED_PARTS == 0 {
-                earlier += &format!("(unfinished_command = {code}) != \"\" && ");
-                code = "unfinished_command".to_owned();
-            }
+        let (mut code, mut stages) = ("\"c\"".to_owned(), Stages::default());
+        for part in self.sent_parts(scope, template, form) {
+            stages.before_part(&mut code);
             code = self.append_part(scope, template, &code, part)?;
         }
-        if !earlier.is_empty() {
-            code = format!("({earlier}1 ? {code} : \"\")");
-        }
+        let code = stages.finish(code);
         let trims = u8::from(template.quoting != Quoting::Single);
         Ok(format!("command_end({code}, {trims})"))
     }

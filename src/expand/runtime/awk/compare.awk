@@ -254,7 +254,8 @@ function matches(a, b,    word, forms, at) {
     if (failed(b = as_pattern(b))) return b
     if (is_match(show(a), b)) return "byes"
     for (at = unmasked_forms(show(a), forms); at > 0; at--) if (is_match(forms[at], b)) return hidden_by_mask()
-    if (a ~ /^[RT]/ && index(written_pattern(b), "\"")) return "?" @matches_no_json(written_pattern(b))
+    if ((a ~ /^[RT]/ && index(written_pattern(b), "\"")) || (written_pattern(b) ~ /true|false|null/ && a ~ "^([RT]|L.*\036[bR])"))
+        return "?" @matches_no_json(written_pattern(b))
     word = a == "byes" ? "true" : "false"
     return a ~ /^b/ && word ~ awk_pattern(b) ? "?" @spelled_truth(show(a), word) : "bno"
 }

@@ -72,8 +72,10 @@ function doubt_errors(v,    topic) {
     return v
 }
 
-# Passes on a part of an input, and warns if it has a shape that these letters name.
-function doubt_input(v, letters, name,    at) {
+# Passes on a part of a text. If it has a shape that these letters name, it draws a warning or is unknown.
+function doubt_input(v, letters, name,    at, why) {
+    if (v ~ /^[tp]/ && (why = refused_shape(show(v), letters, name)) != "") return "?" why
+    if (index(letters, "J") && (v ~ /^(R|N.* )/ || (v ~ /^L/ && item_count(v) > 1))) warn_once("shape", @items_in_text(name))
     if (v ~ /^[tp]/) warn_once("shape", doubted_shape(show(v), letters, name))
     if (v ~ /^L/) for (at = 1; at <= item_count(v); at++) doubt_input(item(v, at), letters, name)
     return v
