@@ -112,7 +112,6 @@ impl Checker<'_, '_> {
                 _ => {}
             }
             let destination = match name.node.as_str() {
-                "input" if is_message => Destination::Screen,
                 "input" if splits_input => Destination::Words,
                 "input" => Destination::Input,
                 "output-file" | "input-file" => Destination::Argument,

@@ -179,7 +179,7 @@ impl Checker<'_, '_> {
         if !self.rows.is_empty() && compares_constants(&left.node, right) {
             self.warn_misleading(Misreading::QuotedColumn, left.span);
         }
-        if operator.node != O::Matches {
+        if expects_plain_text(&left.node, &right.node) {
             note_destination(self, Destination::Comparison, left.span.join(right.span));
         }
         if is_compared_with_itself(self, left, right) {
@@ -436,7 +436,26 @@ fn is_compared_with_itself(checker: &Checker<'_, '_>, left: &Written, right: &Wr
             !one.fields.is_empty() && !two.fields.is_empty() && one.full_name() != two.full_name()
         }
         (None, None) => true,
-        _ => false,
+        (Some(one), None) | (None, Some(one)) => one.fields.last().is_some_and(|field| {
+            [left, right]
+                .iter()
+                .any(|it| matches!(&it.node, Expression::Name(name) if *name != field.node && name != "it"))
+        }),
     };
     !are_two_fields && uses_row(left, &is_column) && uses_row(right, &is_column)
+}
+
+/// Two texts that are made alike, and a test for the empty one, work with any value in them.
+fn expects_plain_text(left: &Expression, right: &Expression) -> bool {
+    match (left, right) {
+        (_, Expression::Regex(pattern)) => {
+            pattern.contains("true") || pattern.contains("false") || pattern.contains('"')
+        }
+        (Expression::Text(one), Expression::Text(two))
+            if one.with_placeholder("$") == two.with_placeholder("$") =>
+        {
+            false
+        }
+        _ => constant_text(right).is_none_or(|it| !it.is_empty()),
+    }
 }

@@ -382,7 +382,7 @@ impl Checker<'_, '_> {
         match extent {
             Extent::Whole => self.close(mark),
             // What a line names is for the lines to come.
-            Extent::Line => super::earlier::keep_values(self),
+            Extent::Line => super::earlier::keep_values(self, &main.script.statements),
         }
     }
 }

@@ -4,8 +4,11 @@ use super::checker::Checker;
 use super::input_programs::references_outside_commands;
 use super::number_origin::Origin;
 use super::scope::{Binding, KnownValue, Role};
+use super::text_parts::note_destination;
+use super::value_flow::Destination;
 use super::value_flow::{Content, ContentKind};
 use crate::diagnostic::Span;
+use crate::syntax::{Block, Statement};
 
 /// Stands for a `sort` on an earlier line, whose order no run has doubted.
 const EARLIER_SORT: Span = Span { start: 0, end: 0 };
@@ -35,7 +38,14 @@ pub(super) fn recall_values(checker: &mut Checker<'_, '_>) {
 }
 
 /// Keeps the values that this line has named for the later ones.
-pub(super) fn keep_values(checker: &mut Checker<'_, '_>) {
+pub(super) fn keep_values(checker: &mut Checker<'_, '_>, line: &Block) {
+    for statement in line {
+        if let Statement::Let { name, value } = &statement.node
+            && !name.node.starts_with('_')
+        {
+            note_destination(checker, Destination::LaterLine, value.span);
+        }
+    }
     let references = references_outside_commands(checker);
     let scope = &checker.scope;
     let (sources, programs) = (&scope.flow.sources, &scope.flow.programs);

@@ -326,6 +326,7 @@ pub(super) fn note_test_for_empty(checker: &mut Checker<'_, '_>, variable: &Vari
         .flow
         .differences
         .retain(|(_, spared), _| *spared != since);
+    checker.scope.flow.texts.may_be_empty.insert(since);
     let parameters = &mut checker.learned.word_parameters;
     parameters.retain(|(known, _, place)| !(place.is_exception && *known == variable.name.node));
     let nonempty = &mut checker.learned.nonempty;

@@ -8,7 +8,7 @@ use super::misleading_filters::{find_cut_version, report_filters};
 use super::number_origin::Origin;
 use super::numbers::{find_order, may_bring_order, origin, warn_of_ranking};
 use super::scope::Provenance;
-use super::text_parts::note_destination;
+use super::text_parts::{note_conversion, note_destination};
 use super::traced_values::note_use;
 use super::value_flow::{Destination, Use};
 use crate::diagnostic::Spanned;
@@ -188,7 +188,13 @@ impl Checker<'_, '_> {
                     self.ask_filter(&kind, call, &arguments)
                 }
             }
-            FilterForm::Plain(arguments) => self.plain_filter(kind, call, arguments),
+            FilterForm::Plain(arguments) => {
+                if name.node == "join" {
+                    let item = if let Type::List(item) = &kind { item } else { &kind };
+                    note_conversion(self, call.span, item, &Type::String);
+                }
+                self.plain_filter(kind, call, arguments)
+            }
         }
     }
 

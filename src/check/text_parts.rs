@@ -1,5 +1,6 @@
 //! Gives the values in a text the rules of the place where that text ends up, whichever names and calls lie on its way.
 
+use super::argument_flow::Argument;
 use super::checker::Checker;
 use super::empty_values::{must_have_text, require_text};
 use super::input_programs::references_outside_commands;
@@ -48,6 +49,7 @@ pub(super) fn note_parts(checker: &mut Checker<'_, '_>, template: &Template) {
                 is_in_word: is_word && template.parts.len() > 1,
                 is_alone_on_line: after.starts_with('\n') && (index == 0 || before.ends_with('\n')),
                 is_open,
+                is_in_filter: !checker.rows.is_empty(),
                 is_field: !variable.fields.is_empty(),
                 is_inner_list: variable.full_name() == "it"
                     && matches!(binding.kind, Type::List(_) | Type::Nodes),
@@ -98,10 +100,15 @@ pub(super) fn note_destination(checker: &mut Checker<'_, '_>, destination: Desti
 
 /// The same for a value in a command.
 pub(super) fn note_argument(checker: &mut Checker<'_, '_>, placement: &Placement, command: &str, at: Span) {
-    let destination = match placement.doubts_bool {
-        false => Destination::Screen,
-        true if command.contains("sed ") => Destination::Sed,
-        true => Destination::Argument,
+    let destination = if !placement.doubts_bool && !command.contains(" | ") {
+        Destination::Screen
+    } else if command
+        .split(|it: char| !it.is_alphanumeric())
+        .any(|it| it == "sed")
+    {
+        Destination::Sed
+    } else {
+        Destination::Argument
     };
     note_destination(checker, destination, at);
 }
@@ -121,7 +128,17 @@ pub(super) fn note_split_input(checker: &mut Checker<'_, '_>, template: &Templat
 }
 
 pub(super) fn place_parts(checker: &mut Checker<'_, '_>) {
-    let texts = std::mem::take(&mut checker.scope.flow.texts);
+    let mut texts = std::mem::take(&mut checker.scope.flow.texts);
+    // A call may write an empty text out.
+    let arguments = checker.scope.flow.arguments.iter();
+    texts.may_be_empty.extend(
+        arguments
+            .filter(|it| matches!(it.1, Argument::Written))
+            .map(|it| it.0),
+    );
+    for part in texts.parts.values_mut() {
+        part.may_be_empty |= texts.may_be_empty.contains(&part.declared);
+    }
     let (names, references) = (checker.references(), references_outside_commands(checker));
     for (destination, places) in texts.destinations {
         let sources = &checker.scope.flow.sources;
@@ -147,6 +164,13 @@ pub(super) fn place_parts(checker: &mut Checker<'_, '_>) {
                 }
             }
         }
+        // The text in a `where` is not a part of its result.
+        for at in places.iter().filter(|_| destination == Destination::Comparison) {
+            texts
+                .parts
+                .extract_if(inside(*at), |_, it| it.is_in_filter)
+                .for_each(drop);
+        }
     }
 }
 
@@ -157,9 +181,12 @@ fn place_part(
     destination: Destination,
     is_direct: bool,
 ) {
-    // `"report: $table"` is meant for people.
-    let refuses_row = part.may_be_row && (is_direct || !part.is_in_report);
-    if refuses_row {
+    let is_data = match destination {
+        Destination::Screen | Destination::Comparison => part.is_in_word,
+        // `"report: $table"` is meant for people.
+        _ => !part.is_in_report,
+    };
+    if part.may_be_row && (is_direct || is_data) && destination != Destination::LaterLine {
         checker.learned.rowless.insert(at);
     }
     if destination == Destination::Screen {
@@ -179,13 +206,13 @@ fn place_part(
     placement.doubts_bool |= part.is_open;
     placement.doubts_list |= (part.is_open || part.is_inner_list) && destination != Destination::Words;
     match destination {
-        Destination::Sed if part.is_replacement => {
+        Destination::Sed | Destination::LaterLine if part.is_replacement => {
             placement.code = Some(ProgramCode::Replacement);
-            placement.refuses_ampersand = part.is_measured_in_line;
+            placement.refuses_ampersand |= part.is_measured_in_line && destination == Destination::Sed;
         }
         _ => placement.code = placement.code.or(part.quoting),
     }
-    if destination == Destination::Input && is_direct && part.is_open {
+    if destination == Destination::Input && is_direct && part.is_open && !part.is_in_filter {
         // On a line of its own, a list may be meant as a line for each item.
         placement.is_joined |= part.is_alone_on_line || part.is_field;
         placement.may_be_array = true;

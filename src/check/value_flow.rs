@@ -269,13 +269,15 @@ impl Traces {
 #[derive(Debug, Default)]
 pub(super) struct TextFlow {
     pub(super) parts: BTreeMap<Span, TextPart>,
+    /// The declarations that the runbook expects to be empty at times.
+    pub(super) may_be_empty: HashSet<Span>,
     pub(super) conversions: BTreeSet<Span>,
     pub(super) destinations: BTreeMap<Destination, Vec<Span>>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Destination {
-    /// A command only prints it, or sends it to people.
+    /// A command only prints it.
     Screen,
     Comparison,
     Argument,
@@ -283,6 +285,8 @@ pub(super) enum Destination {
     Input,
     /// An input that is split into arguments.
     Words,
+    /// At the prompt, any later line may use it.
+    LaterLine,
 }
 
 /// A value in a text that is no command.
@@ -298,6 +302,7 @@ pub(super) struct TextPart {
     pub(super) is_alone_on_line: bool,
     /// Whether only the run knows its type.
     pub(super) is_open: bool,
+    pub(super) is_in_filter: bool,
     pub(super) is_field: bool,
     /// Whether it is an item of a list, and has several items itself.
     pub(super) is_inner_list: bool,

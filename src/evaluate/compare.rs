@@ -523,7 +523,9 @@ fn matches_expression(left: &Value, right: &Value, doubts_anchors: bool, at: Spa
         return Ok(Truth::Unknown(messages::literal_match(expression).into()));
     }
     // A row prints without the quotes and the words of its JSON.
-    let has_json_word = ["true", "false", "null"].iter().any(|it| expression.contains(it));
+    let has_json_word = [("true", "yes"), ("false", "no")]
+        .iter()
+        .any(|(json, own)| expression.contains(json) && text.split([' ', ',', '\n']).any(|it| it == *own));
     let is_for_json = match left {
         Value::Row(_) | Value::Table(_) => has_json_word || expression.contains('"'),
         Value::List(items) => {

@@ -41,6 +41,14 @@ pub(super) fn doubt_filter(
             warn(context, messages::lost_zeros(field));
         }
     }
+    if let Some(name) = context
+        .program
+        .conversions
+        .get(&filter.span)
+        .filter(|_| given.has_bool())
+    {
+        warn(context, messages::bool_as_yes(name));
+    }
     if is_own_section(context.program, filter)
         && let Some(pattern) = arguments.text(0)
         && let Some(taken) = count(made, pattern)

@@ -64,7 +64,9 @@ impl Context<'_> {
                 if filter.node.name.node == "known" {
                     value = self.without_hidden(value);
                 }
-                let given = matches!(value, Value::Text(_)).then(|| value.clone());
+                let is_doubted =
+                    matches!(value, Value::Text(_)) || self.program.conversions.contains_key(&filter.span);
+                let given = is_doubted.then(|| value.clone());
                 let made = apply_filter(value, &filter.node, &arguments, filter.span)?;
                 if let Some(given) = given {
                     super::doubts::doubt_filter(self, filter, &arguments, [&given, &made]);

@@ -120,20 +120,10 @@ impl Context<'_> {
             )));
         }
         if let Some(placement) = self.program.placements.get(&at)
+            && let Some(word) = &placement.compared_word
             && !template.is_json_value(at)
         {
-            let is_bool = |it: &Value| matches!(it, Value::Bool(_));
-            if placement.doubts_bool
-                && (is_bool(&value) || matches!(&value, Value::List(items) if items.iter().any(is_bool)))
-            {
-                warn(
-                    self,
-                    crate::messages::bool_as_yes(&format!("${}", variable.full_name())),
-                );
-            }
-            if let Some(word) = &placement.compared_word {
-                return Ok(unless_padded(value, word));
-            }
+            return Ok(unless_padded(value, word));
         }
         let truth = match &value {
             Value::Bool(holds) => Some(*holds),

@@ -2,12 +2,11 @@
 
 use super::guards::encode::awk_string;
 use crate::diagnostic::Spanned;
-use crate::shell::{
-    BASH_TEXT, CommandText, checked_text, has_open_document, is_mark, runs_in_bash, text_for_shell,
-};
+use crate::shell::{BASH_TEXT, CommandText, checked_text, has_open_document, runs_in_bash, text_for_shell};
 use crate::syntax::{Quoting, Template, TemplatePart, Variable};
 use crate::value::{CommandLine, Hazard, Placement, StatusChecks};
 
+const TITLE: &str = "\n#: ";
 const LONGEST_TITLE: usize = 150;
 
 /// A part of what a script sends.
@@ -17,9 +16,18 @@ pub(super) enum Sent<'t> {
     Value {
         variable: &'t Variable,
         part: &'t Spanned<TemplatePart>,
-        /// Whether it stands in the quoted text for bash, and so needs a second pair of quotes.
-        is_requoted: bool,
+        layer: Layer,
     },
+}
+
+/// Where a value stands in what a script sends.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Layer {
+    Command,
+    /// In the quoted text for bash, where it needs a second pair of quotes.
+    Bash,
+    /// In the comment that names the command, which a line break would end.
+    Title,
 }
 
 /// `known` gives the words of a value that is known now, and `finish` the text for the shell.
@@ -51,18 +59,23 @@ pub(super) fn sent_parts<'t>(
     };
     let (sent, in_bash) = finish(written);
     let quoted_from = sent.find(BASH_TEXT).filter(|_| in_bash).unwrap_or(sent.len());
+    let title = sent.rfind(TITLE).filter(|_| !written.contains(TITLE));
     let (mut parts, mut from) = (Vec::new(), 0);
     for (at, letter) in sent.char_indices() {
         let Some((_, variable, part)) = values.iter().find(|(mark, ..)| *mark == letter) else {
             continue;
         };
-        let is_requoted = at > quoted_from;
-        let quote = if is_requoted { "'" } else { "" };
+        let layer = match title {
+            Some(start) if at > start => Layer::Title,
+            _ if at > quoted_from => Layer::Bash,
+            _ => Layer::Command,
+        };
+        let quote = if layer == Layer::Bash { "'" } else { "" };
         parts.push(Sent::Text(format!("{}{quote}", &sent[from..at])));
         parts.push(Sent::Value {
             variable,
             part,
-            is_requoted,
+            layer,
         });
         parts.push(Sent::Text(quote.to_owned()));
         from = at + letter.len_utf8();
@@ -114,7 +127,7 @@ impl Form {
 /// Ends a checked text with a comment that the script prints in its place. A first line would shift the others.
 fn with_title(sent: String, command: &CommandLine) -> String {
     let written = command.as_str().trim();
-    let is_open = written.ends_with('\\') || has_open_document(written);
+    let is_open = written.ends_with('\\') || has_open_document(written) || written.contains(TITLE);
     if command.status_checks == StatusChecks::None
         || sent.trim() == written
         || sent.starts_with(": ")
@@ -122,13 +135,10 @@ fn with_title(sent: String, command: &CommandLine) -> String {
     {
         return sent;
     }
-    // A value could end the comment.
-    let line = Vec::from_iter(written.lines().map(str::trim))
-        .join("; ")
-        .replace(is_mark, "...");
+    let line = Vec::from_iter(written.lines().map(str::trim)).join("; ");
     let title = String::from_iter(line.chars().filter(|it| !it.is_control()).take(LONGEST_TITLE));
     let rest = if title.len() < line.len() { "..." } else { "" };
-    format!("{sent}\n#: {title}{rest}")
+    format!("{sent}{TITLE}{title}{rest}")
 }
 
 /// Awk code that applies the rule of a value's place; see `placed_words`.
@@ -136,8 +146,12 @@ pub(super) fn placed(
     code: String,
     variable: &Variable,
     placement: Option<&Placement>,
-    is_requoted: bool,
+    layer: Layer,
 ) -> String {
+    if layer == Layer::Title {
+        return format!("title_words({code})");
+    }
+    let is_requoted = layer == Layer::Bash;
     if placement.is_none() && !is_requoted {
         return code;
     }

@@ -164,11 +164,14 @@ impl Variables {
             }
         }
         // Each call of a verb has its own variables, because its `finally` may run after the next call.
-        let (base, statement) = (
-            // A name in capitals may be one of the shell's own.
-            name.trim_start_matches('_').replace('-', "_").to_lowercase(),
+        let (mut base, statement) = (
+            name.trim_start_matches('_').replace('-', "_"),
             path.without_nodes(),
         );
+        // A name in capitals may be one of the shell's own.
+        if !base.contains(char::is_lowercase) {
+            base.push('_');
+        }
         let statement = statement.as_str();
         let candidates = std::iter::once(base.clone()).chain((2..).map(|number| format!("{base}{number}")));
         let is_free = |it: &String| self.owners.get(it).is_none_or(|owner| owner == statement);

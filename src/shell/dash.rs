@@ -74,7 +74,14 @@ pub(super) fn may_open_special_file(statement: &Stmt, source: &str) -> bool {
         .iter()
         .filter_map(|it| opened_file(it, source));
     let is_given = |file: &str| {
-        let is_assigned = file.contains('$') && source.contains(is_mark);
+        let name = file
+            .split(|it: char| !it.is_alphanumeric() && it != '_')
+            .find(|it| !it.is_empty());
+        let gets_value = |sign: &str| {
+            let start = format!("{}{sign}", name.unwrap_or_default());
+            source.split(&start).skip(1).any(|it| it.starts_with(is_mark))
+        };
+        let is_assigned = file.contains('$') && (gets_value("=") || gets_value(" in "));
         is_assigned || file.trim_start_matches("/proc/").starts_with(is_mark)
     };
     files.any(|(file, writes)| {

@@ -185,9 +185,10 @@ pub(crate) fn is_complaint(errors: &str) -> bool {
         && !errors.lines().any(|it| it.starts_with('+'))
 }
 
-/// Complaints that differ only in their numbers share one note.
+/// Complaints that end with the same cause share one note.
 pub(crate) fn complaint_topic(complaint: &str) -> String {
-    complaint.replace(|it: char| !it.is_ascii_alphabetic(), "")
+    let cause = complaint.rsplit(": ").next().unwrap_or_default();
+    cause.replace(|it: char| !it.is_ascii_alphabetic(), "")
 }
 
 /// Removes the warnings of the checks from a command's standard error, and returns the different ones.

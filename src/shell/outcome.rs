@@ -520,7 +520,7 @@ pub(super) fn counts(statement: &Stmt, source: &str) -> bool {
 pub(super) fn chooses_by_wait(source: &str) -> bool {
     let has_fallback = |rest: &str| {
         let fallback = rest.lines().next().and_then(|it| it.split_once("||"));
-        fallback.is_some_and(|it| !["exit", "true", "=1"].iter().any(|word| it.1.contains(word)))
+        fallback.is_some_and(|it| !["exit", "true", "=1", "{"].iter().any(|word| it.1.contains(word)))
     };
     source.contains("if wait ")
         || source.contains("! wait ")

@@ -196,11 +196,11 @@ fn keeps_error_trap(part: &str, text: &str) -> String {
     if runs_shell_code(part, text) {
         return ":".to_owned();
     }
-    let Some(name) = NAME.captures(part).map(|it| it[1].to_owned()) else {
+    let Some(name) = NAME.captures(part).map(|it| it[1].replace('"', "")) else {
         return "false".to_owned();
     };
     // A file may have defined the function.
-    format!("declare -F -- {name} >/dev/null 2>&1")
+    format!("declare -F -- \"{name}\" >/dev/null 2>&1")
 }
 
 /// Whether the text stops if the last part says yes and an earlier one fails. Python, for one, ends with 1 when `head`

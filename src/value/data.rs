@@ -108,6 +108,14 @@ impl Value {
         }
     }
 
+    /// Whether it is a boolean, or a list with one.
+    pub(crate) fn has_bool(&self) -> bool {
+        match self {
+            Value::List(items) => items.iter().any(Value::has_bool),
+            _ => matches!(self, Value::Bool(_)),
+        }
+    }
+
     /// The items of a list as texts, also those of the lists in it.
     pub(crate) fn flat_texts(&self) -> Vec<String> {
         match self {

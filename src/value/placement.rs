@@ -287,6 +287,9 @@ impl Placement {
 
     /// Why a value that may stand here is unlikely to be meant.
     pub(crate) fn doubt(&self, value: &Value, name: &str) -> Option<String> {
+        if self.doubts_bool && value.has_bool() {
+            return Some(messages::bool_as_yes(&format!("${name}")));
+        }
         let is_several = match value {
             Value::List(items) => items.len() > 1,
             Value::Nodes(nodes) => nodes.len() > 1,

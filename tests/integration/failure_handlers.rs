@@ -543,6 +543,7 @@ fn error_trap_runs_only_where_bash_runs_it() {
             "fine | grep -q other",
             "fine | cat",
             "! fails",
+            "set +o pipefail; SUDO=; $SUDO yes | head -1",
             "h() { fails; fine; }; X=1 h | grep -q word",
             ". ./library; helper | grep -q word",
         ] {

@@ -324,6 +324,11 @@ fn typed_listing_does_what_the_runbook_says() {
     for (runbook, saved) in [
         (r#"on a < let x = probe "echo 1"; run "echo $x>saved" >"#, "1\n"),
         (
+            r#"on a < let x = probe "echo a,b"; run "P=p && save \$P$x {$x,c}" >"#,
+            "[pa,b][a,b][c]",
+        ),
+        (r#"on a < let PATH = probe "fine"; run "save $PATH" >"#, "[word]"),
+        (
             r#"on a < let x = probe "fold text"; run "echo $x >saved" >"#,
             "a\\tb\n",
         ),

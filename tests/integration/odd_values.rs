@@ -101,6 +101,31 @@ const BLOCKS: &[(&str, &str, &str, Outcome)] = &[
         "[1,[2,3]]",
         Warns,
     ),
+    (r#"run "xargs save mail" input="old/$v\n""#, "a", "", Stops),
+    (
+        r#"let j = $v | json; require ("${j.a}" is "${j.a}")"#,
+        r#"{"a":1}"#,
+        r#"{"a":{"b":1}}"#,
+        Quiet,
+    ),
+    (
+        r#"let j = $v | json; require (not ("${j.a}" matches /false/))"#,
+        r#"{"a":1}"#,
+        r#"{"a":{"b":false}}"#,
+        Stops,
+    ),
+    (
+        r#"let all = $v | json | join ","; run "save $all""#,
+        "[1,2]",
+        "[true,false]",
+        Warns,
+    ),
+    (
+        r#"let tag = "--tag=$v"; if $v is not "" < run "save $tag" >"#,
+        "",
+        "a ",
+        Warns,
+    ),
     (r#"run "printf %s-%d 1 $v""#, "07", "010", Warns),
     (
         r#"run "cat" input="{\"user\": \"$v\"}\n""#,

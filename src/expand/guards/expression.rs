@@ -163,6 +163,9 @@ impl Expander<'_> {
                     if add == "text_add" && placement.is_some_and(|it| it.is_joined) {
                         code = format!("one_item({code}, {name})");
                     }
+                    if refuses_row {
+                        code = format!("no_row({code}, {name})");
+                    }
                     if needs_bare_line {
                         code = format!("bare_line({code}, {name})");
                     }
@@ -179,9 +182,6 @@ impl Expander<'_> {
                         placement.filter(|it| add == "text_add" && it.is_in_line && !it.rules().is_empty())
                     {
                         code = format!("doubt_input({code}, {}, {name})", awk_string(&placement.rules()));
-                    }
-                    if refuses_row {
-                        code = format!("no_row({code}, {name})");
                     }
                     if needs_text {
                         code = format!("in_path({code}, {name})");

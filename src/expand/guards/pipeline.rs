@@ -51,6 +51,9 @@ impl Expander<'_> {
                         {
                             calls.push(("doubt_zeros", vec![awk_string(field), awk_string(pattern)]));
                         }
+                        if let Some(name) = program.conversions.get(&filter.span) {
+                            calls.push(("doubt_bool", vec![awk_string(name)]));
+                        }
                         let name = if is_own_section(program, filter) {
                             "own_section"
                         } else {

@@ -93,11 +93,11 @@ impl Expander<'_> {
             Sent::Value {
                 variable,
                 part,
-                is_requoted,
+                layer,
             } => {
                 let placement = self.plan.program.placements.get(&part.span);
                 let value = self.variable_in(scope, template, variable, part.span)?;
-                let value = placed(value, variable, placement, is_requoted);
+                let value = placed(value, variable, placement, layer);
                 format!(
                     "command_add({code}, {value}, {})",
                     awk_string(&variable.name.node)

@@ -2,7 +2,7 @@ use super::lines::{escape, single};
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
 use crate::expand::ExpandError;
-use crate::expand::checked::{Form, Sent, placed};
+use crate::expand::checked::{Form, Layer, Sent, placed};
 use crate::expand::codegen_context::{CodegenContext, Target};
 use crate::expand::expander::Expander;
 use crate::expand::guards::embedding::{choose_variant, has_inner_command};
@@ -176,7 +176,7 @@ impl Expander<'_> {
         // What stands there several times is asked for once.
         let mut found: Vec<(String, String)> = Vec::new();
         for (index, part) in parts.iter().enumerate() {
-            let (variable, at, is_requoted) = match part {
+            let (variable, at, layer) = match part {
                 Sent::Text(piece) => {
                     text.push_str(&escape(piece));
                     continue;
@@ -184,14 +184,14 @@ impl Expander<'_> {
                 Sent::Value {
                     variable,
                     part,
-                    is_requoted,
-                } => (*variable, part.span, *is_requoted),
+                    layer,
+                } => (*variable, part.span, *layer),
             };
             let placement = plan.program.placements.get(&at).filter(|it| it.has_rule());
             let is_json = template.is_json_value(at);
             let (name, is_usual) = (
                 &variable.name.node,
-                placement.is_none() && !is_requoted && !is_json,
+                placement.is_none() && layer == Layer::Command && !is_json,
             );
             let setting = plan.program.setting(&context.scope.module, name, &plan.inventory);
             if let Some(setting) =
@@ -204,7 +204,7 @@ impl Expander<'_> {
                 describe(&Expression::Variable(variable.clone())),
                 variable,
                 placement,
-                is_requoted,
+                layer,
             );
             let is_node = name == "node"
                 && variable.fields.is_empty()
@@ -223,7 +223,7 @@ impl Expander<'_> {
                         true => self.variable_word(context, variable)?,
                         false => self.asked_word(context, variable, |it, scope| {
                             let code = it.variable_in(scope, template, variable, at)?;
-                            Ok(placed(code, variable, placement, is_requoted))
+                            Ok(placed(code, variable, placement, layer))
                         })?,
                     };
                     before.extend(steps);

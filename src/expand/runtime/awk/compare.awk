@@ -254,7 +254,7 @@ function matches(a, b,    word, forms, at) {
     if (failed(b = as_pattern(b))) return b
     if (is_match(show(a), b)) return "byes"
     for (at = unmasked_forms(show(a), forms); at > 0; at--) if (is_match(forms[at], b)) return hidden_by_mask()
-    if ((a ~ /^[RT]/ && index(written_pattern(b), "\"")) || (written_pattern(b) ~ /true|false|null/ && a ~ "^([RT]|L.*\036[bR])"))
+    if ((a ~ /^[RT]/ && index(written_pattern(b), "\"")) || (a ~ "^([RT]|L.*\036[bR])" && has_json_word(" " show(a) " ", written_pattern(b))))
         return "?" @matches_no_json(written_pattern(b))
     word = a == "byes" ? "true" : "false"
     return a ~ /^b/ && word ~ awk_pattern(b) ? "?" @spelled_truth(show(a), word) : "bno"
@@ -516,4 +516,9 @@ function leading_number(text) {
     sub(/([.]0+)+$/, "", text)
     if (text ~ /^[0-9]+[.][0-9]+$/) sub(/0+$/, "", text)
     return "t" text
+}
+
+# Whether a pattern looks for a boolean of JSON that this text has as yes or no.
+function has_json_word(text, pattern) {
+    return (index(pattern, "true") && text ~ /[ ,\n]yes[ ,\n]/) || (index(pattern, "false") && text ~ /[ ,\n]no[ ,\n]/)
 }

@@ -45,6 +45,11 @@ function doubt_bool(v, name,    at) {
     return v
 }
 
+# The same before a filter.
+function filter_doubt_bool(list, name) {
+    return doubt_bool(list, name)
+}
+
 # What a bare name stands for, or unknown if the text beside it is that very name.
 function unless_word(named, name, other,    why) {
     if (other != "t" name || named ~ /^[!?n]/ || show(named) "" == name) return named
@@ -67,6 +72,7 @@ function is_complaint(errors) {
 function doubt_errors(v,    topic) {
     if (v !~ /^t/ || !is_complaint(answer_err)) return v
     topic = said_last()
+    sub(/.*: /, "", topic)
     gsub(/[^A-Za-z]/, "", topic)
     note_once("unread" substr(topic, 1, 120), @went_on_after(said_last()))
     return v

@@ -302,3 +302,9 @@ function visible_line(text) {
 function without_brace(v, name) {
     return !failed(v) && !is_unknown(v) && show(v) ~ /[{}]/ ? "?" @brace_in_template(name) : v
 }
+
+# A value as a part of the comment that names its command.
+function title_words(v,    text) {
+    text = v ~ /^c/ ? show(v) : word_list(v)
+    return "c" (length(text) > 200 || text ~ /[\001-\037]/ ? "..." : text)
+}
