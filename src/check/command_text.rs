@@ -19,6 +19,7 @@ use super::misleading_shell::{
 use super::number_origin::Origin;
 use super::passed_command::{judge_use, place_all};
 use super::pasted_escapes::misread_escapes;
+use super::process_search::finds_itself;
 use super::scope::{Provenance, Role};
 use super::shell_variables::{note_shell_variables, report_hidden_value};
 use super::text_parts::{note_argument, note_destination, note_parts, note_split_input};
@@ -301,6 +302,9 @@ impl Checker<'_, '_> {
                     (purpose == Purpose::Act)
                         .then_some(text.text())
                         .and_then(misread_change)
+                })
+                .or_else(|| {
+                    finds_itself(text.text(), Some(self.inventory)).then_some(Misreading::FindsItself)
                 })
                 .or_else(|| misread_question(text.text()).filter(|_| self.usage.is_test))
                 .or_else(|| misread_escapes(self.declared.hints.text_at(at)?, text.text()))

@@ -93,7 +93,16 @@ impl CommandUse {
                 .then_some(Misreading::UncheckedInputPipe);
         }
         let sign = self.before.trim_end();
-        if self.follows_assignment && is_split {
+        let has_arguments = self
+            .after
+            .strip_prefix(' ')
+            .is_some_and(|it| it.starts_with(|it: char| it == '-' || it.is_alphabetic() || is_mark(it)));
+        // `cd app && make` is meant to get its arguments at the end.
+        let is_prepared = ["cd ", ". ", "source ", "export "]
+            .iter()
+            .any(|it| command.starts_with(it));
+        let has_steps = comes_apart(&command, false) && !is_prepared && !sign.ends_with('{');
+        if (self.follows_assignment && is_split) || (has_arguments && has_steps) {
             return Some(Misreading::SplitCommand);
         }
         if !self.is_braced

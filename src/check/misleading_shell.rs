@@ -5,18 +5,13 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::error::misleading::Misreading;
+use super::process_search::finds_itself;
 use crate::shell::{
     CommandText, expands_unset, has_bare_login, has_doubtful_echo, has_escape, has_open_document,
     has_unawaited_output, kills_checked_pipe, may_cut_off_change, may_evaluate_braces, may_read_check,
     may_skip_errexit, needs_bash, pipes_into_job, redirects_timed_errors,
 };
 use crate::value::{Echo, Placement, Type, names_several};
-
-/// `pgrep -f` and `ps | grep`, up to the end of their command.
-static PROCESS_SEARCH: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"\bpgrep( [^|;&\n]*)? (-[a-zA-Z]*f[a-zA-Z]*|--full)\b[^|;&\n]*|\bps( [^|;&\n]*)?\| *e?grep [^|;&\n]*")
-        .expect("it is tested")
-});
 
 /// A value among the processes of `kill -0`.
 static TESTED_PROCESSES: LazyLock<Regex> =
@@ -141,20 +136,7 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
     if may_evaluate_braces(text) && !needs_bash(text) {
         return Some(Misreading::EvaluatedBraces);
     }
-    // The whole text is the command line of the shell that runs it.
-    let finds_itself = |search: &str| {
-        let mut words = search
-            .split_whitespace()
-            .filter(|it| !it.starts_with('-') && !it.contains('>'));
-        let last = words.next_back().unwrap_or_default();
-        let is_narrowed = ["^", " -x", " -u"].iter().any(|it| search.contains(it));
-        let name = search
-            .split_whitespace()
-            .find(|it| it.contains('['))
-            .unwrap_or(last);
-        !is_narrowed && text.contains(&name.trim_matches(['\'', '"', ')']).replace(['[', ']'], ""))
-    };
-    if PROCESS_SEARCH.find_iter(text).any(|it| finds_itself(it.as_str())) && !text.contains("grep -v grep") {
+    if finds_itself(text, None) {
         return Some(Misreading::FindsItself);
     }
     let mut saved = SAVED_ASSIGNMENT

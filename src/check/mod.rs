@@ -59,6 +59,7 @@ mod passed_command;
 mod pasted_escapes;
 mod pattern;
 mod pipeline;
+mod process_search;
 mod program;
 mod program_values;
 mod provenance;

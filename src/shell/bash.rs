@@ -232,7 +232,8 @@ fn may_differ_in_dash(statement: &Stmt, source: &str) -> bool {
         // dash exits if there are too few arguments.
         || (name == "shift" && source[statement.span.start.offset()..].lines().next().is_some_and(|it| it.contains("||")))
         || words(statement).iter().any(|(_, word)| is_pattern(word))
-        || patterns(statement).iter().any(|it| has_letter_pattern(it.span.slice(source)))
+        // A variable may hold any pattern.
+        || patterns(statement).iter().map(|it| it.span.slice(source)).any(|it| has_letter_pattern(it) || it.starts_with('$'))
 }
 
 /// A command that bash runs. A host without bash gives it to `sh`, and says so.

@@ -131,7 +131,7 @@ pub(super) fn is_bash_variable(name: &str) -> bool {
 
 pub(super) fn is_bash_arithmetic(text: &str) -> bool {
     let mut names = text.split(|it: char| !it.is_alphanumeric() && it != '_');
-    ["**", "++", "--", "10#", "16#", "["]
+    ["**", "++", "--", "10#", "16#", "[", ","]
         .iter()
         .any(|it| text.contains(it))
         || names.any(is_bash_variable)

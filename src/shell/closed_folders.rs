@@ -70,7 +70,7 @@ pub(super) fn check_folders(start: usize, site: &Site<'_>, source: &str) -> Opti
             .iter()
             .any(|it| source.contains(it))
         || silences_errors(statement, source);
-    let mut calls = String::new();
+    let mut calls = check_as_user(site, source).unwrap_or_default();
     for (index, (role, word)) in words(statement).into_iter().enumerate() {
         let (path, before) = (word.span.slice(source), source.get(..word.span.start.offset())?);
         let is_tested = is_test
@@ -114,6 +114,30 @@ pub(super) fn check_folders(start: usize, site: &Site<'_>, source: &str) -> Opti
         before: format!("{{ {calls}"),
         after: "; }".to_owned(),
     })
+}
+
+/// The warning before `sudo -u USER test -e PATH`, which may also ask whether that user can see the file.
+/// It asks the list of rules first, because sudo reports an attempt that sudoers forbids.
+fn check_as_user(site: &Site<'_>, source: &str) -> Option<String> {
+    let mut arguments = written_arguments(site.statement, source);
+    arguments.retain(|it| !["-n", "-H", "!", "]"].contains(it));
+    let ["-u", user, "test" | "[", "-d" | "-e" | "-f" | "-s" | "-S", path] = arguments[..] else {
+        return None;
+    };
+    if site.is_captured
+        || !may_run_sudo(site.statement, source)
+        || !is_repeatable(user)
+        || !is_repeatable(path)
+    {
+        return None;
+    }
+    let test = format!("-u {user} test");
+    Some(format!(
+        "for _qf in {path}; do command sudo -n -l {test} -e / >/dev/null 2>&1 || break; \
+         while [ \"${{_qf%/*}}\" != \"$_qf\" ]; do _qf=${{_qf%/*}}; command sudo -n {test} -d \"$_qf\" 2>/dev/null || continue; \
+         command sudo -n {test} -x \"$_qf\" || command echo \"{WARNING_MARK}that user may not look into $_qf, so its files count as missing\" >&2; \
+         break; done; done </dev/null; "
+    ))
 }
 
 /// A pattern for folders passes over the closed ones.

@@ -129,9 +129,8 @@ pub(crate) fn has_doubtful_echo(text: &str) -> bool {
         }
     }
     undecided.retain(|arguments| {
-        !arguments
-            .first()
-            .is_some_and(|it| it.starts_with('-') && it.contains(['e', 'E']))
+        let mut options = arguments.iter().take_while(|it| it.starts_with('-'));
+        !options.any(|it| it.contains(['e', 'E']))
     });
     let has_own_escape = undecided.iter().flatten().any(is_doubtful);
     let evaluates_escape = statements.iter().any(|(it, _)| {

@@ -193,3 +193,13 @@ fn script_takes_many_commands_and_values() {
         assert!(host.take("script").is_some_and(|it| it.len() < 400_000));
     }
 }
+
+#[test]
+fn check_warns_of_an_argument_that_only_the_last_step_gets() {
+    let host = Host::new("dash", Way::Run);
+    for (code, count) in [("fine && save", 1), ("cd bin && save", 0), ("save", 0)] {
+        let runbook =
+            format!("verb preview(c: command) < run \"$c --dry-run\" >\non a < preview \"{code}\" >");
+        assert_eq!(host.findings_of_whole(&runbook).len(), count, "{code}");
+    }
+}

@@ -550,3 +550,36 @@ fn check_tells_a_slip_from_its_neighbour() {
         assert!(!found[0].is_empty() && found[1].is_empty(), "{slip}: {found:?}");
     }
 }
+
+#[test]
+fn check_warns_of_exactly_the_searches_that_find_their_own_shell() {
+    let host = Host::new("dash", Way::Run);
+    let inventory = host.take("cluster.toml").expect("the host has one");
+    host.write(
+        "cluster.toml",
+        &format!("{inventory}environment.APP_HOME = \"/opt/zebrafish\"\n"),
+    );
+    for pattern in [
+        "[z]ebrafish",
+        "[z]ebrafinch",
+        "[z]ebrafish.*okapi",
+        "[o]kapi|[z]ebrafish",
+        "^zebrafish",
+    ] {
+        for search in [
+            "pgrep -f 'X'",
+            "ps axww | grep -E 'X'",
+            "ps axww | awk '/X/ { n++ } END { exit !n }'",
+        ] {
+            let runbook = format!(
+                "on a < run \"{} >/dev/null && save\" >",
+                search.replace('X', pattern)
+            );
+            let is_reported = host
+                .findings_of_whole(&runbook)
+                .contains(&"misleading".to_owned());
+            host.run_whole(&runbook, &[]);
+            assert_eq!(is_reported, host.take("saved").is_some(), "{runbook}");
+        }
+    }
+}

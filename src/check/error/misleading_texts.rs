@@ -155,8 +155,8 @@ impl Misreading {
                 "give the command a line of its own in the text, as in `input=\"$code\"`",
             ),
             Self::SplitCommand => (
-                "this command has several parts, and the `&&`, `||`, `|` or `NAME=value` before its use applies only to the first",
-                "put braces around that use and its arguments; `export` a variable first",
+                "this command has several parts, but what stands before its use applies only to the first, and an argument only to the last",
+                "put braces around that use and its arguments, or give each part its own; `export` a variable first",
             ),
             Self::UnquotedInFact => (
                 "this text becomes a command without quotes around its values, so the shell splits and expands them",
@@ -443,8 +443,8 @@ impl Misreading {
                 "write `until GUARD`; to join several, write a guard with a `require` for each",
             ),
             Self::FindsItself => (
-                "this search also finds the shell that runs it, because its pattern stands in that shell's command line",
-                "put a letter in brackets, as in `'[w]orker'`, and use that name nowhere else in the command; or search by name with `pgrep -x`",
+                "this search also finds the shell that runs it, whose command line has this command, its checks, `/usr/sbin` and the inventory's environment",
+                "search by name with `pgrep -x`, or begin the pattern with `^`; `'[w]orker'` works if that name is nowhere else in the line",
             ),
             Self::CopyBeforeFail => (
                 "the `fail` below restores the file that this `copy` replaces",
