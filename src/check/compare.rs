@@ -58,7 +58,18 @@ impl Checker<'_, '_> {
             let is_factor = |it: &Written| matches!(it.node, Expression::Literal(Literal::Int(..=10)));
             let is_share =
                 (is_whole(&one) && two == Type::Percent) || (one == Type::Percent && is_whole(&two));
-            if is_share && !is_factor(left) && !is_factor(right) {
+            let amount = |it: &Written| {
+                self.declared
+                    .hints
+                    .text_at(it.span)?
+                    .trim_end_matches('%')
+                    .parse::<f64>()
+                    .ok()
+            };
+            let exceeds_whole = amount(left)
+                .zip(amount(right))
+                .is_some_and(|(one, two)| one * two > 100.0);
+            if is_share && (exceeds_whole || !(is_factor(left) || is_factor(right))) {
                 self.warn_misleading(Misreading::PercentOfNumber, operator.span);
             }
         }

@@ -142,11 +142,12 @@ fn check_as_user(site: &Site<'_>, source: &str) -> Option<String> {
 
 /// A pattern for folders passes over the closed ones.
 fn check_matched_folders(pattern: &str) -> Option<String> {
-    let (folders, rest) = pattern.split_once("*/")?;
+    let wildcard = pattern.find(['*', '?', '['])?;
+    let (folders, rest) = pattern.split_at(wildcard + pattern[wildcard..].find('/')?);
     let is_whole = folders.matches(['"', '\'']).count() % 2 == 0 && !folders.contains('{');
-    (is_whole && !rest.is_empty()).then(|| {
+    (is_whole && rest != "/").then(|| {
         format!(
-            "for _qgd in {folders}*; do case $_qgd in *lost+found) ;; *) [ ! -d \"$_qgd\" ] || [ -e \"$_qgd/.\" ] \
+            "for _qgd in {folders}; do case $_qgd in *lost+found) ;; *) [ ! -d \"$_qgd\" ] || [ -e \"$_qgd/.\" ] \
              || {{ _qg warn \"$_qgd/.\"; break; }} ;; esac; done; "
         )
     })

@@ -12,7 +12,6 @@ use std::sync::LazyLock;
 use regex::Regex;
 use shuck_ast::{Command, Stmt};
 
-use super::WARNING_MARK;
 use super::arithmetic::{ArithmeticChecks, check_loop_bounds, find_guards, number_test};
 use super::bash::needs_bash;
 use super::closed_folders::{check_folders, check_looped_folders, folder_test};
@@ -36,7 +35,8 @@ use super::read::parse_strictly;
 use super::removal::removed_expansions;
 use super::status::follow_statuses;
 use super::sudo::{SUDO_TEST, chooses_by_sudo, sudo_test, supplies_password};
-use super::tree::{all_statements, here_documents, nested_backticks, program_name};
+use super::tree::{all_statements, defined_functions, here_documents, nested_backticks, program_name};
+use super::{WARNING_MARK, is_mark};
 use crate::value::StatusChecks;
 
 /// With the quotes for ssh and sudo, a longer text might pass Linux's limit where the command alone does not.
@@ -91,6 +91,7 @@ pub(super) fn add_checks(
         has_unseen_functions: all_statements(&body)
             .iter()
             .any(|(it, _)| matches!(program_name(it, text).as_deref(), Some("." | "source" | "eval"))),
+        has_own_functions: !defined_functions(&body, text).is_empty(),
         wrappings: Vec::new(),
         hoisted: Vec::new(),
         calls: HashMap::new(),
@@ -199,6 +200,7 @@ struct Rewriter<'t> {
     has_checked_pipes: bool,
     /// Whether any name may be that of a function from a file or an `eval`.
     has_unseen_functions: bool,
+    has_own_functions: bool,
     wrappings: Vec<Wrapping>,
     hoisted: Vec<Hoisted>,
     /// By their wrappings.
@@ -400,7 +402,8 @@ impl Rewriter<'_> {
         };
         let name = simple.name.span.slice(self.text);
         let is_path = name.rsplit(['}', ')']).next().is_some_and(|it| it.contains('/'));
-        let is_computed = name.trim_start_matches('"').starts_with('$');
+        let is_computed = name.trim_start_matches('"').starts_with('$')
+            || (self.has_own_functions && name.contains(|it| it == '$' || it == '`' || is_mark(it)));
         !name.is_empty() && !is_path && (self.has_unseen_functions || is_computed)
     }
 

@@ -526,3 +526,18 @@ pub(super) fn chooses_by_wait(source: &str) -> bool {
         || source.contains("! wait ")
         || source.split("wait ").skip(1).any(has_fallback)
 }
+
+/// Whether an `ERR` trap, the first line of a function or a sourced file may read a status that `set +e` drops.
+pub(super) fn may_read_status_later(source: &str) -> bool {
+    let begins_with_status = |rest: &str| {
+        let first = rest
+            .trim_start_matches([' ', '\t', '\n', '{'])
+            .split([';', '\n'])
+            .next();
+        first.is_some_and(|it| it.contains("$?"))
+    };
+    let reads_file = |line: &str| matches!(line.split_whitespace().next(), Some("." | "source"));
+    (source.contains("trap ") && source.contains(" ERR"))
+        || source.split("()").skip(1).any(begins_with_status)
+        || source.split([';', '\n']).any(reads_file)
+}

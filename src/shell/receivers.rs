@@ -91,6 +91,7 @@ impl Receiver<'_> {
         let word = arguments[index].split(mark).next().unwrap_or_default();
         placement.code = match program {
             "sed" if ends_in_replacement(word) => Some(ProgramCode::Replacement),
+            "printf" if index == 0 && placement.is_joined => Some(ProgramCode::Format),
             "printf" if index == 0 => Some(ProgramCode::Escapes),
             "printf" if prints_decimal(arguments[0], index) => Some(ProgramCode::Octal),
             _ if placement.is_awk_variable => Some(ProgramCode::Escapes),

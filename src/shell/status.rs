@@ -12,9 +12,10 @@ use shuck_ast::{
 use super::fate::{Fate, LossKind, LossyPipeline};
 use super::options::Options;
 use super::outcome::{
-    cleanup_start, counts, ends_badly, find_unfollowed, is_bash_test, is_grep, is_selecting_loop, is_test,
-    judges_json, may_fail_early, may_fail_in_pipe, may_find_nothing, only_answers, part_may_fail,
-    reads_status, runs_for_each_file, tests_for_program, waits_for_several, writes_file,
+    chooses_by_wait, cleanup_start, counts, ends_badly, find_unfollowed, is_bash_test, is_grep,
+    is_selecting_loop, is_test, judges_json, may_fail_early, may_fail_in_pipe, may_find_nothing,
+    may_read_status_later, only_answers, part_may_fail, reads_status, runs_for_each_file, tests_for_program,
+    waits_for_several, writes_file,
 };
 use super::sites::Statuses;
 use super::surroundings::Surroundings;
@@ -187,7 +188,7 @@ impl<'t> Scan<'t> {
         Surroundings {
             shell: fate,
             in_subshell: true,
-            chooses: super::outcome::chooses_by_wait(self.source),
+            chooses: chooses_by_wait(self.source),
             ..around.with(fate)
         }
     }
@@ -464,6 +465,7 @@ impl<'t> Scan<'t> {
             let kind = match around.fate {
                 _ if around.chooses => Some(LossKind::EarlierFallback),
                 Fate::Tested | Fate::Handled if has_asked => Some(LossKind::EarlierFallback),
+                Fate::Dropped if may_read_status_later(self.source) => Some(LossKind::EarlierFallback),
                 Fate::Final => Some(LossKind::EarlierAnswer),
                 _ => None,
             };

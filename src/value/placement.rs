@@ -31,6 +31,8 @@ pub(crate) enum ProgramCode {
     /// `&` and backslashes, as sed does in a replacement.
     Replacement,
     Escapes,
+    /// Backslashes and `%`, as in a part of the format of `printf`.
+    Format,
     Variables,
     Octal,
     /// The only item of an array of bash.
@@ -246,6 +248,7 @@ impl Placement {
             (self.doubts_items && self.code == Some(ProgramCode::Array), 'M'),
             (self.code == Some(ProgramCode::Replacement), 'S'),
             (self.code == Some(ProgramCode::Escapes), 'P'),
+            (self.code == Some(ProgramCode::Format), 'F'),
             (self.code == Some(ProgramCode::Variables), 'D'),
             (self.code == Some(ProgramCode::Octal), 'O'),
             (self.code == Some(ProgramCode::DoubleQuotes), 'Q'),

@@ -203,3 +203,25 @@ fn check_warns_of_an_argument_that_only_the_last_step_gets() {
         assert_eq!(host.findings_of_whole(&runbook).len(), count, "{code}");
     }
 }
+
+#[test]
+fn function_with_a_computed_name_keeps_its_set_e() {
+    for (name, host) in Host::all() {
+        for call in ["do_$s", "\"do_${s}\"", "do_$(echo $s)", "do_%v", "%v"] {
+            let code = format!(
+                "set +e\ns=%v\nweb() ( set -e; fails; save on )\ndo_web() {{ web; }}\n{call}\nsave end"
+            );
+            let ran = host.run_with(
+                "param v: string = \"web\"",
+                &format!("run {}", quoted(&code)),
+                &[],
+            );
+            assert_eq!(
+                host.take("saved").as_deref(),
+                Some("[end]"),
+                "{name} {call}: {}",
+                told(&ran)
+            );
+        }
+    }
+}

@@ -5358,6 +5358,7 @@ const PAIRS: &[(&str, &str)] = &[
         "on db serially < run \"id\" output-file=out >",
     ),
     ("show (200 * 80%)", "show (2 * 40%)"),
+    ("show (8 * 75%)", "show (8 * 10%)"),
     ("show ($v matches /app $v/)", "show ($v matches \"app $v\")"),
     ("show ($v | csv | get q or 0)", "show ($v | json | get q or 0)"),
     (

@@ -126,6 +126,7 @@ const BLOCKS: &[(&str, &str, &str, Outcome)] = &[
         "a ",
         Warns,
     ),
+    (r#"run "printf url=$v""#, "a-file", "a%20file", Warns),
     (r#"run "printf %s-%d 1 $v""#, "07", "010", Warns),
     (
         r#"run "cat" input="{\"user\": \"$v\"}\n""#,
@@ -527,6 +528,14 @@ fn check_warns_of_an_inner_item_that_hides_the_outer() {
 fn check_tells_a_slip_from_its_neighbour() {
     let host = Host::new("dash", Way::Run);
     for (slip, meant) in [
+        (
+            r#"run "set +e\nr() { save \$?; }\nfails | sort\nr""#,
+            r#"run "set +e\nr() { save; }\nfails | sort\nr""#,
+        ),
+        (
+            r#"run "set +e\ntrap save ERR\nfails | sort\nfine""#,
+            r#"run "set +e\ntrap save ERR\nfails\nfine""#,
+        ),
         (r#"run "cat" input=a.sql"#, r#"run "cat" input="a.sql""#),
         (r#"let t = "a"; run "cat $t" input=t"#, r#"run "cat" input=t"#),
         (
