@@ -33,7 +33,7 @@ impl Outlines {
         }
     }
 
-    /// Passes whatever an argument may take from the received commands.
+    /// Forwards the commands that this argument may refer to.
     pub fn pass_on(&mut self, argument: &Expression) {
         let name = match argument {
             Expression::Variable(variable) => &variable.name.node,
@@ -44,7 +44,7 @@ impl Outlines {
         }
     }
 
-    /// Gives this parameter what has been passed since the previous one.
+    /// Assigns the outlines of the current argument to its parameter.
     pub fn end_argument(&mut self, parameter: &str) {
         for (name, _) in &mut self.passed {
             name.get_or_insert_with(|| parameter.to_owned());
