@@ -6147,8 +6147,9 @@ fn script_warns_of_a_command_that_it_cannot_check() {
         (
             r#"param c: command = "cd . && fine"; on a < run "$c x" >"#,
             &[],
-            true,
+            false,
         ),
+        (inside, &["c=cd . && fine"], true),
         (
             r#"fact c: command < probe "echo fine" >; on a < let own = c; run $own >"#,
             &[],
