@@ -50,14 +50,8 @@ impl Host {
             std::env::var("PATH").expect("there is a PATH")
         );
         let host = Host { folder, path, way };
-        let name = host
-            .folder
-            .path()
-            .file_name()
-            .expect("it has a name")
-            .to_string_lossy()
-            .replace('.', "");
-        host.write("cluster.toml", &format!("name = \"c{name}\"\n{NODES}"));
+        let name = host.cluster_name();
+        host.write("cluster.toml", &format!("name = \"{name}\"\n{NODES}"));
         for (name, text) in [
             ("save", "printf '[%s]' \"$@\" >>saved"),
             ("far", "shift; exec sh -c \"${*:-sh}\""),
@@ -70,6 +64,11 @@ impl Host {
             fs::set_permissions(host.file(&file), fs::Permissions::from_mode(0o755)).expect("it is ours");
         }
         host
+    }
+
+    fn cluster_name(&self) -> String {
+        let folder = self.folder.path().file_name().expect("it has a name");
+        format!("c{}", folder.to_string_lossy().replace('.', ""))
     }
 
     pub fn all() -> impl Iterator<Item = (String, Host)> {
@@ -154,6 +153,18 @@ impl Host {
         let code = regex::Regex::new(r#""code": ?"\w+::(\w+)""#).expect("it is a pattern");
         let text = String::from_utf8_lossy(&checked.stdout).into_owned();
         code.captures_iter(&text).map(|it| it[1].to_owned()).collect()
+    }
+}
+
+impl Drop for Host {
+    /// Each run lists `/var/tmp` for its notices, so thousands of old ones would slow the later tests.
+    fn drop(&mut self) {
+        let start = format!("quorate-run-{}@", self.cluster_name());
+        for entry in fs::read_dir("/var/tmp").into_iter().flatten().flatten() {
+            if entry.file_name().to_string_lossy().starts_with(&start) {
+                let _ = fs::remove_file(entry.path());
+            }
+        }
     }
 }
 
