@@ -38,6 +38,7 @@ pub mod guard;
 pub mod inventory;
 #[doc(hidden)]
 pub mod journal;
+mod lazy_regex;
 #[doc(hidden)]
 pub mod library;
 mod listing;

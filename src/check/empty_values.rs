@@ -1,9 +1,6 @@
 //! Finds the places where an empty value would mean something else: no leader, every line, another file.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::LazyLock;
-
-use regex::Regex;
 
 use super::checker::Checker;
 use super::conventions::names_leader;
@@ -15,6 +12,7 @@ use super::misleading::uses_row;
 use super::program::EmptyMeaning;
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
+use crate::lazy_regex::LazyRegex;
 use crate::library::show_line;
 use crate::shell::{CommandText, place_values};
 use crate::syntax::{
@@ -226,8 +224,7 @@ fn spares_in_each_turn(checker: &Checker<'_, '_>, turn: Option<Span>, spared: &S
 
 /// Notes a text such as `"${line}d"`, which without its number makes `sed` change every line. As days, it is of no use either.
 pub(super) fn note_sed_address(checker: &mut Checker<'_, '_>, template: &Template) {
-    static COMMAND: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"^(d|s/.*/.*/\w*|[aic]\\.*)$").expect("it is tested"));
+    static COMMAND: LazyRegex = LazyRegex::new(r"^(d|s/.*/.*/\w*|[aic]\\.*)$");
     if let [first, second] = &template.parts[..]
         && let (TemplatePart::Variable(variable), TemplatePart::Text(command)) = (&first.node, &second.node)
         && COMMAND.is_match(command)

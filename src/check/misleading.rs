@@ -2,9 +2,6 @@
 
 use std::any::Any;
 use std::collections::BTreeSet;
-use std::sync::LazyLock;
-
-use regex::Regex;
 
 use super::block_values::find_lost_values;
 use super::error::misleading::{Misleading, Misreading};
@@ -18,6 +15,7 @@ use super::scope::Scope;
 use super::skipped_lines::find_skipped_lines;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeName, NodeSet};
+use crate::lazy_regex::LazyRegex;
 use crate::syntax::{
     ABSENT, ArithmeticOperator, Block, CommandCall, CompareOperator, Expression, Fact, FilterCall,
     FilterForm, Guard, Mode, NodeExpression, On, OnOption, Quantifier, SimpleWord, Simulate, Statement,
@@ -459,31 +457,26 @@ fn find_in_facts(root: &dyn Tree, hints: &Hints, found: &mut Vec<Misleading>) {
 }
 
 /// A question whose answer differs from host to host.
-static ABOUT_HOST: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"["'](test|\[|pgrep|pidof|systemctl|mountpoint|grep) |\$node"#).expect("it is tested")
-});
+static ABOUT_HOST: LazyRegex =
+    LazyRegex::new(r#"["'](test|\[|pgrep|pidof|systemctl|mountpoint|grep) |\$node"#);
 /// An escape that quorate reads, as it is written.
-static ESCAPE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\[nrt\n]").expect("it is tested"));
+static ESCAPE: LazyRegex = LazyRegex::new(r"\\[nrt\n]");
 /// An escape that is meant for the reader of a document: in its own quotes, in a Windows path, or as a command of psql.
-static FOREIGN_ESCAPE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"[ =:(]("[^"\n]*\\[nrt][^"\n]*"|'[^'\n]*\\[nrt][^'\n]*')[\s,;)}]|\b[A-Z]:\\[nrt][a-z]|\\timing\b|\n *\\t( on| off)?\n"#).expect("it is tested")
-});
+static FOREIGN_ESCAPE: LazyRegex = LazyRegex::new(
+    r#"[ =:(]("[^"\n]*\\[nrt][^"\n]*"|'[^'\n]*\\[nrt][^'\n]*')[\s,;)}]|\b[A-Z]:\\[nrt][a-z]|\\timing\b|\n *\\t( on| off)?\n"#,
+);
 /// A script that asks whether it is run as a file, or starts that file again.
-static OWN_FILE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"\$\{?BASH_SOURCE|\b(dirname|readlink|realpath)( -[-\w]+)* [\\"]*\$\{?0|\$\{0%/|\(return[ 0]*2>|\bexec [^\n']*\$0[\\" ]+\$@"#).expect("it is tested")
-});
+static OWN_FILE: LazyRegex = LazyRegex::new(
+    r#"\$\{?BASH_SOURCE|\b(dirname|readlink|realpath)( -[-\w]+)* [\\"]*\$\{?0|\$\{0%/|\(return[ 0]*2>|\bexec [^\n']*\$0[\\" ]+\$@"#,
+);
 /// `sed '/port/a\timeout'`, whose `\t` is not meant as a tab, or such a text with lines that a `\` would join.
-static SED_TEXT: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(
-        r"\bsed (.*[/0-9$] ?[aic]\\[enrt][A-Za-z]|[^'\n]*'[^']*[/0-9$] ?[aic][ \\][^']*[^\s\\'] ?\\\n)",
-    )
-    .expect("it is tested")
-});
+static SED_TEXT: LazyRegex = LazyRegex::new(
+    r"\bsed (.*[/0-9$] ?[aic]\\[enrt][A-Za-z]|[^'\n]*'[^']*[/0-9$] ?[aic][ \\][^']*[^\s\\'] ?\\\n)",
+);
 /// `\033`
-static OCTAL: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\0[0-7]{2}").expect("it is tested"));
+static OCTAL: LazyRegex = LazyRegex::new(r"\\0[0-7]{2}");
 /// A `\` that touches a word, before an indented line.
-static GLUED_LINE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"[\w/'.-]\\\r?\n[ \t]+[\w/'$.-]").expect("it is tested"));
+static GLUED_LINE: LazyRegex = LazyRegex::new(r"[\w/'.-]\\\r?\n[ \t]+[\w/'$.-]");
 
 fn option<'c>(call: &'c CommandCall, name: &str) -> Option<&'c Spanned<Expression>> {
     let (_, value) = call.named.iter().find(|(known, _)| known.node == name)?;

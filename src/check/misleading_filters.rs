@@ -1,9 +1,5 @@
 //! Finds filters and patterns that probably mean something other than their author thinks.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
-
 use super::checker::{Checker, RowNames};
 use super::error::misleading::Misreading;
 use super::findings::Findings;
@@ -12,6 +8,7 @@ use super::misleading::uses_row;
 use super::value_flow::Use;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
+use crate::lazy_regex::LazyRegex;
 use crate::syntax::{
     ABSENT, CommandCall, CompareOperator, Expression, FilterCall, FilterForm, On, TemplatePart, Tree,
     find_all,
@@ -184,18 +181,14 @@ fn misread_pattern(pattern: &str) -> Option<Misreading> {
 }
 
 /// `\s+`, `\.`, `[,;]` or ` +`
-static PATTERN_SYNTAX: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\\[sSwWd.|]|^\[(\W|\\t)+\][*+]?$|^[ \t,;][*+]$").expect("it is tested"));
+static PATTERN_SYNTAX: LazyRegex = LazyRegex::new(r"\\[sSwWd.|]|^\[(\W|\\t)+\][*+]?$|^[ \t,;][*+]$");
 /// A heading such as `[db]`.
-static HEADING: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^\^?\[[A-Za-z][\w .]+\]\$?$").expect("it is tested"));
+static HEADING: LazyRegex = LazyRegex::new(r"^\^?\[[A-Za-z][\w .]+\]\$?$");
 /// A pattern with its slashes, which is no likely part of a path.
-static SLASHED: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^/[^/]*([A-Z]{2}|[|^$ ])[^/]*/$").expect("it is tested"));
+static SLASHED: LazyRegex = LazyRegex::new(r"^/[^/]*([A-Z]{2}|[|^$ ])[^/]*/$");
 /// `a\|b`, `[a]\+`, `colou\?r` and `\{3\}`, as basic `grep` writes them.
-static GREP_ALTERNATIVE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"\w{2}[\]:.]?\\\|(\^|\w[\w.\\/])|[0-9]\]\\\|[0-9]|\]\\\+|\\\{[0-9,]+\\\}|\\\(.*\\\|.*\\\)|^[^/=]*[A-Za-z]\\\?[A-Za-z:][^=]*$").expect("it is tested")
-});
+static GREP_ALTERNATIVE: LazyRegex = LazyRegex::new(
+    r"\w{2}[\]:.]?\\\|(\^|\w[\w.\\/])|[0-9]\]\\\|[0-9]|\]\\\+|\\\{[0-9,]+\\\}|\\\(.*\\\|.*\\\)|^[^/=]*[A-Za-z]\\\?[A-Za-z:][^=]*$",
+);
 /// `[:digit:]` outside of brackets.
-static BARE_CLASS: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^([^\[]|\\\[)*\[:[a-z]{5,6}:\]").expect("it is tested"));
+static BARE_CLASS: LazyRegex = LazyRegex::new(r"^([^\[]|\\\[)*\[:[a-z]{5,6}:\]");

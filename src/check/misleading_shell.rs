@@ -1,11 +1,8 @@
 //! Finds commands that behave differently from the same text in the operator's own shell.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
-
 use super::error::misleading::Misreading;
 use super::process_search::finds_itself;
+use crate::lazy_regex::LazyRegex;
 use crate::shell::{
     CommandText, expands_unset, has_bare_login, has_doubtful_echo, has_escape, has_open_document,
     has_unawaited_output, kills_checked_pipe, may_cut_off_change, may_evaluate_braces, may_read_check,
@@ -14,83 +11,61 @@ use crate::shell::{
 use crate::value::{Echo, Placement, Type, names_several};
 
 /// A value among the processes of `kill -0`.
-static TESTED_PROCESSES: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"kill -0 [^;&|\n]*\p{Co}").expect("it is tested"));
+static TESTED_PROCESSES: LazyRegex = LazyRegex::new(r"kill -0 [^;&|\n]*\p{Co}");
 
 /// A comparison with `true` or `false`, and a variable for another program.
-static WANTS_TRUE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"= *['"]?(true|false)\b|\b[A-Z][A-Z_]+=\p{Co}|\bcase \p{Co} in\s+(true|false)\)"#)
-        .expect("it is tested")
-});
+static WANTS_TRUE: LazyRegex =
+    LazyRegex::new(r#"= *['"]?(true|false)\b|\b[A-Z][A-Z_]+=\p{Co}|\bcase \p{Co} in\s+(true|false)\)"#);
 
 /// A comparison with 1 or 0, or a `case` for one of these.
-static WANTS_OTHER_TRUTH: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"\p{Co} [=!]?= ['"]?[01]\b|\bcase \p{Co} in\s+[\w|]*\b(true|false|0|1)\b"#)
-        .expect("it is tested")
-});
+static WANTS_OTHER_TRUTH: LazyRegex =
+    LazyRegex::new(r#"\p{Co} [=!]?= ['"]?[01]\b|\bcase \p{Co} in\s+[\w|]*\b(true|false|0|1)\b"#);
 
 /// `[ VALUE ]`, which also holds for `no`.
-static TESTED_ALONE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"(\[|\btest) (! |-n )?\p{Co}( \]| *($|[;&|\n]))").expect("it is tested"));
+static TESTED_ALONE: LazyRegex = LazyRegex::new(r"(\[|\btest) (! |-n )?\p{Co}( \]| *($|[;&|\n]))");
 
 /// Options on a `#!` line.
-static IGNORED_INTERPRETER: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^\s*#![^\n]*sh +-[a-z]").expect("it is tested"));
+static IGNORED_INTERPRETER: LazyRegex = LazyRegex::new(r"^\s*#![^\n]*sh +-[a-z]");
 
 /// `*`, `?`, `[12]` or `{a,b}`
-pub(super) static SHELL_PATTERN: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"[*?]|\[[\w-]+\]|\{\w*,[\w,]*\}").expect("it is tested"));
+pub(super) static SHELL_PATTERN: LazyRegex = LazyRegex::new(r"[*?]|\[[\w-]+\]|\{\w*,[\w,]*\}");
 
 /// `for x in VALUE; do`
-static LOOP_OVER_ONE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\bfor \w+ in \p{Co} *[;\n]").expect("it is tested"));
+static LOOP_OVER_ONE: LazyRegex = LazyRegex::new(r"\bfor \w+ in \p{Co} *[;\n]");
 
-static COMPARED_WITH_TRUE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"\p{Co} [=!]?= ['"]?(true|false)\b|\bcase \p{Co} in\s+(true|false)\)"#)
-        .expect("it is tested")
-});
+static COMPARED_WITH_TRUE: LazyRegex =
+    LazyRegex::new(r#"\p{Co} [=!]?= ['"]?(true|false)\b|\bcase \p{Co} in\s+(true|false)\)"#);
 
 /// `echo "export PATH=…$PATH…" >> file`, with both names.
-static SAVED_ASSIGNMENT: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"\becho "(?:export )?(\w*PATH)=[^"$\\]*\$\{?(\w+)[^"]*" *[>|]"#).expect("it is tested")
-});
+static SAVED_ASSIGNMENT: LazyRegex =
+    LazyRegex::new(r#"\becho "(?:export )?(\w*PATH)=[^"$\\]*\$\{?(\w+)[^"]*" *[>|]"#);
 
 /// The same line in a here-document that the shell expands.
-static ASSIGNMENT_IN_DOCUMENT: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"<<-? *EO[A-Z]+\b.*\n(?:(?:[^E\n].*)?\n)*?[ \t]*(?:export )?(\w*PATH)=[^$\\\n]*\$\{?(\w+)"#)
-        .expect("it is tested")
-});
+static ASSIGNMENT_IN_DOCUMENT: LazyRegex = LazyRegex::new(
+    r#"<<-? *EO[A-Z]+\b.*\n(?:(?:[^E\n].*)?\n)*?[ \t]*(?:export )?(\w*PATH)=[^$\\\n]*\$\{?(\w+)"#,
+);
 
 /// `kill -0` with two operands, `$pids` or `$(pgrep …)`
-static SEVERAL_PROCESSES: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"\bkill -0 +(\$\{?(?i:\w*pids)\b|\$\((pgrep|pidof) [^-]|\$\(pgrep -f |["$\w\p{Co}]+ +("?[$\p{Co}]|\d+( |;|$)))"#)
-        .expect("it is tested")
-});
+static SEVERAL_PROCESSES: LazyRegex = LazyRegex::new(
+    r#"\bkill -0 +(\$\{?(?i:\w*pids)\b|\$\((pgrep|pidof) [^-]|\$\(pgrep -f |["$\w\p{Co}]+ +("?[$\p{Co}]|\d+( |;|$)))"#,
+);
 
 /// `cp -i` without a pipe that answers it.
-static INTERACTIVE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"(^|[;&\n])\s*(sudo )?(cp|mv|rm|ln)( -\w+)* (-[a-z]*i[a-eg-z]*|--interactive) ")
-        .expect("it is tested")
-});
+static INTERACTIVE: LazyRegex =
+    LazyRegex::new(r"(^|[;&\n])\s*(sudo )?(cp|mv|rm|ln)( -\w+)* (-[a-z]*i[a-eg-z]*|--interactive) ");
 
 /// `$(( $(date +%j) + 1 ))`
-static PADDED_DATE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"\(\(([^)\n]*[^#)\n\d])?\$\(date [^)]*\+['"]?(%[dHIjmMSUVW])+['"]?\)"#)
-        .expect("it is tested")
-});
+static PADDED_DATE: LazyRegex =
+    LazyRegex::new(r#"\(\(([^)\n]*[^#)\n\d])?\$\(date [^)]*\+['"]?(%[dHIjmMSUVW])+['"]?\)"#);
 
 /// `[ $used > 90 ]`
-static SIGN_IN_TEST: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"(^|[\s;&|\[])\[ [^\[\]\n]* [<>] ?[0-9]{1,7} \]").expect("it is tested"));
+static SIGN_IN_TEST: LazyRegex = LazyRegex::new(r"(^|[\s;&|\[])\[ [^\[\]\n]* [<>] ?[0-9]{1,7} \]");
 
 /// `mkdir new && cd new`
-static FINAL_CD: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\S\s*(&&|;|\n)\s*cd [^\s;&|)']+\s*$").expect("it is tested"));
+static FINAL_CD: LazyRegex = LazyRegex::new(r"\S\s*(&&|;|\n)\s*cd [^\s;&|)']+\s*$");
 
 /// `{1..VALUE}` and `folder/{VALUE}`
-static BRACED_RANGE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"\{(\p{Co}\.\.[\w\p{Co}]+|\w+\.\.\p{Co})\}|/\{\p{Co}\}").expect("it is tested")
-});
+static BRACED_RANGE: LazyRegex = LazyRegex::new(r"\{(\p{Co}\.\.[\w\p{Co}]+|\w+\.\.\p{Co})\}|/\{\p{Co}\}");
 
 pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<Misreading> {
     let text = command.text();
@@ -159,10 +134,9 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
 
 /// Whether a text looks as if a shell should complete it, as `backup-$(date +%F)` and `$HOME/backup` do.
 pub(super) fn has_expansion(text: &str) -> bool {
-    static EXPANSION: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"^[\w./-]*((\$\(|`)(date|hostname|id|uname|whoami|pwd)\b|\$\{?[A-Z]{3,}\}?([-./]|$))")
-            .expect("it is tested")
-    });
+    static EXPANSION: LazyRegex = LazyRegex::new(
+        r"^[\w./-]*((\$\(|`)(date|hostname|id|uname|whoami|pwd)\b|\$\{?[A-Z]{3,}\}?([-./]|$))",
+    );
     EXPANSION.is_match(text)
 }
 
@@ -232,8 +206,7 @@ pub(super) fn misread_value(
 
 /// Whether a `printf` puts an argument into JSON without quotes.
 pub(super) fn prints_json(command: &str) -> bool {
-    static BARE: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r#"": *%s(\s|\\n)*[,}]"#).expect("it is tested"));
+    static BARE: LazyRegex = LazyRegex::new(r#"": *%s(\s|\\n)*[,}]"#);
     BARE.is_match(command)
         && !command
             .split(|it: char| !it.is_alphanumeric())
@@ -246,8 +219,7 @@ pub(super) fn misread_change(text: &str) -> Option<Misreading> {
 
 /// `succeeds "test -e f && echo yes || echo no"`
 pub(super) fn misread_question(text: &str) -> Option<Misreading> {
-    static FINAL_FALLBACK: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"^[^;\n]*\|\| *(true|echo [\w ]*)\s*$").expect("it is tested"));
+    static FINAL_FALLBACK: LazyRegex = LazyRegex::new(r"^[^;\n]*\|\| *(true|echo [\w ]*)\s*$");
     FINAL_FALLBACK
         .is_match(text)
         .then_some(Misreading::AlwaysSucceeds)
@@ -260,8 +232,8 @@ pub(super) fn is_bare_login(text: &str) -> bool {
 
 /// `pgrep prometheus-node-exporter`
 pub(super) fn seeks_long_name(text: &str) -> bool {
-    static SEARCH: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#"\bp(grep|kill)( -[acilnox]+| -[A-Z]{3,}\d?| -\d+| -[uU] [-\w]+)* ['"]?\w[-\w.]{15,}['"]?( *$| *[;&|)>\n]| 2>)"#).expect("it is tested")
-    });
+    static SEARCH: LazyRegex = LazyRegex::new(
+        r#"\bp(grep|kill)( -[acilnox]+| -[A-Z]{3,}\d?| -\d+| -[uU] [-\w]+)* ['"]?\w[-\w.]{15,}['"]?( *$| *[;&|)>\n]| 2>)"#,
+    );
     SEARCH.is_match(text)
 }

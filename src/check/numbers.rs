@@ -1,9 +1,6 @@
 //! Finds numbers that may not mean what they seem to.
 
 use std::collections::HashMap;
-use std::sync::LazyLock;
-
-use regex::Regex;
 
 use super::error::values::ValueFinding;
 use super::fit::is_numeric;
@@ -12,6 +9,7 @@ use super::number_origin::Origin;
 use super::scope::{Role, Scope};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
+use crate::lazy_regex::LazyRegex;
 use crate::syntax::{
     ArithmeticOperator, Block, CommandCall, CompareOperator, Expression, FilterCall, FilterForm, Literal,
     Statement, TemplatePart, Variable, find_all,
@@ -135,12 +133,9 @@ pub(super) fn warn_of_ranking(filters: &[Spanned<FilterCall>], scope: &Scope) ->
 
 /// Whether a command prints the names of files with spaces between them.
 fn lists_on_one_line(call: &CommandCall) -> bool {
-    static JOINED: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(
-            r#"\b(ls|find) .*(\| *(xargs( echo)?|tr ['"](\\n|\n)['"] ['"] ['"]|paste -s[^|,]*)|-printf ['"]%[pPf] ['"]) *$"#,
-        )
-        .expect("it is tested")
-    });
+    static JOINED: LazyRegex = LazyRegex::new(
+        r#"\b(ls|find) .*(\| *(xargs( echo)?|tr ['"](\\n|\n)['"] ['"] ['"]|paste -s[^|,]*)|-printf ['"]%[pPf] ['"]) *$"#,
+    );
     matches!(&call.command.node, Expression::Text(it) if JOINED.is_match(&it.with_placeholder("x")))
 }
 

@@ -1,20 +1,14 @@
 //! Finds a backslash in pasted shell code that quorate takes for one of its own escapes.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
-
 use super::error::misleading::Misreading;
+use crate::lazy_regex::LazyRegex;
 use crate::shell::{drops_backslash, expands_for_second_shell, expands_in_saved_code};
 
 /// `CORP\nagios` or `C:\temp`, right after a quote.
-static WINDOWS_NAME: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"['"](\\\\[\w.-]+|[A-Z][A-Z0-9-]+|[A-Z]:)\\[enrt][a-z]"#).expect("it is tested")
-});
+static WINDOWS_NAME: LazyRegex = LazyRegex::new(r#"['"](\\\\[\w.-]+|[A-Z][A-Z0-9-]+|[A-Z]:)\\[enrt][a-z]"#);
 
 /// The format of `printf` and the text of `echo -e`, whose escapes mean the same as quorate's.
-static FORMAT: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r#"\b(printf|echo -n?en?) +('[^']*'|\\?"[^"]*")"#).expect("it is tested"));
+static FORMAT: LazyRegex = LazyRegex::new(r#"\b(printf|echo -n?en?) +('[^']*'|\\?"[^"]*")"#);
 
 /// Judges a command by what stands in the runbook, and by the text that the shell gets.
 pub(super) fn misread_escapes(written: &str, text: &str) -> Option<Misreading> {

@@ -1,17 +1,14 @@
 //! Finds the numbers that `match` takes out of a name, and that a text puts into the same name again.
 
 use std::collections::{BTreeMap, HashSet};
-use std::sync::LazyLock;
-
-use regex::Regex;
 
 use super::listed_words::constant_text;
 use crate::diagnostic::{Span, Spanned};
+use crate::lazy_regex::LazyRegex;
 use crate::syntax::{FilterCall, FilterForm, Template, TemplatePart, Tree, find_all};
 
 /// An `int` field, with the parts of a name before and after it.
-static FIELD: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"([-\w.:]*)\{(\w+): *int\}").expect("it is tested"));
+static FIELD: LazyRegex = LazyRegex::new(r"([-\w.:]*)\{(\w+): *int\}");
 
 /// For each such `match`, its fields, each with a pattern that finds a leading zero in it.
 pub(super) fn find_rebuilt_numbers(root: &dyn Tree) -> BTreeMap<Span, Vec<(String, String)>> {
@@ -85,8 +82,7 @@ fn ends_name(letter: char) -> bool {
 
 /// A pattern that matches at least what a part of a template does.
 fn rough_pattern(part: &str) -> String {
-    static PIECE: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"\{[^}]*\}|\s+|[^-\w:]").expect("it is tested"));
+    static PIECE: LazyRegex = LazyRegex::new(r"\{[^}]*\}|\s+|[^-\w:]");
     let pattern = PIECE.replace_all(part, |piece: &regex::Captures<'_>| match &piece[0] {
         "." => "[.]",
         field if field.ends_with("int}") => "[0-9]+",

@@ -4,9 +4,6 @@
 //! in such a path. The search also shows which loops go through files.
 
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
-
-use regex::Regex;
 
 use super::checker::Checker;
 use super::empty_values::{known_texts, require_text};
@@ -17,17 +14,15 @@ use super::program::EmptyMeaning;
 use super::scope::{Provenance, Role};
 use super::value_flow::{PathComponent, inside};
 use crate::diagnostic::{Span, Spanned};
+use crate::lazy_regex::LazyRegex;
 use crate::syntax::{CommandCall, Expression, Template, TemplatePart, Variable};
 use crate::value::{Placement, Type};
 
-static REMOVAL: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"(^|[\s|(`'"\\]|bin/)(rm|mv)\s|\s-delete\b|\s--delete"#).expect("it is tested")
-});
+static REMOVAL: LazyRegex = LazyRegex::new(r#"(^|[\s|(`'"\\]|bin/)(rm|mv)\s|\s-delete\b|\s--delete"#);
 
 /// The start of a statement that may decide what a later one removes.
-static PREPARATION: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"^[\s({]*((do|then|else)\s+)?(\w+=|(cd|export|for|local|pushd|set)\s)").expect("it is tested")
-});
+static PREPARATION: LazyRegex =
+    LazyRegex::new(r"^[\s({]*((do|then|else)\s+)?(\w+=|(cd|export|for|local|pushd|set)\s)");
 
 /// How much of a path a value is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,14 +1,12 @@
 //! Finds probes that are written as several measurements, and sent only once.
 
 use std::collections::{HashMap, HashSet};
-use std::sync::LazyLock;
-
-use regex::Regex;
 
 use super::error::misleading::{Misleading, Misreading};
 use super::hints::Hints;
 use super::value_source::MOST_NAMES;
 use crate::diagnostic::{Span, Spanned};
+use crate::lazy_regex::LazyRegex;
 use crate::syntax::{
     Arguments, Block, CommandCall, Expression, Fact, Guard, GuardCall, Literal, On, Statement, Tree,
     Variable, VerbCall, find_all,
@@ -83,7 +81,7 @@ fn find_around_sleep<'t>(
     hints: &Hints,
     found: &mut Vec<Misleading>,
 ) {
-    static SLEEP: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\bsleep [0-9.$]").expect("it is tested"));
+    static SLEEP: LazyRegex = LazyRegex::new(r"\bsleep [0-9.$]");
     let (mut recent, mut earlier) = (Vec::new(), HashSet::new());
     let calls = find_all::<CommandCall>(whole)
         .into_iter()
@@ -138,10 +136,8 @@ fn is_constant(command: &Spanned<Expression>) -> bool {
 
 /// Whether a probe makes something new each time, and has no value that tells one call from another.
 fn is_random(command: &Spanned<Expression>, hints: &Hints) -> bool {
-    static RANDOM: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"/dev/u?random|RANDOM|\b(rand|uuid(gen|4)|random/uuid|mktemp|pwgen|shuf|genkey)\b")
-            .expect("it is tested")
-    });
+    static RANDOM: LazyRegex =
+        LazyRegex::new(r"/dev/u?random|RANDOM|\b(rand|uuid(gen|4)|random/uuid|mktemp|pwgen|shuf|genkey)\b");
     is_constant(command) && hints.text_at(command.span).is_some_and(|it| RANDOM.is_match(it))
 }
 

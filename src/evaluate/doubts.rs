@@ -1,12 +1,9 @@
 //! Results that follow the manual, but that the data makes unlikely to be meant. `doubts.awk` does the same.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
-
 use super::Context;
 use crate::check::Program;
 use crate::diagnostic::{Span, Spanned};
+use crate::lazy_regex::LazyRegex;
 use crate::library::{FilterArguments, read_regex, show_line};
 use crate::messages;
 use crate::syntax::{CompareOperator, Expression, FilterCall, FilterForm};
@@ -60,8 +57,7 @@ pub(super) fn doubt_filter(
 
 /// Warns if sorted names have numbers that are out of order, as `V10.sql` before `V2.sql`.
 pub(super) fn doubt_sort(context: &Context<'_>, sorted: &Value) {
-    static NUMBERED: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new("^([^-0-9][^0-9]*|)([0-9]+)($|[^A-Za-z0-9])").expect("it is tested"));
+    static NUMBERED: LazyRegex = LazyRegex::new("^([^-0-9][^0-9]*|)([0-9]+)($|[^A-Za-z0-9])");
     let Value::List(items) = sorted else { return };
     let names = Vec::from_iter(items.iter().filter_map(|it| NUMBERED.captures(text_of(it)?)));
     let number = |digits: &str| digits.parse::<f64>().ok();

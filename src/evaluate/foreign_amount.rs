@@ -4,6 +4,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
+use crate::lazy_regex::LazyRegex;
 use crate::value::{Type, Value};
 
 /// Whether the text has the same number, as `0.0%` and `0 files` have for 0, or as much in other units: `1min` for 60s.
@@ -65,8 +66,7 @@ const BYTES: [(&str, f64); 4] = [
 ];
 
 fn sum_of_parts(text: &str, units: &[(&str, f64)]) -> f64 {
-    static PART: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"([0-9]+(?:\.[0-9]+)?) ?([a-z]*)").expect("it is tested"));
+    static PART: LazyRegex = LazyRegex::new(r"([0-9]+(?:\.[0-9]+)?) ?([a-z]*)");
     let mut sum = 0.0;
     for part in PART.captures_iter(&text.to_ascii_lowercase().replace(',', ".")) {
         let unit = units.iter().find(|(name, _)| part[2].starts_with(name));
@@ -77,12 +77,9 @@ fn sum_of_parts(text: &str, units: &[(&str, f64)]) -> f64 {
 
 /// The number in the first word of `90%`, `v1.28.0` or `1.50GiB free`, without the zeros at the end of its fraction.
 fn leading_number(text: &str) -> Option<String> {
-    static WORD: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(
-            r"^v?([0-9]+(?:[.,][0-9]+)*?)(?:[.,]0+)*(?:[%kKMGTPBhms]|[A-Za-z][A-Za-z/]+)?(?:$|[ \t\r\n])",
-        )
-        .expect("it is tested")
-    });
+    static WORD: LazyRegex = LazyRegex::new(
+        r"^v?([0-9]+(?:[.,][0-9]+)*?)(?:[.,]0+)*(?:[%kKMGTPBhms]|[A-Za-z][A-Za-z/]+)?(?:$|[ \t\r\n])",
+    );
     let number = WORD.captures(text)?[1].replace(',', ".");
     if number.matches('.').count() == 1 {
         return Some(number.trim_end_matches('0').to_owned());

@@ -4,6 +4,8 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
+use crate::lazy_regex::LazyRegex;
+
 /// Whether `-` or `_` joins another word.
 pub(super) fn is_joined(mut outwards: impl Iterator<Item = char>) -> bool {
     matches!(outwards.next(), Some('-' | '_')) && outwards.next().is_some_and(|it| it.is_ascii_alphanumeric())
@@ -69,9 +71,9 @@ pub(super) fn ends_inside_word(before: &str, tail: &str, after: &str, follows_te
         .map(|pair| pair.map(|it| Regex::new(it).expect("it is tested")))
     });
     /// Ends that are written to stand for a whole family, with what follows them after a line break.
-    static FAMILY: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"[.]tar\n[.](gz|xz|bz2|zst)[.]?($|[^.A-Za-z0-9])|[.](el|fc)[0-9]+\n[.]|[.]svc\n[.]|/dev/(s|v|xv)d\n").expect("it is tested")
-    });
+    static FAMILY: LazyRegex = LazyRegex::new(
+        r"[.]tar\n[.](gz|xz|bz2|zst)[.]?($|[^.A-Za-z0-9])|[.](el|fc)[0-9]+\n[.]|[.]svc\n[.]|/dev/(s|v|xv)d\n",
+    );
     if !tail.ends_with(|it: char| it.is_ascii_alphanumeric())
         || FAMILY.is_match(&format!("{tail}\n{}", &after[..after.floor_char_boundary(6)]))
     {
@@ -122,10 +124,9 @@ pub(super) fn is_exponent(before: &str) -> bool {
 
 /// `2.0.0-rc1` is older than 2.0.0. `5.14.0-427` is a build of 5.14.0.
 pub(super) fn is_prerelease(after: &str) -> bool {
-    static MARK: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"^((?i)(-0(\.[0-9]+)*)?[-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|unstable|experimental|testing|((a|b|m|cr)[0-9]+|(ea|edge)[0-9]*)($|[^0-9a-z])))")
-            .expect("it is tested")
-    });
+    static MARK: LazyRegex = LazyRegex::new(
+        r"^((?i)(-0(\.[0-9]+)*)?[-._~](rc|alpha|beta|pre|dev|snapshot|nightly|canary|next|milestone|unstable|experimental|testing|((a|b|m|cr)[0-9]+|(ea|edge)[0-9]*)($|[^0-9a-z])))",
+    );
     MARK.is_match(after)
 }
 
@@ -203,8 +204,7 @@ pub(super) fn goes_on_with_thousands(after: &str) -> bool {
 
 /// Whether a number is a part of one whose thousands are marked, as in `1,234`.
 pub(super) fn is_in_thousands(before: &str, number: &str, after: &str) -> bool {
-    static GROUPED: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"^[1-9][0-9]{0,2}([,'_][0-9]{3})+([.][0-9]+)?$").expect("it is tested"));
+    static GROUPED: LazyRegex = LazyRegex::new(r"^[1-9][0-9]{0,2}([,'_][0-9]{3})+([.][0-9]+)?$");
     let goes_on = |it: &u8| it.is_ascii_digit() || b",'_.".contains(it);
     let start = before.len() - before.bytes().rev().take(40).take_while(goes_on).count();
     let end = after.bytes().take(40).take_while(goes_on).count();
@@ -214,8 +214,7 @@ pub(super) fn is_in_thousands(before: &str, number: &str, after: &str) -> bool {
 
 /// Whether a number is the start of `1 234 567 bytes` or `queued: 1 200 jobs`.
 pub(super) fn begins_spaced_number(before: &str, number: &str, after: &str) -> bool {
-    static GROUPS: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"^( [0-9]{3}){1,6}").expect("it is tested"));
+    static GROUPS: LazyRegex = LazyRegex::new(r"^( [0-9]{3}){1,6}");
     number.len() <= 3
         && GROUPS
             .find(after)
@@ -224,9 +223,7 @@ pub(super) fn begins_spaced_number(before: &str, number: &str, after: &str) -> b
 
 /// Whether a number is the end of those, or of `12 045 items`.
 pub(super) fn ends_spaced_number(before: &str, number: &str, after: &str) -> bool {
-    static GROUPS: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"(?:^|[ \t\n=(]|[A-Za-z]:)([0-9]{1,3} (?:[0-9]{3} ){0,6})$").expect("it is tested")
-    });
+    static GROUPS: LazyRegex = LazyRegex::new(r"(?:^|[ \t\n=(]|[A-Za-z]:)([0-9]{1,3} (?:[0-9]{3} ){0,6})$");
     let follows_digit = before
         .strip_suffix(' ')
         .is_some_and(|it| it.ends_with(|it: char| it.is_ascii_digit()));
@@ -244,10 +241,8 @@ pub(super) fn ends_spaced_number(before: &str, number: &str, after: &str) -> boo
 /// Whether groups of digits between these texts may be one number. After a word, as in `shard 1 200 docs`, the first
 /// group belongs to that word; without a plural behind them, as in `200 153 ms`, they are columns.
 fn is_one_amount(before: &str, after: &str) -> bool {
-    static UNIT: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"^ (bytes|[kKMG]?i?B)($|[^A-Za-z])").expect("it is tested"));
-    static PLURAL: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"^ [A-Za-z][a-z/]{2,}s[.,;)]?($|[ \t\r\n])").expect("it is tested"));
+    static UNIT: LazyRegex = LazyRegex::new(r"^ (bytes|[kKMG]?i?B)($|[^A-Za-z])");
+    static PLURAL: LazyRegex = LazyRegex::new(r"^ [A-Za-z][a-z/]{2,}s[.,;)]?($|[ \t\r\n])");
     let before = before.trim_end_matches([' ', '\t']);
     let stands_alone = before.is_empty() || before.ends_with(['\n', ':', '=', '(']);
     UNIT.is_match(after) || (stands_alone && PLURAL.is_match(after))

@@ -1,9 +1,7 @@
 use std::cmp::Ordering;
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
-use std::sync::{Arc, LazyLock};
-
-use regex::Regex;
+use std::sync::Arc;
 
 use super::error::{is_message, show_line, show_lines};
 use super::table_lines::{
@@ -12,6 +10,7 @@ use super::table_lines::{
 use super::{
     Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
 };
+use crate::lazy_regex::LazyRegex;
 use crate::messages;
 use crate::value::{Column, Row, Table, Type, Value};
 
@@ -241,9 +240,7 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
 
 /// Whether a text is one line that begins with a value such as `node1` or `app.service`, as no header does.
 fn is_lone_row(text: &str) -> bool {
-    static ROW: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"^[^A-Za-z0-9]*[-a-z_@]*[0-9.][^A-Z \t\n]*([ \t][^\n]*)?\n*$").expect("it is tested")
-    });
+    static ROW: LazyRegex = LazyRegex::new(r"^[^A-Za-z0-9]*[-a-z_@]*[0-9.][^A-Z \t\n]*([ \t][^\n]*)?\n*$");
     ROW.is_match(text)
 }
 

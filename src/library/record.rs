@@ -1,10 +1,7 @@
 //! Tells whether a field of a template has run over the end of its column, so that later fields read other columns.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
-
 use super::template_pattern::Part;
+use crate::lazy_regex::LazyRegex;
 use crate::value::Type;
 
 /// A field of text that more of its template follows, or any field before a tab.
@@ -72,9 +69,9 @@ impl TextField {
 
     pub(super) fn is_overrun(&self, cell: &str, after: &str) -> bool {
         /// IPv6 and MAC addresses, times and URLs have colons of their own.
-        static OWN_COLONS: LazyLock<Regex> = LazyLock::new(|| {
-            Regex::new(r"^/?\[|^v[12]:|://|[0-9]{2}:[0-9]{2}:[0-9]{2}|^[0-9]{1,2}:[0-9]{2}$|^/?[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*(%|$)").expect("it is tested")
-        });
+        static OWN_COLONS: LazyRegex = LazyRegex::new(
+            r"^/?\[|^v[12]:|://|[0-9]{2}:[0-9]{2}:[0-9]{2}|^[0-9]{1,2}:[0-9]{2}$|^/?[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*(%|$)",
+        );
         let separator = self.separator;
         if separator == '\t' {
             // Two tabs may enclose an empty column. After a label, they only align.

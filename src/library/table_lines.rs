@@ -4,6 +4,8 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
+use crate::lazy_regex::LazyRegex;
+
 /// Whether some gaps are a single blank and others wider, as in `Node  Commit Index  State`.
 pub(super) fn has_mixed_gaps(headers: &str) -> bool {
     let gaps = headers.trim().split(|letter: char| !letter.is_ascii_whitespace());
@@ -27,16 +29,13 @@ pub(super) fn is_border(line: &str) -> bool {
 
 /// psql ends a table with `(2 rows)`, and mysql with `2 rows in set`.
 pub(super) fn is_row_count(line: &str) -> bool {
-    static COUNT: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"^([(][0-9]+ rows?[)]$|[0-9]+ rows? in set( [(]|$))").expect("it is tested")
-    });
+    static COUNT: LazyRegex = LazyRegex::new(r"^([(][0-9]+ rows?[)]$|[0-9]+ rows? in set( [(]|$))");
     COUNT.is_match(line)
 }
 
 /// `total 2` or `2 items`. A row may look so too, but stands under its headers.
 pub(super) fn is_total(line: &str) -> bool {
-    static TOTAL: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"^([Tt]otal )?[0-9]+( [a-z()]+)*[.]?\r?$").expect("it is tested"));
+    static TOTAL: LazyRegex = LazyRegex::new(r"^([Tt]otal )?[0-9]+( [a-z()]+)*[.]?\r?$");
     TOTAL.is_match(line)
 }
 

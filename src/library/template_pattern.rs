@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
+use crate::lazy_regex::LazyRegex;
 use crate::value::Type;
 
 /// A part of a written template.
@@ -104,6 +105,6 @@ pub(super) fn respell_amounts<'l>(line: &'l str, kind: &Type) -> Cow<'l, str> {
 }
 
 pub(super) fn without_minutes(line: &str) -> Cow<'_, str> {
-    static MINUTES: LazyLock<Regex> = LazyLock::new(|| Regex::new("[0-9]m([^biB]|$)").expect("it is tested"));
+    static MINUTES: LazyRegex = LazyRegex::new("[0-9]m([^biB]|$)");
     MINUTES.replace_all(line, "x ")
 }

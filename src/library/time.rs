@@ -5,6 +5,7 @@ use regex::Regex;
 
 use super::error::show_line;
 use super::{Apply, Filter, refuse, refuse_type};
+use crate::lazy_regex::LazyRegex;
 use crate::messages;
 use crate::value::{Type, Value};
 
@@ -34,14 +35,11 @@ pub(super) static TIMESTAMP: Filter = Filter {
 };
 
 /// At most 11 digits: milliseconds must not pass for a time in the far future, whose age is 0s.
-static SECONDS: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^([0-9]{1,11})(?:\.[0-9]+)?$").expect("it is a regular expression"));
+static SECONDS: LazyRegex = LazyRegex::new(r"^([0-9]{1,11})(?:\.[0-9]+)?$");
 
 /// `261228`, `20261228`, `2026122803` and `2612280300` are dates, not times in 1970, 2034 or 2052.
-static COMPACT_DATE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"^(.{6}|.{8}|20..(0[1-9]|1[0-2])[0-3].[0-2].|[23].(0[1-9]|1[0-2])[0-3].[0-2].[0-5].)$")
-        .expect("it is a regular expression")
-});
+static COMPACT_DATE: LazyRegex =
+    LazyRegex::new(r"^(.{6}|.{8}|20..(0[1-9]|1[0-2])[0-3].[0-2].|[23].(0[1-9]|1[0-2])[0-3].[0-2].[0-5].)$");
 
 /// Narrower than what jiff parses, so that the awk form can accept exactly the same.
 static DATE_AND_TIME: LazyLock<Regex> = LazyLock::new(|| {

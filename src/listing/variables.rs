@@ -1,7 +1,6 @@
 //! The values that only a real run can know, as variables of the shell.
 
 use std::collections::HashMap;
-use std::sync::LazyLock;
 
 use regex::Regex;
 
@@ -9,6 +8,7 @@ use super::line::{Line, expand_marks, mark, mark_quoted, mark_text, mark_words, 
 use crate::diagnostic::Spanned;
 use crate::evaluate::{Stop, describe};
 use crate::inventory::NodeName;
+use crate::lazy_regex::LazyRegex;
 use crate::plan::resolve::{Command, Scope};
 use crate::preview::PreviewBuilder;
 use crate::shell::{as_typed, needs_bash};
@@ -190,8 +190,7 @@ impl Variables {
 
     /// Puts the names of the shell for the variables in a comment, and has them explained.
     pub fn mention(&mut self, path: &StepPath, text: &str) -> String {
-        static VARIABLE: LazyLock<Regex> =
-            LazyLock::new(|| Regex::new(r"\$(\w+(?:-\w+)*)").expect("it is a pattern"));
+        static VARIABLE: LazyRegex = LazyRegex::new(r"\$(\w+(?:-\w+)*)");
         let named = VARIABLE.replace_all(text, |found: &regex::Captures<'_>| {
             match self.find(path, &found[1]) {
                 Some(index) => {

@@ -1,13 +1,10 @@
 //! Lines of a shell that are typed at the prompt. Only a line that is no statement is read as one, so every statement
 //! keeps its meaning.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
-
 use super::session::{Background, is_open};
 use crate::complete::Vocabulary;
 use crate::inventory::{Inventory, NodeSet};
+use crate::lazy_regex::LazyRegex;
 use crate::shell::{comes_apart, is_complete, is_known_program, is_pipe, only_looks};
 use crate::value::quote;
 
@@ -124,19 +121,15 @@ pub(super) struct ShellLine {
 impl ShellLine {
     /// Reads `COMMAND`, `on NODES COMMAND`, `on NODES < COMMAND >`, `ssh NODE COMMAND`, and a loop of the last.
     pub fn read(text: &str, inventory: &Inventory) -> Option<ShellLine> {
-        static SSH: LazyLock<Regex> = LazyLock::new(|| {
-            pattern(
-                r#"^(?:for (\w+) in ([^;]+); *do +)?ssh(?: +-[Fpilo] *(?:'[^']*'|\S+))* +(?:\S+@)?("?\$\w+"?|[^-\s]\S*) +(.+?)(; *done)?$"#,
-            )
-        });
+        static SSH: LazyRegex = LazyRegex::new(
+            r#"^(?:for (\w+) in ([^;]+); *do +)?ssh(?: +-[Fpilo] *(?:'[^']*'|\S+))* +(?:\S+@)?("?\$\w+"?|[^-\s]\S*) +(.+?)(; *done)?$"#,
+        );
         // Several statements in quotes, all of whose output goes on to a pipe or a file.
-        static QUOTED_STATEMENTS: LazyLock<Regex> = LazyLock::new(|| {
-            pattern(
-                r#"^(?:'([^']*(?:;|&&|\|\|)[^']*)'|"([^"\\]*(?:;|&&|\|\|)[^"\\]*)")( *(?:2>\S+ *)?(?:\|[^|]|>))"#,
-            )
-        });
+        static QUOTED_STATEMENTS: LazyRegex = LazyRegex::new(
+            r#"^(?:'([^']*(?:;|&&|\|\|)[^']*)'|"([^"\\]*(?:;|&&|\|\|)[^"\\]*)")( *(?:2>\S+ *)?(?:\|[^|]|>))"#,
+        );
         // The operator's shell removes these quotes, so that the host's shell reads the word.
-        static FOR_REMOTE_SHELL: LazyLock<Regex> = LazyLock::new(|| pattern(r" '(&&|\$[A-Z_]+)'"));
+        static FOR_REMOTE_SHELL: LazyRegex = LazyRegex::new(r" '(&&|\$[A-Z_]+)'");
         let text = text.trim();
         let plain = SSH.captures(text).and_then(|found| {
             let (hosts, command) = match (found.get(1), found.get(5)) {
@@ -207,7 +200,7 @@ impl ShellLine {
 
     /// The command without a final `;` or comment, if it is one `cd` and nothing else.
     pub fn lone_cd(&self) -> Option<&str> {
-        static END: LazyLock<Regex> = LazyLock::new(|| pattern(r"[ ;]*( #[^\n]*)?$"));
+        static END: LazyRegex = LazyRegex::new(r"[ ;]*( #[^\n]*)?$");
         let cd = &self.command[..END.find(&self.command)?.start()];
         let is_alone = is_complete(cd) && !cd.ends_with('&') && !comes_apart(cd, false) && !is_pipe(cd);
         (split_word(cd).0 == "cd" && is_alone).then_some(cd)
@@ -215,9 +208,8 @@ impl ShellLine {
 
     /// Whether it begins as only a command of a shell does.
     pub fn is_for_shell(&self, vocabulary: &Vocabulary) -> bool {
-        static BLOCK: LazyLock<Regex> = LazyLock::new(|| {
-            pattern(r"^(?:(?:for \w+ in|while|until)\s[^<]*[;\n]\s*do|if\s[^<]*[;\n]\s*then)(?:\s|$)")
-        });
+        static BLOCK: LazyRegex =
+            LazyRegex::new(r"^(?:(?:for \w+ in|while|until)\s[^<]*[;\n]\s*do|if\s[^<]*[;\n]\s*then)(?:\s|$)");
         let mut words = self
             .command
             .split(|letter: char| letter.is_whitespace() || ";|&<>".contains(letter));
@@ -275,8 +267,7 @@ pub(super) fn continues(text: &str, vocabulary: &Vocabulary) -> bool {
 
 /// `tail -f` and `journalctl -f` never end, so their output would appear only at the time limit.
 pub(super) fn without_following(command: &str) -> String {
-    static FOLLOWS: LazyLock<Regex> =
-        LazyLock::new(|| pattern(r"\b((?:tail|journalctl)\b[^|;&]*?) (?:-[fF]|--follow)( |$)"));
+    static FOLLOWS: LazyRegex = LazyRegex::new(r"\b((?:tail|journalctl)\b[^|;&]*?) (?:-[fF]|--follow)( |$)");
     FOLLOWS.replace_all(command, "$1$2").into_owned()
 }
 
@@ -291,13 +282,14 @@ fn quote_command(command: &str) -> String {
 
 /// `on NODES < probe "awk '{print $1}'" >` with the backslashes that leave `$1`, `$HOME`, `$(…)` and `\.` to the shell.
 pub(super) fn escape_for_shell(text: &str, background: &Background) -> Option<String> {
-    static STATEMENT: LazyLock<Regex> =
-        LazyLock::new(|| pattern(r#"^(on [^<]*<\s*(?:probe|run)\s+")((?:\\.|[^"\\])*)("[^"]*>)$"#));
-    static SPECIAL: LazyLock<Regex> = LazyLock::new(|| pattern(r"\\.|\$(?:\{?([A-Za-z_]\w*(?:-\w+)*))?"));
+    static STATEMENT: LazyRegex =
+        LazyRegex::new(r#"^(on [^<]*<\s*(?:probe|run)\s+")((?:\\.|[^"\\])*)("[^"]*>)$"#);
+    static SPECIAL: LazyRegex = LazyRegex::new(r"\\.|\$(?:\{?([A-Za-z_]\w*(?:-\w+)*))?");
     let (_, [head, command, end]) = STATEMENT.captures(text.trim())?.extract();
     let is_shells = |name: &str| {
         let name = name.split('-').next().unwrap_or(name);
-        let sets = pattern(&format!(r"\b(?:{name}=|(?:for|read)\b[^;|]* {name}\b)"));
+        let sets = regex::Regex::new(&format!(r"\b(?:{name}=|(?:for|read)\b[^;|]* {name}\b)"))
+            .expect("a name is a regular expression");
         // Any other name is more likely a mistyped value.
         name == name.to_uppercase() || sets.is_match(command)
     };
@@ -313,10 +305,6 @@ pub(super) fn escape_for_shell(text: &str, background: &Background) -> Option<St
         format!("{}{}", if is_ours { "" } else { "\\" }, &found[0])
     });
     (escaped != command).then(|| format!("{head}{escaped}{end}"))
-}
-
-fn pattern(text: &str) -> Regex {
-    Regex::new(text).expect("it is tested")
 }
 
 #[cfg(test)]

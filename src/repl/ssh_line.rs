@@ -1,10 +1,7 @@
 //! What a pasted `ssh` line would do in a shell, and the statement made of it does not.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
-
 use crate::inventory::{Inventory, NodeName};
+use crate::lazy_regex::LazyRegex;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Difference {
@@ -31,10 +28,9 @@ impl Difference {
 }
 
 pub(super) fn find_differences(text: &str, inventory: &Inventory) -> Vec<Difference> {
-    static LINE: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"^(?:for \w+ in ([^;]+); *do +)?ssh((?: +-[Fpilo] *(?:'[^']*'|\S+))*) +(?:(\S+)@)?\S+ +(.+?)(?:; *done)?$")
-            .expect("it is tested")
-    });
+    static LINE: LazyRegex = LazyRegex::new(
+        r"^(?:for \w+ in ([^;]+); *do +)?ssh((?: +-[Fpilo] *(?:'[^']*'|\S+))*) +(?:(\S+)@)?\S+ +(.+?)(?:; *done)?$",
+    );
     let Some(line) = LINE.captures(text.trim()) else {
         return Vec::new();
     };
@@ -62,9 +58,9 @@ pub(super) fn find_differences(text: &str, inventory: &Inventory) -> Vec<Differe
 
 /// A word that is quoted twice, or a quoted operator. A command in one pair of quotes does lose that pair.
 fn find_second_quotes(command: &str) -> Option<String> {
-    static QUOTED: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#" ("'[^"]*'"|'"[^']*"'|\\[|<>&;'"]\S*|\\\\\S*|['"][|<>;]+['"]|\S*/\\\*\S*)|'[^']*'|"(?:[^"\\]|\\.)*""#).expect("it is tested")
-    });
+    static QUOTED: LazyRegex = LazyRegex::new(
+        r#" ("'[^"]*'"|'"[^']*"'|\\[|<>&;'"]\S*|\\\\\S*|['"][|<>;]+['"]|\S*/\\\*\S*)|'[^']*'|"(?:[^"\\]|\\.)*""#,
+    );
     let mut words = QUOTED.captures_iter(command).filter_map(|it| it.get(1));
     let word = words.find(|it| it.as_str() != r"\;" || !command.contains("-exec"))?;
     Some(word.as_str().to_owned())
@@ -73,13 +69,10 @@ fn find_second_quotes(command: &str) -> Option<String> {
 /// A word whose quotes keep a pattern, a `~` or a variable for the host's shell. A program that reads patterns or code of
 /// its own needs them.
 fn find_quoted_expansion(command: &str) -> Option<String> {
-    static WORD: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#"(?:'[^']*'|"(?:[^"\\]|\\.)*"|\\.|[^\s'"\\])+"#).expect("it is tested")
-    });
-    static QUOTED: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#"^(['"]~|\\~)|'[^']*([*?$`\[]|\{.*[,.].*\})[^']*'|"[^"]*([*?\[]|\\[$`]|\{.*[,.].*\})[^"]*"|\\[*?$]"#)
-            .expect("it is tested")
-    });
+    static WORD: LazyRegex = LazyRegex::new(r#"(?:'[^']*'|"(?:[^"\\]|\\.)*"|\\.|[^\s'"\\])+"#);
+    static QUOTED: LazyRegex = LazyRegex::new(
+        r#"^(['"]~|\\~)|'[^']*([*?$`\[]|\{.*[,.].*\})[^']*'|"[^"]*([*?\[]|\\[$`]|\{.*[,.].*\})[^"]*"|\\[*?$]"#,
+    );
     let words = Vec::from_iter(WORD.find_iter(command).map(|it| it.as_str()));
     let mut reads_patterns = false;
     for word in words
@@ -114,11 +107,9 @@ fn find_quoted_expansion(command: &str) -> Option<String> {
 
 /// A filter after a pipe gives the same result on either machine, unless it names a file.
 fn find_local_part(command: &str) -> Option<String> {
-    static PIECE: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#"'[^']*'|\\.|"(?:[^"\\]|\\.)*"|2>\S+|([;&<>`$].*|\|\|.*)|(\|)"#).expect("it is tested")
-    });
-    static EXPANSION: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r#"^"(?:[^\\]|\\.)*?(?:`|\$[\w({])"#).expect("it is tested"));
+    static PIECE: LazyRegex =
+        LazyRegex::new(r#"'[^']*'|\\.|"(?:[^"\\]|\\.)*"|2>\S+|([;&<>`$].*|\|\|.*)|(\|)"#);
+    static EXPANSION: LazyRegex = LazyRegex::new(r#"^"(?:[^\\]|\\.)*?(?:`|\$[\w({])"#);
     for piece in PIECE.captures_iter(command) {
         if piece.get(1).is_some() || EXPANSION.is_match(&piece[0]) {
             return Some(piece[0].to_owned());

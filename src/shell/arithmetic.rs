@@ -5,9 +5,7 @@
 
 use std::collections::HashMap;
 use std::ops::Range;
-use std::sync::LazyLock;
 
-use regex::Regex;
 use shuck_ast::{BinaryOp, Command, CompoundCommand, Stmt, StmtSeq};
 
 use super::WARNING_MARK;
@@ -19,6 +17,7 @@ use super::tree::{
     all_statements, arithmetic_text, assignments, defined_functions, last_in_brackets, program_name, range,
     substitutions,
 };
+use crate::lazy_regex::LazyRegex;
 
 /// `_qn STATUS EMPTY OCTAL OTHER VALUE…` returns the status. The next three arguments are the [`Reaction`] to an empty
 /// value, to an octal one, and to any other that is no number.
@@ -263,10 +262,8 @@ impl ArithmeticChecks<'_, '_> {
     }
 
     fn expansions(&self, find_extent: impl Fn() -> Option<Range<usize>>) -> Option<Wrapping> {
-        static NOUNSET: LazyLock<Regex> =
-            LazyLock::new(|| Regex::new(r"\bset (-\w+ )*-\w*u|-o nounset").expect("it is tested"));
-        static VARIABLE_DIVISOR: LazyLock<Regex> =
-            LazyLock::new(|| Regex::new("[/%] *[^ 1-9]").expect("it is tested"));
+        static NOUNSET: LazyRegex = LazyRegex::new(r"\bset (-\w+ )*-\w*u|-o nounset");
+        static VARIABLE_DIVISOR: LazyRegex = LazyRegex::new("[/%] *[^ 1-9]");
         let statement = self.site.statement;
         let all = arithmetic_text(statement, self.text);
         let written = statement.span.slice(self.text);
@@ -318,10 +315,8 @@ impl ArithmeticChecks<'_, '_> {
     /// Scripts rely on an empty text being 0, so that stops only a guard that would pass.
     fn reactions(&self, is_test: bool) -> String {
         /// Modes are meant as octal, and equal spellings are equal in any base.
-        static MEANS_OCTAL: LazyLock<Regex> = LazyLock::new(|| {
-            Regex::new(r"\b0[0-9]|[^&>]&[^&>]|[^|]\|[^|]|%[0-9#]*o|(-eq|-ne|[=!]=) *[^0-9 ]")
-                .expect("it is tested")
-        });
+        static MEANS_OCTAL: LazyRegex =
+            LazyRegex::new(r"\b0[0-9]|[^&>]&[^&>]|[^|]\|[^|]|%[0-9#]*o|(-eq|-ne|[=!]=) *[^0-9 ]");
         let site = self.site;
         let warn = if site.is_captured {
             Reaction::Accept
@@ -351,9 +346,7 @@ impl ArithmeticChecks<'_, '_> {
 
 /// Whether a text assigns a variable, or may read it without `set -u`.
 fn may_be_unset(text: &str, name: &str) -> bool {
-    static ASSIGNED: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#"(\w+) *[-+|^]?=([^=]|$)|\+\w*u\b|\+o nounset|['"(]set -"#).expect("it is tested")
-    });
+    static ASSIGNED: LazyRegex = LazyRegex::new(r#"(\w+) *[-+|^]?=([^=]|$)|\+\w*u\b|\+o nounset|['"(]set -"#);
     ASSIGNED
         .captures_iter(text)
         .any(|it| it.get(1).is_none_or(|it| it.as_str() == name))
@@ -371,17 +364,12 @@ fn is_repeatable(expression: &str) -> bool {
 /// The variables that an expression surely reads as whole numbers, as words. One that is not set is meant as 0.
 fn read_variables(expression: &str) -> Vec<String> {
     /// A name, and the sign that may assign it.
-    static NAME: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"(?:\$\{?|\b)([A-Za-z_]\w*)\}? *(==|=)?|\$\{?([1-9][0-9]*)").expect("it is tested")
-    });
+    static NAME: LazyRegex = LazyRegex::new(r"(?:\$\{?|\b)([A-Za-z_]\w*)\}? *(==|=)?|\$\{?([1-9][0-9]*)");
     /// Substitutions, expansions with an operator, items of arrays, and numbers with a base.
-    static OPAQUE: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"\$\((?s:.*)\)|`(?s:.*)`|\$\{\w*[^\w}][^}]*\}|[$\w{]+\[.*\]\}?|\w+#[$\w{}]+")
-            .expect("it is tested")
-    });
+    static OPAQUE: LazyRegex =
+        LazyRegex::new(r"\$\((?s:.*)\)|`(?s:.*)`|\$\{\w*[^\w}][^}]*\}|[$\w{]+\[.*\]\}?|\w+#[$\w{}]+");
     /// Beside another operand, a variable holds an operator or a part of a number.
-    static ADJACENT: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"[\w})] *\$|\} *\w|\$\w+ +[\w(]").expect("it is tested"));
+    static ADJACENT: LazyRegex = LazyRegex::new(r"[\w})] *\$|\} *\w|\$\w+ +[\w(]");
     let plain = OPAQUE.replace_all(expression, "+0");
     if ADJACENT.is_match(&plain) {
         return Vec::new();
@@ -399,9 +387,7 @@ fn read_variables(expression: &str) -> Vec<String> {
 
 /// The same for the items of arrays. A length, a base or an operator around one does not count.
 fn read_items(expression: &str) -> Vec<String> {
-    static ITEM: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"(?:^|[^\w#{])(?:(\w+\[\$?\w+\])|\$\{(\w+\[\$?\w+\])\})").expect("it is tested")
-    });
+    static ITEM: LazyRegex = LazyRegex::new(r"(?:^|[^\w#{])(?:(\w+\[\$?\w+\])|\$\{(\w+\[\$?\w+\])\})");
     // After `&&` or `||`, the index may be invalid.
     let first = expression.split(['&', '|', '?']).next().unwrap_or_default();
     let items = ITEM.captures_iter(first).filter_map(|it| it.get(1).or(it.get(2)));

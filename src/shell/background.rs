@@ -1,8 +1,5 @@
 //! Jobs that a command leaves running.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
 use shuck_ast::{Command, Stmt, StmtTerminator};
 
 use super::outcome::may_fail_in_pipe;
@@ -10,6 +7,7 @@ use super::pipefail::runs_shell_code;
 use super::read::parse_strictly;
 use super::status::follow_statuses;
 use super::tree::{all_statements, is_pipe, program_name, range, with_inner};
+use crate::lazy_regex::LazyRegex;
 
 /// Whether a background job prints to the command's own output, and nothing waits for it.
 pub(crate) fn has_unawaited_output(text: &str) -> bool {
@@ -60,10 +58,8 @@ pub(crate) fn pipes_into_job(text: &str) -> bool {
 
 /// Whether `kill` or its like may get the `$!` of a checked pipe, which is the id of the check and not of the last program.
 pub(crate) fn kills_checked_pipe(text: &str) -> bool {
-    static USES_ID: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"\bkill\b|\b(renice|ionice|taskset|prlimit|ps) [^;&|\n]*\$|/proc/\$")
-            .expect("it is tested")
-    });
+    static USES_ID: LazyRegex =
+        LazyRegex::new(r"\bkill\b|\b(renice|ionice|taskset|prlimit|ps) [^;&|\n]*\$|/proc/\$");
     if !text.contains("$!") || !USES_ID.is_match(text) {
         return false;
     }

@@ -1,19 +1,15 @@
 //! Finds the files in which a command saves the state before a change.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
-
 use super::{CommandText, Simple, is_mark, own_name, read_command};
+use crate::lazy_regex::LazyRegex;
 
 /// Programs that neither make a backup nor restore one.
 const BYSTANDERS: &str = "[ chmod chown cmp diff echo ls mkdir printf stat test";
 
 /// `later` has the commands that follow. A file that gets a new name each time, or is written only once, does not count.
 pub(crate) fn find_backups(text: &str, later: &str) -> Vec<String> {
-    static UNIQUE_NAME: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"%[sSTN]|-I[sn]|mktemp|\$\$").expect("it is tested"));
-    static BRACES: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"(\S+)\{,(\S+)\}").expect("it is tested"));
+    static UNIQUE_NAME: LazyRegex = LazyRegex::new(r"%[sSTN]|-I[sn]|mktemp|\$\$");
+    static BRACES: LazyRegex = LazyRegex::new(r"(\S+)\{,(\S+)\}");
     let commands = read_command(&CommandText::given(&BRACES.replace_all(text, "$1 $1$2"), 0)).commands;
     let (mut found, mut tested) = (Vec::new(), Vec::new());
     for (index, command) in commands.iter().enumerate() {

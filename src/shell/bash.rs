@@ -23,6 +23,7 @@ use super::tree::{
     words, written_arguments,
 };
 use super::{WARNING_MARK, is_mark};
+use crate::lazy_regex::LazyRegex;
 use crate::value::quote;
 
 /// Starts a command for bash. Its text follows as one quoted word.
@@ -61,12 +62,11 @@ const PORTABLE_OPTIONS: [(&str, &str); 12] = [
 ];
 
 /// An assignment of a pattern, such as `name='app*.log'`.
-static WRITTEN_PATTERN: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r#"\w=['"]?[\w./-]*[*?]"#).expect("it is tested"));
+static WRITTEN_PATTERN: LazyRegex = LazyRegex::new(r#"\w=['"]?[\w./-]*[*?]"#);
 
 /// `$(a; echo $?)`
-static STATUS_IN_SUBSTITUTION: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"(\$\(|`)([^()`]|\([^()]*\))*[;\n][^()`|;\n]*\$\?").expect("it is tested"));
+static STATUS_IN_SUBSTITUTION: LazyRegex =
+    LazyRegex::new(r"(\$\(|`)([^()`]|\([^()]*\))*[;\n][^()`|;\n]*\$\?");
 
 /// Whether a command uses anything that bash has and a POSIX shell lacks.
 pub(crate) fn needs_bash(text: &str) -> bool {
@@ -156,9 +156,8 @@ pub(crate) fn options_of_sh(text: &str) -> String {
 
 /// Whether an `eval` may get braces in quotes, which only bash would expand.
 pub(crate) fn may_evaluate_braces(text: &str) -> bool {
-    static BRACES: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r#"[^$]\{[^\s{}"',]*(,|\.\.)[^\s{}"']*\}"#).expect("it is tested"));
-    static COMPUTED: LazyLock<Regex> = LazyLock::new(|| Regex::new(r#"\beval "?\$"#).expect("it is tested"));
+    static BRACES: LazyRegex = LazyRegex::new(r#"[^$]\{[^\s{}"',]*(,|\.\.)[^\s{}"']*\}"#);
+    static COMPUTED: LazyRegex = LazyRegex::new(r#"\beval "?\$"#);
     text.contains("eval ") && COMPUTED.is_match(text) && BRACES.is_match(text)
 }
 
@@ -457,9 +456,7 @@ fn is_portable_format(word: &str) -> bool {
 }
 
 fn is_home_assignment(word: &str) -> bool {
-    static ASSIGNMENT: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#"^\w+=(('[^']*'|"[^"]*"|[^'"])*:)?~[\w.-]*([/:]|$)"#).expect("it is tested")
-    });
+    static ASSIGNMENT: LazyRegex = LazyRegex::new(r#"^\w+=(('[^']*'|"[^"]*"|[^'"])*:)?~[\w.-]*([/:]|$)"#);
     word.contains('~') && ASSIGNMENT.is_match(word)
 }
 

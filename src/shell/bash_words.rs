@@ -1,8 +1,5 @@
 //! Finds the words and expansions that only bash has, or that dash reads differently.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
 use shuck_ast::{
     BourneParameterExpansion, BraceExpansionKind, BraceQuoteContext, BraceSyntaxKind, ParameterExpansion,
     ParameterOp, RedirectKind, Word, WordPart, WordPartNode,
@@ -10,6 +7,7 @@ use shuck_ast::{
 
 use super::dash::may_match_parent;
 use super::tree::{operand, program_name};
+use crate::lazy_regex::LazyRegex;
 
 /// Variables that only one of bash and dash sets, beside those that begin with `BASH`.
 const VARIABLES: [&str; 19] = [
@@ -140,9 +138,8 @@ pub(super) fn is_bash_arithmetic(text: &str) -> bool {
 
 /// For patterns and arithmetic, which the tree does not give as words.
 fn has_bash_expansion(text: &str) -> bool {
-    static EXPANSION: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"\$('|\[|\(<|\{[#!]\w|\{\w+([\[/^,@]|:[^-=+?]))|\$\{?(?<name>\w+)").expect("it is tested")
-    });
+    static EXPANSION: LazyRegex =
+        LazyRegex::new(r"\$('|\[|\(<|\{[#!]\w|\{\w+([\[/^,@]|:[^-=+?]))|\$\{?(?<name>\w+)");
     EXPANSION
         .captures_iter(text)
         .any(|it| it.name("name").is_none_or(|it| is_bash_variable(it.as_str())))

@@ -2,10 +2,11 @@
 
 use std::sync::{LazyLock, OnceLock};
 
-use regex::{Captures, Regex};
+use regex::Captures;
 
 use super::{Reading, is_mark, own_name};
 use crate::diagnostic::{Problems, Span, Spanned};
+use crate::lazy_regex::LazyRegex;
 use crate::library::MODULES;
 use crate::syntax::{Expression, Statement, TemplatePart, VerbCall, parse_script};
 
@@ -185,10 +186,8 @@ impl ClientRule {
 
     fn effect_of_statements(&self, text: &str) -> ClientEffect {
         /// A literal, a comment, or a client's own command, which ends the statement before it.
-        static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
-            Regex::new(r#"(?s)'[^']*'|"[^"]*"|/\*[^!].*?\*/|-- [^\n]*|(\\[gG]\b)|(\\[^\n\\]*)"#)
-                .expect("it is a pattern")
-        });
+        static TOKEN: LazyRegex =
+            LazyRegex::new(r#"(?s)'[^']*'|"[^"]*"|/\*[^!].*?\*/|-- [^\n]*|(\\[gG]\b)|(\\[^\n\\]*)"#);
         let text = TOKEN.replace_all(text, |found: &Captures<'_>| match (found.get(1), found.get(2)) {
             (None, None) => " ".to_owned(),
             (_, command) => format!(";{};", command.map_or("", |it| it.as_str())),

@@ -9,6 +9,7 @@ use super::is_mark;
 use super::outcome::opened_file;
 use super::read::parse_strictly;
 use super::tree::{all_statements, program_name, with_inner, written_arguments};
+use crate::lazy_regex::LazyRegex;
 
 /// A pattern that can match `.` or `..`, in a word without its quotes. A variable or a value may end with a slash.
 static DOT_PATTERN: LazyLock<Regex> = LazyLock::new(|| {
@@ -18,11 +19,9 @@ static DOT_PATTERN: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// The same in a variable.
-static ASSIGNED_DOT_PATTERN: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r#"\w=['"]?(\S*/)?\.\*['"]?([\s;]|$)"#).expect("it is tested"));
+static ASSIGNED_DOT_PATTERN: LazyRegex = LazyRegex::new(r#"\w=['"]?(\S*/)?\.\*['"]?([\s;]|$)"#);
 
-static TEST_FOR_ONE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r#"( (-eq|-ne|-gt|-le|[=!]?=) "?1\b|[\s;]1\))"#).expect("it is tested"));
+static TEST_FOR_ONE: LazyRegex = LazyRegex::new(r#"( (-eq|-ne|-gt|-le|[=!]?=) "?1\b|[\s;]1\))"#);
 
 /// To dash, `.*` includes `..`. `unquoted` is what the word has outside of quotes.
 pub(super) fn may_match_parent(word: &str, unquoted: &str, source: &str) -> bool {

@@ -1,8 +1,5 @@
 //! `echo` reads backslashes in dash, and prints them in bash.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
 use shuck_ast::{Stmt, StmtSeq};
 
 use super::is_mark;
@@ -11,6 +8,7 @@ use super::text::CommandText;
 use super::tree::{
     all_statements, assignments, program_name, runs_computed_code, runs_unseen_code, written_arguments,
 };
+use crate::lazy_regex::LazyRegex;
 
 /// An `echo` that prints its words as they are, in any shell. Its trace would end up in the file of `echo … >f 2>&1`.
 pub(super) const PLAIN_ECHO: &str =
@@ -36,8 +34,7 @@ pub(super) fn is_option(word: &str) -> bool {
 /// Whether an `echo` may be given an option or an escape, so that the author relies on the shell's own.
 pub(super) fn relies_on_echo(body: &StmtSeq, text: &CommandText) -> bool {
     let source = text.text();
-    static OPTION: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r#"[ ='"]-[neE]+\b"#).expect("it is tested"));
+    static OPTION: LazyRegex = LazyRegex::new(r#"[ ='"]-[neE]+\b"#);
     // The runbook itself has given the name this value, in a `let` or as a default.
     let is_written_option = |mark: char| {
         let mut words = text.value(mark).into_iter().flatten();

@@ -1,9 +1,7 @@
 //! Finds the signs that pasted shell has lost a backslash on its way into a command.
 
 use std::collections::{BTreeSet, HashSet};
-use std::sync::LazyLock;
 
-use regex::Regex;
 use shuck_ast::{Stmt, WordPart};
 
 use super::is_mark;
@@ -14,23 +12,20 @@ use super::tree::{
     words, written_arguments,
 };
 use super::variables::{loop_variables, second_programs};
+use crate::lazy_regex::LazyRegex;
 
 /// A backslash that is not itself escaped, before a character that needs none in the shell.
-static NEEDLESS_IN_SHELL: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"(^|[^\\])(\\\\)*\\[A-Za-z0-9.]").expect("it is tested"));
+static NEEDLESS_IN_SHELL: LazyRegex = LazyRegex::new(r"(^|[^\\])(\\\\)*\\[A-Za-z0-9.]");
 
 /// A string of awk.
-static AWK_STRING: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r#""(\\.|[^"\\])*""#).expect("it is tested"));
+static AWK_STRING: LazyRegex = LazyRegex::new(r#""(\\.|[^"\\])*""#);
 
 /// The same in a string of awk, before a character that is special in a pattern.
-static NEEDLESS_IN_AWK: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"[^\\](\\\\)*\\[.|\[\]()+*?$^&]").expect("it is tested"));
+static NEEDLESS_IN_AWK: LazyRegex = LazyRegex::new(r"[^\\](\\\\)*\\[.|\[\]()+*?$^&]");
 
 /// The schedule at the start of a line of a crontab.
-static SCHEDULE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"(^|")[ \t]*(([\d*/,-]+[ \t]+){4}[\w*/,-]+|@[a-z]+)[ \t]+[^"]*$"#).expect("it is tested")
-});
+static SCHEDULE: LazyRegex =
+    LazyRegex::new(r#"(^|")[ \t]*(([\d*/,-]+[ \t]+){4}[\w*/,-]+|@[a-z]+)[ \t]+[^"]*$"#);
 
 /// Whether the shell, or awk, drops a backslash without any effect, as in `tr -d \r`.
 pub(crate) fn drops_backslash(text: &str) -> bool {

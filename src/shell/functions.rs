@@ -1,9 +1,7 @@
 //! The code that a command's own functions hand to a second shell.
 
 use std::ops::Range;
-use std::sync::LazyLock;
 
-use regex::Regex;
 use shuck_ast::{Command, Stmt, StmtSeq};
 
 use super::pipefail::Wrapping;
@@ -11,12 +9,11 @@ use super::read::parse_strictly;
 use super::tree::{
     all_statements, defined_functions, program_name, range, with_inner, words, written_arguments,
 };
+use crate::lazy_regex::LazyRegex;
 
 /// A second shell whose program is an argument of the function around it.
-static RELAY: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"(\beval|\b(sh|bash|su|runuser)( .*)? -\w*c|\bssh .*) "?\$\{?[1-9@*]"#)
-        .expect("it is tested")
-});
+static RELAY: LazyRegex =
+    LazyRegex::new(r#"(\beval|\b(sh|bash|su|runuser)( .*)? -\w*c|\bssh .*) "?\$\{?[1-9@*]"#);
 
 /// The body of each function that `export -f` or `declare -f` passes on, with the place of its last option.
 fn exported_functions<'t>(body: &'t StmtSeq, text: &'t str) -> Vec<(&'t Stmt, Range<usize>)> {

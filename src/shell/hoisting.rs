@@ -1,15 +1,14 @@
 //! Finds the substitutions that can run before their statement, so that the statement does not run without their output.
 
 use std::ops::Range;
-use std::sync::LazyLock;
 
-use regex::Regex;
 use shuck_ast::Command;
 
 use super::fate::Site;
 use super::outcome::{may_fail, names_status, tests_for_program};
 use super::pipefail::reads_last_argument;
 use super::tree::{assignments, here_documents, program_name, substitutions};
+use crate::lazy_regex::LazyRegex;
 
 /// The substitutions of a simple command that may fail, if running them first changes nothing.
 pub(super) fn hoistable(site: &Site<'_>, text: &str) -> Vec<Range<usize>> {
@@ -46,9 +45,7 @@ pub(super) fn hoistable(site: &Site<'_>, text: &str) -> Vec<Range<usize>> {
 /// Whether an expansion reads what the last command has left, or assigns a variable that a substitution may read.
 fn depends_on_order(written: &str) -> bool {
     // `${name:=word}`, `$((n += 1))` and `${list[n++]}`
-    static ASSIGNS: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"\$\{\w+(\[[^\]]*\])?:?=|(\$\(\(([^)]|\)[^)])*?|\$(\{\w+)?\[[^\]]*)(\+\+|--|=)")
-            .expect("it is tested")
-    });
+    static ASSIGNS: LazyRegex =
+        LazyRegex::new(r"\$\{\w+(\[[^\]]*\])?:?=|(\$\(\(([^)]|\)[^)])*?|\$(\{\w+)?\[[^\]]*)(\+\+|--|=)");
     names_status(written) || reads_last_argument(written) || ASSIGNS.is_match(written)
 }

@@ -7,9 +7,7 @@ use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::ops::Range;
-use std::sync::LazyLock;
 
-use regex::Regex;
 use shuck_ast::{Command, Stmt};
 
 use super::arithmetic::{ArithmeticChecks, check_loop_bounds, find_guards, number_test};
@@ -37,6 +35,7 @@ use super::status::follow_statuses;
 use super::sudo::{SUDO_TEST, chooses_by_sudo, sudo_test, supplies_password};
 use super::tree::{all_statements, defined_functions, here_documents, nested_backticks, program_name};
 use super::{WARNING_MARK, is_mark};
+use crate::lazy_regex::LazyRegex;
 use crate::value::StatusChecks;
 
 /// With the quotes for ssh and sudo, a longer text might pass Linux's limit where the command alone does not.
@@ -409,9 +408,8 @@ impl Rewriter<'_> {
 
     /// The first words of a statement that can be written twice, after a question about those words.
     fn repeatable_name(&self, statement: &Stmt) -> Option<String> {
-        static HARMLESS_WORD: LazyLock<Regex> = LazyLock::new(|| {
-            Regex::new(r#"^([-A-Za-z0-9_.\[]+|"?\$([@*]|\w+|\{\w+(\[@\])?\})"?)$"#).expect("it is tested")
-        });
+        static HARMLESS_WORD: LazyRegex =
+            LazyRegex::new(r#"^([-A-Za-z0-9_.\[]+|"?\$([@*]|\w+|\{\w+(\[@\])?\})"?)$"#);
         let Command::Simple(simple) = &statement.command else {
             return None;
         };

@@ -8,13 +8,12 @@ mod line;
 mod scripts;
 mod table;
 
-use std::sync::LazyLock;
-
 use regex::Regex;
 
 use super::acting::is_known;
 use super::clients::names_client;
 use super::{CommandText, UNKNOWN, find_change, is_mark, own_name, read_command};
+use crate::lazy_regex::LazyRegex;
 
 /// Like `UNKNOWN`, but stands for a text that is not empty and does not begin with a dash.
 const NO_OPTION: char = '\u{FFFFC}';
@@ -79,7 +78,7 @@ const SETTINGS: &str = "COLUMNS ETCDCTL_API LANG LANGUAGE LC_ALL LC_COLLATE LC_C
 
 /// Whether a variable may be set: `PATH` or `TAR_OPTIONS` would change what a program does.
 fn may_set(name: &str) -> bool {
-    static OWN: LazyLock<Regex> = LazyLock::new(|| pattern("^(?:[a-z][a-z0-9_]*|[A-Z])$"));
+    static OWN: LazyRegex = LazyRegex::new("^(?:[a-z][a-z0-9_]*|[A-Z])$");
     lists(SETTINGS, name) || (OWN.is_match(name) && name != "path")
 }
 

@@ -1,8 +1,5 @@
 //! The statuses that a command loses: as `check` foresees them, and as a host reports them.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
 use shuck_ast::{BinaryOp, Command, Stmt, StmtSeq};
 
 use super::WARNING_MARK;
@@ -15,6 +12,7 @@ use super::plain::plain_words;
 use super::read::parse_strictly;
 use super::status::{follow_statuses, scan_text};
 use super::tree::{nested_backticks, program_name, written_arguments};
+use crate::lazy_regex::LazyRegex;
 use crate::value::StatusChecks;
 
 /// A loop may fail in thousands of turns.
@@ -89,8 +87,7 @@ pub(crate) fn find_losses(text: &str) -> Losses {
 
 /// Whether a statement sets an `EXIT` trap whose failure the shell ignores. One that only tidies up does not count.
 fn loses_status_at_exit(statement: &Stmt, whole: &StmtSeq, text: &str) -> bool {
-    static ERREXIT: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"\bset ([-+]\w+ )*[-+](\w*e|o errexit)").expect("it is tested"));
+    static ERREXIT: LazyRegex = LazyRegex::new(r"\bset ([-+]\w+ )*[-+](\w*e|o errexit)");
     let [code, signals @ ..] = &written_arguments(statement, text)[..] else {
         return false;
     };

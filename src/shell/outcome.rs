@@ -1,9 +1,7 @@
 //! What the status of a single statement can be, and what it means.
 
 use std::ops::Range;
-use std::sync::LazyLock;
 
-use regex::Regex;
 use shuck_ast::{
     BinaryOp, BuiltinCommand, Command, CompoundCommand, ConditionalExpr, Redirect, RedirectKind, Stmt,
     StmtSeq,
@@ -15,6 +13,7 @@ use super::tree::{
     WordRole, children, has_option, hidden_substitutions, is_block, program_name, range, substitutions,
     written_arguments,
 };
+use crate::lazy_regex::LazyRegex;
 
 /// Commands that do not fail, or whose failure changes nothing for the next one.
 const HARMLESS: [&str; 16] = [
@@ -119,10 +118,8 @@ pub(super) fn numeric_operands(test: &ConditionalExpr, source: &str) -> Vec<Rang
 /// Whether a `wait` stands for several jobs. It has the status of the last one.
 pub(super) fn waits_for_several(statement: &Stmt, source: &str) -> bool {
     // A job starts, and `$!` is not saved before the next job or the end of the loop.
-    static FORGOTTEN_JOB: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"\bdo\b[^!]*[^&>|]&\s([^!]*[;\n])?\s*done\b|[^&>|]&\s[^!]*[^&>|!]&\s")
-            .expect("it is tested")
-    });
+    static FORGOTTEN_JOB: LazyRegex =
+        LazyRegex::new(r"\bdo\b[^!]*[^&>|]&\s([^!]*[;\n])?\s*done\b|[^&>|]&\s[^!]*[^&>|!]&\s");
     if program_name(statement, source).as_deref() != Some("wait") {
         return false;
     }
@@ -395,7 +392,7 @@ pub(super) fn names_status(text: &str) -> bool {
 
 /// Whether a part of a pipe may fail, also before its last statement: by `exit 1`, `${name:?}` or `set -e`.
 pub(super) fn part_may_fail(part: &Stmt, source: &str) -> bool {
-    static REQUIRED: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\$\{\w+:?\?").expect("it is tested"));
+    static REQUIRED: LazyRegex = LazyRegex::new(r"\$\{\w+:?\?");
     let inner = children(part);
     may_fail_in_pipe(part, source)
         || ends_badly(part, source)
@@ -409,8 +406,7 @@ pub(super) fn part_may_fail(part: &Stmt, source: &str) -> bool {
 
 /// Whether a `printf` may refuse its format as an option, or a text as a number.
 pub(super) fn may_misprint(statement: &Stmt, source: &str) -> bool {
-    static FALLIBLE: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r#"^['"]-|%[-+ #0-9.]*[defgioux]"#).expect("it is tested"));
+    static FALLIBLE: LazyRegex = LazyRegex::new(r#"^['"]-|%[-+ #0-9.]*[defgioux]"#);
     let arguments = written_arguments(statement, source);
     program_name(statement, source).as_deref() == Some("printf")
         && arguments.first().is_some_and(|it| FALLIBLE.is_match(it))

@@ -7,9 +7,7 @@
 
 use std::collections::HashMap;
 use std::ops::Range;
-use std::sync::LazyLock;
 
-use regex::Regex;
 use shuck_ast::{Command, StmtSeq};
 
 use super::WARNING_MARK;
@@ -19,6 +17,7 @@ use super::outcome::{names_status, only_answers};
 use super::read::parse_strictly;
 use super::status::follow_statuses;
 use super::tree::{all_statements, flatten, is_pipe, program_name, range};
+use crate::lazy_regex::LazyRegex;
 use crate::value::StatusChecks;
 
 /// The status of a program that SIGPIPE has ended.
@@ -81,8 +80,7 @@ pub(super) fn reads_last_argument(text: &str) -> bool {
 
 /// Whether a text may set an `ERR` trap, perhaps in a file that it reads.
 pub(super) fn has_error_trap(text: &str) -> bool {
-    static READS_FILE: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"(?m)(^|[;&]|then)\s*(\.|source) ").expect("it is tested"));
+    static READS_FILE: LazyRegex = LazyRegex::new(r"(?m)(^|[;&]|then)\s*(\.|source) ");
     (text.contains("trap ") && text.contains("ERR")) || READS_FILE.is_match(text)
 }
 
@@ -189,10 +187,8 @@ pub(super) fn pipe_checks<'p>(
 
 /// Shell code that tests whether bash would run the `ERR` trap inside a part of a pipe.
 fn keeps_error_trap(part: &str, text: &str) -> String {
-    static NAME: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#"^\s*(?:\w+=[^\s"'`(]*\s+)*([-\w.:]+|\$\w+|"\$(\w+|\{\w+\})")(\s|$)"#)
-            .expect("it is tested")
-    });
+    static NAME: LazyRegex =
+        LazyRegex::new(r#"^\s*(?:\w+=[^\s"'`(]*\s+)*([-\w.:]+|\$\w+|"\$(\w+|\{\w+\})")(\s|$)"#);
     if runs_shell_code(part, text) {
         return ":".to_owned();
     }

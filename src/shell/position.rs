@@ -1,9 +1,7 @@
 //! Where each value stands in a command. Quotes keep a value text only in a word that one shell reads once.
 
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
 
-use regex::Regex;
 use shuck_ast::{BinaryOp, Command, CompoundCommand, PatternPart, Stmt, Word, WordPart, WordPartNode};
 
 use super::behind::{passes_through_sudo_shell, split_program};
@@ -22,28 +20,23 @@ use super::variables::{find_held_in_paths, find_passed_on};
 use super::widening::{find_held_filters, widens_if_empty};
 use super::{CommandText, UNKNOWN, is_mark};
 use crate::diagnostic::Span;
+use crate::lazy_regex::LazyRegex;
 use crate::value::{Echo, Hazard, Placement};
 
 /// A line of a configuration with one bare value, unless that follows a label such as `log:`.
-static LINE_FORMAT: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"^['"]([-\w =:./]*%s[-\w =:./;,]+|[-\w =:./]*[-\w=./] *%s)\\n['"]$"#).expect("it is tested")
-});
+static LINE_FORMAT: LazyRegex =
+    LazyRegex::new(r#"^['"]([-\w =:./]*%s[-\w =:./;,]+|[-\w =:./]*[-\w=./] *%s)\\n['"]$"#);
 
 /// What makes bash read a text as arithmetic, or as the name of a variable.
-static EVALUATION: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(
-        r"\(\(|\[\[|\$\[|\[ +-v|\b(let|declare|typeset|local|read|unset|printf +-v|test +-v) |\$\{(!|\w+[:\[])",
-    )
-    .expect("it is tested")
-});
+static EVALUATION: LazyRegex = LazyRegex::new(
+    r"\(\(|\[\[|\$\[|\[ +-v|\b(let|declare|typeset|local|read|unset|printf +-v|test +-v) |\$\{(!|\w+[:\[])",
+);
 
 /// bash reads the value after `declare -a name=` again, as a list in brackets.
-static ARRAY_DECLARATION: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\b(declare|local|typeset) +-[aA] +\w+=$").expect("it is tested"));
+static ARRAY_DECLARATION: LazyRegex = LazyRegex::new(r"\b(declare|local|typeset) +-[aA] +\w+=$");
 
 /// The start of `${name:OFFSET:LENGTH}`.
-static SUBSTRING: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^\$\{\w+:([^-=+?}][^}]*)?$").expect("it is tested"));
+static SUBSTRING: LazyRegex = LazyRegex::new(r"^\$\{\w+:([^-=+?}][^}]*)?$");
 
 /// The placement of each value of a text, by where the value is written. Empty if no shell can read the text.
 pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
@@ -188,8 +181,7 @@ pub(crate) fn place_values(text: &CommandText) -> Vec<(Span, Placement)> {
 
 /// Whether a text ends with the `=` of a variable that it has declared with `-i`.
 fn assigns_integer(before: &str) -> bool {
-    static DECLARATION: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"\b(declare|local|typeset) +-\w*i[^;&|\n]*").expect("it is tested"));
+    static DECLARATION: LazyRegex = LazyRegex::new(r"\b(declare|local|typeset) +-\w*i[^;&|\n]*");
     let name = before
         .strip_suffix('=')
         .and_then(|it| it.rsplit([' ', ';', '\n']).next());
@@ -203,8 +195,7 @@ fn assigns_integer(before: &str) -> bool {
 /// Whether a quote mark in a comment, here-document or substitution could mislead one about what is in quotes. Up to
 /// 0.4, `check` let a quoted value pass in such a text, and it still runs.
 pub(crate) fn has_misleading_quotes(text: &str) -> bool {
-    static MISLEADING: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r#"(^|\s)#.*['"]|<<(?s:.*)\n.*['"]|"\$\([^)]*""#).expect("it is tested"));
+    static MISLEADING: LazyRegex = LazyRegex::new(r#"(^|\s)#.*['"]|<<(?s:.*)\n.*['"]|"\$\([^)]*""#);
     MISLEADING.is_match(text)
 }
 

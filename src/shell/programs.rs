@@ -1,10 +1,7 @@
 //! Where a command text calls programs, for sudoers that allow single commands but no shell.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
-
 use super::{CommandText, read_command};
+use crate::lazy_regex::LazyRegex;
 
 /// What the shell does itself, and needs no privilege for.
 const BUILT_INS: [&str; 20] = [
@@ -12,15 +9,12 @@ const BUILT_INS: [&str; 20] = [
     "read", "return", "set", "shift", "trap", "true", "umask", "unset",
 ];
 
-static ASSIGNMENTS: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"^(?:\w+=(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s'"\\])*\s+)*"#).expect("it is tested")
-});
+static ASSIGNMENTS: LazyRegex =
+    LazyRegex::new(r#"^(?:\w+=(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s'"\\])*\s+)*"#);
 
 /// Literal words, operators and braces around commands, and redirections that touch no file.
-static LITERAL: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"^(?:'[^']*'|"[^"$`]*"|\\.|[\w\s%+,./:=@^;&|!-]|\{ |\n\}|>&[12]|> ?/dev/null)*$"#)
-        .expect("it is tested")
-});
+static LITERAL: LazyRegex =
+    LazyRegex::new(r#"^(?:'[^']*'|"[^"$`]*"|\\.|[\w\s%+,./:=@^;&|!-]|\{ |\n\}|>&[12]|> ?/dev/null)*$"#);
 
 /// One call of a program.
 #[derive(Debug, PartialEq, Eq)]

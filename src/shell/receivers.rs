@@ -1,19 +1,16 @@
 //! What the program that receives a value makes of an odd one. An unknown program is taken to want one plain word.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
 use shuck_ast::{Command, CompoundCommand, Stmt};
 
 use super::tree::{WordRole, has_option};
 use super::widening::is_exception;
+use crate::lazy_regex::LazyRegex;
 use crate::value::{Placement, ProgramCode};
 
 /// With one of these, the author expects an empty value.
-static EXPECTS_EMPTY: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"(\[|\btest|&&|\|\||!| -[ao]) -[nz] |\$\{\w+:[-=+?]|= ?(""|'')|(""|'')[|)]|\[ "?[$\p{Co}][\w"]* \]"#)
-        .expect("it is tested")
-});
+static EXPECTS_EMPTY: LazyRegex = LazyRegex::new(
+    r#"(\[|\btest|&&|\|\||!| -[ao]) -[nz] |\$\{\w+:[-=+?]|= ?(""|'')|(""|'')[|)]|\[ "?[$\p{Co}][\w"]* \]"#,
+);
 
 const PRINTERS: [&str; 6] = [":", "echo", "logger", "mail", "printf", "wall"];
 const NUMERIC_TESTS: [&str; 6] = [" -eq ", " -ge ", " -gt ", " -le ", " -lt ", " -ne "];
@@ -123,9 +120,8 @@ fn compared_word(before: &str, after: &str) -> Option<String> {
 
 /// Whether the start of a program of sed ends after the second `/` of `s/a/b/`.
 pub(crate) fn ends_in_replacement(program: &str) -> bool {
-    static ESCAPE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r#"\\.|['"]"#).expect("it is tested"));
-    static COMMAND: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"(?:^|[\s;{=]|^[\d,$]+|^/[^/]*/)s([/|#,@:!~%])").expect("it is tested"));
+    static ESCAPE: LazyRegex = LazyRegex::new(r#"\\.|['"]"#);
+    static COMMAND: LazyRegex = LazyRegex::new(r"(?:^|[\s;{=]|^[\d,$]+|^/[^/]*/)s([/|#,@:!~%])");
     let program = ESCAPE.replace_all(program, "");
     let last = COMMAND.captures_iter(&program).last();
     last.is_some_and(|it| program[it.get_match().end()..].matches(&it[1]).count() == 1)

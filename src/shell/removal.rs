@@ -1,37 +1,29 @@
 //! The names that `rm -r` gets. Where a part of one is empty, it removes the folder above.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
 use shuck_ast::{Command, Stmt};
 
 use super::outcome::wrapped_program;
 use super::pipefail::runs_shell_code;
 use super::tree::{assignments, has_option, is_pipe, program_name, with_inner, written_arguments};
 use super::{is_mark, own_name};
+use crate::lazy_regex::LazyRegex;
 
 /// A variable that is all of the last name in a path. Expanding it once more changes nothing.
-static LAST_NAME: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"(^|/)"*(\$[A-Za-z0-9]\w*|\$\{[A-Za-z0-9][^}$(`=?\["]*(?:\[\$?\w+\])?\})"*(/?"?\*|/"?)?$"#)
-        .expect("it is tested")
-});
+static LAST_NAME: LazyRegex = LazyRegex::new(
+    r#"(^|/)"*(\$[A-Za-z0-9]\w*|\$\{[A-Za-z0-9][^}$(`=?\["]*(?:\[\$?\w+\])?\})"*(/?"?\*|/"?)?$"#,
+);
 
 /// A variable, and a substitution that is empty if its argument is.
-static EXPANSION: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\$\((?:basename|echo) (\p{Co})\)|\$\{(\w+)\}").expect("it is tested"));
+static EXPANSION: LazyRegex = LazyRegex::new(r"\$\((?:basename|echo) (\p{Co})\)|\$\{(\w+)\}");
 
 /// A format whose last name is all one field.
-static LAST_FIELD: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r#"/%s/?(\\+[n0]| )?['"]?$"#).expect("it is tested"));
+static LAST_FIELD: LazyRegex = LazyRegex::new(r#"/%s/?(\\+[n0]| )?['"]?$"#);
 
 /// A folder that `sed` or `awk` puts before each line.
-static ADDED_FOLDER: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r#"s\W\^\W.*/[|#,@:!/]|/&|/" *\$|/%s"#).expect("it is tested"));
+static ADDED_FOLDER: LazyRegex = LazyRegex::new(r#"s\W\^\W.*/[|#,@:!/]|/&|/" *\$|/%s"#);
 
-static DROPS_EMPTY_LINE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"^(sed '/\^\$/d|awk '?NF( ?\{|'?$)|grep (\.|'\.'|-v '\^\$'|'?\^?\w[-\w.]*'?)$)")
-        .expect("it is tested")
-});
+static DROPS_EMPTY_LINE: LazyRegex =
+    LazyRegex::new(r"^(sed '/\^\$/d|awk '?NF( ?\{|'?$)|grep (\.|'\.'|-v '\^\$'|'?\^?\w[-\w.]*'?)$)");
 
 /// Whether any function may do more with its arguments than print them.
 fn runs_arguments(source: &str) -> bool {

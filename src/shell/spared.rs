@@ -1,8 +1,5 @@
 //! The values that name the item which a removing loop of the shell spares. If one is empty, the loop spares nothing.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
 use shuck_ast::{BinaryOp, Command, CompoundCommand, Stmt};
 
 use super::is_mark;
@@ -10,18 +7,15 @@ use super::outcome::wrapped_program;
 use super::removal::removes_folders;
 use super::tree::{with_inner, written_arguments};
 use super::variables::loop_variables;
+use crate::lazy_regex::LazyRegex;
 
 /// A variable and a value on the two sides of `=` or `!=`, in a test without its double quotes.
-static COMPARISON: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(
-        r"^(?:\[+|test) x?(?:\$(?:\([^)]*\)|\S+) [=!]?= x?\p{Co}|\p{Co} [=!]?= x?\$(?:\([^)]*\)|\S+))(?: |$)",
-    )
-    .expect("it is tested")
-});
+static COMPARISON: LazyRegex = LazyRegex::new(
+    r"^(?:\[+|test) x?(?:\$(?:\([^)]*\)|\S+) [=!]?= x?\p{Co}|\p{Co} [=!]?= x?\$(?:\([^)]*\)|\S+))(?: |$)",
+);
 
 /// With such a test, the author expects an empty value.
-static TEST_FOR_EMPTY: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r#" -[nzde] \p{Co}|\p{Co} [=!]?= (""|'')"#).expect("it is tested"));
+static TEST_FOR_EMPTY: LazyRegex = LazyRegex::new(r#" -[nzde] \p{Co}|\p{Co} [=!]?= (""|'')"#);
 
 pub(super) fn find_spared_values(statements: &[(&Stmt, bool)], source: &str) -> Vec<char> {
     let mut found = Vec::new();
@@ -76,8 +70,7 @@ pub(super) fn find_spared_values(statements: &[(&Stmt, bool)], source: &str) -> 
 
 /// Whether a statement removes or moves its arguments, or prints them for `xargs rm`.
 fn takes_away(statement: &Stmt, source: &str) -> bool {
-    static PIPED: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"done *\|[^\n;]*xargs [^\n;|]*\brm\b").expect("it is tested"));
+    static PIPED: LazyRegex = LazyRegex::new(r"done *\|[^\n;]*xargs [^\n;|]*\brm\b");
     match wrapped_program(statement, source).as_deref() {
         Some("mv" | "rm") => true,
         Some("find") => written_arguments(statement, source).contains(&"-delete"),

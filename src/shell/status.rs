@@ -1,9 +1,7 @@
 //! Follows the exit status of each command of a text: whether it is used, dropped on purpose, or lost.
 
 use std::collections::{HashMap, HashSet};
-use std::sync::LazyLock;
 
-use regex::Regex;
 use shuck_ast::{
     BinaryCommand, BinaryOp, BuiltinCommand, Command, CompoundCommand, IfCommand, Stmt, StmtSeq,
     StmtTerminator,
@@ -23,12 +21,11 @@ use super::tree::{
     WordRole, all_statements, children, expanded_names, flatten, has_option, is_block, is_pipe,
     last_in_brackets, program_name, runs_computed_code, substitutions, written_arguments,
 };
+use crate::lazy_regex::LazyRegex;
 
 /// Prose that could pass for a block or an open quote. Up to 0.4 it hid a `;` from `check`, and such a text still runs.
-static MISLEADING_PROSE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"[ ;\n](if|for|while|case|until)([ ;\n]|$)|(^|\s)#.*['"]|<<(?s:.*)['"]"#)
-        .expect("it is tested")
-});
+static MISLEADING_PROSE: LazyRegex =
+    LazyRegex::new(r#"[ ;\n](if|for|while|case|until)([ ;\n]|$)|(^|\s)#.*['"]|<<(?s:.*)['"]"#);
 
 pub(super) fn follow_statuses<'t>(body: &'t StmtSeq, source: &'t str) -> Statuses<'t> {
     scan_text(body, source, false)

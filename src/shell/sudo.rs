@@ -4,7 +4,6 @@
 
 use std::sync::LazyLock;
 
-use regex::Regex;
 use shuck_ast::{Command, Stmt};
 
 use super::extent::extent;
@@ -14,6 +13,7 @@ use super::pipefail::Wrapping;
 use super::text::is_quoted_value;
 use super::tree::{has_option, is_repeatable, range, written_arguments};
 use super::{WARNING_MARK, is_mark};
+use crate::lazy_regex::LazyRegex;
 
 /// The definition of `_qd`, on one line so that the command keeps its line numbers.
 pub(super) static SUDO_TEST: LazyLock<String> = LazyLock::new(|| {
@@ -26,8 +26,7 @@ pub(super) static SUDO_TEST: LazyLock<String> = LazyLock::new(|| {
 
 /// Whether a statement may start `sudo`: by name, behind a wrapper, or from a variable.
 pub(super) fn may_run_sudo(statement: &Stmt, source: &str) -> bool {
-    static VARIABLE: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r#"^"?\$\{?(\w+|[@*])(:?-[^}]*)?[^/]*$"#).expect("it is tested"));
+    static VARIABLE: LazyRegex = LazyRegex::new(r#"^"?\$\{?(\w+|[@*])(:?-[^}]*)?[^/]*$"#);
     let Command::Simple(simple) = &statement.command else {
         return false;
     };
@@ -45,8 +44,7 @@ pub(super) fn may_run_sudo(statement: &Stmt, source: &str) -> bool {
 
 /// Whether a pipe gives sudo a password that a later sudo relies on. Any check would become the parent of the first.
 pub(super) fn supplies_password(site: &Site<'_>, source: &str) -> bool {
-    static WITH_PASSWORD: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"sudo( -\w+)* -\w*S").expect("it is tested"));
+    static WITH_PASSWORD: LazyRegex = LazyRegex::new(r"sudo( -\w+)* -\w*S");
     let arguments = written_arguments(site.statement, source);
     let options = arguments
         .split(|it| it.starts_with(char::is_alphabetic))

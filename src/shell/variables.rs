@@ -1,9 +1,7 @@
 //! The shell's own variables in a command: which are set, which are read, and which hold a value.
 
 use std::collections::HashMap;
-use std::sync::LazyLock;
 
-use regex::Regex;
 use shuck_ast::{Command, CompoundCommand, Stmt};
 
 use super::behind::{WrappedCommand, behind, logs_in, own_name};
@@ -14,6 +12,7 @@ use super::tree::{
     range, with_inner, words, written_arguments,
 };
 use super::{CommandText, is_mark, read_command};
+use crate::lazy_regex::LazyRegex;
 use crate::value::quote;
 
 /// The variables that a text sets in a loop, by `read`, or to something other than a value, and never expands.
@@ -65,8 +64,7 @@ pub(super) fn loop_variables<'s>(statement: &Stmt, source: &'s str) -> Vec<&'s s
 
 /// The variables that a text expands and does not set.
 pub(crate) fn find_outer_variables(text: &str) -> Vec<String> {
-    static USE: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"\$\{?([A-Za-z_][\w-]*\w|[A-Za-z_])").expect("it is tested"));
+    static USE: LazyRegex = LazyRegex::new(r"\$\{?([A-Za-z_][\w-]*\w|[A-Za-z_])");
     if !text.contains('$') && !text.contains("((") && !text.contains("[[") {
         return Vec::new();
     }
@@ -99,14 +97,10 @@ pub(crate) fn find_outer_variables(text: &str) -> Vec<String> {
 /// The names in a statement's arithmetic, which need no `$`, each with whether it is assigned there.
 fn arithmetic_names(statement: &Stmt, source: &str) -> Vec<(String, bool)> {
     /// A name outside of substitutions, and the sign after it.
-    static NAME: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"\$\([^()]*\)|\$\{[^}]*\}|\b([A-Za-z]\w*) *(==|=)?").expect("it is tested")
-    });
+    static NAME: LazyRegex = LazyRegex::new(r"\$\([^()]*\)|\$\{[^}]*\}|\b([A-Za-z]\w*) *(==|=)?");
     /// The offset and length of a slice.
-    static SLICE: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"\$\{\w+(?:\[[@*]\])?:([\w( ][^}]*)\}").expect("it is tested"));
-    static EXPANSION: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"(?:^|[^\\])\$\(\((.*?)\)\)").expect("it is tested"));
+    static SLICE: LazyRegex = LazyRegex::new(r"\$\{\w+(?:\[[@*]\])?:([\w( ][^}]*)\}");
+    static EXPANSION: LazyRegex = LazyRegex::new(r"(?:^|[^\\])\$\(\((.*?)\)\)");
     let own = arithmetic_text(statement, source);
     let mut texts = vec![own.as_str()];
     if let Command::Compound(CompoundCommand::Conditional(test)) = &statement.command {
@@ -495,6 +489,4 @@ const CHANGE_FILES: [&str; 10] = [
     "cd", "chgrp", "chmod", "chown", "cp", "find", "ln", "mv", "rm", "rsync",
 ];
 
-static EXPANSION: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"\$\{?([A-Za-z_]\w*|[1-9])([%#^,][^}$]*\}|/[^}$]*\}|\})?").expect("it is tested")
-});
+static EXPANSION: LazyRegex = LazyRegex::new(r"\$\{?([A-Za-z_]\w*|[1-9])([%#^,][^}$]*\}|/[^}$]*\}|\})?");

@@ -1,19 +1,16 @@
 //! The arguments that make a program work on more files or lines if they are empty.
 
-use std::sync::LazyLock;
-
 use regex::Regex;
 use shuck_ast::Stmt;
 
 use super::is_mark;
 use super::outcome::wrapped_program;
 use super::tree::{assignments, has_option, written_arguments};
+use crate::lazy_regex::LazyRegex;
 
 /// A value as the line number or the whole pattern of a `sed` command, in a program without its quotes.
-static SED_ADDRESS: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"(^|[;{]) *(([0-9]+,)?\p{Co}(,[0-9$+\p{Co}]+)?|(/|\\+\W)\^?\p{Co}[^\w$])[ !]*[a-z={]")
-        .expect("it is tested")
-});
+static SED_ADDRESS: LazyRegex =
+    LazyRegex::new(r"(^|[;{]) *(([0-9]+,)?\p{Co}(,[0-9$+\p{Co}]+)?|(/|\\+\W)\^?\p{Co}[^\w$])[ !]*[a-z={]");
 
 /// Whether a program works on another file, or on all files or lines, if this value is empty.
 pub(super) fn widens_if_empty(program: &str, arguments: &[&str], mark: char) -> bool {

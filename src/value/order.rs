@@ -10,6 +10,7 @@ use regex::Regex;
 
 use super::{Decimal, Type, Value, Version, read_duration, read_ratio, read_version};
 use crate::inventory::NodeName;
+use crate::lazy_regex::LazyRegex;
 use crate::messages;
 
 /// A way to read values, so that they can be compared.
@@ -150,8 +151,7 @@ pub(crate) fn bare_text(text: &str) -> Cow<'_, str> {
 
 /// What a terminal shows: no colour codes, no byte order mark, and nothing that a later part of its line overwrites.
 pub(crate) fn visible_line(text: &str) -> Cow<'_, str> {
-    static CODES: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"\x1b(\[[0-9;:?]*[A-Za-z]|\(B)|\x0f|\x{feff}").expect("it is tested"));
+    static CODES: LazyRegex = LazyRegex::new(r"\x1b(\[[0-9;:?]*[A-Za-z]|\(B)|\x0f|\x{feff}");
     if !text.contains(['\x1b', '\x0f', '\r', '\u{feff}']) {
         return text.into();
     }
@@ -232,8 +232,7 @@ pub(crate) fn is_ambiguous(why: &str) -> bool {
     why.starts_with(&messages::ambiguous(&""))
 }
 
-static SHORT_DATE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^[0-3][0-9]\.[01][0-9]\.[0-9]{2}$").expect("it is a regular expression"));
+static SHORT_DATE: LazyRegex = LazyRegex::new(r"^[0-3][0-9]\.[01][0-9]\.[0-9]{2}$");
 
 /// The readings by which two or more values are sorted. With `picks_one`, only an end of the order is wanted.
 pub(crate) fn sort_readings(values: &[&Value], picks_one: bool) -> Result<Vec<Reading>, Unordered> {
@@ -338,10 +337,9 @@ fn may_end_with_year(one: &str, two: &str, same: usize) -> bool {
 
 /// Whether two times of about the same day have different zones, such as `CEST` and `UTC`.
 fn zones_may_decide(one: &str, two: &str) -> bool {
-    static TIME: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"([0-9]{4})-([0-9]{2})-([0-9]{2})[ T][0-9]+:[0-9:.]+ ?([-+][0-9:]+|[A-Z]{1,2}[SD]T|[CEW]ET|UTC|GMT|MSK|Z)$")
-            .expect("it is tested")
-    });
+    static TIME: LazyRegex = LazyRegex::new(
+        r"([0-9]{4})-([0-9]{2})-([0-9]{2})[ T][0-9]+:[0-9:.]+ ?([-+][0-9:]+|[A-Z]{1,2}[SD]T|[CEW]ET|UTC|GMT|MSK|Z)$",
+    );
     let read = |text| {
         let (_, [date @ .., zone]) = TIME.captures(text)?.extract::<4>();
         let date = date.map(|it| it.parse::<u32>().unwrap_or_default());
@@ -422,9 +420,7 @@ fn hex_digits(text: &str) -> Option<usize> {
 
 /// Whether two amounts have one unit at different scales, as `900 Mbit/s` and `1.2 Gbit/s`, or `120msec` and `950usec`.
 fn differs_in_prefix(one: &str, two: &str) -> bool {
-    static AMOUNT: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"^[0-9.,]+ ?([kKMGTPmunµ]?)([A-Za-z][A-Za-z/]*)$").expect("it is tested")
-    });
+    static AMOUNT: LazyRegex = LazyRegex::new(r"^[0-9.,]+ ?([kKMGTPmunµ]?)([A-Za-z][A-Za-z/]*)$");
     match (AMOUNT.captures(one), AMOUNT.captures(two)) {
         (Some(one), Some(two)) => one[1] != two[1] && one[2] == two[2],
         _ => false,
@@ -433,10 +429,9 @@ fn differs_in_prefix(one: &str, two: &str) -> bool {
 
 /// Whether a text begins with a date whose year comes last.
 pub(crate) fn is_local_date(text: &str) -> bool {
-    static DATE: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r"^([0-9]{2}\.[0-9]{2}\.|[0-9]{1,2}[-/][0-9]{1,2}[-/])(19|20)[0-9]{2}($|[^0-9.])|^[0-9]{1,2}([-/. ]+[A-Z][a-z]{2,}[-/. ]|/[0-9]{2}/)[0-9]{2}")
-            .expect("it is a regular expression")
-    });
+    static DATE: LazyRegex = LazyRegex::new(
+        r"^([0-9]{2}\.[0-9]{2}\.|[0-9]{1,2}[-/][0-9]{1,2}[-/])(19|20)[0-9]{2}($|[^0-9.])|^[0-9]{1,2}([-/. ]+[A-Z][a-z]{2,}[-/. ]|/[0-9]{2}/)[0-9]{2}",
+    );
     DATE.is_match(text)
 }
 

@@ -1,12 +1,9 @@
 //! What a value must be like to stay text at its place in a command. `placed_words` in awk does the same.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
-
 use super::quote::has_stray_line_end;
 use super::shape::{DOUBTED_SHAPES, REFUSED_SHAPES, find_shape};
 use super::{Echo, Type, Value, has_mask, quote};
+use crate::lazy_regex::LazyRegex;
 use crate::messages;
 
 /// A place in a command where quotes do not protect a value.
@@ -418,9 +415,8 @@ impl Placement {
 
 /// Whether a text is more likely a pattern or a row of names than the name of one file.
 pub(crate) fn names_several(text: &str) -> bool {
-    static PATTERN: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#"\*|\.\?|\[[0-9a-z]-[0-9a-z]\]|\{[^{} "]*(,|\.\.)[^{} "]*\}"#).expect("it is tested")
-    });
+    static PATTERN: LazyRegex =
+        LazyRegex::new(r#"\*|\.\?|\[[0-9a-z]-[0-9a-z]\]|\{[^{} "]*(,|\.\.)[^{} "]*\}"#);
     // Names in a row share their folder, their stem, their extension, or what precedes their numbers.
     let words = Vec::from_iter(text.split([' ', '\t']).filter(|it| !it.is_empty()));
     let share = |part: fn(&str) -> Option<&str>| {
@@ -442,9 +438,7 @@ fn numbered_stem(name: &str) -> Option<&str> {
 
 /// A command with an `x` for each part in quotes.
 fn unquoted(command: &str) -> String {
-    static QUOTED: LazyLock<Regex> = LazyLock::new(|| {
-        Regex::new(r#"'[^']*'|"([^"\\]|\\.)*"|\\(?s:.)|\$\([^)]*\)|\$\{[^}]*\}"#).expect("it is tested")
-    });
+    static QUOTED: LazyRegex = LazyRegex::new(r#"'[^']*'|"([^"\\]|\\.)*"|\\(?s:.)|\$\([^)]*\)|\$\{[^}]*\}"#);
     QUOTED.replace_all(command.trim(), "x").into_owned()
 }
 

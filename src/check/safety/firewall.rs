@@ -1,19 +1,14 @@
 //! A firewall that a runbook turns on without opening the ports of the members. Connections that exist survive it, so
 //! no guard notices until the next restart.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
-
 use super::error::CommandWarning;
 use super::{FlowContext, SafetyAnalysis, State};
 use crate::check::settings::risk::Call;
 use crate::diagnostic::Span;
+use crate::lazy_regex::LazyRegex;
 
 /// Rules without a port number that certainly admit no member.
-static UNRELATED: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"(?i)ssh|http|icmp|established|outgoing|(^| )"?lo"?( |$)"#).expect("it is a valid pattern")
-});
+static UNRELATED: LazyRegex = LazyRegex::new(r#"(?i)ssh|http|icmp|established|outgoing|(^| )"?lo"?( |$)"#);
 
 impl SafetyAnalysis<'_, '_> {
     pub(super) fn check_firewall(&mut self, calls: &[Call], at: Span, state: &State, flow: &FlowContext) {

@@ -1,8 +1,7 @@
-use std::sync::LazyLock;
-
-use regex::{Captures, Regex};
+use regex::Captures;
 
 use crate::diagnostic::Problems;
+use crate::lazy_regex::LazyRegex;
 use crate::syntax::parse_script;
 
 /// Whether more text could finish what `text` begins: a block, a string or a parenthesis is open.
@@ -24,8 +23,7 @@ pub(in crate::repl) fn is_open(text: &str) -> bool {
 
 /// Goes by the layout alone, because the parser takes the `>` of `run "date" > file` for the end of a block.
 fn has_open_block(text: &str) -> bool {
-    static TEXT_OR_COMMENT: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r#"(?m)"(\\.|[^"\n])*"|'[^'\n]*'|(^| )#.*"#).expect("it is tested"));
+    static TEXT_OR_COMMENT: LazyRegex = LazyRegex::new(r#"(?m)"(\\.|[^"\n])*"|'[^'\n]*'|(^| )#.*"#);
     let code = TEXT_OR_COMMENT.replace_all(text, |it: &Captures| {
         if it[0].starts_with(['"', '\'']) {
             "text"

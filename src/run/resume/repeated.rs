@@ -1,13 +1,11 @@
 //! A resume measures again, and may then take what the failed attempt has changed for the state before it.
 
 use std::path::Path;
-use std::sync::LazyLock;
-
-use regex::Regex;
 
 use super::resumed::Difference;
 use super::state_comparison::{MEASURED_AGAIN, STATE_DIFFERS};
 use crate::evaluate::describe;
+use crate::lazy_regex::LazyRegex;
 use crate::library::show_line;
 use crate::plan::{Step, StepKind, StepNames, steps_within};
 use crate::run::execution_context::{ExecutionContext, Interrupt};
@@ -16,9 +14,8 @@ use crate::syntax::{CommandCall, Expression, SimpleWord, Variable, Written, find
 use crate::transport::StepPath;
 
 /// What differs each time that it is measured.
-static VOLATILE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"^\W*now\b|\b(date|mktemp|uuidgen|rand|df|free|uptime|loadavg)\b").expect("it is tested")
-});
+static VOLATILE: LazyRegex =
+    LazyRegex::new(r"^\W*now\b|\b(date|mktemp|uuidgen|rand|df|free|uptime|loadavg)\b");
 
 pub(in crate::run) struct RepeatedBlock<'e, 'w>(pub &'e Executor<'w>);
 

@@ -2,15 +2,13 @@
 //!
 //! `read_command` searches for changes: it skips what it cannot follow, and forgets quotes. Here both count.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
 use shuck_ast::{
     AssignmentValue, BuiltinCommand, Command, CompoundCommand, ForCommand, Redirect, RedirectKind,
     SimpleCommand, Stmt, StmtSeq, StmtTerminator, Word, WordPart, WordPartNode,
 };
 
-use super::{Argument, NO_OPTION, lists, may_set, pattern, table};
+use super::{Argument, NO_OPTION, lists, may_set, table};
+use crate::lazy_regex::LazyRegex;
 use crate::shell::read::{literal_text, parse_strictly};
 use crate::shell::{UNKNOWN, is_mark};
 
@@ -181,9 +179,8 @@ impl Line<'_> {
         to: &mut Argument,
     ) -> Option<bool> {
         /// Expansions that neither assign nor evaluate anything: `${name%.*}`, `$((1 + 2))`.
-        static INERT: LazyLock<Regex> = LazyLock::new(|| {
-            pattern(r#"^\$(?:\{#?\w+(?:(?::?[-+]|[%#/])[^$`'"\\(){}]*)?\}|\(\([\d\s+*/%()-]*\)\))$"#)
-        });
+        static INERT: LazyRegex =
+            LazyRegex::new(r#"^\$(?:\{#?\w+(?:(?::?[-+]|[%#/])[^$`'"\\(){}]*)?\}|\(\([\d\s+*/%()-]*\)\))$"#);
         let mut splits = false;
         for part in parts {
             let written = part.span.slice(self.source);
@@ -224,7 +221,7 @@ impl Line<'_> {
 
 /// Appends a text in which the shell expands `~`, patterns and `{a,b}`.
 fn append_unquoted(text: &str, written: &str, whole: &str, to: &mut Argument) -> Option<()> {
-    static ESCAPE: LazyLock<Regex> = LazyLock::new(|| pattern(r"(?s)\\."));
+    static ESCAPE: LazyRegex = LazyRegex::new(r"(?s)\\.");
     let bare = ESCAPE.replace_all(written, "");
     if bare.contains(['(', '`']) {
         return None;

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::{lists, pattern};
+use crate::lazy_regex::LazyRegex;
 
 /// A bracket expression without the letters `except`. A `]` that comes first is a member.
 fn brackets(except: &str) -> String {
@@ -19,9 +20,9 @@ const AWK_KEYWORDS: &str = "BEGIN END BEGINFILE ENDFILE break case continue defa
 
 /// Whether an awk program has no `system`, `getline`, pipe, `@` or redirected `print`.
 pub(super) fn awk_looks(program: &str) -> bool {
-    static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
-        pattern(r#"^(?:"(?:\\.|[^"\\\n])*"|[A-Za-z_]\w*|[\d.]+|\|\||\+\+|--|[-+*/%^<>=!~?:,;&$(){}\[\]\n])"#)
-    });
+    static TOKEN: LazyRegex = LazyRegex::new(
+        r#"^(?:"(?:\\.|[^"\\\n])*"|[A-Za-z_]\w*|[\d.]+|\|\||\+\+|--|[-+*/%^<>=!~?:,;&$(){}\[\]\n])"#,
+    );
     /// The awks disagree about a `/` or a `\` in brackets.
     static EXPRESSION: LazyLock<Regex> =
         LazyLock::new(|| pattern(&format!(r"^/(?:\\.|{}|[^/\\\[\n])*/", brackets(r"/\\"))));
@@ -100,12 +101,10 @@ const SQL_EFFECTS: &str = "analyse analyze delete for insert into lock merge nex
 
 /// Whether a text is a listing of psql, or has only queries that call no unknown function.
 pub(super) fn sql_looks(text: &str) -> bool {
-    static LISTING: LazyLock<Regex> =
-        LazyLock::new(|| pattern(r"^\\(?:d[a-zA-Z]{0,3}|l|list|conninfo)\+?(?: [\w.*]+)?$"));
+    static LISTING: LazyRegex = LazyRegex::new(r"^\\(?:d[a-zA-Z]{0,3}|l|list|conninfo)\+?(?: [\w.*]+)?$");
     /// Without escapes, comments and dollar quotes, which each database reads in its own way.
-    static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
-        pattern(r#"^(?:'[^'\\]*'|"[^"\\]*"|`\w+`|[A-Za-z_]\w*|\d+\b|\\G|::|@@|[-+*/%<>=!~|.,;()])"#)
-    });
+    static TOKEN: LazyRegex =
+        LazyRegex::new(r#"^(?:'[^'\\]*'|"[^"\\]*"|`\w+`|[A-Za-z_]\w*|\d+\b|\\G|::|@@|[-+*/%<>=!~|.,;()])"#);
     if LISTING.is_match(text) {
         return true;
     }

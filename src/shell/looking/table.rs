@@ -2,10 +2,9 @@
 
 use std::sync::LazyLock;
 
-use regex::Regex;
-
 use super::scripts::{awk_looks, sed_looks, sql_looks};
-use super::{Argument, NO_OPTION, line_looks, lists, may_set, pattern};
+use super::{Argument, NO_OPTION, line_looks, lists, may_set};
+use crate::lazy_regex::LazyRegex;
 use crate::shell::clients::{ClientEffect, client_effect};
 use crate::shell::{UNKNOWN, own_name};
 
@@ -243,8 +242,7 @@ fn carried_looks(words: &[Argument], is_fed: bool) -> bool {
 /// Whether a word is what the table wants in its place.
 fn allows(wanted: &str, word: &Argument) -> bool {
     /// Other schemes, such as `dict:` and `gopher:`, send any text to any service.
-    static URL: LazyLock<Regex> =
-        LazyLock::new(|| pattern(r"^(?:https?://|(?:localhost|[\w-]+|[\d.]+|[\w.-]+:\d+)(?:/|$))"));
+    static URL: LazyRegex = LazyRegex::new(r"^(?:https?://|(?:localhost|[\w-]+|[\d.]+|[\w.-]+:\d+)(?:/|$))");
     let known = |check: fn(&str) -> bool| word.known().is_some_and(check);
     match wanted {
         "" | "_" => true,

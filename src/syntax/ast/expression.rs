@@ -1,10 +1,8 @@
-use std::sync::LazyLock;
 use std::time::Duration;
-
-use regex::Regex;
 
 use super::{Block, On};
 use crate::diagnostic::{Span, Spanned};
+use crate::lazy_regex::LazyRegex;
 use crate::value::Version;
 
 /// A boxed expression and its place.
@@ -158,12 +156,9 @@ impl Template {
     /// Whether the part at `at` is a whole value in JSON, as in `{"on": $flag}`, `{"on": [$flag]}` and the fragment
     /// `"on": $flag`. A shell's quote may end before it.
     pub(crate) fn is_json_value(&self, at: Span) -> bool {
-        static PLACE: LazyLock<Regex> = LazyLock::new(|| {
-            Regex::new(
-                r#"("\s*:\s*|("\s*:|^)\s*\[(([^\]"]|"[^"]*")*,)?)[\s']*\x01[\s']*([,}]|\][\s\]]*([,}]|$))|(^|,)\s*"[^"\s]*"\s*:\s*\x01\s*$"#,
-            )
-            .expect("it is tested")
-        });
+        static PLACE: LazyRegex = LazyRegex::new(
+            r#"("\s*:\s*|("\s*:|^)\s*\[(([^\]"]|"[^"]*")*,)?)[\s']*\x01[\s']*([,}]|\][\s\]]*([,}]|$))|(^|,)\s*"[^"\s]*"\s*:\s*\x01\s*$"#,
+        );
         let text = String::from_iter(self.parts.iter().map(|part| match &part.node {
             TemplatePart::Text(text) => text,
             TemplatePart::Variable(_) if part.span == at => "\x01",
