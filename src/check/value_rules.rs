@@ -51,6 +51,10 @@ pub(super) fn narrow_rules(
         placement.echo = Echo::Own;
     }
     placement.may_become_syntax &= *kind != Type::Command;
+    placement.decides_checks &= (is_text || matches!(item, Type::Choice(_))) && !checker.is_built_in;
+    if placement.decides_checks {
+        placement.known_texts = checker.texts_of(variable);
+    }
     placement.is_wrapped &= *kind == Type::Command;
     placement.is_followed &= *kind == Type::Command && !checker.is_built_in;
     placement.is_statement &= *kind == Type::Command && placement.hazard.is_none();

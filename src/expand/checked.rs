@@ -9,6 +9,9 @@ use crate::value::{CommandLine, Hazard, Placement, StatusChecks};
 const TITLE: &str = "\n#: ";
 const LONGEST_TITLE: usize = 150;
 
+/// The programs and operators that have checks of their own, for Rust and for awk.
+pub(super) const CHECKED_WORDS: &str = "^(([^ ]*/)?([efpz]?grep|cd|cmp|diff|echo|kill|printf|pushd|read|source|test|[.]|\\[)|-(eq|ne|[gl][et]))( |$)";
+
 /// A part of what a script sends.
 pub(super) enum Sent<'t> {
     Text(String),
@@ -156,6 +159,10 @@ pub(super) fn placed(
         return code;
     }
     let placement = placement.cloned().unwrap_or_default();
+    let code = match placement.decides_checks {
+        true => format!("doubt_unchecked_word({code}, {})", awk_string(CHECKED_WORDS)),
+        false => code,
+    };
     let default = placement.default.as_deref();
     let rules = placement.rules() + if is_requoted { "q" } else { "" };
     let mut arguments = vec![variable.full_name(), rules];

@@ -3,6 +3,7 @@
 use std::mem::take;
 
 use crate::syntax::Expression;
+use crate::value::Value;
 
 /// Outlines, each with the parameter that gets it.
 pub(crate) type Passed = Vec<(Option<String>, String)>;
@@ -15,6 +16,8 @@ pub(crate) struct Outlines {
     pub received: Passed,
     /// Those of the call that is being written.
     pub passed: Passed,
+    /// The other parameters of the runbook, with the values that the script begins with.
+    pub defaults: Vec<(String, Value)>,
 }
 
 impl Outlines {

@@ -110,6 +110,9 @@ impl Expander<'_> {
                     .read
                     .push(format!("warn_unchecked {name} \"${variable}\" {checked}"));
             }
+            if !definition.kind.holds_commands() && !is_secret_default {
+                self.outlines.defaults.push((name.clone(), value.clone()));
+            }
             if definition.kind.is_list_of_texts() {
                 parameters
                     .read

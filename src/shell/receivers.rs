@@ -44,6 +44,10 @@ impl Receiver<'_> {
         let asks_for_text = is_test && [" -n ", " -z "].iter().any(|it| before.ends_with(it));
         let is_array = before.rfind("=(") > before.rfind(')');
         let is_search = program.ends_with("grep");
+        let is_operator = arguments
+            .windows(3)
+            .any(|it| it[1].starts_with(mark) && !it[0].starts_with(['-', '!', '=']) && it[2] != "]");
+        placement.decides_checks = program.ends_with(mark) || (is_test && is_operator);
         placement.doubts_bool = !is_printed || is_saved;
         placement.doubts_empty =
             placement.doubts_bool && !EXPECTS_EMPTY.is_match(self.source) && !self.source.contains("= null");

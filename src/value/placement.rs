@@ -146,6 +146,10 @@ pub(crate) struct Placement {
     pub is_whole_command: bool,
     /// Whether it is a `command` inside a command that gets checks.
     pub is_inner_command: bool,
+    /// Whether it names a program or the operator of a test, and so decides which checks the command needs.
+    pub decides_checks: bool,
+    /// What such a value is known to be.
+    pub known_texts: Vec<String>,
     /// Whether it follows a wrapper such as `sudo`, which would get only the first part of a `command`.
     pub is_wrapped: bool,
     /// Whether `sudo -i` or `sudo -s` hands it to a shell. They escape all but `$`, and lose line breaks.
@@ -201,6 +205,7 @@ impl Placement {
             || self.needs_item
             || self.is_whole_command
             || self.is_inner_command
+            || self.decides_checks
             || self.touches_value
             || self.doubts_bool
             || !self.rules().is_empty()

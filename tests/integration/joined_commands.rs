@@ -225,3 +225,62 @@ fn function_with_a_computed_name_keeps_its_set_e() {
         }
     }
 }
+
+/// A value, and a command whose checks or shell depend on it.
+const DECIDING: [(&str, &str); 7] = [
+    ("grep", "! %v -q a missing"),
+    ("/bin/grep", "! nice %v -q a missing"),
+    ("grep", "fails | %v -q word"),
+    ("-gt", "x= && if [ \"$x\" %v 1 ]; then save yes; else save no; fi"),
+    ("cd", "%v missing\nsave after"),
+    ("printf", "%v '\\x41' >saved"),
+    (
+        "/proc/sys/kernel",
+        "d=$PWD && cd %v && read -r n <pid_max && cd \"$d\" && save $n",
+    ),
+];
+
+#[test]
+fn value_gets_the_checks_of_the_written_word() {
+    let [run, script] = [Way::Run, Way::Script].map(|way| Host::new("dash", way));
+    for (value, code) in DECIDING {
+        let written = run.run(&format!("run {}", quoted(&code.replace("%v", value))));
+        let expected = (written.status.code(), run.take("saved"));
+        let routes = [
+            "param v: string = VALUE; locally < STEP >",
+            "param p: string = VALUE; verb go(v: string) < STEP >; locally < go $p >",
+            "locally < for v in [VALUE] < STEP > >",
+        ];
+        for route in routes.iter().take(if value.starts_with("/proc") { 1 } else { 3 }) {
+            let runbook = route
+                .replace("VALUE", &quoted(value))
+                .replace("STEP", &format!("run {}", quoted(code)));
+            let ran = script.run_whole(&runbook, &[]);
+            assert_eq!(
+                (ran.status.code(), script.take("saved")),
+                expected,
+                "{runbook}: {}",
+                told(&ran)
+            );
+        }
+    }
+}
+
+#[test]
+fn script_warns_of_a_program_that_it_did_not_foresee() {
+    let host = Host::new("dash", Way::Script);
+    for (default, given, warns) in [
+        ("grep", "grep", false),
+        ("grep", "true", false),
+        ("true", "grep", true),
+    ] {
+        let head = format!("param v: string = \"{default}\"");
+        let ran = host.run_with(&head, "run \"$v -q name cluster.toml\"", &[&format!("v={given}")]);
+        assert_eq!(
+            (ran.status.code(), !ran.stderr.is_empty()),
+            (Some(0), warns),
+            "{}",
+            told(&ran)
+        );
+    }
+}

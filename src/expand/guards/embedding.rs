@@ -3,6 +3,7 @@
 //! A run joins the two texts, and then chooses the shell and adds the checks. A script cannot parse a command, so it
 //! gets a finished variant of the outer one for each command that its callers pass.
 
+use super::deciding_words::deciding_words;
 use super::encode::{awk_string, encode_list, encode_value};
 use super::function::Function;
 use super::scope::{Code, Scope};
@@ -141,15 +142,33 @@ pub(in crate::expand) fn choose_variant(
     template: &Template,
     write: impl Fn(&mut Expander<'_>, &Scope, &Template) -> Code,
 ) -> Code {
-    let unchecked = write(expander, scope, template)?;
-    if !has_inner_command(expander, scope, template) {
-        return Ok(unchecked);
+    let mut otherwise = write(expander, scope, template)?;
+    if has_inner_command(expander, scope, template) {
+        otherwise = format!("doubt_unchecked({otherwise})");
     }
     let mut variants = vec![Variant {
         conditions: Vec::new(),
         scope: scope.clone(),
         template: template.clone(),
     }];
+    for (index, variable, words) in deciding_words(expander, scope, template) {
+        let code = expander.variable(scope, variable)?;
+        let mut filled = Vec::from_iter(variants.iter().take(MOST_VARIANTS).filter_map(|it| {
+            let mut variant = it.clone();
+            let part = &mut variant.template.parts[index].node;
+            if matches!(part, TemplatePart::Text(_)) {
+                return None;
+            }
+            *part = TemplatePart::Text(words.clone());
+            variant
+                .conditions
+                .push(format!("word_list({code}) == {}", awk_string(&words)));
+            Some(variant)
+        }));
+        // The variant with the most words written out is tried first.
+        filled.append(&mut variants);
+        variants = filled;
+    }
     // From the end, so that the indices of the other parts stay.
     for (index, part) in template.parts.iter().enumerate().rev() {
         let (TemplatePart::Variable(variable), true) = (&part.node, is_inner_command(expander, scope, part))
@@ -164,7 +183,7 @@ pub(in crate::expand) fn choose_variant(
         let filled = pairs.filter_map(|(it, outline)| write_out(expander, it, index, &code, outline));
         variants = filled.take(MOST_VARIANTS).collect();
     }
-    let otherwise = format!("doubt_unchecked({unchecked})");
+    variants.retain(|it| !it.conditions.is_empty());
     if variants.is_empty() {
         return Ok(otherwise);
     }

@@ -1,6 +1,7 @@
 //! Writes facts, guards and other values as awk.
 
 pub(super) mod condition;
+pub(super) mod deciding_words;
 pub(super) mod definition;
 pub(super) mod embedding;
 pub(super) mod encode;

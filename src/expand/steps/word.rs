@@ -5,6 +5,7 @@ use crate::expand::ExpandError;
 use crate::expand::checked::{Form, Layer, Sent, placed};
 use crate::expand::codegen_context::{CodegenContext, Target};
 use crate::expand::expander::Expander;
+use crate::expand::guards::deciding_words::deciding_words;
 use crate::expand::guards::embedding::{choose_variant, has_inner_command};
 use crate::expand::guards::encode::awk_string;
 use crate::expand::guards::function::Function;
@@ -163,7 +164,9 @@ impl Expander<'_> {
         template: &Template,
         form: Form,
     ) -> Result<Word, ExpandError> {
-        if has_inner_command(self, &context.scope, template) {
+        if has_inner_command(self, &context.scope, template)
+            || !deciding_words(self, &context.scope, template).is_empty()
+        {
             let question = self.ask(context, "put_text", "joined command", |it, _, context| {
                 choose_variant(it, &context.scope, template, |it, scope, template| {
                     it.command_in_form(scope, template, form)

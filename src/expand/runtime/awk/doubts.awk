@@ -109,3 +109,10 @@ function doubt_unchecked(v) {
     if (!failed(v)) warn_once("inner", "this script has no checks for the `command` inside the next one; give it to `quorate expand --set`, or use `quorate run`")
     return v
 }
+
+# The same for a program or an operator, if it is one of these words.
+function doubt_unchecked_word(v, words) {
+    if (!failed(v) && show(v) ~ words)
+        warn_once("word " show(v), "this script has no checks for `" show(v) "` in the next command; give it to `quorate expand --set`, or use `quorate run`")
+    return v
+}
