@@ -160,7 +160,11 @@ pub(super) fn placed(
     }
     let placement = placement.cloned().unwrap_or_default();
     let code = match placement.decides_checks {
-        true => format!("doubt_unchecked_word({code}, {})", awk_string(CHECKED_WORDS)),
+        true => format!(
+            "doubt_unchecked_word({code}, {}, {})",
+            awk_string(&variable.full_name()),
+            awk_string(CHECKED_WORDS)
+        ),
         false => code,
     };
     let default = placement.default.as_deref();

@@ -47,7 +47,7 @@ impl Receiver<'_> {
         let is_operator = arguments
             .windows(3)
             .any(|it| it[1].starts_with(mark) && !it[0].starts_with(['-', '!', '=']) && it[2] != "]");
-        placement.decides_checks = program.ends_with(mark) || (is_test && is_operator);
+        placement.decides_checks = program.chars().eq([mark]) || (is_test && is_operator);
         placement.doubts_bool = !is_printed || is_saved;
         placement.doubts_empty =
             placement.doubts_bool && !EXPECTS_EMPTY.is_match(self.source) && !self.source.contains("= null");

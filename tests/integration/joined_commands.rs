@@ -284,3 +284,22 @@ fn script_warns_of_a_program_that_it_did_not_foresee() {
         );
     }
 }
+
+#[test]
+fn variants_stay_few_and_hold_no_secret() {
+    let host = Host::new("dash", Way::Script);
+    let [short, long] = [1, 20].map(|uses| {
+        let head = "param p: string = \"grep\"; param c: command = \"! grep -q x missing\"";
+        let step = format!("run \"{}$c\"", "$p -q name cluster.toml && ".repeat(uses));
+        let ran = host.run_with(head, &step, &["p=true"]);
+        assert_eq!(ran.status.code(), Some(1), "{}", told(&ran));
+        host.take("script").expect("it was written").len()
+    });
+    assert!(long < 2 * short, "{short} {long}");
+
+    let inventory = host.take("cluster.toml").expect("it was written");
+    let secrets = "variables.db_password = \"S3CR3Tpw99\"\nvariables.tool = \"/opt/S3CR3Tpw99/grep\"\n";
+    host.write("cluster.toml", &format!("{secrets}{inventory}"));
+    host.run_whole("on a < run \"$tool x\" >", &[]);
+    assert!(!host.take("script").expect("it was written").contains("S3CR3T"));
+}

@@ -1,6 +1,6 @@
 //! The values for which a run gives a command other checks, as it does if `$program` is `grep`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::scope::Scope;
 use crate::expand::checked::{CHECKED_WORDS, Form, Sent};
@@ -12,24 +12,49 @@ use crate::value::Value;
 /// Each trial parses the whole command again.
 const MOST_TRIALS: usize = 16;
 
-/// The words that deserve a variant of the command, each after the index and the name of its part.
+/// A value with which a command gets a variant of its own.
+pub(in crate::expand) struct DecidingWord<'t> {
+    pub variable: &'t Variable,
+    pub words: String,
+    /// The parts of the template that it fills.
+    indices: Vec<usize>,
+}
+
+impl DecidingWord<'_> {
+    /// `None` if another value has filled those parts.
+    pub fn fill(&self, template: &Template) -> Option<Template> {
+        let mut filled = template.clone();
+        for index in &self.indices {
+            let part = &mut filled.parts[*index].node;
+            if matches!(part, TemplatePart::Text(_)) {
+                return None;
+            }
+            *part = TemplatePart::Text(self.words.clone());
+        }
+        Some(filled)
+    }
+}
+
 pub(in crate::expand) fn deciding_words<'t>(
     expander: &Expander<'_>,
     scope: &Scope,
     template: &'t Template,
-) -> Vec<(usize, &'t Variable, String)> {
+) -> Vec<DecidingWord<'t>> {
     static CHECKED: LazyRegex = LazyRegex::new(CHECKED_WORDS);
     let program = &expander.plan.program;
-    let (mut found, mut trials) = (Vec::new(), 0);
+    let mut candidates = BTreeMap::new();
     for (index, part) in template.parts.iter().enumerate() {
         let TemplatePart::Variable(variable) = &part.node else {
             continue;
         };
         let name = variable.full_name();
-        if program.origin(part.span).is_standard() || scope.known.scope.get(&name).is_some() {
+        let placement = program.placements.get(&part.span).cloned().unwrap_or_default();
+        if program.origin(part.span).is_standard()
+            || scope.known.scope.get(&name).is_some()
+            || placement.is_inner_command
+        {
             continue;
         }
-        let placement = program.placements.get(&part.span).cloned().unwrap_or_default();
         let known = placement
             .known_texts
             .iter()
@@ -39,24 +64,39 @@ pub(in crate::expand) fn deciding_words<'t>(
             .defaults
             .iter()
             .map(|it| (it.0 == name, it.1.clone()));
-        let mut chosen = BTreeSet::new();
         for (is_own, value) in known.chain(defaults) {
             let is_checked = placement.decides_checks && CHECKED.is_match(&value.to_string());
-            let is_tried = is_own && trials < MOST_TRIALS && !placement.is_inner_command;
-            // A variant would skip the warning or the refusal.
-            if !(is_checked || is_tried) || placement.doubt(&value, &name).is_some() {
+            if !(is_checked || is_own) || expander.plan.inventory.secrets().occur_in(&value.to_string()) {
                 continue;
             }
             let words = value.command_words();
-            if words.is_empty() || placement.words(&value, &name).as_ref() != Ok(&words) {
+            // A variant would skip the warning or the refusal.
+            let passes = placement.doubt(&value, &name).is_none()
+                && placement.words(&value, &name).as_ref() == Ok(&words);
+            if words.is_empty() || !passes || template.is_json_value(part.span) {
                 continue;
             }
-            trials += 1;
-            if is_checked || gains_checks(expander, scope, template, index, &words) {
-                chosen.insert(words);
+            let key = (name.clone(), words.clone());
+            let indices = Vec::new();
+            let (candidate, is_needed) = candidates.entry(key).or_insert((
+                DecidingWord {
+                    variable,
+                    words,
+                    indices,
+                },
+                false,
+            ));
+            if candidate.indices.last() != Some(&index) {
+                candidate.indices.push(index);
             }
+            *is_needed |= is_checked;
         }
-        found.extend(chosen.into_iter().map(|words| (index, variable, words)));
+    }
+    let mut found = Vec::new();
+    for (number, (candidate, is_needed)) in candidates.into_values().enumerate() {
+        if is_needed || (number < MOST_TRIALS && gains_checks(expander, scope, template, &candidate)) {
+            found.push(candidate);
+        }
     }
     found
 }
@@ -66,11 +106,11 @@ fn gains_checks(
     expander: &Expander<'_>,
     scope: &Scope,
     template: &Template,
-    index: usize,
-    words: &str,
+    candidate: &DecidingWord<'_>,
 ) -> bool {
-    let mut filled = template.clone();
-    filled.parts[index].node = TemplatePart::Text(words.to_owned());
+    let (Some(filled), words) = (candidate.fill(template), &candidate.words) else {
+        return false;
+    };
     let [before, after] = [template, &filled].map(|template| {
         let mut text = String::new();
         for part in expander.sent_parts(scope, template, Form::Question) {

@@ -19,6 +19,9 @@ use crate::value::{Type, Value};
 /// Beyond this many variants of one command, the script warns instead.
 const MOST_VARIANTS: usize = 256;
 
+/// A deciding word is combined with this many of the variants before it.
+const MOST_COMBINATIONS: usize = 4;
+
 const FORMS: [Form; 3] = [Form::Written, Form::Question, Form::Embedded];
 
 /// A command with the texts of its inner commands written out.
@@ -151,23 +154,16 @@ pub(in crate::expand) fn choose_variant(
         scope: scope.clone(),
         template: template.clone(),
     }];
-    for (index, variable, words) in deciding_words(expander, scope, template) {
-        let code = expander.variable(scope, variable)?;
-        let mut filled = Vec::from_iter(variants.iter().take(MOST_VARIANTS).filter_map(|it| {
-            let mut variant = it.clone();
-            let part = &mut variant.template.parts[index].node;
-            if matches!(part, TemplatePart::Text(_)) {
-                return None;
+    for word in deciding_words(expander, scope, template) {
+        let code = expander.variable(scope, word.variable)?;
+        let condition = format!("word_list({code}) == {}", awk_string(&word.words));
+        for mut variant in Vec::from_iter(variants.iter().take(MOST_COMBINATIONS).cloned()) {
+            if let Some(filled) = word.fill(&variant.template) {
+                variant.template = filled;
+                variant.conditions.push(condition.clone());
+                variants.push(variant);
             }
-            *part = TemplatePart::Text(words.clone());
-            variant
-                .conditions
-                .push(format!("word_list({code}) == {}", awk_string(&words)));
-            Some(variant)
-        }));
-        // The variant with the most words written out is tried first.
-        filled.append(&mut variants);
-        variants = filled;
+        }
     }
     // From the end, so that the indices of the other parts stay.
     for (index, part) in template.parts.iter().enumerate().rev() {
@@ -184,6 +180,7 @@ pub(in crate::expand) fn choose_variant(
         variants = filled.take(MOST_VARIANTS).collect();
     }
     variants.retain(|it| !it.conditions.is_empty());
+    variants.sort_by_key(|it| std::cmp::Reverse(it.conditions.len()));
     if variants.is_empty() {
         return Ok(otherwise);
     }

@@ -111,8 +111,8 @@ function doubt_unchecked(v) {
 }
 
 # The same for a program or an operator, if it is one of these words.
-function doubt_unchecked_word(v, words) {
+function doubt_unchecked_word(v, name, words) {
     if (!failed(v) && show(v) ~ words)
-        warn_once("word " show(v), "this script has no checks for `" show(v) "` in the next command; give it to `quorate expand --set`, or use `quorate run`")
+        warn_once("word " name, "this script has no checks that fit `$" name "` in the next command; give it to `quorate expand --set`, or use `quorate run`")
     return v
 }
