@@ -83,8 +83,10 @@ impl Conversation {
             .next()
             .filter(|first| ["on", "ssh"].contains(first))
             .and(words.next());
-        let named =
-            word.and_then(|word| Destination::read(word.trim_end_matches(','), self.session.inventory()));
+        let inventory = self.session.inventory();
+        let named = ShellLine::read(text, inventory)
+            .and_then(|line| line.destination)
+            .or_else(|| Destination::read(word?.trim_end_matches(','), inventory));
         if let Some(named) = named
             && self
                 .destination
