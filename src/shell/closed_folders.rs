@@ -11,6 +11,7 @@ use super::pipefail::{Wrapping, reads_last_argument};
 use super::sites::Statuses;
 use super::sudo::may_run_sudo;
 use super::tree::{WordRole, all_statements, is_repeatable, range, words, written_arguments};
+use crate::lazy_regex::LazyRegex;
 
 /// Folders that every login may enter. A test there stays as it is written.
 const OPEN_FOLDERS: [&str; 7] = ["", ".", "/dev", "/etc", "/run", "/tmp", "/var/run"];
@@ -71,6 +72,9 @@ pub(super) fn check_folders(start: usize, site: &Site<'_>, source: &str) -> Opti
             .any(|it| source.contains(it))
         || silences_errors(statement, source);
     let mut calls = check_as_user(site, source).unwrap_or_default();
+    if (takes_files || (written.contains("xargs ") && written.contains("sudo "))) && !site.is_captured {
+        calls += &check_earlier_patterns(&source[..start], written);
+    }
     for (index, (role, word)) in words(statement).into_iter().enumerate() {
         let (path, before) = (word.span.slice(source), source.get(..word.span.start.offset())?);
         let is_tested = is_test
@@ -138,6 +142,27 @@ fn check_as_user(site: &Site<'_>, source: &str) -> Option<String> {
          command sudo -n {test} -x \"$_qf\" || command echo \"{WARNING_MARK}that user may not look into $_qf, so its files count as missing\" >&2; \
          break; done; done </dev/null; "
     ))
+}
+
+/// The warnings for the patterns that reach a statement through a variable, or through the pipe before it.
+fn check_earlier_patterns(before: &str, statement: &str) -> String {
+    static PATTERN: LazyRegex = LazyRegex::new(
+        r#"(?:(\w+)\+?=(?:\(|['"]|\$\((?:echo|ls) )?|(?:echo|printf \S+|ls(?: -\w+)*) )((?:"?\$(?:\w+|\{\w+\})"?)?[-\w./\p{Co}]*/)[-\w.]*[*?]"#,
+    );
+    let mut calls = String::new();
+    for found in PATTERN.captures_iter(before) {
+        let is_used = match found.get(1) {
+            Some(name) => statement
+                .replace("${", "$")
+                .contains(&format!("${}", name.as_str())),
+            None => statement.contains("xargs ") && !before[found.get_match().end()..].contains([';', '\n']),
+        };
+        // `set -u` would refuse a variable of a branch that has not run.
+        if is_used {
+            calls += &format!("(set +u; _qg warn {}'*'); ", found[2].replace('"', ""));
+        }
+    }
+    calls
 }
 
 /// A pattern for folders passes over the closed ones.
