@@ -83,6 +83,14 @@ impl TextField {
                 && after.starts_with(' ')
                 && rest.trim_start_matches(' ').find('\t') > Some(0);
         }
+        if separator == ':'
+            && self.is_string
+            && self.precedes_field
+            && self.opening != Some(':')
+            && ends_inside_address(cell, after)
+        {
+            return true;
+        }
         let Some((_, last)) = cell.rsplit_once(separator) else {
             return false;
         };
@@ -110,4 +118,14 @@ impl TextField {
             _ => false,
         }
     }
+}
+
+/// Whether the colon after a cell lies inside an IPv6 address.
+fn ends_inside_address(cell: &str, after: &str) -> bool {
+    static ADDRESS: LazyRegex =
+        LazyRegex::new(r"^(\[?[23f][0-9a-f]{3}((:[0-9a-f]+)*::[0-9a-f]|(:[0-9a-f]+){7})|\[?::)");
+    static REST: LazyRegex = LazyRegex::new(r"^:[0-9a-f:.]*[\]:%]");
+    let word = cell.rsplit([' ', '/', '=', '@']).next().unwrap_or_default();
+    let after = &after[..after.floor_char_boundary(50)];
+    !word.contains(']') && REST.is_match(after) && ADDRESS.is_match(&format!("{word}{after}"))
 }

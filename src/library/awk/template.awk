@@ -148,6 +148,7 @@ function is_overrun(piece, text,    separator, last, at, opening, precedes_field
     if (piece_text[piece + 1] == "\t" && (piece + 2) in field_name && substr(match_text, field_end[piece] - 1, 3) ~ /^[^:]\t\t/) return 1
     if (separator == "\t") return piece_kind[piece] == "lazy" && substr(match_text, field_end[piece], 4096) ~ /^ +[^ \t\n][^\t\n]*\t/
     if (piece_text[piece + 1] == "-" && (piece + 2) in field_name && field_kind[piece + 2] == "v") return text ~ /-[0-9][^-]*[.][^-]*$/
+    if (piece_text[piece + 1] == ":" && (piece + 2) in field_name && piece_kind[piece] == "lazy" && (piece == 1 || piece_text[piece - 1] !~ /:$/) && ends_inside_address(text, substr(match_text, field_end[piece], 50))) return 1
     if (!index(text, separator) || !index("\"\047,;|&:/", separator)) return 0
     if (separator == ":" && text ~ /^\/?[[]|^v[12]:|:\/\/|[0-9][0-9]:[0-9][0-9]:[0-9][0-9]|^[0-9][0-9]?:[0-9][0-9]$|^\/?[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*(%.*)?$/) return 0
     for (at = length(text); substr(text, at, 1) != separator; at--);
@@ -163,6 +164,14 @@ function is_overrun(piece, text,    separator, last, at, opening, precedes_field
     if (precedes_field && piece > 1 && piece_text[piece - 1] == ":" && (piece == 2 || (piece - 2) in field_name)) return 1
     if (precedes_field && piece + 3 <= piece_count && piece_text[piece + 3] == ":" && (piece + 3 == piece_count || (piece + 4) in field_name)) return 1
     return precedes_number && last ~ "^[0-9./]+$"
+}
+
+# Whether the colon after a cell lies inside an IPv6 address.
+function ends_inside_address(word, after,    hextet) {
+    sub(/.*[ \/=@]/, "", word)
+    hextet = "(:[0-9a-f]+)"
+    if (index(word, "]") || after !~ /^:[0-9a-f:.]*[]:%]/) return 0
+    return (word after) ~ ("^[[]?([23f][0-9a-f][0-9a-f][0-9a-f](" hextet "*::[0-9a-f]|" hextet hextet hextet hextet hextet hextet hextet ")|::)")
 }
 
 # The next place where a match may begin, 0 when there is none.
