@@ -2,11 +2,16 @@
 
 use super::error::lost::Usage;
 use super::error::misleading::Misreading;
+use crate::lazy_regex::LazyRegex;
 use crate::shell::{
     ClientRule, CommandText, LossKind, comes_apart, find_change, find_losses, has_lossy_pipe, is_mark,
     is_pipe, needs_bash, read_command,
 };
 use crate::value::quote;
+
+/// An unquoted `>` to anything but a descriptor or a device.
+static OPENS_FILE: LazyRegex =
+    LazyRegex::new(r#"^(?:'[^']*'|"[^"]*"|\\.|\([^)]*\)|[^'"\\(])*> *(?:[^ &>/]|/[^d]|/d[^e])"#);
 
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(super) struct CommandUse {
@@ -76,6 +81,14 @@ impl CommandUse {
         let is_split = comes_apart(&command, false) || is_pipe(&command);
         if ((self.is_argument || self.is_shown) && is_split) || (self.is_shown && command.contains('>')) {
             return Some(Misreading::CommandAsArgument);
+        }
+        let wrappers = self
+            .before
+            .rsplit([';', '&', '|', '\n'])
+            .next()
+            .unwrap_or_default();
+        if self.is_wrapped && wrappers.contains("sudo ") && OPENS_FILE.is_match(&command) {
+            return Some(Misreading::WrappedPipe);
         }
         if self.is_assigned && command.contains(' ') {
             return Some(Misreading::AssignedCommand);

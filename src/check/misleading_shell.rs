@@ -24,8 +24,9 @@ static WANTS_OTHER_TRUTH: LazyRegex =
 /// `[ VALUE ]`, which also holds for `no`.
 static TESTED_ALONE: LazyRegex = LazyRegex::new(r"(\[|\btest) (! |-n )?\p{Co}( \]| *($|[;&|\n]))");
 
-/// Options on a `#!` line.
-static IGNORED_INTERPRETER: LazyRegex = LazyRegex::new(r"^\s*#![^\n]*sh +-[a-z]");
+/// A `#!` line with options, or for another language.
+static IGNORED_INTERPRETER: LazyRegex =
+    LazyRegex::new(r"^\s*#!([^\n]*sh +-[a-z]| ?/(\S*/env +)?\S*([^hv\s]|[^s]h|[ckiz]sh)\s)");
 
 /// `*`, `?`, `[12]` or `{a,b}`
 pub(super) static SHELL_PATTERN: LazyRegex = LazyRegex::new(r"[*?]|\[[\w-]+\]|\{\w*,[\w,]*\}");

@@ -229,7 +229,7 @@ fn may_differ_in_dash(statement: &Stmt, source: &str) -> bool {
         || (name == "read" && source.contains("/proc/sys"))
         || may_open_special_file(statement, source)
         // dash exits if there are too few arguments.
-        || (name == "shift" && source[statement.span.start.offset()..].lines().next().is_some_and(|it| it.contains("||")))
+        || (name == "shift" && source[statement.span.start.offset()..].lines().next().is_some_and(|it| ["||", "; then", "; do"].iter().any(|end| it.replace("; done", "").contains(end))))
         || words(statement).iter().any(|(_, word)| is_pattern(word))
         // A variable may hold any pattern.
         || patterns(statement).iter().map(|it| it.span.slice(source)).any(|it| has_letter_pattern(it) || it.starts_with('$'))

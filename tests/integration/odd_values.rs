@@ -592,3 +592,59 @@ fn check_warns_of_exactly_the_searches_that_find_their_own_shell() {
         }
     }
 }
+
+#[test]
+fn port_is_no_piece_of_its_address() {
+    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
+        for address in [
+            "[2001:db8::5]",
+            "[::1]",
+            "[fe80::1%eth0]",
+            "2001:5:a::5",
+            "2001:5:a:1:2:3:4:5",
+            "10.0.0.5",
+        ] {
+            for field in ["{h}", "{h: string}"] {
+                let ran = host.run(&format!(
+                    "let r = probe \"echo 'at {address}:6379'\" | match \"at {field}:{{p: int}}\" | only\nrun \"save ${{r.p}}\""
+                ));
+                let is_clear = field == "{h}" || !address.contains(':');
+                assert_eq!(
+                    host.take("saved").as_deref(),
+                    is_clear.then_some("[6379]"),
+                    "{address} {field}: {}",
+                    told(&ran)
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn only_the_misleading_twin_draws_a_warning() {
+    let host = Host::new("dash", Way::Run);
+    for (runbook, misleading, fine) in [
+        (
+            "locally < run \"#!%\\ntrue\" >",
+            "/usr/bin/env python3",
+            "/usr/bin/env bash",
+        ),
+        ("locally < run \"#!%\\ntrue\" >", "/bin/zsh", "/bin/sh - # hi"),
+        (
+            "let u = \"%\"; locally < run \"sed -i 's|a|'$u'|' f\" >",
+            "x?a=1&b=2",
+            "#&",
+        ),
+        (
+            "param c: command = \"fine %\"; locally < run \"sudo $c\" >",
+            ">>log",
+            "'a>b' >/dev/null 2>&1",
+        ),
+        ("locally < run \"umask % && ulimit -c %\" >", "0", ""),
+        ("locally < run \"export %\" >", "A=1", "-p"),
+    ] {
+        let is_clean =
+            [misleading, fine].map(|it| host.findings_of_whole(&runbook.replace('%', it)).is_empty());
+        assert_eq!(is_clean, [false, true], "{runbook}");
+    }
+}

@@ -186,6 +186,17 @@ pub(in crate::check) enum ShellWarning {
         #[label("not the home folder")]
         at: Span,
     },
+    #[error("`${name}` has an `&`, which sed replaces with the text that it has matched")]
+    #[diagnostic(
+        code(check::misleading),
+        severity(Warning),
+        help("put a backslash before it; if you mean the match, write the `&` in the command itself")
+    )]
+    AmpersandForSed {
+        name: String,
+        #[label("in the replacement")]
+        at: Span,
+    },
     #[error("`${name}` is empty, so this path names a whole folder")]
     #[diagnostic(
         code(check::empty_parameter),

@@ -111,7 +111,7 @@ impl Misreading {
                 "begin with `set -e`, or with `set +e` if a line may fail",
             ),
             Self::WrappedPipe => (
-                "this command is a pipe, and a wrapper such as `sudo` or `timeout` gets only its first part",
+                "a wrapper such as `sudo` or `timeout` gets this command only up to its `|` or `>`",
                 "give the whole of it to a shell, as in `run \"sudo sh\" input=\"$code\"`",
             ),
             Self::ValueInLoginShell => (
@@ -427,8 +427,8 @@ impl Misreading {
                 "call its main function directly, or `copy` the script and run that file",
             ),
             Self::IgnoredInterpreter => (
-                "the options of a `#!` line have no effect in a command",
-                "set them on the next line, as in `set -eu`",
+                "in a command, a `#!` line can only choose bash; options and other programs are ignored",
+                "set options on the next line, as in `set -eu`; give another program its script as `input=`",
             ),
             Self::ComputedUnit => (
                 "quorate chooses the unit of a computed value, and a program may misread it: 1024MB is sent as `1GB`, and 120s as `2m`",
