@@ -25,7 +25,7 @@ use super::shell_variables::{note_shell_variables, report_hidden_value};
 use super::text_parts::{note_argument, note_destination, note_parts, note_split_input};
 use super::traced_values::note_use;
 use super::value_flow::{Destination, Use};
-use super::value_rules::{judge_replacement, narrow_rules};
+use super::value_rules::narrow_rules;
 use crate::diagnostic::{Span, Spanned};
 use crate::shell::{CommandText, NODE, Reading, find_unread_variables, read_command};
 use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable, find_all};
@@ -425,9 +425,6 @@ impl Checker<'_, '_> {
         }
         let expects_pattern = placement.names_file || placement.is_glob;
         self.note_given(variable, at, placement.needs_text, expects_pattern);
-        if placement.refuses_ampersand && provenance == Provenance::Written {
-            judge_replacement(self, variable, at);
-        }
         narrow_rules(self, &mut placement, (variable, kind), provenance, text);
         self.keep_placement(variable, at, placement);
     }

@@ -1,24 +1,10 @@
 //! Keeps those rules of a place that a value of this type and origin can break. Any other would only lengthen a script.
 
 use super::checker::Checker;
-use super::error::lost::ShellWarning;
 use super::misleading_shell::prints_json;
 use super::scope::{Provenance, Role};
-use crate::diagnostic::Span;
-use crate::lazy_regex::LazyRegex;
 use crate::syntax::Variable;
 use crate::value::{Echo, Hazard, Placement, Type};
-
-/// A written value is taken as meant. But an `&` in a URL or in `a && b` hardly stands for sed's match.
-pub(super) fn judge_replacement(checker: &mut Checker<'_, '_>, variable: &Variable, at: Span) {
-    static AS_TEXT: LazyRegex = LazyRegex::new(r"\w&\w| && |>&[12]");
-    if checker.texts_of(variable).iter().any(|it| AS_TEXT.is_match(it)) {
-        let name = variable.full_name();
-        checker
-            .findings
-            .push_overridable(ShellWarning::AmpersandForSed { name, at });
-    }
-}
 
 pub(super) fn narrow_rules(
     checker: &Checker<'_, '_>,

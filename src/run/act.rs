@@ -372,8 +372,11 @@ impl Executor<'_> {
             ),
             Err(_) => Default::default(),
         };
-        let gives_value = context.is_kept && act.output_file.is_none();
-        if gives_value && status == Some(0) && output.is_empty() && act.command.is_own {
+        let keeps_nothing = match &act.output_file {
+            Some(file) => file.metadata().is_ok_and(|it| it.is_file() && it.len() == 0),
+            None => context.is_kept && output.is_empty(),
+        };
+        if keeps_nothing && status == Some(0) && act.command.is_own {
             self.note_unread_errors(context, &errors);
         }
         let has_left = matches!(
