@@ -1,7 +1,7 @@
 //! Finds a local file that every node, or every turn of a loop, would overwrite.
 
 use std::any::Any;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::listed_words::constant_text;
 use crate::diagnostic::{Span, Spanned};
@@ -122,30 +122,39 @@ pub(super) fn find_overwritten_in_loops(root: &dyn Tree) -> Vec<Span> {
     found
 }
 
-/// The steps and calls that overwrite the file of an earlier one, if nothing else names that file.
+/// Whether something here names a file other than to save to it.
+fn may_read(tree: &dyn Tree, file: &str) -> bool {
+    let saves = find_all::<CommandCall>(tree).into_iter().filter_map(saved_file);
+    let texts = find_all::<Expression>(tree).into_iter().filter_map(file_name);
+    texts
+        .filter(|it| it.contains(file.trim_start_matches("./")))
+        .count()
+        > saves.filter(|it| it == file).count()
+}
+
+/// The steps and calls that overwrite the file of an earlier one, if nothing between them may read it.
 pub(super) fn find_saved_twice(root: &dyn Tree) -> Vec<Span> {
-    let mut unread = BTreeMap::<String, usize>::new();
-    for file in find_all::<CommandCall>(root).into_iter().filter_map(saved_file) {
-        *unread.entry(file).or_default() += 1;
-    }
+    let mut unread = BTreeSet::from_iter(find_all::<CommandCall>(root).into_iter().filter_map(saved_file));
     if unread.is_empty() {
         return Vec::new();
     }
-    let texts = Vec::from_iter(find_all::<Expression>(root).into_iter().filter_map(file_name));
-    unread.retain(|file, count| {
-        texts
-            .iter()
-            .filter(|it| it.contains(file.trim_start_matches("./")))
-            .count()
-            == *count
-    });
+    // A name or a verb may be used anywhere.
+    for statement in find_all::<Statement>(root) {
+        let is_measured = !find_all::<CommandCall>(statement).is_empty();
+        if matches!(statement, Statement::Declaration(_))
+            || (matches!(statement, Statement::Let { .. }) && !is_measured)
+        {
+            unread.retain(|file| !may_read(statement, file));
+        }
+    }
     let (verbs, mut found) = (find_all::<Verb>(root), Vec::new());
     for block in find_all::<Block>(root)
         .into_iter()
         .chain((root as &dyn Any).downcast_ref())
     {
-        let mut saved = BTreeSet::new();
+        let mut saved = BTreeSet::<String>::new();
         for statement in block {
+            saved.retain(|file| !may_read(statement, file));
             let calls = match &statement.node {
                 Statement::Command(_) | Statement::On(_) => find_all::<CommandCall>(statement),
                 Statement::Verb(call) => verbs
@@ -161,12 +170,12 @@ pub(super) fn find_saved_twice(root: &dyn Tree) -> Vec<Span> {
                 calls
                     .into_iter()
                     .filter_map(saved_file)
-                    .filter(|it| unread.contains_key(it) && is_same(it)),
+                    .filter(|it| unread.contains(it) && is_same(it)),
             );
             if !saved.is_disjoint(&files) {
                 found.push(statement.span);
             }
-            saved.extend(files);
+            saved.extend(files.into_iter().filter(|it| !may_read(statement, it)));
         }
     }
     found
