@@ -22,6 +22,7 @@ use super::pasted_escapes::misread_escapes;
 use super::process_search::finds_itself;
 use super::scope::{Provenance, Role};
 use super::shell_variables::{note_shell_variables, report_hidden_value};
+use super::spelled_values::{judge_spelling, judge_units};
 use super::text_parts::{note_argument, note_destination, note_parts, note_split_input};
 use super::traced_values::note_use;
 use super::value_flow::{Destination, Use};
@@ -241,6 +242,7 @@ impl Checker<'_, '_> {
         if !is_standard {
             let placements = place_all(self, &text, &values, matches!(purpose, Purpose::Look(_)));
             note_inner_values(self, template);
+            judge_units(self, template);
             super::text_edges::note_command_edges(self, template, &placements);
             super::removed_paths::note_command(self, template, &placements);
             let unread = if values.is_empty() {
@@ -304,7 +306,8 @@ impl Checker<'_, '_> {
                         .and_then(misread_change)
                 })
                 .or_else(|| {
-                    finds_itself(text.text(), Some(self.inventory)).then_some(Misreading::FindsItself)
+                    finds_itself(&text.with_known_values(), Some(self.inventory))
+                        .then_some(Misreading::FindsItself)
                 })
                 .or_else(|| misread_question(text.text()).filter(|_| self.usage.is_test))
                 .or_else(|| misread_escapes(self.declared.hints.text_at(at)?, text.text()))
@@ -393,8 +396,12 @@ impl Checker<'_, '_> {
             // An empty default is meant, and a removal has its own warning.
             Some(Misreading::EmptyInPath) if is_optional || self.scope.flow.paths.removes_component(at) => {}
             Some(misreading) => self.warn_misleading(misreading, at),
-            None if *kind == Type::String => self.judge_words(variable, &texts, &placement, at),
-            None => {}
+            None => {
+                judge_spelling(self, (variable, at), &placement, text);
+                if *kind == Type::String {
+                    self.judge_words(variable, &texts, &placement, at);
+                }
+            }
         }
         let origin = self
             .scope

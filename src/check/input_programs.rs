@@ -8,7 +8,8 @@ use super::command_use::CommandUse;
 use super::error::lost::ShellWarning;
 use super::error::misleading::Misreading;
 use super::listed_words::constant_text;
-use super::passed_command::judge_use;
+use super::misleading_shell::expects_true;
+use super::passed_command::{bound_values, judge_use};
 use super::program_values::{judge_plain_values, read_program};
 use super::script_files::ScriptFile;
 use super::shell_variables::find_hidden_value;
@@ -39,6 +40,8 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
             .findings
             .push_overridable(ShellWarning::SwallowedInput { at });
     }
+    let mut values = bound_values(checker, command).into_iter();
+    let bool_argument = values.find(|it| it.1 == Type::Bool).map(|it| it.2);
     let files = find_script_files(&text);
     let mut unquoted = Vec::new();
     if !files.written.is_empty() {
@@ -64,6 +67,7 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
                 path: file.clone(),
                 command: text.clone(),
                 at: written.span,
+                bool_argument,
             });
         }
         programs
@@ -112,6 +116,9 @@ pub(super) fn judge_program(checker: &mut Checker<'_, '_>, call: &CommandCall) {
     let hidden = find_hidden_value(checker, read.text.text(), false).filter(|it| !is_passed(it));
     warnings.extend(hidden.map(|name| ShellWarning::EscapedValue { name, at: input.span }));
     judge_plain_values(checker, &read);
+    if let Some(at) = bool_argument.filter(|_| expects_true(read.text.text())) {
+        checker.warn_misleading(Misreading::BoolAsYes, at);
+    }
     let has_pipefail = text.text().contains("pipefail") || read.text.text().contains("pipefail");
     let is_input_of_sh = sh_reads_program(&text);
     if is_input_of_sh

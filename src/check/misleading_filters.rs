@@ -156,7 +156,7 @@ pub(super) fn misread_text(place: Use, text: &str, inventory: &Inventory) -> Opt
             is_group.then_some(Misreading::GroupInList)
         }
         Use::OutputFile => (!text.ends_with('/')).then_some(Misreading::SharedOutputFile),
-        Use::Input | Use::Message | Use::Truth | Use::Amount => None,
+        Use::Input | Use::Message | Use::Truth | Use::Amount | Use::Replacement => None,
     }
 }
 

@@ -15,7 +15,7 @@ static TESTED_PROCESSES: LazyRegex = LazyRegex::new(r"kill -0 [^;&|\n]*\p{Co}");
 
 /// A comparison with `true` or `false`, and a variable for another program.
 static WANTS_TRUE: LazyRegex =
-    LazyRegex::new(r#"= *['"]?(true|false)\b|\b[A-Z][A-Z_]+=\p{Co}|\bcase \p{Co} in\s+(true|false)\)"#);
+    LazyRegex::new(r#"= *['"]?x?(true|false)\b|\b[A-Z][A-Z_]+=\p{Co}|\bcase \p{Co} in\s+(true|false)\)"#);
 
 /// A comparison with 1 or 0, or a `case` for one of these.
 static WANTS_OTHER_TRUTH: LazyRegex =
@@ -196,13 +196,24 @@ pub(super) fn misread_value(
         return Some(Misreading::BoolAsYes);
     }
     let is_tested = (placement.names_file || placement.needs_item) && TESTED_ALONE.is_match(command);
-    let mut words = command.split(|it: char| !it.is_alphanumeric());
     let is_misread = is_tested
         || placement.is_statement
         || WANTS_TRUE.is_match(command)
-        || ((WANTS_OTHER_TRUTH.is_match(command) || prints_json(command))
-            && !words.any(|it| it == "yes" || it == "no"));
+        || ((WANTS_OTHER_TRUTH.is_match(command) || prints_json(command)) && !knows_yes(command));
     (is_truth && is_misread).then_some(Misreading::BoolAsYes)
+}
+
+/// Whether a command has one of the words in which a `bool` arrives.
+pub(super) fn knows_yes(command: &str) -> bool {
+    let mut words = command.split(|it: char| !it.is_alphanumeric());
+    words.any(|it| ["yes", "no", "xyes", "xno"].contains(&it))
+}
+
+/// Whether a script compares with `true` or `false`, and knows neither `yes` nor `no`.
+pub(super) fn expects_true(script: &str) -> bool {
+    static COMPARISON: LazyRegex =
+        LazyRegex::new(r#" [=!]?= +['"]?x?(true|false)\b|(?m)(^| in)\s*(true|false)\)"#);
+    COMPARISON.is_match(script) && !knows_yes(script)
 }
 
 /// Whether a `printf` puts an argument into JSON without quotes.

@@ -59,7 +59,7 @@ mod passed_command;
 mod pasted_escapes;
 mod pattern;
 mod pipeline;
-mod process_search;
+pub(crate) mod process_search;
 mod program;
 mod program_values;
 mod provenance;
@@ -76,6 +76,7 @@ mod several_words;
 mod shadows;
 mod shell_variables;
 mod skipped_lines;
+mod spelled_values;
 mod statements;
 mod symbol_table;
 mod text_edges;
@@ -306,6 +307,9 @@ fn note_doubts(root: &dyn crate::syntax::Tree, learned: &mut checker::Learned, f
     node_texts::report_node_texts(root, &learned.node_texts, &verdicts, findings);
     for at in output_files::find_saved_twice(root) {
         findings.push_overridable(error::lost::ShellWarning::SavedTwice { at });
+    }
+    for at in spelled_values::find_operators_in_lists(root) {
+        findings.push_overridable(error::lost::ShellWarning::OperatorInList { at });
     }
     let judged_lines = blank_lines::find_judged_lines(root, &definitions, &verdicts);
     learned.doubts_rows.extend(judged_lines);

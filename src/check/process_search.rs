@@ -23,8 +23,11 @@ static SEARCH: LazyLock<Regex> = LazyLock::new(|| {
 const START: &str = "sh -c echo quorate-; PATH=$PATH:/usr/sbin:/sbin;";
 
 /// Whether a pattern matches the command itself, its checks, or the environment of a node.
-pub(super) fn finds_itself(text: &str, inventory: Option<&Inventory>) -> bool {
-    if !SEARCH.is_match(text) || text.contains("grep -v grep") {
+pub(crate) fn finds_itself(text: &str, inventory: Option<&Inventory>) -> bool {
+    if !(text.contains("pgrep") || text.contains("ps"))
+        || !SEARCH.is_match(text)
+        || text.contains("grep -v grep")
+    {
         return false;
     }
     let mut command = CommandLine::from_quoted(text);

@@ -2,6 +2,7 @@
 
 use super::error::lost::ShellWarning;
 use super::error::misleading::Misreading;
+use super::misleading_shell::expects_true;
 use crate::diagnostic::{Problems, Span};
 use crate::shell::{CommandText, needs_bash, sh_reads_program, swallows_program};
 
@@ -11,6 +12,7 @@ pub(crate) struct ScriptFile {
     pub path: String,
     pub(super) command: CommandText,
     pub(super) at: Span,
+    pub(super) bool_argument: Option<Span>,
 }
 
 impl ScriptFile {
@@ -29,6 +31,9 @@ impl ScriptFile {
             has_errexit(command.text()) || script.lines().any(|it| it.starts_with("set ") && has_errexit(it));
         if has_errexit(interpreter) && !sets_errexit {
             problems.push(ShellWarning::IgnoredOptions { at });
+        }
+        if let Some(at) = self.bool_argument.filter(|_| expects_true(script)) {
+            problems.push(Misreading::BoolAsYes.at(at));
         }
         if swallows_program(script) {
             problems.push(ShellWarning::SwallowedInput { at });

@@ -18,6 +18,7 @@ pub(super) fn note_parts(checker: &mut Checker<'_, '_>, template: &Template) {
     if checker.is_built_in {
         return;
     }
+    super::spelled_values::judge_units(checker, template);
     let text_at = |index: usize| match template.parts.get(index).map(|it| &it.node) {
         Some(TemplatePart::Text(text)) => text.as_str(),
         _ => "",

@@ -15,8 +15,12 @@ use super::program::ParameterDefinition;
 use super::value_flow::{Content, ContentKind, Use};
 use super::value_source::value_of;
 use crate::diagnostic::{Span, Spanned};
+use crate::lazy_regex::LazyRegex;
 use crate::syntax::{Block, Expression, Template, TemplatePart, Variable};
 use crate::value::{Placement, Type};
+
+/// An `&` that hardly stands for sed's match, as in a URL or in `a && b`.
+static PLAIN_AMPERSAND: LazyRegex = LazyRegex::new(r"\w&\w| && |>&[12]");
 
 fn contents_of(checker: &Checker<'_, '_>, written: &Spanned<Expression>) -> Vec<Content> {
     let one = |kind, at| vec![Content::new(kind, at)];
@@ -197,7 +201,13 @@ fn judge_content(checker: &mut Checker<'_, '_>, place: Use, content: Content, at
         }
         (Use::Amount, ContentKind::ComputedUnit) if is_whole => Some(Misreading::ComputedUnit),
         (Use::Amount, ContentKind::List(_)) if content.is_in_word => Some(Misreading::ListInWord),
-        (Use::Amount, _) => None,
+        (Use::Replacement, ContentKind::Literal(text)) if PLAIN_AMPERSAND.is_match(&text) => {
+            checker
+                .findings
+                .push_overridable(ShellWarning::AmpersandForSed { at });
+            return true;
+        }
+        (Use::Amount | Use::Replacement, _) => None,
         (Use::Truth, ContentKind::Truth) if is_whole => Some(Misreading::BoolAsYes),
         (_, ContentKind::Literal(text)) => {
             // `[:digit:]` may be a part of a class.

@@ -181,6 +181,8 @@ pub(super) enum Use {
     OutputFile,
     /// A program gets it, and reads its unit in its own way.
     Amount,
+    /// sed gets it as a replacement.
+    Replacement,
     /// The command expects `true` or `false`.
     Truth,
 }

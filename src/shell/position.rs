@@ -25,7 +25,7 @@ use crate::value::{Echo, Hazard, Placement};
 
 /// A line of a configuration with one bare value, unless that follows a label such as `log:`.
 static LINE_FORMAT: LazyRegex =
-    LazyRegex::new(r#"^['"]([-\w =:./]*%s[-\w =:./;,]+|[-\w =:./]*[-\w=./] *%s)\\n['"]$"#);
+    LazyRegex::new(r#"^['"]([-\w =:./]*%s[-\w =:./;,]+|[-\w =:./]*[-\w=./] *%s)(\\n|\n)['"]$"#);
 
 /// What makes bash read a text as arithmetic, or as the name of a variable.
 static EVALUATION: LazyRegex = LazyRegex::new(
@@ -321,7 +321,11 @@ fn place_in_statement(statement: &Stmt, all: &[(&Stmt, bool)], source: &str) -> 
                 && arguments.first().is_some_and(|it| LINE_FORMAT.is_match(it))
                 && saves_values;
             placement.needs_one_line |= is_line;
-            placement.needs_item |= is_line && !arguments[0].replace(' ', "").contains("=%s\\n");
+            placement.needs_item |= is_line
+                && !arguments[0]
+                    .replace(' ', "")
+                    .replace('\n', "\\n")
+                    .contains("=%s\\n");
             if is_echo && role == WordRole::Argument {
                 placement.echo = Echo::Plain;
             }

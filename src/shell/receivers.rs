@@ -77,6 +77,9 @@ impl Receiver<'_> {
             placement.doubts_items =
                 placement.compared_word.is_some() && (before.ends_with("!= ") || after.starts_with(" !="));
         }
+        if role == WordRole::Assigned && reaches_replacement(before, after) {
+            placement.code = Some(ProgramCode::Replacement);
+        }
         let Some(index) = arguments.iter().position(|it| it.contains(mark)) else {
             return;
         };
@@ -129,6 +132,26 @@ pub(crate) fn ends_in_replacement(program: &str) -> bool {
     let program = ESCAPE.replace_all(program, "");
     let last = COMMAND.captures_iter(&program).last();
     last.is_some_and(|it| program[it.get_match().end()..].matches(&it[1]).count() == 1)
+}
+
+/// Whether sed gets the variable that is assigned between these texts as a replacement, and nothing escapes it first.
+fn reaches_replacement(before: &str, after: &str) -> bool {
+    let assignment = before.rsplit([' ', ';', '\n', '(']).next().unwrap_or_default();
+    let Some((name, _)) = assignment
+        .split_once('=')
+        .filter(|_| after.contains("sed ") && !after.contains("\\&"))
+    else {
+        return false;
+    };
+    let variable = format!("${name}");
+    let after = after.replace(&format!("${{{name}}}"), &format!("{variable}''"));
+    after.match_indices(&variable).any(|(at, _)| {
+        let line = after[..at].rsplit('\n').next().unwrap_or_default();
+        !after[at + variable.len()..].starts_with(|it: char| it.is_alphanumeric() || it == '_')
+            && line
+                .rsplit_once("sed ")
+                .is_some_and(|it| ends_in_replacement(it.1))
+    })
 }
 
 /// Whether a format of `printf` has `%d` for the argument with this number.

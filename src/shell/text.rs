@@ -99,6 +99,15 @@ impl CommandText {
         }
     }
 
+    /// The text with the first word that each value is known to be.
+    pub(crate) fn with_known_values(&self) -> String {
+        let spell = |letter| match self.value(letter) {
+            Some([word, ..]) => crate::value::quote(word).to_string(),
+            _ => String::from(letter),
+        };
+        self.text.chars().map(spell).collect()
+    }
+
     /// The same text, as if all of it were written at one place.
     pub(crate) fn moved_to(&self, at: Span) -> CommandText {
         let mut moved = self.clone();

@@ -641,10 +641,83 @@ fn only_the_misleading_twin_draws_a_warning() {
             "'a>b' >/dev/null 2>&1",
         ),
         ("locally < run \"umask % && ulimit -c %\" >", "0", ""),
+        (
+            r#"verb s(u: string) < run "sed -i s/X/$u/ f" >; locally < s "%" >"#,
+            "R&D",
+            "RD",
+        ),
+        (
+            r#"let v = "R&D"; locally < run "u=$v && sed -i \"s/%/\" f" >"#,
+            r"X/\$u",
+            r"\$u/X",
+        ),
+        (
+            r#"param d: path = /tmp/%; locally < require (succeeds "test -d $d && pgrep -f '[m]yappd'") >"#,
+            "myappd",
+            "other",
+        ),
+        (
+            r#"param dry: bool = %; locally < run "./deploy $dry" >"#,
+            "true",
+            "yes",
+        ),
+        (
+            r#"let dry = %; locally < run "./deploy --dry=$dry" >"#,
+            "false",
+            "no",
+        ),
+        (
+            r#"param dry: bool = yes; locally < run "bash -s $dry" input="[ \$1 = % ]\n" >"#,
+            "true",
+            "yes",
+        ),
+        (
+            r#"param dry: bool = yes; locally < run "[ x$dry = x% ]" >"#,
+            "true",
+            "yes",
+        ),
+        (
+            r#"param t: %; locally < run "save ${t}s" >"#,
+            "duration = 2m",
+            "int = 2",
+        ),
+        (
+            r#"param t: size = 2GB; locally < run "cat" input="max ${t}%\n" >"#,
+            "M",
+            ";",
+        ),
+        ("let n = 5; for p in [%] < show $p >", "$n + 1", "($n + 1)"),
+        (
+            r#"locally < run "fine" output-file="r.txt"; run "save %"; run "fine" output-file="r.txt"; run "gzip r.txt" >"#,
+            "x",
+            "r.txt",
+        ),
         ("locally < run \"export %\" >", "A=1", "-p"),
     ] {
         let is_clean =
             [misleading, fine].map(|it| host.findings_of_whole(&runbook.replace('%', it)).is_empty());
         assert_eq!(is_clean, [false, true], "{runbook}");
+    }
+}
+
+#[test]
+fn only_the_misleading_twin_draws_a_note() {
+    let host = Host::new("dash", Way::Run);
+    for (block, misleading, fine) in [
+        (r#"run "fine %" output-file="out""#, ">&2", "2>&1"),
+        (
+            r#"let v = probe "echo '%'"; run "u=$v && echo X | sed \"s/X/\$u/\"""#,
+            "R&D",
+            "RD",
+        ),
+        (
+            r#"let d = probe "echo %"; run "fine $d && pgrep -f '[m]yappd'" ok=[0 1]"#,
+            "myappd",
+            "other",
+        ),
+    ] {
+        let notes =
+            [misleading, fine].map(|it| told(&host.run(&block.replace('%', it))).matches("note:").count());
+        assert_eq!(notes, [1, 0], "{block}");
     }
 }

@@ -186,15 +186,34 @@ pub(in crate::check) enum ShellWarning {
         #[label("not the home folder")]
         at: Span,
     },
-    #[error("`${name}` has an `&`, which sed replaces with the text that it has matched")]
+    #[error("sed replaces the `&` in this value with the text that it has matched")]
     #[diagnostic(
         code(check::misleading),
         severity(Warning),
         help("put a backslash before it; if you mean the match, write the `&` in the command itself")
     )]
     AmpersandForSed {
-        name: String,
-        #[label("in the replacement")]
+        #[label("becomes a replacement")]
+        at: Span,
+    },
+    #[error("this value brings its own unit, so `2m` before an `s` becomes `2ms`")]
+    #[diagnostic(
+        code(check::misleading),
+        severity(Warning),
+        help("remove the unit after it, or send a number: `let seconds = $time / 1s`")
+    )]
+    SecondUnit {
+        #[label("has a unit")]
+        at: Span,
+    },
+    #[error("in a list, this sign is an item of its own, and computes nothing")]
+    #[diagnostic(
+        code(check::misleading),
+        severity(Warning),
+        help("write `[($a + 1)]`; if the sign is meant as an item, put it in quotes")
+    )]
+    OperatorInList {
+        #[label("a word")]
         at: Span,
     },
     #[error("`${name}` is empty, so this path names a whole folder")]

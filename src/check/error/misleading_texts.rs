@@ -492,7 +492,7 @@ impl Misreading {
             ),
             Self::BoolAsYes => (
                 "a `bool` reaches the command as `yes` or `no`, also if it was given as `true`",
-                "compare with `yes`, or declare the parameter as `[true false]`",
+                "write and compare with `yes` or `no`, or declare the parameter as `[true false]`",
             ),
             Self::EscapeInSingleQuotes => (
                 "in single quotes this is a backslash and a letter",
