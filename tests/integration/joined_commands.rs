@@ -286,6 +286,19 @@ fn script_warns_of_a_program_that_it_did_not_foresee() {
 }
 
 #[test]
+fn all_defaults_together_have_a_variant() {
+    let names = ["a", "b", "c", "d", "e"];
+    let head = String::from_iter(names.map(|it| format!("param {it}: string = \"-eq\"\n")));
+    let tests = String::from_iter(names.map(|it| format!("[ 1 ${it} 1 ] && ")));
+    let ran = Host::new("dash", Way::Script).run_with(
+        &format!("{head}param p: string = \"grep\""),
+        &format!("run \"{tests}! $p -q x missing\""),
+        &[],
+    );
+    assert_eq!(ran.status.code(), Some(1), "{}", told(&ran));
+}
+
+#[test]
 fn variants_stay_few_and_hold_no_secret() {
     let host = Host::new("dash", Way::Script);
     let [short, long] = [1, 20].map(|uses| {

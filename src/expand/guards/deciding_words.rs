@@ -64,7 +64,9 @@ pub(in crate::expand) fn deciding_words<'t>(
             .defaults
             .iter()
             .map(|it| (it.0 == name, it.1.clone()));
-        for (is_own, value) in known.chain(defaults) {
+        // Any other name may have got its value from any parameter.
+        let is_parameter = expander.outlines.defaults.iter().any(|it| it.0 == name);
+        for (is_own, value) in known.chain(defaults.filter(|it| it.0 || !is_parameter)) {
             let is_checked = placement.decides_checks && CHECKED.is_match(&value.to_string());
             if !(is_checked || is_own) || expander.plan.inventory.secrets().occur_in(&value.to_string()) {
                 continue;

@@ -19,7 +19,7 @@ use crate::value::{Type, Value};
 /// Beyond this many variants of one command, the script warns instead.
 const MOST_VARIANTS: usize = 256;
 
-/// A deciding word is combined with this many of the variants before it.
+/// A deciding word is combined with this many of the first variants, and with the last.
 const MOST_COMBINATIONS: usize = 4;
 
 const FORMS: [Form; 3] = [Form::Written, Form::Question, Form::Embedded];
@@ -157,7 +157,8 @@ pub(in crate::expand) fn choose_variant(
     for word in deciding_words(expander, scope, template) {
         let code = expander.variable(scope, word.variable)?;
         let condition = format!("word_list({code}) == {}", awk_string(&word.words));
-        for mut variant in Vec::from_iter(variants.iter().take(MOST_COMBINATIONS).cloned()) {
+        let fullest = variants.last().filter(|_| variants.len() > MOST_COMBINATIONS);
+        for mut variant in Vec::from_iter(variants.iter().take(MOST_COMBINATIONS).chain(fullest).cloned()) {
             if let Some(filled) = word.fill(&variant.template) {
                 variant.template = filled;
                 variant.conditions.push(condition.clone());
