@@ -438,7 +438,7 @@ fn only_assigns(text: &str) -> bool {
 
 /// Whether all that a text does ends with its shell.
 fn changes_only_its_shell(reading: &Reading) -> bool {
-    const OF_THE_SHELL: [&str; 4] = ["cd", "pushd", "set", "unset"];
+    const OF_THE_SHELL: [&str; 5] = ["cd", "export", "pushd", "set", "unset"];
     // Any other file may be a program that is run for its effect.
     let is_settings = |file: &str| {
         ["env", "rc", "profile", "activate"]
@@ -449,7 +449,7 @@ fn changes_only_its_shell(reading: &Reading) -> bool {
         _ if !it.writes.is_empty() => false,
         [name, file] if [".", "source"].contains(&name[0].as_str()) => is_settings(&file[0]),
         // Without an operand, these print the setting.
-        [name, options @ ..] if ["alias", "export", "ulimit", "umask"].contains(&name[0].as_str()) => {
+        [name, options @ ..] if ["alias", "ulimit", "umask"].contains(&name[0].as_str()) => {
             options.iter().any(|it| !it[0].starts_with('-'))
         }
         [name, ..] => OF_THE_SHELL.contains(&name[0].as_str()),

@@ -125,9 +125,15 @@ pub(super) fn find_overwritten_in_loops(root: &dyn Tree) -> Vec<Span> {
 /// Whether something here names a file other than to save to it.
 fn may_read(tree: &dyn Tree, file: &str) -> bool {
     let saves = find_all::<CommandCall>(tree).into_iter().filter_map(saved_file);
+    let is_matched = |word: &str| {
+        word.split_once('*')
+            .is_some_and(|it| file.starts_with(it.0) && file.ends_with(it.1))
+    };
     let texts = find_all::<Expression>(tree).into_iter().filter_map(file_name);
     texts
-        .filter(|it| it.contains(file.trim_start_matches("./")))
+        .filter(|it| {
+            it.contains(file.trim_start_matches("./")) || it.split(' ').any(|it| it != "*" && is_matched(it))
+        })
         .count()
         > saves.filter(|it| it == file).count()
 }

@@ -22,12 +22,21 @@ static SEARCH: LazyLock<Regex> = LazyLock::new(|| {
 /// Stands for what the transports put before a command.
 const START: &str = "sh -c echo quorate-; PATH=$PATH:/usr/sbin:/sbin;";
 
+fn has_search(text: &str) -> bool {
+    (text.contains("pgrep") || text.contains("ps")) && SEARCH.is_match(text) && !text.contains("grep -v grep")
+}
+
+/// Whether only its values make a command find itself. `written` has a mark for each of them.
+pub(crate) fn finds_own_value(written: &str, filled: &str) -> bool {
+    has_search(written)
+        && !written.replace("command", "").contains("o comm")
+        && finds_itself(filled, None)
+        && !finds_itself(written, None)
+}
+
 /// Whether a pattern matches the command itself, its checks, or the environment of a node.
-pub(crate) fn finds_itself(text: &str, inventory: Option<&Inventory>) -> bool {
-    if !(text.contains("pgrep") || text.contains("ps"))
-        || !SEARCH.is_match(text)
-        || text.contains("grep -v grep")
-    {
+pub(super) fn finds_itself(text: &str, inventory: Option<&Inventory>) -> bool {
+    if !has_search(text) {
         return false;
     }
     let mut command = CommandLine::from_quoted(text);

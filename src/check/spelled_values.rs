@@ -11,6 +11,9 @@ use crate::lazy_regex::LazyRegex;
 use crate::syntax::{Expression, Template, TemplatePart, Tree, Variable, find_all};
 use crate::value::{Placement, ProgramCode, Type};
 
+/// A comparison of two values, or a pattern such as `y*)`.
+static TAKES_YES: LazyRegex = LazyRegex::new(r"\p{Co} [=!]?= \p{Co}|\b[yYnN]+\]?\*[|)]");
+
 /// Whoever writes `true` expects the program to get that word, unless the command shows otherwise.
 pub(super) fn judge_spelling(
     checker: &mut Checker<'_, '_>,
@@ -26,7 +29,11 @@ pub(super) fn judge_spelling(
         return;
     };
     let declared = binding.span;
-    if binding.kind == Type::Bool && placement.doubts_bool && !knows_yes(command) {
+    if binding.kind == Type::Bool
+        && placement.doubts_bool
+        && !knows_yes(command)
+        && !TAKES_YES.is_match(command)
+    {
         let parameter = checker.declared.parameters.iter().find(|it| it.span == declared);
         let default = parameter.and_then(|it| Some(it.default.as_ref()?.span));
         let mut sources = checker.scope.flow.sources.of(declared).iter().chain(&default);
@@ -69,8 +76,15 @@ pub(super) fn find_operators_in_lists(root: &dyn Tree) -> Vec<Span> {
             continue;
         };
         for three in items.windows(3) {
+            let Expression::Word(sign) = &three[1].node else {
+                continue;
+            };
+            // Between two names, `-` may be standard input and `/` the root folder.
+            let has_number = [&three[0], &three[2]]
+                .iter()
+                .any(|it| !matches!(it.node, Expression::Variable(_)));
             let is_sign =
-                matches!(&three[1].node, Expression::Word(it) if ["+", "-", "*", "/"].contains(&it.as_str()));
+                ["+", "*"].contains(&sign.as_str()) || (has_number && ["-", "/"].contains(&sign.as_str()));
             if is_sign && is_operand(&three[0]) && is_operand(&three[2]) {
                 found.push(three[1].span);
             }

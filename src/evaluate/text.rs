@@ -1,6 +1,6 @@
 use super::doubts::{unless_padded, warn};
 use super::{Context, EvaluateError, ExecutionTarget, Frame, Stop};
-use crate::check::process_search::finds_itself;
+use crate::check::process_search::finds_own_value;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::NodeSet;
 use crate::shell::{UNKNOWN, checked_text, has_lossy_pipe};
@@ -242,8 +242,7 @@ impl Context<'_> {
         // `check` has seen the text, but not each value.
         if !self.program.origin(at).is_standard()
             && template.parts.len() > 1
-            && finds_itself(trimmed, None)
-            && !finds_itself(&template.with_placeholder(&UNKNOWN.to_string()), None)
+            && finds_own_value(&template.with_placeholder(&UNKNOWN.to_string()), trimmed)
         {
             warn(self, "a value in this command matches its own search for a process, which therefore finds the shell; search in a step of its own".to_owned());
         }

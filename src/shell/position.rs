@@ -320,7 +320,7 @@ fn place_in_statement(statement: &Stmt, all: &[(&Stmt, bool)], source: &str) -> 
                 && role == WordRole::Argument
                 && arguments.first().is_some_and(|it| LINE_FORMAT.is_match(it))
                 && saves_values;
-            placement.needs_one_line |= is_line;
+            placement.needs_one_line |= is_line && !arguments[0].contains('\n');
             placement.needs_item |= is_line
                 && !arguments[0]
                     .replace(' ', "")

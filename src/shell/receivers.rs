@@ -134,20 +134,19 @@ pub(crate) fn ends_in_replacement(program: &str) -> bool {
     last.is_some_and(|it| program[it.get_match().end()..].matches(&it[1]).count() == 1)
 }
 
-/// Whether sed gets the variable that is assigned between these texts as a replacement, and nothing escapes it first.
+/// Whether sed gets the variable that is assigned between these texts as a replacement, and nothing changes it first.
 fn reaches_replacement(before: &str, after: &str) -> bool {
     let assignment = before.rsplit([' ', ';', '\n', '(']).next().unwrap_or_default();
-    let Some((name, _)) = assignment
-        .split_once('=')
-        .filter(|_| after.contains("sed ") && !after.contains("\\&"))
-    else {
+    let Some((name, _)) = assignment.split_once('=').filter(|_| after.contains("sed ")) else {
         return false;
     };
     let variable = format!("${name}");
     let after = after.replace(&format!("${{{name}}}"), &format!("{variable}''"));
     after.match_indices(&variable).any(|(at, _)| {
         let line = after[..at].rsplit('\n').next().unwrap_or_default();
-        !after[at + variable.len()..].starts_with(|it: char| it.is_alphanumeric() || it == '_')
+        let line = line.rsplit(" && ").next().unwrap_or_default();
+        !after[..at].contains(&format!("{name}=$"))
+            && !after[at + variable.len()..].starts_with(|it: char| it.is_alphanumeric() || it == '_')
             && line
                 .rsplit_once("sed ")
                 .is_some_and(|it| ends_in_replacement(it.1))

@@ -692,7 +692,6 @@ fn only_the_misleading_twin_draws_a_warning() {
             "x",
             "r.txt",
         ),
-        ("locally < run \"export %\" >", "A=1", "-p"),
     ] {
         let is_clean =
             [misleading, fine].map(|it| host.findings_of_whole(&runbook.replace('%', it)).is_empty());
