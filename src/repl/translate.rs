@@ -64,6 +64,9 @@ impl Conversation {
         for difference in find_differences(text, self.session.inventory()) {
             say!("warning: {}", neutralise_text(&difference.describe()));
         }
+        if text.split_once("&& ").is_some_and(|it| it.1.contains(" $_")) && text.contains('"') {
+            say!("warning: `$_` is the result of the line before; for bash's last argument, write `\\$_`");
+        }
         if text.trim_start().starts_with("cd ") {
             say!("note: each line has a new shell; only a `cd` that stands alone holds for later lines");
         }
@@ -96,9 +99,12 @@ impl Conversation {
             self.destination = Some(named);
         }
         let folder = self.destination.as_ref().and_then(Destination::current_folder);
-        if let Some(folder) = folder.filter(|it| text.contains(" run ") && !text.contains(it)) {
+        let step = ["run", "probe"]
+            .into_iter()
+            .find(|it| text.contains(&format!(" {it} ")));
+        if let (Some(folder), Some(step)) = (folder.filter(|it| !text.contains(it)), step) {
             say!(
-                "note: `{}` holds for shell lines only, not for a `run`",
+                "note: `{}` holds for shell lines only, not for a `{step}`",
                 neutralise_text(folder)
             );
         }
