@@ -53,7 +53,7 @@ impl Context<'_> {
                 if errors.contains(crate::shell::OPEN_OUTPUT_MARK) {
                     return Ok(Value::unknown(messages::output_left_open()));
                 }
-                if status == 0 && output.is_empty() && ask.command.is_own && !errors.trim().is_empty() {
+                if output.is_empty() && ask.command.is_own && !errors.trim().is_empty() {
                     self.measured
                         .note("", messages::only_standard_error(&error_summary(&errors, "")));
                 } else if ask.command.is_own && is_complaint(&errors) && has_fallback(ask.command.as_str()) {

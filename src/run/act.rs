@@ -376,7 +376,7 @@ impl Executor<'_> {
             Some(file) => file.metadata().is_ok_and(|it| it.is_file() && it.len() == 0),
             None => context.is_kept && output.is_empty(),
         };
-        if keeps_nothing && status == Some(0) && act.command.is_own {
+        if keeps_nothing && status.is_some_and(|it| act.ok.contains(&it.into())) && act.command.is_own {
             self.note_unread_errors(context, &errors);
         }
         let has_left = matches!(

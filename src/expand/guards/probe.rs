@@ -175,7 +175,8 @@ impl Expander<'_> {
             None => format!("probe_value(place, {command}, {limit}, {ok})"),
         };
         let shows_errors = !self.plan.program.origin(call.command.span).is_standard()
-            && matches!(&call.command.node, Expression::Text(text) if crate::shell::has_fallback(&text.with_placeholder("x")));
+            && (call.named.iter().any(|it| it.0.node == "ok")
+                || matches!(&call.command.node, Expression::Text(text) if crate::shell::has_fallback(&text.with_placeholder("x"))));
         Ok(if shows_errors {
             format!("doubt_errors({code})")
         } else {
