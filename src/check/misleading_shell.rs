@@ -154,6 +154,13 @@ pub(super) fn misread_value(
     if matches!(kind, Type::List(_)) && !placement.is_loop && TESTED_PROCESSES.is_match(command) {
         return Some(Misreading::SeveralProcesses);
     }
+    if placement.may_become_syntax
+        && placement.is_joined
+        && command.contains("/{")
+        && known.iter().any(|it| it.contains(','))
+    {
+        return Some(Misreading::ValueInRange);
+    }
     if placement.touches_syntax {
         return Some(Misreading::TouchesSyntax);
     }
@@ -166,7 +173,11 @@ pub(super) fn misread_value(
     if *kind == Type::Nodes && (placement.needs_one_line || !reads_sets) {
         return Some(Misreading::FoldedSet);
     }
-    let is_pattern = |it: &String| SHELL_PATTERN.is_match(it) || (placement.names_file && names_several(it));
+    let is_pattern = |it: &String| {
+        SHELL_PATTERN.is_match(it)
+            || (placement.names_file && names_several(it))
+            || (placement.is_glob && it.contains('|') && command.contains("case "))
+    };
     if (placement.names_file || placement.is_glob) && *kind != Type::Command && known.iter().any(is_pattern) {
         return Some(Misreading::QuotedWildcard);
     }

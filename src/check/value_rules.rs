@@ -62,6 +62,7 @@ pub(super) fn narrow_rules(
         .code
         .take_if(|_| !is_text || provenance == Provenance::Written);
     placement.refuses_amount &= *item != Type::Int;
+    placement.doubts_list &= matches!(kind, Type::List(_) | Type::Any);
     placement.doubts_items &= item == kind;
     placement.doubts_bool &=
         *item == Type::Any && provenance == Provenance::Measured && !text.contains("yes");

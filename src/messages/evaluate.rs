@@ -117,7 +117,8 @@ messages! {
     loses_indentation(name) = "`${name}` has several lines, and only the first is indented; indent each with `| lines | each`";
     no_whole_number(name) = "`${name}` is not a whole number, so `test` cannot compare it; compare it in the runbook, as with `more than`";
     read_as_octal(name) = "`${name}` has a leading zero, so `%d` reads it as octal; write `%s`, or read it as an `int`";
-    words_as_one_item(name) = "`${name}` has several words, which become one item of the array; make a list of it with `| lines` or `| split \" \"`";
+    words_as_one_item(name) = "`${name}` has several words, which become one item; make a list of it with `| lines` or `| split \" \"`";
+    blanks_kept(name) = "`${name}` keeps its padding, tabs and line breaks, which bash would squeeze into single spaces; pick fields with awk";
     lines_kept(name) = "`${name}` has several lines, and arrives with its line breaks; for a word each, add `| lines`";
     no_with_error(command, said) = "`{command}` counts as a no{said}";
     not_text_here(name, place, help) = "the value of `${name}` would not stay text {place}; {help}";

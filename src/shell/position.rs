@@ -281,11 +281,14 @@ fn place_in_statement(statement: &Stmt, all: &[(&Stmt, bool)], source: &str) -> 
                     .iter()
                     .take_while(|it| !it.starts_with(|it: char| it.is_ascii_lowercase() || it == '/'))
                     .any(|it| it.contains(mark));
+            let ends_saved_line = saves_values
+                && arguments.last().is_some_and(|it| it.contains(mark))
+                && !source.contains("log");
             // A sentence is for people, and so is what goes to the screen.
             let is_setting = (!statement.redirects.is_empty() || source.contains("| "))
                 && !source.contains(">&2")
                 && role == WordRole::Argument
-                && (placement.is_joined || arguments.len() == 1 || program == "printf");
+                && (placement.is_joined || arguments.len() == 1 || program == "printf" || ends_saved_line);
             placement.may_lose_unit = (placement.needs_bare_line && !is_time) || is_setting;
             let is_alone = |it: &&str| it.chars().eq([mark]);
             let place = arguments.iter().position(is_alone);

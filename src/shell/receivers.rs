@@ -23,6 +23,8 @@ pub(super) struct Receiver<'s> {
     pub source: &'s str,
 }
 
+static SPLITS_AT_SPACES: LazyRegex = LazyRegex::new(r#"^ *\| *(cut( -f ?\S+)? -d ?|tr )(' '|" ")"#);
+
 impl Receiver<'_> {
     /// `is_saved` says whether what the statement prints goes into a file.
     pub(super) fn add_rules(&self, mark: char, role: WordRole, is_saved: bool, placement: &mut Placement) {
@@ -67,7 +69,8 @@ impl Receiver<'_> {
         // In bash, `echo $v` drops the blanks that `cut` would count.
         placement.doubts_edges |= placement.is_in_line || (is_printed && after.starts_with(" | cut "));
         placement.doubts_items |= placement.is_in_line;
-        if before.ends_with("=(") && after.starts_with(')') {
+        let fills_arguments = program == "set" && arguments.len() == 2 && before.ends_with("-- ");
+        if fills_arguments || (before.ends_with("=(") && after.starts_with(')')) {
             placement.code = Some(ProgramCode::Array);
             return;
         }
@@ -92,12 +95,22 @@ impl Receiver<'_> {
         placement.refuses_amount =
             is_number && !placement.is_joined && self.statement.redirects.is_empty() && !is_screened;
         placement.refuses_numbers = program == "kill";
+        // These take one word, and any further item for a file.
+        let is_pattern = is_search
+            && index + 1 < arguments.len()
+            && arguments[..index].iter().all(|it| it.starts_with('-'))
+            && arguments[index + 1].starts_with('/');
+        placement.doubts_list =
+            is_pattern || before.ends_with(" --exclude ") || before.ends_with(" --include ");
         let word = arguments[index].split(mark).next().unwrap_or_default();
         placement.code = match program {
             "sed" if ends_in_replacement(word) => Some(ProgramCode::Replacement),
-            "printf" if index == 0 && placement.is_joined => Some(ProgramCode::Format),
+            "printf" if index == 0 && (placement.is_joined || arguments.len() == 1) => {
+                Some(ProgramCode::Format)
+            }
             "printf" if index == 0 => Some(ProgramCode::Escapes),
             "printf" if prints_decimal(arguments[0], index) => Some(ProgramCode::Octal),
+            "echo" if SPLITS_AT_SPACES.is_match(after) => Some(ProgramCode::Spaces),
             _ if placement.is_awk_variable => Some(ProgramCode::Escapes),
             _ if self.statement.span.slice(self.source).contains("systemd-run ")
                 && !arguments.contains(&"--scope") =>

@@ -27,6 +27,8 @@ pub(crate) enum Hazard {
 pub(crate) enum ProgramCode {
     /// `&` and backslashes, as sed does in a replacement.
     Replacement,
+    /// Each single space, as `cut -d' '` does.
+    Spaces,
     Escapes,
     /// Backslashes and `%`, as in a part of the format of `printf`.
     Format,
@@ -256,6 +258,7 @@ impl Placement {
             (self.code == Some(ProgramCode::DoubleQuotes), 'Q'),
             (self.code == Some(ProgramCode::SingleQuotes), 'A'),
             (self.code == Some(ProgramCode::Indentation), 'I'),
+            (self.code == Some(ProgramCode::Spaces), 'G'),
             (self.refuses_amount, 'N'),
             (self.doubts_list, 'J'),
         ];

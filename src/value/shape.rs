@@ -57,12 +57,17 @@ pub(crate) static REFUSED_SHAPES: [Shape; 10] = [
 ];
 
 /// These may be meant, so the run only warns.
-pub(crate) static DOUBTED_SHAPES: [Shape; 16] = [
+pub(crate) static DOUBTED_SHAPES: [Shape; 17] = [
     shape('E', "^$", messages::empty_value),
     shape('E', "^null$", messages::null_value),
     shape('W', PADDED, messages::padded_value),
     shape('W', "^[^\n]*[\r\n]+$|^\n+[^\n]+$", messages::ended_line),
     shape('M', "[^ \t\n][ \t\n]+[^ \t\n]", messages::words_as_one_item),
+    shape(
+        'G',
+        "[^ \t\n]( [ \t\n]|\t)[ \t\n]*[^ \t\n]|^[^ ]+\n[^ ]+$",
+        messages::blanks_kept,
+    ),
     shape('T', "^~/", messages::quoted_tilde),
     shape('L', "^ *[^ \t\n]+(\n *[^ \t\n]+)+$", messages::lines_kept),
     shape('C', NUMBERS, messages::numbers_as_one_word),

@@ -686,6 +686,21 @@ fn only_the_misleading_twin_draws_a_warning() {
             "M",
             ";",
         ),
+        (
+            r#"let d = 45s %; locally < run "echo timeout client $d >>out" >"#,
+            "* 2",
+            "",
+        ),
+        (
+            r#"param k: string = "%"; locally < run "case a in $k) save;; esac" >"#,
+            "a|b",
+            "a",
+        ),
+        (
+            r#"param d: string = "%"; locally < run "save y/{$d,tmp}" >"#,
+            "a,b",
+            "a",
+        ),
         ("let n = 5; for p in [%] < show $p >", "$n + 1", "($n + 1)"),
         (
             r#"locally < run "fine" output-file="r.txt"; run "save %"; run "fine" output-file="r.txt"; run "gzip r.txt" >"#,
@@ -703,6 +718,32 @@ fn only_the_misleading_twin_draws_a_warning() {
 fn only_the_misleading_twin_draws_a_note() {
     let host = Host::new("dash", Way::Run);
     for (block, misleading, fine) in [
+        (
+            r#"let v = probe "echo 'a%b'"; run "echo $v | cut -d' ' -f2""#,
+            "  ",
+            " ",
+        ),
+        (
+            r#"let v = probe "echo %"; run "set -- $v && save \$1""#,
+            "a b",
+            "a",
+        ),
+        (r#"let v = probe "echo 9% d"; run "printf $v""#, "%", ""),
+        (
+            r#"let v = probe "seq %" | lines; run "save --exclude $v .""#,
+            "2",
+            "1",
+        ),
+        (
+            r#"let v = probe "seq %" | lines; run "grep -qs $v /etc/passwd""#,
+            "2",
+            "1",
+        ),
+        (
+            r#"require (not ((probe "cat %" ok=[0 1]) matches /ERR/))"#,
+            "missing",
+            "/dev/null",
+        ),
         (r#"run "fine %" output-file="out""#, ">&2", "2>&1"),
         (
             r#"let v = probe "echo '%'"; run "u=$v && echo X | sed \"s/X/\$u/\"""#,
