@@ -189,8 +189,6 @@ fn lay_out(text: &str, surroundings: &Surroundings<'_>, folder: &Path) -> std::i
         .env("TMPDIR", &scratch)
         .env("QUORATE_SIMULATED", "1")
         .env(SOCKET, folder.join("socket"))
-        // Cargo sets it, and each of thousands of programs would look through its folders.
-        .env_remove("LD_LIBRARY_PATH")
         .envs(surroundings.environment.iter().copied())
         .current_dir(&scratch)
         .stdin(Stdio::null())

@@ -9,9 +9,10 @@ use crate::support::{Finish, program};
 
 pub const SHELLS: [&str; 3] = ["dash", "bash", "busybox"];
 
+/// The nodes share one lock file, so one of them is enough to hold it.
 const NODES: &str = r#"
 variables.port = 80
-groups = { web = "a,b,c", db = "c" }
+groups = { web = "a,b,c", db = "c", quorate_lock = "a" }
 nodes.a = { connection = "local", role = "web", wave = 3, data = "/srv" }
 nodes.b = { connection = "local", role = "web", wave = 1, port = 81, data = "/srv" }
 nodes.c = { connection = "local", role = "db", wave = 2, data = "" }
@@ -115,6 +116,7 @@ impl Host {
         let first = if self.way == Way::Run { "run" } else { "expand" };
         let mut arguments = vec![first, "it.runbook"];
         if self.way == Way::Run {
+            self.remove_notices();
             arguments.extend(given.iter().flat_map(|it| ["--set", it]));
             return self.finish(program(), &arguments);
         }
@@ -154,17 +156,21 @@ impl Host {
         let text = String::from_utf8_lossy(&checked.stdout).into_owned();
         code.captures_iter(&text).map(|it| it[1].to_owned()).collect()
     }
-}
 
-impl Drop for Host {
-    /// Each run lists `/var/tmp` for its notices, so thousands of old ones would slow the later tests.
-    fn drop(&mut self) {
+    /// Each run lists `/var/tmp` and reads the notices of its cluster, so those of earlier cases would slow it.
+    fn remove_notices(&self) {
         let start = format!("quorate-run-{}@", self.cluster_name());
         for entry in fs::read_dir("/var/tmp").into_iter().flatten().flatten() {
             if entry.file_name().to_string_lossy().starts_with(&start) {
                 let _ = fs::remove_file(entry.path());
             }
         }
+    }
+}
+
+impl Drop for Host {
+    fn drop(&mut self) {
+        self.remove_notices();
     }
 }
 
