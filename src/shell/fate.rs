@@ -41,6 +41,8 @@ pub(crate) enum LossKind {
     Overwritten,
     /// A variable that a part of a pipe sets, or a saved status that nothing reads.
     Variable,
+    /// The last attempt of a loop that gives up.
+    Retry,
 }
 
 /// What becomes of a command's status.

@@ -10,6 +10,7 @@ use super::outcome::{is_test, may_fail, silences_errors, tells_trouble_from_no, 
 use super::overwritten::find_overwritten_status;
 use super::plain::plain_words;
 use super::read::parse_strictly;
+use super::retries::find_unchecked_retry;
 use super::status::{follow_statuses, scan_text};
 use super::tree::{nested_backticks, program_name, written_arguments};
 use crate::lazy_regex::LazyRegex;
@@ -68,6 +69,9 @@ pub(crate) fn find_losses(text: &str) -> Losses {
     }
     if let Some(at) = find_lost_variable(&body, text) {
         statuses.losses.insert(LossKind::Variable, at);
+    }
+    if let Some(at) = find_unchecked_retry(&body, text) {
+        statuses.losses.insert(LossKind::Retry, at);
     }
     // `jobs` may no longer list a job that has failed.
     if let Some(at) = text

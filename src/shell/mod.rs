@@ -46,6 +46,7 @@ mod programs;
 mod read;
 mod receivers;
 mod removal;
+mod retries;
 mod rollbacks;
 mod scripts;
 mod sending;

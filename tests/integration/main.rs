@@ -50,6 +50,7 @@ mod reading;
 mod released_paths;
 mod removed_paths;
 mod resume;
+mod retry_loops;
 mod secrets;
 mod shell_arithmetic;
 mod shell_values;

@@ -361,6 +361,10 @@ impl ShellWarning {
                 "nothing reads this value before it is replaced, or lost at the end of its pipe",
                 "test it at once, or write `|| rc=1`; feed a loop with `done <FILE` instead of a pipe",
             ),
+            LossKind::Retry => (
+                "this loop also ends with 0 if it gives up",
+                "repeat its test after `done`, or use `wait` or `retry`; if it may give up, write `done || true`",
+            ),
             LossKind::Trap => (
                 "the shell ignores a failure in this trap",
                 "move it into a `finally`, or begin with `set -eo pipefail;`; if it may fail, add `|| true`",
