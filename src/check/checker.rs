@@ -12,6 +12,7 @@ use super::program::ParameterDefinition;
 use super::reading::{NamedValue, Reference, Seen};
 use super::scope::{Binding, Provenance, Role, Scope};
 use super::settings::{Setting, SettingError};
+use super::unknown_variables::hint_for_variable;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeSet};
 use crate::syntax::Variable;
@@ -424,37 +425,15 @@ impl Checker<'_, '_> {
 
     fn report_unknown_variable(&mut self, name: &Spanned<String>) {
         let text = name.node.as_str();
-        let mut known: Vec<&str> = self.scope.iter().map(|binding| binding.name.as_str()).collect();
-        known.extend(["node", "cluster"]);
-        known.extend(self.declared.constants.names());
-        known.extend(self.inventory.variables.keys().map(String::as_str));
-        // `$cluster-cs3` takes the longest name; the known part of it is what was meant.
-        let part = known
-            .iter()
-            .filter(|known| {
-                text.strip_prefix(**known)
-                    .is_some_and(|rest| rest.starts_with(['-', '_']))
-            })
-            .max_by_key(|known| known.len());
-        let parameter = self.declared.parameters.iter().find(|it| it.name == text);
-        let help = if let Some(part) = part {
-            Some(format!("write `${{{part}}}{}`", &text[part.len()..]))
-        } else if parameter.is_some() {
+        let help = if self.declared.parameters.iter().any(|it| it.name == text) {
             Some(format!(
                 "{} can access only its own parameters; declare `{text}` as a parameter and pass it in the call",
                 self.place.body.name()
             ))
         } else {
-            let near = self.findings.nearest(text, known);
-            let is_of_shell = !text.contains(|letter: char| letter.is_lowercase());
-            near.map(|near| format!("did you mean `${near}`?")).or_else(|| {
-                let line = self
-                    .declared
-                    .hints
-                    .write_shell_dollar(name.span)
-                    .filter(|_| is_of_shell)?;
-                Some(format!("for a variable of the node's shell, {line}"))
-            })
+            let mut known = Vec::from_iter(self.scope.iter().map(|binding| binding.name.as_str()));
+            known.extend(self.declared.constants.names());
+            hint_for_variable(name, known, self.inventory, self.findings, &self.declared.hints)
         };
         self.findings.push(NameError::UnknownVariable {
             name: name.node.clone(),

@@ -71,7 +71,7 @@ impl Program {
             });
         }
         self.report_uses(parameter, text, problems);
-        if let Some(misreading) = misread_command(&CommandText::given(text, base), false) {
+        if let Some(misreading) = misread_command(&CommandText::given(text, base), false, None) {
             problems.push(misreading.at(Span::new(base, base + text.len() as u32)));
         }
         for finding in self.judge_given(parameter, text, base, inventory) {

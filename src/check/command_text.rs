@@ -19,7 +19,6 @@ use super::misleading_shell::{
 use super::number_origin::Origin;
 use super::passed_command::{judge_use, place_all};
 use super::pasted_escapes::misread_escapes;
-use super::process_search::{finds_itself, finds_own_value};
 use super::scope::{Provenance, Role};
 use super::shell_variables::{note_shell_variables, report_hidden_value};
 use super::spelled_values::{judge_spelling, judge_units};
@@ -299,16 +298,12 @@ impl Checker<'_, '_> {
                 self.findings
                     .push_overridable(ShellWarning::LongProcessName { at });
             }
-            if let Some(misreading) = misread_command(&text, purpose == Purpose::Look("`probe`"))
+            let is_probe = purpose == Purpose::Look("`probe`");
+            if let Some(misreading) = misread_command(&text, is_probe, Some(self.inventory))
                 .or_else(|| {
                     (purpose == Purpose::Act)
                         .then_some(text.text())
                         .and_then(misread_change)
-                })
-                .or_else(|| {
-                    (finds_itself(text.text(), Some(self.inventory))
-                        || finds_own_value(text.text(), &text.with_known_values()))
-                    .then_some(Misreading::FindsItself)
                 })
                 .or_else(|| misread_question(text.text()).filter(|_| self.usage.is_test))
                 .or_else(|| misread_escapes(self.declared.hints.text_at(at)?, text.text()))

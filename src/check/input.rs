@@ -10,7 +10,13 @@ use crate::value::Type;
 pub(super) fn judge_unended(checker: &Checker<'_, '_>, input: &Expression) -> Option<bool> {
     let variable = match input {
         Expression::Variable(variable) => variable,
-        Expression::Text(template) => open_end(template)?,
+        Expression::Text(template) => match open_end(template) {
+            Some(variable) => variable,
+            None => {
+                let text = template.with_placeholder("x");
+                return (!text.is_empty() && !text.ends_with('\n')).then_some(false);
+            }
+        },
         Expression::Group(inner) => {
             let is_unended = match &inner.node {
                 Expression::Pipeline { filters, .. } => {

@@ -1,7 +1,8 @@
 //! Finds commands that behave differently from the same text in the operator's own shell.
 
 use super::error::misleading::Misreading;
-use super::process_search::finds_itself;
+use super::process_search::{finds_itself, sought_words};
+use crate::inventory::Inventory;
 use crate::lazy_regex::LazyRegex;
 use crate::shell::{
     CommandText, expands_unset, has_bare_login, has_doubtful_echo, has_escape, has_open_document,
@@ -68,7 +69,11 @@ static FINAL_CD: LazyRegex = LazyRegex::new(r"\S\s*(&&|;|\n)\s*cd [^\s;&|)']+\s*
 /// `{1..VALUE}` and `folder/{VALUE}`
 static BRACED_RANGE: LazyRegex = LazyRegex::new(r"\{(\p{Co}\.\.[\w\p{Co}]+|\w+\.\.\p{Co})\}|/\{\p{Co}\}");
 
-pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<Misreading> {
+pub(super) fn misread_command(
+    command: &CommandText,
+    is_probe: bool,
+    inventory: Option<&Inventory>,
+) -> Option<Misreading> {
     let text = command.text();
     if PADDED_DATE.is_match(text) {
         return Some(Misreading::PaddedDate);
@@ -112,7 +117,9 @@ pub(super) fn misread_command(command: &CommandText, is_probe: bool) -> Option<M
     if may_evaluate_braces(text) && !needs_bash(text) {
         return Some(Misreading::EvaluatedBraces);
     }
-    if finds_itself(text, None) {
+    if finds_itself(text, inventory)
+        || (!sought_words(text).is_empty() && finds_itself(&command.with_known_values(), None))
+    {
         return Some(Misreading::FindsItself);
     }
     let mut saved = SAVED_ASSIGNMENT
@@ -210,7 +217,8 @@ pub(super) fn misread_value(
     let is_misread = is_tested
         || placement.is_statement
         || WANTS_TRUE.is_match(command)
-        || ((WANTS_OTHER_TRUTH.is_match(command) || prints_json(command)) && !knows_yes(command));
+        || prints_json(command)
+        || (WANTS_OTHER_TRUTH.is_match(command) && !knows_yes(command));
     (is_truth && is_misread).then_some(Misreading::BoolAsYes)
 }
 
@@ -230,10 +238,7 @@ pub(super) fn expects_true(script: &str) -> bool {
 /// Whether a `printf` puts an argument into JSON without quotes.
 pub(super) fn prints_json(command: &str) -> bool {
     static BARE: LazyRegex = LazyRegex::new(r#"": *%s(\s|\\n)*[,}]"#);
-    BARE.is_match(command)
-        && !command
-            .split(|it: char| !it.is_alphanumeric())
-            .any(|it| it == "yes")
+    BARE.is_match(command) && !knows_yes(command)
 }
 
 pub(super) fn misread_change(text: &str) -> Option<Misreading> {

@@ -151,6 +151,8 @@ impl Checker<'_, '_> {
             .chain(self.inventory.group_names());
         let help = if self.scope.get(name).is_some() {
             Some(format!("write `${name}` for its value"))
+        } else if matches!(name, "true" | "false") {
+            Some(format!("a boolean is `yes` or `no`; for text, write \"{name}\""))
         } else if let Some(near) = self.findings.nearest(name, known) {
             Some(format!(
                 "{} If it is text, quote it: \"{name}\"",

@@ -4,7 +4,10 @@ use super::checker::Checker;
 use super::error::lost::ShellWarning;
 use super::error::misleading::Misreading;
 use crate::diagnostic::Span;
-use crate::shell::{expands_outer, find_assigned_variables, find_outer_variables, reads_unseen_code};
+use crate::shell::{
+    expands_outer, find_assigned_variables, find_outer_variables, find_variable_dropped_by_sudo,
+    reads_unseen_code,
+};
 
 /// Every login has these, whatever a step has assigned to them.
 const ENVIRONMENT: [&str; 9] = [
@@ -50,6 +53,11 @@ pub(super) fn report_hidden_value(
 
 /// A `$name` in lower case that the command does not set has its own warning.
 pub(super) fn note_shell_variables(checker: &mut Checker<'_, '_>, text: &str, at: Span) {
+    if let Some(name) = find_variable_dropped_by_sudo(text) {
+        checker
+            .findings
+            .push_overridable(ShellWarning::DroppedBySudo { name, at });
+    }
     let variables = &mut checker.scope.flow.shell_variables;
     variables.assigned.extend(find_assigned_variables(text));
     for name in find_outer_variables(text) {

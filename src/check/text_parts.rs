@@ -40,7 +40,7 @@ pub(super) fn note_parts(checker: &mut Checker<'_, '_>, template: &Template) {
             let is_sign = |it: char| !it.is_whitespace() && it != '\0';
             let found = TextPart {
                 declared: binding.span,
-                quoting: place_in_line(&line).filter(|_| is_unseen),
+                quoting: place_in_line(&line).filter(|_| is_text || is_unseen),
                 is_replacement: is_text && is_unseen && ends_in_replacement(&line),
                 is_measured_in_line: is_text
                     && binding.provenance == Provenance::Measured

@@ -2,6 +2,7 @@
 
 use super::checker::Checker;
 use super::misleading_shell::prints_json;
+use super::process_search::sought_words;
 use super::scope::{Provenance, Role};
 use crate::syntax::Variable;
 use crate::value::{Echo, Hazard, Placement, Type};
@@ -61,6 +62,9 @@ pub(super) fn narrow_rules(
     placement
         .code
         .take_if(|_| !is_text || provenance == Provenance::Written);
+    if !checker.is_built_in {
+        placement.sought_words = sought_words(text);
+    }
     placement.refuses_amount &= *item != Type::Int;
     placement.doubts_list &= matches!(kind, Type::List(_) | Type::Any);
     placement.doubts_items &= item == kind;

@@ -1,9 +1,8 @@
 use super::doubts::{unless_padded, warn};
 use super::{Context, EvaluateError, ExecutionTarget, Frame, Stop};
-use crate::check::process_search::finds_own_value;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::NodeSet;
-use crate::shell::{UNKNOWN, checked_text, has_lossy_pipe};
+use crate::shell::{checked_text, has_lossy_pipe};
 use crate::syntax::{Expression, Quoting, Template, TemplatePart, Variable};
 use crate::value::{CommandLine, Echo, Privilege, Secret, StatusChecks, Type, Value};
 
@@ -239,13 +238,6 @@ impl Context<'_> {
             true => CommandLine::from_quoted(trimmed),
             false => self.own_command(trimmed),
         };
-        // `check` has seen the text, but not each value.
-        if !self.program.origin(at).is_standard()
-            && template.parts.len() > 1
-            && finds_own_value(&template.with_placeholder(&UNKNOWN.to_string()), trimmed)
-        {
-            warn(self, "a value in this command matches its own search for a process, which therefore finds the shell; search in a step of its own".to_owned());
-        }
         command.has_given_command = has_given_command;
         command.checks_pipes |= has_given_pipe;
         if !self.inventory.is_simulated {

@@ -106,6 +106,7 @@ messages! {
     quoted_tilde(name) = "`${name}` begins with `~/`, which the shell does not expand in a value; use the full path";
     items_in_text(name) = "`${name}` has several items, and they share one place in this text; take each with `for`, or `join` them";
     bool_as_yes(name) = "`{name}` gives a boolean as `yes` or `no`; for `true` or `false`, choose the word with `if`";
+    found_by_own_search(name) = "this command searches processes for a word in `${name}`, and so may find its own shell; search in a step of its own";
     lost_zeros(field) = "the `int` field `{field}` drops its leading zeros, so a name made of it differs; leave out its type";
     later_section(pattern) = "/{pattern}/ matches again further down, but `section` takes only the first";
     measured_order() = "`on` takes nodes in the order of their names, not in that of this list; to keep it, write `for host in LIST < on $host < ... > >`";

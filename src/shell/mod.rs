@@ -55,6 +55,7 @@ mod sites;
 mod spared;
 mod status;
 mod sudo;
+mod sudo_environment;
 mod surroundings;
 #[cfg(test)]
 mod tests;
@@ -100,6 +101,7 @@ pub(crate) use rollbacks::find_rollback;
 pub(crate) use scripts::{find_script_files, is_script, relays_input, shell_options};
 pub(crate) use sending::{as_typed, checked_text, in_its_shell, runs_in_bash, text_for_shell};
 pub(crate) use services::{killed, managed};
+pub(crate) use sudo_environment::find_variable_dropped_by_sudo;
 pub(crate) use text::{CommandText, NODE, UNKNOWN, is_mark};
 pub(crate) use variables::{
     expands_outer, expands_unset, find_assigned_variables, find_outer_variables, find_unread_variables,

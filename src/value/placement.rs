@@ -115,6 +115,8 @@ pub(crate) struct Placement {
     pub refuses_amount: bool,
     /// The written word that `test` compares it with.
     pub compared_word: Option<String>,
+    /// With one of these in it, a search for processes in the same command would find its own shell.
+    pub sought_words: Vec<String>,
     /// Whether the run warns if it is empty or `null`.
     pub doubts_empty: bool,
     /// The same if it begins with `~/`, or has a blank at an end.
@@ -210,6 +212,7 @@ impl Placement {
             || self.decides_checks
             || self.touches_value
             || self.doubts_bool
+            || !self.sought_words.is_empty()
             || !self.rules().is_empty()
     }
 
@@ -297,6 +300,11 @@ impl Placement {
     pub(crate) fn doubt(&self, value: &Value, name: &str) -> Option<String> {
         if self.doubts_bool && value.has_bool() {
             return Some(messages::bool_as_yes(&format!("${name}")));
+        }
+        for word in &self.sought_words {
+            if value.to_string().to_ascii_lowercase().contains(word) {
+                return Some(messages::found_by_own_search(&name));
+            }
         }
         let is_several = match value {
             Value::List(items) => items.len() > 1,

@@ -3,6 +3,7 @@
 use std::process::Command;
 
 use crate::local_host::{Host, Way, told};
+use crate::support::program;
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Outcome {
@@ -662,7 +663,7 @@ fn only_the_misleading_twin_draws_a_warning() {
             "yes",
         ),
         (
-            r#"let dry = %; locally < run "./deploy --dry=$dry" >"#,
+            r#"param dry: bool = %; locally < run "./deploy --dry=$dry" >"#,
             "false",
             "no",
         ),
@@ -701,6 +702,24 @@ fn only_the_misleading_twin_draws_a_warning() {
             "a,b",
             "a",
         ),
+        (r#"locally < run "cat >>out" input="a=1%" >"#, "", "\\n"),
+        (
+            r#"locally < run "tee -a out" input=% >"#,
+            r#""a=1""#,
+            r#"("a=1")"#,
+        ),
+        (r#"locally < run "DRY=1 sudo % ./purge" >"#, "-u app", "-u app -E"),
+        (r#"locally < run "%=C sudo ./purge -E" >"#, "DRY", "LC_ALL"),
+        (
+            r#"locally < run "export DRY=1 && cd d && sudo % ./purge" >"#,
+            "",
+            "--preserve-env=DRY",
+        ),
+        (
+            r#"locally < run "export DRY=1 && % ./plan && sudo ./purge" >"#,
+            "sudo",
+            "",
+        ),
         ("let n = 5; for p in [%] < show $p >", "$n + 1", "($n + 1)"),
         (
             r#"locally < run "fine" output-file="r.txt"; run "save %"; run "fine" output-file="r.txt"; run "gzip r.txt" >"#,
@@ -708,8 +727,12 @@ fn only_the_misleading_twin_draws_a_warning() {
             "r.txt",
         ),
     ] {
-        let is_clean =
-            [misleading, fine].map(|it| host.findings_of_whole(&runbook.replace('%', it)).is_empty());
+        let is_clean = [misleading, fine].map(|it| {
+            let findings = host.findings_of_whole(&runbook.replace('%', it));
+            let checked = host.finish(program(), &["check", "it.runbook"]);
+            assert!(checked.status.success(), "{}", told(&checked));
+            findings.is_empty()
+        });
         assert_eq!(is_clean, [false, true], "{runbook}");
     }
 }
@@ -759,5 +782,25 @@ fn only_the_misleading_twin_draws_a_note() {
         let notes =
             [misleading, fine].map(|it| told(&host.run(&block.replace('%', it))).matches("note:").count());
         assert_eq!(notes, [1, 0], "{block}");
+    }
+}
+
+#[test]
+fn value_that_its_own_search_finds_draws_a_warning() {
+    for host in hosts() {
+        // No other test's command line has this name.
+        let name = format!("zq{}", std::process::id());
+        for pattern in ["[x]NAME", "[x]NAME.*pgrep", "[n]othing-else|[x]NAME", "[x]NAMEs?"] {
+            let pattern = pattern.replace("NAME", &name);
+            for value in [format!("/srv/x{name}/log"), format!("/srv/{name}")] {
+                let block = format!(r#"run "fine $v && pgrep -f '{pattern}' >found || true""#);
+                let warns = outcome(&host, &value, &block) == Warns;
+                assert_eq!(
+                    warns,
+                    host.take("found") != Some(String::new()),
+                    "{pattern} {value}"
+                );
+            }
+        }
     }
 }

@@ -90,6 +90,17 @@ pub(in crate::check) enum ShellWarning {
         #[label("another file")]
         at: Span,
     },
+    #[error("`sudo` drops `{name}`, unless the host's sudoers keeps it")]
+    #[diagnostic(
+        code(check::misleading),
+        severity(Warning),
+        help("write `sudo {name}=… COMMAND` or `sudo --preserve-env={name}`, or use `as root`")
+    )]
+    DroppedBySudo {
+        name: String,
+        #[label("no program gets it")]
+        at: Span,
+    },
     #[error("the command gets this word itself as its input")]
     #[diagnostic(
         code(check::misleading),

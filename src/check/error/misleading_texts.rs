@@ -52,7 +52,7 @@ impl Misreading {
             ),
             Self::UnendedInput => (
                 "this value has no final newline, and this command writes a file or reads whole lines",
-                "write `input=\"$name\\n\"`; if no newline is meant, write `input=($name)`",
+                "end it with `\\n`, as in `input=\"$name\\n\"`; if no newline is meant, write `input=($name)`",
             ),
             Self::TrimmedInput => (
                 "`trim` has removed the indentation of each line, and this command writes the text to a file",

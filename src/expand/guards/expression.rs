@@ -303,6 +303,10 @@ impl Expander<'_> {
                 awk_string(&format!("${}", variable.full_name()))
             );
         }
+        for word in placement.iter().flat_map(|it| &it.sought_words) {
+            let name = awk_string(&variable.full_name());
+            code = format!("doubt_sought({code}, {}, {name})", awk_string(word));
+        }
         if let Some(word) = placement.and_then(|it| it.compared_word.as_ref()) {
             code = format!("unless_padded({code}, {})", awk_string(word));
         }

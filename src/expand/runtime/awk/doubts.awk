@@ -116,3 +116,9 @@ function doubt_unchecked_word(v, name, words) {
         warn_once("word " name, "this script has no checks that fit `$" name "` in the next command; give it to `quorate expand --set`, or use `quorate run`")
     return v
 }
+
+# Warns of a value that a search for processes in its own command would find.
+function doubt_sought(v, word, name) {
+    if (!failed(v) && index(tolower(show(v)), word)) warn_once("sought", @found_by_own_search(name))
+    return v
+}
