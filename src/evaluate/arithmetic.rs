@@ -104,25 +104,17 @@ fn calculate(left: &Value, operator: ArithmeticOperator, right: &Value) -> Calcu
         {
             return calculate(right, operator, left);
         }
-        (Value::Size(bytes), Value::Percent(_)) if operator == Multiply => share_of(bytes, right),
-        (Value::Size(left), Value::Size(right)) => match operator {
-            Add => left.checked_add(right).map(Value::Size),
-            Subtract => left.checked_sub(right).map(Value::Size),
-            Divide if right == 0 => return Calculated::ByZero,
-            Divide => i64::try_from(left / right).ok().map(Value::Int),
-            _ => return Calculated::Mixed,
-        },
-        (Value::Size(bytes), Value::Int(number)) => {
-            let Ok(number) = u64::try_from(number) else {
-                return Calculated::OutOfRange;
-            };
-            match operator {
-                Multiply => bytes.checked_mul(number).map(Value::Size),
-                Divide if number == 0 => return Calculated::ByZero,
-                Divide => bytes.checked_div(number).map(Value::Size),
-                _ => return Calculated::Mixed,
-            }
+        (Value::Size(_), Value::Size(0) | Value::Int(0)) if operator == Divide => return Calculated::ByZero,
+        (Value::Size(left), Value::Size(right)) if operator == Divide => {
+            i64::try_from(left / right).ok().map(Value::Int)
         }
+        (Value::Size(_), Value::Size(_)) if matches!(operator, Add | Subtract) => {
+            calculate_size(left, operator, right)
+        }
+        (Value::Size(_), Value::Int(number)) if matches!(operator, Multiply | Divide) || number < 0 => {
+            calculate_size(left, operator, right)
+        }
+        (Value::Size(_), Value::Percent(_)) if operator == Multiply => calculate_size(left, operator, right),
         (Value::Int(_) | Value::Number(_), Value::Int(_) | Value::Number(_)) => {
             return exact(left, operator, right, |number| Some(Value::number(number)));
         }
@@ -143,13 +135,22 @@ fn calculate(left: &Value, operator: ArithmeticOperator, right: &Value) -> Calcu
     found.map_or(Calculated::OutOfRange, Calculated::Value)
 }
 
-/// A percentage of a size, in whole bytes.
-fn share_of(bytes: u64, share: &Value) -> Option<Value> {
-    let product = Value::Int(i64::try_from(bytes).ok()?)
-        .decimal()?
-        .checked_mul(&share.decimal()?)?;
-    let hundredfold: u128 = product.to_string().split('.').next()?.parse().ok()?;
-    Some(Value::Size(u64::try_from(hundredfold / 100).ok()?))
+fn calculate_size(size: &Value, operator: ArithmeticOperator, other: &Value) -> Option<Value> {
+    let size = size.millibytes()?;
+    let percent_of = |amount: u128| {
+        let product = Decimal::new(amount.try_into().ok()?, 2).checked_mul(&other.decimal()?)?;
+        product.to_string().split('.').next()?.parse::<u128>().ok()
+    };
+    Value::size(match (operator, other.plain()) {
+        (Multiply, Value::Int(number)) => size.checked_mul((*number).try_into().ok()?)?,
+        (Divide, Value::Int(number)) => size / u128::try_from(*number).ok()?,
+        // In two parts, as a script must do to stay exact.
+        (Multiply, _) => percent_of(size - size % 1000)? + percent_of(size % 1000)?,
+        (Add, _) => size + other.millibytes()?,
+        // Sizes compare in whole bytes, so two equal ones must have a difference.
+        (_, Value::Size(bytes)) if size / 1000 == u128::from(*bytes) => 0,
+        _ => size.checked_sub(other.millibytes()?)?,
+    })
 }
 
 /// Calculates in decimal digits; `make` gives the result its type.

@@ -72,6 +72,15 @@ fn add_up(value: Value, arguments: &FilterArguments) -> Result<Value, FilterErro
     let Some(first) = values.next() else {
         return Ok(Value::Int(0));
     };
+    // A partial sum of sizes may have no print that holds its fraction of a byte.
+    if let Some(size) = items
+        .iter()
+        .map(Value::millibytes)
+        .sum::<Option<u128>>()
+        .and_then(Value::size)
+    {
+        return Ok(size);
+    }
     // One value alone must be a number, too.
     let mut sum = add(zero_like(first).as_ref().unwrap_or(first), first)?;
     for value in values {

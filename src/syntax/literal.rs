@@ -39,7 +39,7 @@ impl Literal {
             Literal::Int(number) => Value::Int(*number),
             Literal::Bool(yes) => Value::Bool(*yes),
             Literal::Duration(length) => Value::Duration(*length),
-            Literal::Size(bytes) => Value::Size(*bytes),
+            Literal::Size(bytes) => Value::Size(*bytes).spelled(&Value::Size(*bytes).to_string(), false),
             Literal::Percent(hundredths) => Value::Percent(*hundredths),
             Literal::Ratio(one, two) => Value::Ratio(*one, *two),
             Literal::Version(version) => Value::Version(version.clone()),
@@ -49,7 +49,7 @@ impl Literal {
                     Literal::Version(_) if is_untyped => {
                         Value::Number(text.as_str().into()).spelled(text, true)
                     }
-                    _ => plain.value().spelled(text, is_untyped),
+                    _ => plain.value().plain().clone().spelled(text, is_untyped),
                 }
             }
         }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::data::list_words;
+use super::unit::read_millibytes;
 use super::{Decimal, Row, Spelled, Table, Type, Value, ValueError};
 use crate::inventory::NodeName;
 
@@ -17,7 +18,9 @@ impl Value {
 
     /// The same plain value, printed as `text`.
     pub(crate) fn spelled(self, text: &str, is_untyped: bool) -> Value {
-        if !is_untyped && self.to_string() == text {
+        let splits_byte =
+            matches!(self, Value::Size(_)) && read_millibytes(text).is_some_and(|it| it % 1000 != 0);
+        if !is_untyped && !splits_byte && self.to_string() == text {
             return self;
         }
         Value::Spelled(Arc::new(Spelled {
@@ -60,6 +63,25 @@ impl Value {
             (_, Value::Percent(hundredths)) => Some(Decimal::new((*hundredths).into(), 2)),
             _ => None,
         }
+    }
+
+    /// A size in thousandths of a byte. Its spelling holds the fraction.
+    pub(crate) fn millibytes(&self) -> Option<u128> {
+        match (self, self.plain()) {
+            (Value::Spelled(spelled), Value::Size(_)) => read_millibytes(&spelled.text),
+            (_, Value::Size(bytes)) => Some(u128::from(*bytes) * 1000),
+            _ => None,
+        }
+    }
+
+    /// A computed size. It keeps a fraction of a byte if its print has exactly that one.
+    pub(crate) fn size(millibytes: u128) -> Option<Value> {
+        let size = Value::Size(u64::try_from(millibytes / 1000).ok()?);
+        let text = size.to_string();
+        if read_millibytes(&text) == Some(millibytes) {
+            return Some(size.spelled(&text, false));
+        }
+        Some(size)
     }
 
     /// A computed number.

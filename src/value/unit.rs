@@ -123,14 +123,18 @@ pub fn write_duration(length: Duration) -> String {
 ///
 /// [`UnitError`] for a bare number, an unknown unit, or more than 2^64 - 1 bytes.
 pub fn read_size(text: &str) -> Result<u64, UnitError> {
-    let wrong = || UnitError(text.to_owned());
+    let bytes = read_millibytes(text).and_then(|it| u64::try_from(it / 1000).ok());
+    bytes.ok_or_else(|| UnitError(text.to_owned()))
+}
+
+/// Reads a size in thousandths of a byte. `1.2TB` is no whole number of bytes, but five of them are `6TB`.
+pub(super) fn read_millibytes(text: &str) -> Option<u128> {
     let text = text.trim();
     let (number, unit) = split_where(text, |byte| !byte.is_ascii_digit() && byte != b'.');
-    let (_, bytes) = SIZES.iter().find(|(name, _)| *name == unit).ok_or_else(wrong)?;
-    let (units, parts) = read_decimal(number).ok_or_else(wrong)?;
-    let whole = u128::from(units) * u128::from(*bytes);
-    let part = u128::from(parts) * u128::from(*bytes) / u128::from(DECIMAL);
-    u64::try_from(whole + part).map_err(|_| wrong())
+    let (_, bytes) = SIZES.iter().find(|(name, _)| *name == unit)?;
+    let (units, parts) = read_decimal(number)?;
+    let unit = u128::from(*bytes) * 1000;
+    Some(u128::from(units) * unit + u128::from(parts) * unit / u128::from(DECIMAL))
 }
 
 /// Writes a number of bytes so that [`read_size`] reads back the very same number: `105GB`,

@@ -10,7 +10,7 @@ function filter_count(value, or_none,    tag, names) {
 }
 
 # Adds up numbers, durations, sizes or percentages. An empty sum is 0.
-function filter_sum(value, column, or_none,    list, count, at, v, kind, sum) {
+function filter_sum(value, column, or_none,    list, count, at, v, kind, sum, thousandths) {
     list = items_of("sum", value, column)
     if (failed(list) || is_unknown(list)) return list
     count = item_count(list)
@@ -24,7 +24,9 @@ function filter_sum(value, column, or_none,    list, count, at, v, kind, sum) {
             return "!f" @takes_other("sum", @numbers_of_one_kind(), kind_name_of(v))
         sum = reckon_decimal(sum, "+", index("ds", kind) ? substr(unspelled(v), 2) : decimal_of(v))
         if (sum == ">") return "!f" @too_great_sum()
+        thousandths += byte_fraction(v)
     }
+    if (kind == "s") return size_value(sum, thousandths)
     return kind == "%" ? percent_value(sum) : kind sum
 }
 

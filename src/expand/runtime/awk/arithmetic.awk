@@ -72,18 +72,25 @@ function calculate(a, tag, sign, b, other,    one, two, sum) {
         if (sign == "/") return two == "0" ? "/0" : with_tag("i", reckon_whole(one, sign, two))
         if (sign !~ /[-+]/) return ""
         sum = reckon_whole(one, sign, two)
-        return sum ~ /^-/ ? ">" : with_tag(tag, sum)
+        if (sum ~ /^-/) return ">"
+        if (tag == "d" || (sum == "0" && sign == "-")) return with_tag(tag, sum)
+        return size_value(sum, byte_fraction(a) + (sign == "-" ? -1 : 1) * byte_fraction(b))
     }
     if ((tag sign other) ~ /^(i[*][ds]|%[*]s)$/) return calculate(b, other, sign, a, tag)
     if ((tag sign other) == "s*%") {
         sum = reckon_decimal(one, sign, decimal_of(b))
-        sub(/[.].*/, "", sum)
-        return sum ~ /^[-> ]/ || sum == "" ? ">" : "s" (length(sum) > 2 ? substr(sum, 1, length(sum) - 2) : 0)
+        two = reckon_decimal(byte_fraction(a) "", sign, decimal_of(b))
+        if ((sum two) ~ /[-> ]/ || sum == "") return ">"
+        sum = "000" decimal_units(sum, 1)
+        return size_value(bare_digits(substr(sum, 1, length(sum) - 3)), bare_digits(substr(sum, length(sum) - 2)) + int(two / 100))
     }
     if (index("ds", tag) && other == "i") {
         if (two ~ /^-/ || (tag == "d" && compare_digits(two, "4294967295") > 0)) return ">"
         if (sign !~ /[*\/]/) return ""
-        return sign == "/" && two == "0" ? "/0" : with_tag(tag, reckon_whole(one, sign, two))
+        if (sign == "/" && two == "0") return "/0"
+        sum = reckon_whole(one, sign, two)
+        if (tag == "d") return with_tag(tag, sum)
+        return size_value(sum, sign == "*" ? byte_fraction(a) * two : int((one % two * 1000 + byte_fraction(a)) / two))
     }
     return ""
 }

@@ -99,3 +99,16 @@ function long_division(one, two,    signs, at, rest, digit, digits) {
     }
     return (signs == 1 ? "-" : "") digits
 }
+
+# The thousandths of a byte that only the spelling of a size holds.
+function byte_fraction(v) {
+    return v ~ /^s/ && spelling_mark(v) ? read_size(show(v), 1) : 0
+}
+
+# A computed size, or ">". It keeps a fraction of a byte if its print has exactly that one.
+function size_value(bytes, thousandths,    rest, v) {
+    if (bytes == ">" || !thousandths) return with_tag("s", bytes)
+    rest = (thousandths % 1000 + 1000) % 1000
+    v = with_tag("s", reckon_whole(bytes, "+", (thousandths - rest) / 1000))
+    return v != ">" && read_size(show(v), 1) == rest ? with_spelling(v, show(v)) : v
+}

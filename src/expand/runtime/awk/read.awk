@@ -131,8 +131,8 @@ function read_duration(text,    rest, total, number, unit, place, last, lengths)
     return is_safe(total) ? number_text(total) : "!f" @out_of_range(text)
 }
 
-# Parses a size into bytes.
-function read_size(text,    number, unit, power, part, whole, total, rest, at) {
+# Parses a size into bytes; with `wants_fraction`, into the thousandths of a byte that are left.
+function read_size(text, wants_fraction,    number, unit, power, part, whole, total, rest, at) {
     text = trim(text)
     if (!match(text, /^[0-9.]+/)) return ""
     number = substr(text, 1, RLENGTH)
@@ -157,6 +157,7 @@ function read_size(text,    number, unit, power, part, whole, total, rest, at) {
             total++
         }
     }
+    if (wants_fraction) return int(rest / 1000000)
     total += whole
     return is_safe(total) ? number_text(total) : "!f" @out_of_range(text)
 }

@@ -26,6 +26,7 @@ function unspelled(v) {
 
 # A plain value that prints as `text`.
 function with_spelling(v, text) {
+    if (v ~ /^s/ && read_size(text, 1)) return v "=" text
     return (show(v) "") == (text "") ? v : v "=" text
 }
 
