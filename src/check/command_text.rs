@@ -17,7 +17,7 @@ use super::misleading_shell::{
     misread_change, misread_command, misread_question, misread_value, seeks_long_name,
 };
 use super::number_origin::Origin;
-use super::passed_command::{judge_use, place_all};
+use super::passed_command::{judge_tested, judge_use, place_all};
 use super::pasted_escapes::misread_escapes;
 use super::scope::{Provenance, Role};
 use super::shell_variables::{note_shell_variables, report_hidden_value};
@@ -186,6 +186,7 @@ impl Checker<'_, '_> {
     /// A parameter of the script is carried out where one only looks: so must be what it is given.
     fn looking_parameter(&mut self, variable: &Variable, place: &'static str) {
         let (declared, name) = (self.declared, variable.name.node.as_str());
+        judge_tested(self, variable);
         let parameter = declared.parameters.iter().find(|known| known.name == name);
         let (Body::Script, Some(parameter)) = (self.place.body, parameter) else {
             return judge_use(self, variable, &CommandUse::question(), variable.name.span);

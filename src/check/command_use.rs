@@ -29,7 +29,12 @@ pub(super) struct CommandUse {
     pub is_argument: bool,
     /// Whether it is only printed or assigned, so that no part of it is meant to run.
     pub is_shown: bool,
-    pub is_assigned: bool,
+    /// Whether it should arrive as one word, as after `NAME=` or `grep -F`.
+    pub is_data: bool,
+    /// Whether it is printed into a file or a pipe, and so should keep its quotes.
+    pub is_printed_for_use: bool,
+    /// Whether the runbook has tested it for being empty.
+    pub expects_empty: bool,
     /// Whether it follows a `NAME=value` for its environment.
     pub follows_assignment: bool,
     /// Whether `sudo -i` or `sudo -s` hands it to a shell.
@@ -77,6 +82,17 @@ impl CommandUse {
         if self.is_one_word && quote(command) != command {
             return None;
         }
+        if command.trim().is_empty() {
+            let is_filter = self.before.trim_end().ends_with('|')
+                && !self.before.trim_end().ends_with("||")
+                && self.is_braced;
+            let is_needed = self.is_data || is_filter || (self.usage.is_test && self.is_whole());
+            return (is_needed && !self.expects_empty).then_some(Misreading::EmptyCommand);
+        }
+        let is_reshaped = command.contains(is_mark) || command.split(' ').any(|it| quote(it) != it);
+        if (self.is_data && command.contains(' ')) || (self.is_printed_for_use && is_reshaped) {
+            return Some(Misreading::CommandAsArgument);
+        }
         let command = command.replace(is_mark, "x");
         let is_split = comes_apart(&command, false) || is_pipe(&command);
         if ((self.is_argument || self.is_shown) && is_split) || (self.is_shown && command.contains('>')) {
@@ -89,9 +105,6 @@ impl CommandUse {
             .unwrap_or_default();
         if self.is_wrapped && wrappers.contains("sudo ") && OPENS_FILE.is_match(&command) {
             return Some(Misreading::WrappedPipe);
-        }
-        if self.is_assigned && command.contains(' ') {
-            return Some(Misreading::AssignedCommand);
         }
         if self.is_input_of_sh && needs_bash(&command) {
             return Some(Misreading::BashForSh);
@@ -115,7 +128,18 @@ impl CommandUse {
             .iter()
             .any(|it| command.starts_with(it));
         let has_steps = comes_apart(&command, false) && !is_prepared && !sign.ends_with('{');
-        if (self.follows_assignment && is_split) || (has_arguments && has_steps) {
+        let rest = self.after.trim_start_matches([' ', '2']);
+        let loses_rest = !self.is_braced
+            && command.trim_end().ends_with(['&', ';'])
+            && !command.ends_with("\\;")
+            && (has_arguments || rest.starts_with(['<', '>']));
+        let leaves_wrapper = self.is_wrapped && command.contains("& ") && comes_apart(&command, true);
+        if (self.follows_assignment && is_split)
+            || (has_arguments && has_steps)
+            || loses_rest
+            || leaves_wrapper
+            || (rest.starts_with('<') && is_pipe(&command))
+        {
             return Some(Misreading::SplitCommand);
         }
         if !self.is_braced

@@ -14,6 +14,7 @@ use super::misleading::{compares_constants, find_absorbed, names_value, uses_row
 use super::node_texts::{judge_quoted_node, note_lookup, note_node_text};
 use super::number_origin::Origin;
 use super::numbers::{find_date, warn_of_order, warn_of_product};
+use super::passed_command::bound_values;
 use super::text_parts::note_destination;
 use super::traced_values::note_use;
 use super::value_flow::{Destination, Use};
@@ -172,7 +173,7 @@ impl Checker<'_, '_> {
         use CompareOperator as O;
         let words = operator.node.words();
         let one = self.infer_denied(left, super::denied::denies(operator.node, &right.node));
-        if let Expression::Variable(variable) = &left.node
+        if let Some(variable) = compared_variable(self, &left.node)
             && constant_text(&right.node).is_some_and(|it| it.is_empty())
         {
             note_test_for_empty(self, variable);
@@ -468,5 +469,17 @@ fn expects_plain_text(left: &Expression, right: &Expression) -> bool {
             false
         }
         _ => constant_text(right).is_none_or(|it| !it.is_empty()),
+    }
+}
+
+/// The name in `$name`, or in `"$code"`: only the text of a command can be compared.
+fn compared_variable<'e>(checker: &Checker<'_, '_>, written: &'e Expression) -> Option<&'e Variable> {
+    match written {
+        Expression::Variable(variable) => Some(variable),
+        Expression::Text(template) => match bound_values(checker, template)[..] {
+            [(variable, Type::Command, _)] => Some(variable),
+            _ => None,
+        },
+        _ => None,
     }
 }

@@ -33,6 +33,7 @@ mod blank_rows;
 mod earlier;
 mod empty_values;
 mod error;
+mod file_arguments;
 mod findings;
 mod fit;
 mod given;

@@ -2,7 +2,7 @@ use std::sync::Arc;
 
 use super::checker::{Body, Checker, Definition, RowNames};
 use super::collect::Found;
-use super::empty_values::{innermost_loop, known_texts, require_text};
+use super::empty_values::{innermost_loop, known_texts};
 use super::error::misleading::Misreading;
 use super::error::{CommandError, NameError};
 use super::given::{given_parts, parts_given_to};
@@ -10,16 +10,13 @@ use super::listed_words::constant_text;
 use super::misleading::uses_row;
 use super::number_origin::Origin;
 use super::numbers::origin;
-use super::program::EmptyMeaning;
 use super::scope::{Provenance, Role};
 use super::several_words::misread_words;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::OUTSIDE_LIMIT;
 use crate::messages;
 use crate::shell::has_escape;
-use crate::syntax::{
-    Arguments, CommandCall, Expression, Template, TemplatePart, Variable, VerbCall, find_all,
-};
+use crate::syntax::{Arguments, CommandCall, Expression, Template, TemplatePart, Variable, find_all};
 use crate::value::{Column, Echo, Placement, Type, names_several};
 
 impl Checker<'_, '_> {
@@ -355,50 +352,6 @@ impl Checker<'_, '_> {
                 origin(written, &self.scope),
                 Some(Origin::Pattern | Origin::Joined)
             )
-    }
-
-    /// `copy` takes an empty `mode=` or `owner=` for none, and `fetch` an empty folder for the root.
-    pub(super) fn judge_file_arguments(&mut self, call: &VerbCall) {
-        if self.is_built_in || !["copy", "fetch"].contains(&call.name.node.as_str()) {
-            return;
-        }
-        if let [from, _, to] = &call.arguments.positional[..] {
-            super::traced_values::note_use(self, super::value_flow::Use::Amount, to);
-            let [from, to] = [from, to].map(|it| super::listed_words::constant_text(&it.node));
-            self.scope.flow.programs.moved_files.extend(from.zip(to));
-        }
-        for value in &call.arguments.positional {
-            if self
-                .declared
-                .hints
-                .text_at(value.span)
-                .is_some_and(super::misleading::has_quoted_dollar)
-            {
-                self.warn_misleading(Misreading::DollarInFileName, value.span);
-            }
-            if matches!(value.node, Expression::Variable(_) | Expression::Text(_)) {
-                for variable in find_all::<Variable>(value) {
-                    if self.provenance(variable) == Provenance::Measured {
-                        self.learned.one_line.insert(variable.name.span);
-                    }
-                }
-            }
-            if let Expression::Variable(variable) = &value.node {
-                require_text(self, variable, EmptyMeaning::NamesAnotherFile);
-            }
-        }
-        for (_, value) in &call.arguments.named {
-            // A verb may pass on its own default.
-            if let Expression::Variable(variable) = &value.node
-                && self
-                    .scope
-                    .get(&variable.name.node)
-                    .is_some_and(|it| it.role != Role::Parameter)
-                && self.provenance(variable) == Provenance::Measured
-            {
-                require_text(self, variable, EmptyMeaning::KeepsDefault);
-            }
-        }
     }
 
     fn has_written_escape(&self, variable: &Variable) -> bool {

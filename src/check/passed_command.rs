@@ -9,7 +9,7 @@ use super::listed_words::{constant_text, listed_words};
 use super::program::FactDefinition;
 use super::scope::{Provenance, Role};
 use crate::diagnostic::{Span, Spanned};
-use crate::shell::{CommandText, place_values};
+use crate::shell::{CommandText, echoes_data, place_values};
 use crate::syntax::{Expression, FilterForm, Statement, Template, TemplatePart, Variable, find_all};
 use crate::value::{Echo, Placement, Type, quote};
 
@@ -87,7 +87,8 @@ pub(super) fn place_all(
             meets_login_shell: placement.meets_login_shell,
             is_one_word: *kind != Type::Command,
             is_question,
-            is_assigned: placement.is_assigned && text.text()[..*offset].ends_with('='),
+            is_data: placement.is_data || (placement.is_assigned && text.text()[..*offset].ends_with('=')),
+            is_printed_for_use: placement.is_printed_for_use,
             ..CommandUse::default()
         };
         judge_use(checker, variable, &place, *at);
@@ -144,6 +145,11 @@ pub(super) fn keep_unquoted(checker: &mut Checker<'_, '_>, argument: &Spanned<Ex
 
 /// Judges what the value is known to be. The rest waits until all its callers are known.
 pub(super) fn judge_use(checker: &mut Checker<'_, '_>, variable: &Variable, place: &CommandUse, at: Span) {
+    let mut place = place.clone();
+    place.expects_empty = checker
+        .scope
+        .get(&variable.name.node)
+        .is_some_and(|it| checker.scope.flow.texts.may_be_empty.contains(&it.span));
     let known = checker.known_words(variable).unwrap_or_default();
     let clients = &checker.declared.bypasses.programs;
     if let Some(misreading) = known
@@ -154,7 +160,18 @@ pub(super) fn judge_use(checker: &mut Checker<'_, '_>, variable: &Variable, plac
         checker.warn_misleading(misreading, at);
     }
     if let Some(declared) = open_name(checker, variable) {
-        checker.scope.flow.commands.push((declared, at, place.clone()));
+        checker.scope.flow.commands.push((declared, at, place));
+    }
+}
+
+/// Judges `succeeds $code` as `succeeds "$code"` is judged.
+pub(super) fn judge_tested(checker: &mut Checker<'_, '_>, variable: &Variable) {
+    if checker.usage.is_test && !checker.is_built_in {
+        let place = CommandUse {
+            usage: checker.usage,
+            ..CommandUse::default()
+        };
+        judge_use(checker, variable, &place, variable.name.span);
     }
 }
 
@@ -217,12 +234,15 @@ pub(super) fn judge_fact(checker: &mut Checker<'_, '_>, fact: &FactDefinition) {
 
 /// A command that is passed on cannot bring an `echo` of its own along.
 pub(super) fn refuse_backslashes(checker: &mut Checker<'_, '_>, template: &Template) {
-    if checker.shell_text(template).text().contains("/echo ") {
+    let text = checker.shell_text(template);
+    if text.text().contains("/echo ") {
         return;
     }
+    let echoes_variable = echoes_data(text.text());
     for part in &template.parts {
         if let Some(placement) = checker.learned.placements.get_mut(&part.span) {
             placement.refuses_backslash = placement.echo == Echo::Plain;
+            placement.separates_backslashes = echoes_variable;
         }
     }
 }

@@ -107,8 +107,8 @@ impl Checker<'_, '_> {
                 super::numbers::remember(name, value, &mut self.scope);
             }
             Statement::Verb(call) => {
-                self.judge_file_arguments(call);
                 self.verb_call(call, at);
+                super::file_arguments::judge_file_arguments(self, call);
             }
             _ => self.compound(written),
         }

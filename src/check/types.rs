@@ -264,7 +264,10 @@ impl Checker<'_, '_> {
             Type::Command => self.findings.push(CommandError::NotCommand {
                 given: format!("`{text}`"),
                 at,
-                help: format!("put it in quotes: \"{text}\""),
+                help: match text {
+                    "" => "compare its text, as in `\"$code\" is \"\"`".to_owned(),
+                    _ => format!("put it in quotes: \"{text}\""),
+                },
             }),
             _ => {
                 let find = |name: &str| self.inventory.find(name);

@@ -107,6 +107,8 @@ messages! {
     items_in_text(name) = "`${name}` has several items, and they share one place in this text; take each with `for`, or `join` them";
     bool_as_yes(name) = "`{name}` gives a boolean as `yes` or `no`; for `true` or `false`, choose the word with `if`";
     found_by_own_search(name) = "this command searches processes for a word in `${name}`, and so may find its own shell; search in a step of its own";
+    read_as_pattern(name) = "`fetch` reads the brackets in `${name}` as a pattern; list the files with a probe, and fetch each";
+    echoed_option(name) = "`echo` may take `${name}` for an option; use `printf`";
     lost_zeros(field) = "the `int` field `{field}` drops its leading zeros, so a name made of it differs; leave out its type";
     later_section(pattern) = "/{pattern}/ matches again further down, but `section` takes only the first";
     measured_order() = "`on` takes nodes in the order of their names, not in that of this list; to keep it, write `for host in LIST < on $host < ... > >`";

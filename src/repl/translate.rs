@@ -102,7 +102,10 @@ impl Conversation {
         let step = ["run", "probe"]
             .into_iter()
             .find(|it| text.contains(&format!(" {it} ")));
-        if let (Some(folder), Some(step)) = (folder.filter(|it| !text.contains(it)), step) {
+        if let (Some(folder), Some(step)) = (
+            folder.filter(|it| !text.contains(it) && !text.contains("\"cd ")),
+            step,
+        ) {
             say!(
                 "note: `{}` holds for shell lines only, not for a `{step}`",
                 neutralise_text(folder)

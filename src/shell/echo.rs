@@ -92,7 +92,7 @@ fn assigned_escapes<'s>(body: &StmtSeq, source: &'s str) -> Vec<&'s str> {
 }
 
 /// Whether `echo` prints an expansion whose backslashes can only be data.
-pub(super) fn echoes_data(text: &str) -> bool {
+pub(crate) fn echoes_data(text: &str) -> bool {
     if !text.contains("echo") || !text.contains(['$', '`', '*']) {
         return false;
     }

@@ -75,7 +75,7 @@ pub(crate) use clients::{ClientRule, names_client};
 pub(crate) use closed_pipes::may_cut_off_change;
 pub(crate) use disruption::{Disruption, Opacity, find_disruptions, installs, opacity, upgrades};
 pub(crate) use documents::has_open_document;
-pub(crate) use echo::{has_doubtful_echo, has_escape};
+pub(crate) use echo::{echoes_data, has_doubtful_echo, has_escape};
 pub(crate) use ended::{Ended, start_instead_of_restart, starts_units};
 pub(crate) use escapes::{
     drops_backslash, expands_for_second_shell, expands_in_saved_code, passes_definitions,

@@ -66,7 +66,7 @@ pub(crate) fn may_read_check(text: &str) -> bool {
         .sites
         .values()
         .any(|it| matches!(it.fate, Fate::Dropped | Fate::Lost(..)));
-    (is_read_later("PIPESTATUS") && !statuses.pipelines.is_empty())
+    ((is_read_later("PIPESTATUS") || is_read_later(" DEBUG")) && !statuses.pipelines.is_empty())
         || (is_read_later("BASH_COMMAND") && goes_on && text.contains("set +e"))
 }
 

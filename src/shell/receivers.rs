@@ -50,6 +50,19 @@ impl Receiver<'_> {
             .windows(3)
             .any(|it| it[1].starts_with(mark) && !it[0].starts_with(['-', '!', '=']) && it[2] != "]");
         placement.decides_checks = program.chars().eq([mark]) || (is_test && is_operator);
+        let rest = &self.source[self.statement.span.end.offset().min(self.source.len())..];
+        placement.is_printed_for_use = is_printed
+            && (is_saved || rest.trim_start().starts_with("| ") || before.rfind("$(") > before.rfind(')'));
+        // Any other program may be a wrapper such as `docker exec`, unless the value belongs to one of its options.
+        let follows_option = arguments.windows(2).any(|it| {
+            it[0].len() > 2 && it[0].starts_with("--") && !it[0].contains('=') && it[1].starts_with(mark)
+        });
+        placement.is_data = match program {
+            "printf" => placement.is_printed_for_use,
+            _ if before.trim_end().ends_with("<<<") => true,
+            _ if is_printed || role != WordRole::Argument || placement.is_wrapped => false,
+            _ => is_test || is_search || follows_option || placement.is_joined,
+        };
         placement.doubts_bool = !is_printed || is_saved;
         placement.doubts_empty =
             placement.doubts_bool && !EXPECTS_EMPTY.is_match(self.source) && !self.source.contains("= null");

@@ -37,7 +37,10 @@ pub(super) fn find_unchecked_retry(whole: &StmtSeq, source: &str) -> Option<usiz
         let next = later
             .iter()
             .find(|it| fails(it) || is_test(it, source) || may_fail(it, source));
-        let is_checked = retry.statements.iter().any(|it| fails(it))
+        let is_checked = retry
+            .statements
+            .iter()
+            .any(|it| fails(it) || passes_failure_on(it, source))
             || next.is_some_and(|it| fails(it) || is_test(it, source) || kills(it, source))
             || later.iter().any(|it| retry.is_judged_by(it, source));
         if !is_checked {
@@ -194,4 +197,17 @@ fn leaves_quietly(statement: &Stmt, source: &str) -> bool {
 fn keeps_status(last: &Stmt, source: &str) -> bool {
     matches!(&last.command, Command::Binary(it)
         if it.op == BinaryOp::And && leaves_quietly(last_in_brackets(&it.right), source))
+}
+
+/// `attempt || exit`
+fn passes_failure_on(statement: &Stmt, source: &str) -> bool {
+    let Command::Binary(list) = &statement.command else {
+        return false;
+    };
+    let code = match &list.right.command {
+        Command::Builtin(BuiltinCommand::Exit(it)) => &it.code,
+        Command::Builtin(BuiltinCommand::Return(it)) => &it.code,
+        _ => return false,
+    };
+    list.op == BinaryOp::Or && code.as_ref().is_none_or(|it| it.span.slice(source) != "0")
 }

@@ -30,6 +30,8 @@ pub(crate) enum ProgramCode {
     /// Each single space, as `cut -d' '` does.
     Spaces,
     Escapes,
+    /// Brackets, as in the path of a `fetch`.
+    Pattern,
     /// Backslashes and `%`, as in a part of the format of `printf`.
     Format,
     Variables,
@@ -105,6 +107,8 @@ pub(crate) struct Placement {
     pub refuses_bool: bool,
     /// Whether `echo` prints it in a value of type `command`, which may run where `echo` reads backslashes.
     pub refuses_backslash: bool,
+    /// Whether a variable carries it to such an `echo`. Its backslashes must then not look like written escapes.
+    pub separates_backslashes: bool,
     /// Whether it would match nothing with a blank at an end, and that would count as an answer.
     pub refuses_padding: bool,
     /// The same for several numbers in one text.
@@ -136,6 +140,10 @@ pub(crate) struct Placement {
     pub is_pattern: bool,
     /// Whether it is a pattern of `case`, `[[ ]]` or `${name%…}`, where quotes turn a `*` into plain text.
     pub is_glob: bool,
+    /// Whether its program wants one word of data there, and so would not run a `command`.
+    pub is_data: bool,
+    /// Whether it is printed into a file or a pipe.
+    pub is_printed_for_use: bool,
     /// Whether a variable of the shell gets it.
     pub is_assigned: bool,
     /// It is the value in `awk -v name=VALUE`.
@@ -184,7 +192,10 @@ impl Hazard {
             ),
             Hazard::HereDocument(_) => ("in a here-document", "pass the text as `input=`"),
             Hazard::Backticks => ("between backticks", "write `\\$( )` in place of the backticks"),
-            Hazard::NoWord => ("in a comment or after an escape", "move it into an argument"),
+            Hazard::NoWord => (
+                "in a comment, in brackets or after an escape",
+                "move it into an argument",
+            ),
             Hazard::Arithmetic => ("in the shell's arithmetic", "read it as an `int` first"),
             Hazard::SecondShell => (
                 "in the program of a second shell",
@@ -262,6 +273,7 @@ impl Placement {
             (self.code == Some(ProgramCode::SingleQuotes), 'A'),
             (self.code == Some(ProgramCode::Indentation), 'I'),
             (self.code == Some(ProgramCode::Spaces), 'G'),
+            (self.code == Some(ProgramCode::Pattern), 'Z'),
             (self.refuses_amount, 'N'),
             (self.doubts_list, 'J'),
         ];
@@ -330,8 +342,8 @@ impl Placement {
         if self.is_wrapped && has_second_statement(&text) {
             return Err(messages::wrapped_parts(&name));
         }
-        let has_parts = text.contains("&&") || text.contains("||") || text.contains([';', '#', '\n']);
-        if !self.is_statement || !has_parts {
+        static PARTS: LazyRegex = LazyRegex::new(r"[^<>|]&([^>]|$)|\|\||[;#\n]");
+        if !self.is_statement || !PARTS.is_match(&text) {
             return Ok(text);
         }
         // Braces need a statement.
@@ -401,7 +413,12 @@ impl Placement {
         if self.is_unquoted {
             return Ok(value.to_string());
         }
-        let mut words = Vec::from_iter(items.iter().map(|it| quote(it).into_owned()));
+        let mut words = Vec::from_iter(items.iter().map(|it| {
+            if self.separates_backslashes && it.contains('\\') {
+                return String::from_iter(it.split_inclusive('\\').map(quote));
+            }
+            quote(it).into_owned()
+        }));
         for word in words
             .iter_mut()
             .filter(|it| self.stands_among_operators && !it.starts_with('\''))

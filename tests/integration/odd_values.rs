@@ -720,6 +720,41 @@ fn only_the_misleading_twin_draws_a_warning() {
             "sudo",
             "",
         ),
+        (
+            r#"param c: command = "%"; locally < run "fine | $c >out" >"#,
+            "",
+            "cat",
+        ),
+        (
+            r#"param c: command = "%"; locally < require (succeeds $c) >"#,
+            "",
+            "true",
+        ),
+        (
+            r#"param c: command = ""; locally < if "%" is not "" < require (succeeds "$c") > >"#,
+            "$cluster",
+            "$c",
+        ),
+        (
+            r#"verb r(c: command) < run "sudo $c" >; locally < r "touch a %" >"#,
+            "& touch b",
+            "2>&1",
+        ),
+        (
+            r#"verb r(c: command) < run "timeout 5 $c >out" >; locally < r "fine %" >"#,
+            "&",
+            "x",
+        ),
+        (
+            r#"verb r(c: command) < run "$c <in" >; locally < r "sort %" >"#,
+            "| uniq",
+            "-u",
+        ),
+        (
+            r#"verb r(c: command) < run "docker exec % $c" >; locally < r "ls -l" >"#,
+            "db certbot --pre-hook",
+            "db",
+        ),
         ("let n = 5; for p in [%] < show $p >", "$n + 1", "($n + 1)"),
         (
             r#"locally < run "fine" output-file="r.txt"; run "save %"; run "fine" output-file="r.txt"; run "gzip r.txt" >"#,
@@ -766,6 +801,11 @@ fn only_the_misleading_twin_draws_a_note() {
             r#"require (not ((probe "cat %" ok=[0 1]) matches /ERR/))"#,
             "missing",
             "/dev/null",
+        ),
+        (
+            r#"run "touch r1.x"; let n = probe "echo 'r%'"; on a < fetch "${n}.*" to "got" >"#,
+            "[1]",
+            "1",
         ),
         (r#"run "fine %" output-file="out""#, ">&2", "2>&1"),
         (

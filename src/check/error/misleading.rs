@@ -128,7 +128,7 @@ pub(in crate::check) enum Misreading {
     ConditionalErrexit,
     ReadsCheck,
     ChangeInQuestion,
-    AssignedCommand,
+    EmptyCommand,
     BashForSh,
     CommandAsArgument,
     StartsSecondShell,

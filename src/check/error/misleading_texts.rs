@@ -87,16 +87,16 @@ impl Misreading {
                 "give it one program or a chain of `&&`: `set -e` has no effect before `&&`, and `ok=` or `not` covers every part",
             ),
             Self::CommandAsArgument => (
-                "this command becomes an argument, but the host's own shell acts on its `&&`, `||`, `|`, `;` or `>`",
-                "pass it as `input=`, to `docker exec -i NAME sh` or to `cat >>FILE`",
+                "this command is used as text, but the host's shell splits it and acts on its quotes and signs",
+                "make one word of it with `let text = \"$code\"`, or pass it as `input=`, as to `docker exec -i NAME sh`",
             ),
             Self::ChangeInQuestion => (
                 "this command makes changes, but it may reach a `probe`, `succeeds` or `preview`, which must only read",
                 "give it only to `run`, and ask with a second command",
             ),
-            Self::AssignedCommand => (
-                "this command follows `NAME=`, so the shell assigns its first word and runs the rest",
-                "give it the type `string`; for its output, write `NAME=\\$($code)`",
+            Self::EmptyCommand => (
+                "an empty command leaves no word here, and counts as a success",
+                "test it first, as in `if \"$code\" is not \"\"`, or give `true` or `cat`",
             ),
             Self::BashForSh => (
                 "this command is written for bash, but it becomes the input of `sh`, which may be dash",
