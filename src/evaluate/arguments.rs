@@ -224,6 +224,7 @@ impl Context<'_> {
                 Value::list(values?)
             }
             (value, Type::List(inner)) => Value::list(vec![self.coerce(value, inner, at)?]),
+            (value, Type::Size) if value.kind() == Type::Size => value,
             (value @ Value::Spelled(_), wanted) if value.is_untyped() || value.kind() == *wanted => {
                 self.coerce(Value::text(value.to_string()), wanted, at)?
             }

@@ -105,10 +105,7 @@ fn calculate(left: &Value, operator: ArithmeticOperator, right: &Value) -> Calcu
             return calculate(right, operator, left);
         }
         (Value::Size(_), Value::Size(0) | Value::Int(0)) if operator == Divide => return Calculated::ByZero,
-        (Value::Size(left), Value::Size(right)) if operator == Divide => {
-            i64::try_from(left / right).ok().map(Value::Int)
-        }
-        (Value::Size(_), Value::Size(_)) if matches!(operator, Add | Subtract) => {
+        (Value::Size(_), Value::Size(_)) if matches!(operator, Add | Subtract | Divide) => {
             calculate_size(left, operator, right)
         }
         (Value::Size(_), Value::Int(number)) if matches!(operator, Multiply | Divide) || number < 0 => {
@@ -143,7 +140,9 @@ fn calculate_size(size: &Value, operator: ArithmeticOperator, other: &Value) -> 
     };
     Value::size(match (operator, other.plain()) {
         (Multiply, Value::Int(number)) => size.checked_mul((*number).try_into().ok()?)?,
-        (Divide, Value::Int(number)) => size / u128::try_from(*number).ok()?,
+        // `$size / 4096 * 4096` relies on whole bytes.
+        (Divide, Value::Int(number)) => size / u128::try_from(*number).ok()? / 1000 * 1000,
+        (Divide, _) => return (size / other.millibytes()?).try_into().ok().map(Value::Int),
         // In two parts, as a script must do to stay exact.
         (Multiply, _) => percent_of(size - size % 1000)? + percent_of(size % 1000)?,
         (Add, _) => size + other.millibytes()?,

@@ -72,15 +72,6 @@ fn add_up(value: Value, arguments: &FilterArguments) -> Result<Value, FilterErro
     let Some(first) = values.next() else {
         return Ok(Value::Int(0));
     };
-    // A partial sum of sizes may have no print that holds its fraction of a byte.
-    if let Some(size) = items
-        .iter()
-        .map(Value::millibytes)
-        .sum::<Option<u128>>()
-        .and_then(Value::size)
-    {
-        return Ok(size);
-    }
     // One value alone must be a number, too.
     let mut sum = add(zero_like(first).as_ref().unwrap_or(first), first)?;
     for value in values {
@@ -104,7 +95,10 @@ fn add(one: &Value, two: &Value) -> Result<Value, FilterError> {
     let sum = match (one.plain(), two.plain()) {
         (Value::Int(one), Value::Int(two)) => one.checked_add(*two).map(Value::Int),
         (Value::Duration(one), Value::Duration(two)) => one.checked_add(*two).map(Value::Duration),
-        (Value::Size(one), Value::Size(two)) => one.checked_add(*two).map(Value::Size),
+        (Value::Size(_), Value::Size(_)) => one
+            .millibytes()
+            .zip(two.millibytes())
+            .and_then(|(one, two)| Value::size(one + two)),
         (Value::Int(_) | Value::Number(_), Value::Int(_) | Value::Number(_)) => {
             exact().as_ref().map(Value::number)
         }

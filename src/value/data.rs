@@ -69,6 +69,16 @@ pub struct Spelled {
     pub(crate) is_untyped: bool,
 }
 
+impl Spelled {
+    /// The thousandths of a byte that a computed size has in place of a spelling.
+    pub(crate) fn byte_fraction(&self) -> Option<u128> {
+        self.text
+            .parse()
+            .ok()
+            .filter(|_| matches!(self.value, Value::Size(_)))
+    }
+}
+
 /// A command with its places for values: `service pstorage-mdsd $action`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct CommandText {
@@ -290,6 +300,7 @@ impl fmt::Display for Value {
             Value::Text(text) | Value::Path(text) | Value::Service(text) | Value::Number(text) => {
                 out.write_str(text)
             }
+            Value::Spelled(spelled) if spelled.byte_fraction().is_some() => spelled.value.fmt(out),
             Value::Spelled(spelled) => out.write_str(&spelled.text),
             Value::Int(number) => write!(out, "{number}"),
             Value::AtLeast(number, _) => write!(out, "at least {number}"),

@@ -68,20 +68,22 @@ impl Value {
     /// A size in thousandths of a byte. Its spelling holds the fraction.
     pub(crate) fn millibytes(&self) -> Option<u128> {
         match (self, self.plain()) {
-            (Value::Spelled(spelled), Value::Size(_)) => read_millibytes(&spelled.text),
+            (Value::Spelled(spelled), Value::Size(bytes)) => match spelled.byte_fraction() {
+                Some(fraction) => Some(u128::from(*bytes) * 1000 + fraction),
+                None => read_millibytes(&spelled.text),
+            },
             (_, Value::Size(bytes)) => Some(u128::from(*bytes) * 1000),
             _ => None,
         }
     }
 
-    /// A computed size. It keeps a fraction of a byte if its print has exactly that one.
+    /// A computed size. A fraction of a byte goes into a spelling without a unit, which is never printed.
     pub(crate) fn size(millibytes: u128) -> Option<Value> {
-        let size = Value::Size(u64::try_from(millibytes / 1000).ok()?);
-        let text = size.to_string();
-        if read_millibytes(&text) == Some(millibytes) {
-            return Some(size.spelled(&text, false));
+        let (bytes, fraction) = (u64::try_from(millibytes / 1000).ok()?, millibytes % 1000);
+        if fraction == 0 {
+            return Some(Value::Size(bytes));
         }
-        Some(size)
+        Some(Value::Size(bytes).spelled(&fraction.to_string(), false))
     }
 
     /// A computed number.

@@ -168,6 +168,7 @@ fn convert_cell(cell: Value, column: &Column, find_node: &dyn Fn(&str) -> Option
         (cell @ Value::List(_), Type::List(_)) => return cell,
         (cell @ Value::Table(_), Type::Table(_)) => return cell,
         (cell @ Value::Row(_), Type::Row(_)) => return cell,
+        (cell, Type::Size) if cell.kind() == Type::Size => return cell,
         // A declared type settles how a literal is read.
         (cell @ Value::Spelled(_), _) => cell.to_string().into(),
         (cell, kind) if cell.kind() == *kind => return cell,

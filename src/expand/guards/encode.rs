@@ -21,9 +21,9 @@ pub fn encode_value(value: &Value) -> String {
         Value::Text(text) => format!("t{text}"),
         Value::Int(number) => format!("i{number}"),
         Value::Number(text) => format!("f{text}"),
-        Value::Spelled(_) => {
+        Value::Spelled(spelled) => {
             let mark = if value.is_untyped() { '~' } else { '=' };
-            format!("{}{mark}{value}", encode_value(value.plain()))
+            format!("{}{mark}{}", encode_value(value.plain()), spelled.text)
         }
         Value::AtLeast(number, why) => format!("a{number} {why}"),
         Value::Bool(true) | Value::Truth(Truth::Yes) => "byes".to_owned(),

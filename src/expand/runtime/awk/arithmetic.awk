@@ -69,7 +69,7 @@ function calculate(a, tag, sign, b, other,    one, two, sum) {
         return index(tag other, "%") ? percent_value(sum) : with_tag("f", sum)
     }
     if ((tag == "d" && other == "d") || (tag == "s" && other == "s")) {
-        if (sign == "/") return two == "0" ? "/0" : with_tag("i", reckon_whole(one, sign, two))
+        if (sign == "/") return two == "0" ? "/0" : with_tag("i", size_quotient(a, one, b, two))
         if (sign !~ /[-+]/) return ""
         sum = reckon_whole(one, sign, two)
         if (sum ~ /^-/) return ">"
@@ -89,8 +89,7 @@ function calculate(a, tag, sign, b, other,    one, two, sum) {
         if (sign !~ /[*\/]/) return ""
         if (sign == "/" && two == "0") return "/0"
         sum = reckon_whole(one, sign, two)
-        if (tag == "d") return with_tag(tag, sum)
-        return size_value(sum, sign == "*" ? byte_fraction(a) * two : int((one % two * 1000 + byte_fraction(a)) / two))
+        return tag == "s" && sign == "*" ? size_value(sum, byte_fraction(a) * two) : with_tag(tag, sum)
     }
     return ""
 }

@@ -101,14 +101,24 @@ function long_division(one, two,    signs, at, rest, digit, digits) {
 }
 
 # The thousandths of a byte that only the spelling of a size holds.
-function byte_fraction(v) {
-    return v ~ /^s/ && spelling_mark(v) ? read_size(show(v), 1) : 0
+function byte_fraction(v,    text) {
+    if (v !~ /^s/ || !spelling_mark(v)) return 0
+    text = substr(v, spelling_mark(v) + 1)
+    return text ~ /B/ ? read_size(text, 1) : text + 0
 }
 
-# A computed size, or ">". It keeps a fraction of a byte if its print has exactly that one.
-function size_value(bytes, thousandths,    rest, v) {
+# A computed size, or ">". A fraction of a byte goes into a spelling without a unit, which is never printed.
+function size_value(bytes, thousandths,    rest) {
     if (bytes == ">" || !thousandths) return with_tag("s", bytes)
     rest = (thousandths % 1000 + 1000) % 1000
-    v = with_tag("s", reckon_whole(bytes, "+", (thousandths - rest) / 1000))
-    return v != ">" && read_size(show(v), 1) == rest ? with_spelling(v, show(v)) : v
+    bytes = reckon_whole(bytes, "+", (thousandths - rest) / 1000)
+    return bytes == ">" ? bytes : "s" bytes (rest ? "=" rest : "")
+}
+
+# How often one size fits into another, or ">". `one` and `two` are their whole bytes.
+function size_quotient(a, one, b, two,    count, lack) {
+    count = reckon_whole(one, "/", two)
+    lack = count * byte_fraction(b) - one % two * 1000 - byte_fraction(a)
+    if (count == ">" || lack <= 0) return count
+    return number_text(count - 1 - int((lack - 1) / (two * 1000 + byte_fraction(b))))
 }

@@ -80,7 +80,7 @@ function convert_cell(table, cells, place, column,    name, kind, v, tag, text, 
         if (kind == "s" && v ~ /^i[0-9]+$/) return "s" substr(v, 2)
         if (tag == "a" && kind == "i") return v
         if (index("LTR", tag) && tag == substr(kind, 1, 1)) return v
-        if (tag == kind && !spelling_mark(v)) return v
+        if (tag == kind && (tag == "s" || !spelling_mark(v))) return v
     }
     text = show(v)
     if (trim(text) == "" && kind != "t") return "?" @empty_cell(name)

@@ -214,7 +214,7 @@ function coerce(v, code,    tag, kind, list, found, count, at) {
         for (at = 1; at <= count; at++) found = list_add(found, coerce(item(list, at), substr(code, 2)))
         return found
     }
-    if (is_untyped(v) || (spelling_mark(v) && tag == kind)) return coerce("t" show(v), code)
+    if (is_untyped(v) || (spelling_mark(v) && tag == kind && tag != "s")) return coerce("t" show(v), code)
     if (tag == "i" && kind == "f") return "f" show(v)
     if (index("tpSf", tag)) {
         found = read_plain(substr(v, 2), code)

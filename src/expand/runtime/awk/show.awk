@@ -6,6 +6,7 @@ function show(v,    tag, rest, count, at, text) {
     rest = substr(v, 2)
     if (tag == "?") return "unknown (" unsure(v) ")"
     if (tag == "a") return "at least " substr(rest, 1, index(rest, " ") - 1)
+    if (tag == "s" && v ~ /=[0-9]+$/) return show(unspelled(v))
     if (spelling_mark(v)) return substr(v, spelling_mark(v) + 1)
     if (tag == "d") return write_duration(rest)
     if (tag == "s") return write_size(rest)
