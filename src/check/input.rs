@@ -14,7 +14,9 @@ pub(super) fn judge_unended(checker: &Checker<'_, '_>, input: &Expression) -> Op
             Some(variable) => variable,
             None => {
                 let text = template.with_placeholder("x");
-                return (!text.is_empty() && !text.ends_with('\n')).then_some(false);
+                // A `\n` in single quotes has its own warning.
+                return (!text.is_empty() && !text.ends_with('\n') && !text.ends_with("\\n"))
+                    .then_some(false);
             }
         },
         Expression::Group(inner) => {

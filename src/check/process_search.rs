@@ -52,14 +52,14 @@ fn find_patterns(text: &str) -> Vec<(String, bool)> {
 /// Of each pattern, that is the first plain piece that the command lacks. A script can seek it without a regex.
 pub(super) fn sought_words(text: &str) -> Vec<String> {
     static LETTER: LazyRegex = LazyRegex::new(r"\[(.)\]");
-    static SIGN: LazyRegex = LazyRegex::new(r"\[[^\]]*\]+|\\\w|.[?*]|.\{[\d,]*\}|[^\w/ =:-]");
+    static SIGN: LazyRegex = LazyRegex::new(r"\[[^\]]*\]+|\\\w|.[?*]|.\{[\d,]*\}|\.\+|[^\w/ =:.-]");
     let mut words = Vec::new();
     // `ps -o comm` prints no arguments.
     if text.replace("command", "").contains("o comm") {
         return words;
     }
     for (pattern, _) in find_patterns(text) {
-        for choice in LETTER.replace_all(&pattern, "$1").split('|') {
+        for choice in LETTER.replace_all(&pattern, "$1").replace("\\.", ".").split('|') {
             let mut pieces = SIGN.split(choice).flat_map(str::split_whitespace);
             words.extend(pieces.find(|it| !text.contains(it)).map(str::to_ascii_lowercase));
         }

@@ -3,6 +3,7 @@
 use super::argument_flow::Argument;
 use super::checker::Checker;
 use super::empty_values::{must_have_text, require_text};
+use super::error::lost::ShellWarning;
 use super::input_programs::references_outside_commands;
 use super::program::EmptyMeaning;
 use super::scope::Provenance;
@@ -40,7 +41,14 @@ pub(super) fn note_parts(checker: &mut Checker<'_, '_>, template: &Template) {
             let is_sign = |it: char| !it.is_whitespace() && it != '\0';
             let found = TextPart {
                 declared: binding.span,
-                quoting: place_in_line(&line).filter(|_| is_text || is_unseen),
+                quoting: place_in_line(&line).filter(|_| is_unseen),
+                ends_quotes: !is_unseen
+                    && place_in_line(&line) == Some(ProgramCode::DoubleQuotes)
+                    && checker
+                        .known_words(variable)
+                        .unwrap_or_default()
+                        .iter()
+                        .any(|it| it.replace("\\\"", "").contains('"')),
                 is_replacement: is_text && is_unseen && ends_in_replacement(&line),
                 is_measured_in_line: is_text
                     && binding.provenance == Provenance::Measured
@@ -201,6 +209,11 @@ fn place_part(
         placement.needs_bare_line |= part.is_measured_in_line && part.is_in_word;
         placement.doubts_bool |= part.is_open && part.is_in_word;
         return;
+    }
+    if part.ends_quotes {
+        checker
+            .findings
+            .push_overridable(ShellWarning::EndedQuotes { at });
     }
     placement.doubts_empty |= part.is_measured_in_line && !part.may_be_empty;
     placement.doubts_items |= part.is_measured_in_line;

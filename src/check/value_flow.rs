@@ -300,6 +300,8 @@ pub(super) struct TextPart {
     pub(super) is_replacement: bool,
     pub(super) is_measured_in_line: bool,
     pub(super) may_be_empty: bool,
+    /// Whether it is written with a quote mark, and stands between two others.
+    pub(super) ends_quotes: bool,
     pub(super) is_in_word: bool,
     pub(super) is_alone_on_line: bool,
     /// Whether only the run knows its type.

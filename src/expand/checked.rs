@@ -135,6 +135,8 @@ fn with_title(sent: String, command: &CommandLine) -> String {
         || sent.trim() == written
         || sent.starts_with(": ")
         || is_open
+        // The search could match across the command and its title.
+        || (written.contains("pgrep ") || written.contains("ps ")) && written.contains(".*")
     {
         return sent;
     }

@@ -133,7 +133,10 @@ impl<'a> Expander<'a> {
             masks: &[],
             measured: &measured,
         };
-        evaluate(&evaluator, frame).ok()
+        // What draws a warning is left to the script, which prints it when it gets there.
+        evaluate(&evaluator, frame)
+            .ok()
+            .filter(|_| measured.notes.borrow().is_empty())
     }
 
     /// `file:line` of a place.

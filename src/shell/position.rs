@@ -248,6 +248,10 @@ fn place_in_statement(statement: &Stmt, all: &[(&Stmt, bool)], source: &str) -> 
                 && !placement.is_joined
                 && written_arguments(statement, source).is_empty()
                 && assignments(statement).is_empty()
+                && statement
+                    .redirects
+                    .iter()
+                    .all(|it| it.span.start.offset() > word.span.start.offset())
                 && source.trim() != mark.to_string()
                 && !source.contains("<<");
             // `cd ''` succeeds, and stays where it is.

@@ -54,14 +54,14 @@ impl Receiver<'_> {
         placement.is_printed_for_use = is_printed
             && (is_saved || rest.trim_start().starts_with("| ") || before.rfind("$(") > before.rfind(')'));
         // Any other program may be a wrapper such as `docker exec`, unless the value belongs to one of its options.
-        let follows_option = arguments.windows(2).any(|it| {
-            it[0].len() > 2 && it[0].starts_with("--") && !it[0].contains('=') && it[1].starts_with(mark)
-        });
+        let follows_option = ["-cmd ", "-command ", "-hook "]
+            .iter()
+            .any(|it| before.ends_with(it));
         placement.is_data = match program {
             "printf" => placement.is_printed_for_use,
             _ if before.trim_end().ends_with("<<<") => true,
             _ if is_printed || role != WordRole::Argument || placement.is_wrapped => false,
-            _ => is_test || is_search || follows_option || placement.is_joined,
+            _ => is_test || is_search || program == "jq" || follows_option || placement.is_joined,
         };
         placement.doubts_bool = !is_printed || is_saved;
         placement.doubts_empty =

@@ -4,8 +4,8 @@ use shuck_ast::{BinaryOp, BuiltinCommand, Command, CompoundCommand, Stmt, StmtSe
 
 use super::outcome::{ends_badly, is_test, may_fail, wrapped_program};
 use super::tree::{
-    all_statements, arithmetic_text, assignments, children, defined_functions, expanded_names,
-    last_in_brackets, program_name, substitutions, with_inner, written_arguments,
+    WordRole, all_statements, arithmetic_text, assignments, children, defined_functions, expanded_names,
+    last_in_brackets, program_name, substitutions, with_inner, words, written_arguments,
 };
 
 pub(super) fn find_unchecked_retry(whole: &StmtSeq, source: &str) -> Option<usize> {
@@ -34,15 +34,16 @@ pub(super) fn find_unchecked_retry(whole: &StmtSeq, source: &str) -> Option<usiz
             // The loop ends with 0, so `done || exit 1` never runs.
             later = &later[later.partition_point(|it| it.span.start.offset() < fallback.span.end.offset())..];
         }
+        let has =
+            |outer: &Stmt, is_wanted: &dyn Fn(&Stmt) -> bool| with_inner(outer).into_iter().any(is_wanted);
         let next = later
             .iter()
-            .find(|it| fails(it) || is_test(it, source) || may_fail(it, source));
-        let is_checked = retry
-            .statements
-            .iter()
-            .any(|it| fails(it) || passes_failure_on(it, source))
-            || next.is_some_and(|it| fails(it) || is_test(it, source) || kills(it, source))
-            || later.iter().any(|it| retry.is_judged_by(it, source));
+            .find(|it| has(it, &|it| fails(it) || is_test(it, source) || may_fail(it, source)));
+        let is_checked = has(statement, &|it| fails(it) || passes_failure_on(it, source))
+            || next.is_some_and(|it| is_test(it, source) || has(it, &|it| fails(it) || kills(it, source)))
+            || later
+                .iter()
+                .any(|it| retry.is_judged_by(it, source) || (retry.leaves_on_success && fails(it)));
         if !is_checked {
             return Some(statement.span.start.offset());
         }
@@ -54,6 +55,8 @@ pub(super) fn find_unchecked_retry(whole: &StmtSeq, source: &str) -> Option<usiz
 struct Retry<'t> {
     statements: Vec<&'t Stmt>,
     variables: Vec<&'t str>,
+    /// With `exit 0` or `return`, all that follows the loop is for its failure.
+    leaves_on_success: bool,
 }
 
 impl<'t> Retry<'t> {
@@ -85,25 +88,28 @@ impl<'t> Retry<'t> {
             names.any(|it| it == name)
         };
         // A loop over items is no retry: its commands get another one in each turn.
-        let has_items = has_program("read")
-            || statements.iter().any(|it| {
-                is_attempt(it, source) && expanded_names(it).iter().any(|it| variables.contains(it))
-            });
-        let repeats =
-            has_program("sleep") || (!variables.is_empty() && !mentions(body.span.slice(source), &variables));
+        let has_items =
+            has_program("read") || statements[1..].iter().any(|it| works_on(it, &variables, source));
+        let repeats = has_program("sleep")
+            || (!variables.is_empty() && statements.iter().any(|it| is_attempt(it, source)));
+        let is_for = matches!(
+            compound,
+            CompoundCommand::For(_) | CompoundCommand::ArithmeticFor(_)
+        );
         if exits < 2 || has_items || !repeats || keeps_status(body.last()?, source) {
             return None;
         }
         for inner in &statements {
             variables.extend(assignments(inner).iter().map(|it| it.target.name.as_str()));
         }
-        let counts = matches!(
-            compound,
-            CompoundCommand::For(_) | CompoundCommand::ArithmeticFor(_)
-        ) || statements.iter().any(|it| compares_numbers(it, source));
+        let counts = is_for || statements.iter().any(|it| compares_numbers(it, source));
         counts.then_some(Retry {
             statements,
             variables,
+            leaves_on_success: own.iter().any(|it| {
+                leaves_quietly(it, source)
+                    && !matches!(it.command, Command::Builtin(BuiltinCommand::Break(_)))
+            }),
         })
     }
 
@@ -154,6 +160,16 @@ fn is_attempt(statement: &Stmt, source: &str) -> bool {
         )
 }
 
+/// Whether a statement takes one of these variables for more than a count or the name of a log.
+fn works_on(statement: &Stmt, variables: &[&str], source: &str) -> bool {
+    let is_passed_on = !assignments(statement).is_empty()
+        || matches!(statement.command, Command::Compound(CompoundCommand::Case(_)));
+    let mut used = words(statement).into_iter().filter(|it| it.0 != WordRole::Target);
+    (is_attempt(statement, source) || is_passed_on)
+        && expanded_names(statement).iter().any(|it| variables.contains(it))
+        && used.any(|it| mentions(it.1.span.slice(source), variables))
+}
+
 fn mentions(text: &str, variables: &[&str]) -> bool {
     let mut words = text.split(|it: char| !it.is_alphanumeric() && it != '_');
     words.any(|it| variables.contains(&it))
@@ -161,10 +177,14 @@ fn mentions(text: &str, variables: &[&str]) -> bool {
 
 /// The right side of `list`, if that is `STATEMENT || …`.
 fn fallback_of<'t>(statement: &Stmt, list: &'t Stmt) -> Option<&'t Stmt> {
-    match &list.command {
-        Command::Binary(it) if it.op == BinaryOp::Or && std::ptr::eq(&*it.left, statement) => Some(&it.right),
-        _ => None,
-    }
+    let Command::Binary(list) = &list.command else {
+        return None;
+    };
+    let last = match &list.left.command {
+        Command::Binary(earlier) => &earlier.right,
+        _ => &list.left,
+    };
+    (list.op == BinaryOp::Or && std::ptr::eq(&**last, statement)).then_some(&list.right)
 }
 
 /// How many tests of a loop's condition can each end it.
@@ -193,10 +213,10 @@ fn leaves_quietly(statement: &Stmt, source: &str) -> bool {
     ) && !ends_badly(statement, source)
 }
 
-/// With a final `attempt && break`, the loop has the status of its last attempt.
+/// With a final `attempt && break` or `[ $i -lt 3 ] && sleep 1`, the last turn fails the loop.
 fn keeps_status(last: &Stmt, source: &str) -> bool {
     matches!(&last.command, Command::Binary(it)
-        if it.op == BinaryOp::And && leaves_quietly(last_in_brackets(&it.right), source))
+        if it.op == BinaryOp::And && leaves_quietly(last_in_brackets(&it.right), source) != compares_numbers(&it.left, source))
 }
 
 /// `attempt || exit`

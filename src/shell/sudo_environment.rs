@@ -2,23 +2,18 @@
 
 use shuck_ast::{Command, Stmt};
 
-use super::outcome::{is_test, may_fail, wrapped_commands};
+use super::outcome::{may_fail, wrapped_commands};
 use super::read::parse_strictly;
-use super::tree::{all_statements, assignments, has_option, program_name};
+use super::tree::{all_statements, assignments, has_option, program_name, written_arguments};
+use crate::lazy_regex::LazyRegex;
 
-/// How the names begin that sudo reads or keeps, by `env_check` and `env_keep` in the output of `sudo -V`.
-const KEPT: [&str; 10] = [
-    "COLOR",
-    "DISPLAY",
-    "KRB5CCNAME",
-    "LANG",
-    "LC_",
-    "PATH",
-    "SUDO_",
-    "TERM",
-    "TZ",
-    "XAUTHORI",
-];
+/// What sudo reads or keeps, by `env_check` and `env_keep` in the output of `sudo -V`.
+static KEPT: LazyRegex = LazyRegex::new(
+    r"^(\w*COLORS|COLORTERM|DISPLAY|KRB5CCNAME|LANG|LANGUAGE|LC_\w+|PATH|SUDO_\w+|TERM|TZ|XAUTHORITY)$",
+);
+
+/// Nobody exports a variable for these.
+const PLAIN_PROGRAMS: [&str; 9] = ["[", "cat", "cd", "grep", "gzip", "mkdir", "rm", "tee", "test"];
 
 pub(crate) fn find_variable_dropped_by_sudo(text: &str) -> Option<String> {
     if !text.contains("sudo ") || !text.contains('=') {
@@ -31,8 +26,7 @@ pub(crate) fn find_variable_dropped_by_sudo(text: &str) -> Option<String> {
         wanted.map(|it| it.span.start.offset()).max()
     };
     let last_sudo = last(&|it| resets_environment(it, text))?;
-    let last_reader =
-        last(&|it| may_fail(it, text) && !resets_environment(it, text) && !only_moves_or_tests(it, text));
+    let last_reader = last(&|it| may_fail(it, text) && !resets_environment(it, text) && !is_plain(it, text));
     for statement in &statements {
         let start = statement.span.start.offset();
         let is_export = matches!(&statement.command, Command::Decl(it) if it.variant == "export");
@@ -42,11 +36,16 @@ pub(crate) fn find_variable_dropped_by_sudo(text: &str) -> Option<String> {
         }
         for assignment in assignments(statement) {
             let name = assignment.target.name.as_str();
-            let words = text.split(|it: char| !it.is_alphanumeric() && it != '_');
-            let is_used = words.filter(|it| *it == name).count()
-                > text.matches(assignment.span.slice(text)).count()
-                || (is_export && text[statement.span.end.offset()..].contains(&format!("{name}=")));
-            if !is_used && !KEPT.iter().any(|it| name.starts_with(it)) {
+            let is_used = if is_export {
+                let mut words =
+                    text[statement.span.end.offset()..].split(|it: char| !it.is_alphanumeric() && it != '_');
+                words.any(|it| it == name)
+            } else {
+                written_arguments(statement, text)
+                    .iter()
+                    .any(|it| it.starts_with(&format!("{name}=")) || it.starts_with("--preserve-env"))
+            };
+            if !is_used && !KEPT.is_match(name) {
                 return Some(name.to_owned());
             }
         }
@@ -54,8 +53,8 @@ pub(crate) fn find_variable_dropped_by_sudo(text: &str) -> Option<String> {
     None
 }
 
-fn only_moves_or_tests(statement: &Stmt, text: &str) -> bool {
-    program_name(statement, text).as_deref() == Some("cd") || is_test(statement, text)
+fn is_plain(statement: &Stmt, text: &str) -> bool {
+    program_name(statement, text).is_some_and(|it| PLAIN_PROGRAMS.contains(&it.as_str()))
 }
 
 fn resets_environment(statement: &Stmt, text: &str) -> bool {

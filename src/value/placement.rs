@@ -297,7 +297,8 @@ impl Placement {
     pub(crate) fn trust_written_value(&mut self) {
         (self.needs_text, self.touches_value, self.refuses_brace) = (false, false, false);
         (self.refuses_assignments, self.refuses_options) = (false, false);
-        self.code = None;
+        // Whoever passes a text does not see the quotes that it will stand in.
+        self.code.take_if(|it| *it != ProgramCode::DoubleQuotes);
         self.trust_shape();
     }
 
@@ -342,8 +343,8 @@ impl Placement {
         if self.is_wrapped && has_second_statement(&text) {
             return Err(messages::wrapped_parts(&name));
         }
-        static PARTS: LazyRegex = LazyRegex::new(r"[^<>|]&([^>]|$)|\|\||[;#\n]");
-        if !self.is_statement || !PARTS.is_match(&text) {
+        static PARTS: LazyRegex = LazyRegex::new(r"[^<>|]&([^>]|$)|\|\||;");
+        if !self.is_statement || !(text.contains(['#', '\n']) || PARTS.is_match(&unquoted(&text))) {
             return Ok(text);
         }
         // Braces need a statement.

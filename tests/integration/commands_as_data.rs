@@ -74,3 +74,17 @@ fn command_with_a_job_stays_behind_its_condition() {
         assert_eq!((ran.status.code(), host.take("saved")), (Some(0), None), "{name}");
     }
 }
+
+#[test]
+fn command_runs_after_a_leading_redirection() {
+    for (name, host) in Host::all() {
+        let head = r#"verb step(c: command) < run ">out $c" >"#;
+        let ran = host.run_with(head, r#"step "echo 'a&b#c'""#, &[]);
+        assert_eq!(
+            host.take("out").as_deref(),
+            Some("a&b#c\n"),
+            "{name}: {}",
+            told(&ran)
+        );
+    }
+}

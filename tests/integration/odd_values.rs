@@ -755,6 +755,21 @@ fn only_the_misleading_twin_draws_a_warning() {
             "db certbot --pre-hook",
             "db",
         ),
+        (
+            r#"locally < run "export PW=x && sudo pg_dump | % >out" >"#,
+            "gzip",
+            "psql",
+        ),
+        (
+            r#"locally < run "%=1 sudo sh -c 'echo \$TERMS >out'" >"#,
+            "TERMS",
+            "TERM",
+        ),
+        (
+            r#"let n = 'a%b'; locally < run "cat >out" input="{\"k\": \"$n\"}" >"#,
+            "\"",
+            "\\\"",
+        ),
         ("let n = 5; for p in [%] < show $p >", "$n + 1", "($n + 1)"),
         (
             r#"locally < run "fine" output-file="r.txt"; run "save %"; run "fine" output-file="r.txt"; run "gzip r.txt" >"#,
@@ -841,6 +856,26 @@ fn value_that_its_own_search_finds_draws_a_warning() {
                     "{pattern} {value}"
                 );
             }
+        }
+    }
+}
+
+#[test]
+fn script_warns_of_a_written_value_as_a_run_does() {
+    let head = r#"verb put(n: string) < run "cat >out" input="{\"k\": \"$n\"}" >"#;
+    for host in hosts() {
+        for (block, expected) in [
+            (r#"put 'a"b'"#, Warns),
+            ("put ab", Quiet),
+            ("for name in ([V10 V2] | sort) < put $name >", Warns),
+        ] {
+            let block = format!("put $v; {block}");
+            assert_eq!(
+                outcome_with(&host, "x", head, &block),
+                expected,
+                "{:?}: {block}",
+                host.way
+            );
         }
     }
 }

@@ -5,7 +5,10 @@ use std::process::Command;
 use crate::local_host::{Host, Way, quoted};
 
 /// `ASK` is the attempt.
-const LOOPS: [&str; 11] = [
+const LOOPS: [&str; 14] = [
+    "n=0; until ASK; do sleep 0; n=$((n + 1)); [ $n -ge 2 ] && break; done",
+    "for i in 1 2; do if ASK >log.$i; then break; fi; sleep 0; done",
+    "for i in 1 2; do if ASK; then break; fi; echo \"try $i failed\"; done",
     "for i in 1 2; do ASK && break || sleep 0; done",
     "for i in 1 2; do ASK && break || true; done",
     "for i in {1..2}; do if ASK; then break; fi; echo \"try $i\"; sleep 0; done",
@@ -19,7 +22,8 @@ const LOOPS: [&str; 11] = [
     "die() { exit 1; }; for i in 1 2; do if ASK; then break; fi; [ $i -lt 2 ] || die; sleep 0; done",
 ];
 
-const ENDINGS: [&str; 6] = [
+const ENDINGS: [&str; 7] = [
+    "; [ -d bin ] || mkdir bin",
     "",
     " || exit 1",
     "; echo up; fine",
@@ -61,6 +65,10 @@ fn loop_that_may_end_without_success_draws_no_warning() {
         "for f in a b; do [ -e stop ] && break; save $f; sleep 1; done",
         "for f in a b; do if [ -e $f ]; then break; fi; done",
         "for i in 1 2; do fine; sleep 1; done",
+        "true && for i in 1 2; do if fine; then break; fi; sleep 1; done || true",
+        "for i in 1 2; do if fine; then exit 0; fi; sleep 1; done; tail log; exit 1",
+        "for i in 1 2; do test -e f && break; [ $i -lt 2 ] && sleep 1; done",
+        "for f in a b; do x=$f; if test -e $x; then break; fi; done",
         "until fine; do sleep 1; done",
         "until fine || [ -e other ]; do sleep 1; done",
         "for i in 1 2; do while :; do if fine; then break; fi; sleep 1; done; done",

@@ -101,6 +101,16 @@ pub(in crate::check) enum ShellWarning {
         #[label("no program gets it")]
         at: Span,
     },
+    #[error("this value has a quote mark, and a text does not escape it")]
+    #[diagnostic(
+        code(check::misleading),
+        severity(Warning),
+        help("escape it in the value, or pass it as an argument, as with `jq -n --arg`")
+    )]
+    EndedQuotes {
+        #[label("ends the quotes around it")]
+        at: Span,
+    },
     #[error("the command gets this word itself as its input")]
     #[diagnostic(
         code(check::misleading),

@@ -40,7 +40,8 @@ function placed_words(v, name, rules, place, help, special,    list, count, at, 
         if (index(rules, "c") && unquoted(v) ~ /[ \t]#[^\n]*$/) return "!f" @comment_hides_rest(name)
         if (index(rules, "w") && has_second_statement(v)) return "!f" @wrapped_parts(name)
         text = index(rules, "w") ? show(v) : embedded_text(v)
-        if (index(rules, "g") && text ~ /[^<>|]&([^>]|$)|[|][|]|[;#\n]/) text = "{ " (text ~ /^[ \t\n]*#/ ? ":\n" : "") text "\n}"
+        if (index(rules, "g") && (text ~ /[#\n]/ || unquoted("t" text) ~ /[^<>|]&([^>]|$)|[|][|]|;/))
+            text = "{ " (text ~ /^[ \t\n]*#/ ? ":\n" : "") text "\n}"
         return "c" (index(rules, "q") ? quote(text) : text)
     }
     list = substr(v, 1, 1) == "L" ? v : list_add("L", v)
