@@ -227,7 +227,7 @@ impl Checker<'_, '_> {
                 TemplatePart::Variable(variable) => match self.variable(variable) {
                     Type::Secret => self.show_secret(&variable.name),
                     kind @ (Type::Table(_) | Type::Row(_) | Type::Truth) => {
-                        let help = Some("select one cell or column: `$row.column`".to_owned());
+                        let help = Some(super::hints::hint_for_words(&kind).to_owned());
                         self.wrong_type("a value in a command", "words", &kind, part.span, help);
                     }
                     kind => values.push((variable, kind, part.span)),

@@ -202,3 +202,11 @@ fn word_of(written: &Expression) -> &str {
 fn quoted(command: &str) -> String {
     format!("\"{}\"", command.trim().replace('\\', r"\\").replace('"', "\\\""))
 }
+
+/// How to get words for a command from a value that has none.
+pub(super) fn hint_for_words(kind: &crate::value::Type) -> &'static str {
+    match kind {
+        crate::value::Type::Truth => "choose the word with `if`",
+        _ => "select one cell or column: `$row.column`",
+    }
+}

@@ -171,7 +171,11 @@ pub(super) fn misread_value(
     if placement.touches_syntax {
         return Some(Misreading::TouchesSyntax);
     }
-    if placement.is_pattern && !is_plain {
+    if placement.is_pattern
+        && (!is_plain
+            || matches!(kind, Type::Version | Type::Number)
+            || known.iter().any(|it| it.contains(['.', '+'])))
+    {
         return Some(Misreading::QuotedPattern);
     }
     let reads_sets = ["clush", "pdsh", "nodeset", "cluset", "quorate", "scontrol"]

@@ -65,6 +65,7 @@ pub(super) fn narrow_rules(
     if !checker.is_built_in {
         placement.sought_words = sought_words(text);
     }
+    placement.is_in_brackets &= (is_text || *kind == Type::Node) && !placement.is_assigned;
     placement.refuses_amount &= *item != Type::Int;
     placement.doubts_list &= matches!(kind, Type::List(_) | Type::Any);
     placement.doubts_items &= item == kind;

@@ -109,6 +109,7 @@ messages! {
     found_by_own_search(name) = "this command searches processes for a word in `${name}`, and so may find its own shell; search in a step of its own";
     read_as_pattern(name) = "`fetch` reads the brackets in `${name}` as a pattern; list the files with a probe, and fetch each";
     echoed_option(name) = "`echo` may take `${name}` for an option; use `printf`";
+    read_as_range(name) = "the brackets around `${name}` make a pattern for files, in which its `-` is a range; put each bracket in quotes";
     lost_zeros(field) = "the `int` field `{field}` drops its leading zeros, so a name made of it differs; leave out its type";
     later_section(pattern) = "/{pattern}/ matches again further down, but `section` takes only the first";
     measured_order() = "`on` takes nodes in the order of their names, not in that of this list; to keep it, write `for host in LIST < on $host < ... > >`";

@@ -29,6 +29,8 @@ const NO_TIMEOUT: &str = "${TMOUT:+${BASH_VERSION:+-t9999999}}";
 /// Most places that are tried as the end of one pipeline.
 const MOST_ENDS: usize = 500;
 
+static READS_FILE: LazyRegex = LazyRegex::new(r"(?m)(^|[;&]|then)\s*(\.|source) ");
+
 /// Text around a stretch of the command.
 pub(super) struct Wrapping {
     pub at: Range<usize>,
@@ -80,7 +82,6 @@ pub(super) fn reads_last_argument(text: &str) -> bool {
 
 /// Whether a text may set an `ERR` trap, perhaps in a file that it reads.
 pub(super) fn has_error_trap(text: &str) -> bool {
-    static READS_FILE: LazyRegex = LazyRegex::new(r"(?m)(^|[;&]|then)\s*(\.|source) ");
     (text.contains("trap ") && text.contains("ERR")) || READS_FILE.is_match(text)
 }
 
@@ -145,10 +146,15 @@ pub(super) fn pipe_checks<'p>(
             (true, false) => ("{ ", " && :; }"),
             (true, true) => ("{ ", " && :; } && :"),
         };
+        let (look, end) =
+            match checks != StatusChecks::None && has_unseen_functions && READS_FILE.is_match(text) {
+                true => (sourced_state_test(statuses, output) + "{ ", "; } "),
+                false => (String::new(), " "),
+            };
         for (number, at) in (1..).zip(parts) {
             // Under busybox, a trap comes too late for any redirection but that of `exec`.
             let opening = match number {
-                1 => format!("{{ {save}( {untrap}exec {statuses}>&1; "),
+                1 => format!("{{ {save}{look}( {untrap}exec {statuses}>&1; "),
                 // Passes the input on, and reports as part 0 that there is some.
                 _ if number == count && pipeline.needs_input && doubts_answer(pipeline, checks) => format!(
                     " ( _qb=$(command dd bs=1 count=1 2>/dev/null || :; command echo .); [ \"$_qb\" = . ] || command echo 0 0 >&{statuses}; \
@@ -176,13 +182,24 @@ pub(super) fn pipe_checks<'p>(
                     ">&{output} ) | {open}( _qn=0 _qx=0 _ql={count}; while IFS=' ' command read {NO_TIMEOUT} -r _qj _qv || [ $? -gt 128 ]; do \
                      [ -n \"$_qv\" ] || continue; {note_answer}_qn=$((_qn+1)); \
                      [ $_qv = 0 ] || [ $_qv = {PIPE_CLOSED} -a $_qj -lt {last_closer} ] || [ $_qj -gt $_ql ] || _ql=$_qj _qx=$_qv; done; \
-                     [ $_qn = {count} ] || _qx=126; {doubt}exit $_qx ){close}; {stop}{report}}} {output}>&1 "
+                     [ $_qn = {count} ] || _qx=126; {doubt}exit $_qx ){close}; {stop}{report}}} {output}>&1{end}"
                 );
             }
             wrappings.push(Wrapping { at, before, after });
         }
     }
     Some(wrappings)
+}
+
+/// Shell code that warns if a sourced file has set up what the check of a pipe disturbs: one of its two descriptors,
+/// `lastpipe`, or a function that begins by reading `PIPESTATUS`.
+fn sourced_state_test(statuses: u8, output: u8) -> String {
+    format!(
+        "! ( command true >&{statuses} || command true >&{output} || {{ [ -n \"${{BASH-}}\" ] && {{ shopt -q lastpipe || \
+         declare -f | command grep -A1 '^{{' | command grep PIPESTATUS; }}; }} ) >/dev/null 2>&1 || \
+         command echo '{WARNING_MARK}a sourced file uses lastpipe, PIPESTATUS or descriptor {output} or {statuses}, \
+         which the check of a pipe changes; begin with set -o pipefail' >&2; "
+    )
 }
 
 /// Shell code that tests whether bash would run the `ERR` trap inside a part of a pipe.

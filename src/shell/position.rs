@@ -481,11 +481,16 @@ fn place_in_word(word: &Word, source: &str) -> Vec<(char, Placement)> {
         let placement = Placement {
             hazard: is_quoted.then_some(Hazard::Quotes),
             is_joined: letters.len() > 1,
+            is_in_brackets: letters[..index]
+                .iter()
+                .rfind(|it| matches!(it, ('[' | ']', false)))
+                == Some(&('[', false))
+                && letters[index..].contains(&(']', false)),
             needs_text: is_item_in_braces
                 || neighbours.iter().flatten().any(|it| matches!(it, ('/' | '*', _))),
             may_become_syntax: is_descriptor
                 || letters[..index].contains(&('{', false))
-                || neighbours[0] == Some(('[', false)),
+                || matches!(neighbours[0], Some(('[' | '~', false))),
             ..Placement::default()
         };
         found.push((*mark, placement));

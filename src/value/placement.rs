@@ -144,6 +144,8 @@ pub(crate) struct Placement {
     pub is_data: bool,
     /// Whether it is printed into a file or a pipe.
     pub is_printed_for_use: bool,
+    /// Whether it stands between the bare brackets of a pattern for files, where `b-p` is a range.
+    pub is_in_brackets: bool,
     /// Whether a variable of the shell gets it.
     pub is_assigned: bool,
     /// It is the value in `awk -v name=VALUE`.
@@ -274,6 +276,7 @@ impl Placement {
             (self.code == Some(ProgramCode::Indentation), 'I'),
             (self.code == Some(ProgramCode::Spaces), 'G'),
             (self.code == Some(ProgramCode::Pattern), 'Z'),
+            (self.is_in_brackets, 'Y'),
             (self.refuses_amount, 'N'),
             (self.doubts_list, 'J'),
         ];

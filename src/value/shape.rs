@@ -57,7 +57,7 @@ pub(crate) static REFUSED_SHAPES: [Shape; 10] = [
 ];
 
 /// These may be meant, so the run only warns.
-pub(crate) static DOUBTED_SHAPES: [Shape; 19] = [
+pub(crate) static DOUBTED_SHAPES: [Shape; 20] = [
     shape('E', "^$", messages::empty_value),
     shape('E', "^null$", messages::null_value),
     shape('W', PADDED, messages::padded_value),
@@ -76,6 +76,12 @@ pub(crate) static DOUBTED_SHAPES: [Shape; 19] = [
     shape('F', r"\\|%", messages::code_to_program),
     shape('Z', r"\[", messages::read_as_pattern),
     shape('k', "^-[neE]+$", messages::echoed_option),
+    // `a-f` and `0-9a-f` are meant as ranges; `db-primary` is not.
+    shape(
+        'Y',
+        "^[^- ][^- ]+-[^ ]+$|^[^ ]+-[^- ][^- ]+$",
+        messages::read_as_range,
+    ),
     shape('O', "^0+([89]|[1-9][0-9]+)$", messages::read_as_octal),
     shape('Q', "[\"\n\\\\]", messages::ends_quotes),
     shape('A', "(^|[^'])'($|[^'])", messages::ends_quotes),

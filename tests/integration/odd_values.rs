@@ -770,6 +770,11 @@ fn only_the_misleading_twin_draws_a_warning() {
             "\"",
             "\\\"",
         ),
+        (
+            r#"let v = "%"; locally < run "[[ 10.0.101.5 =~ $v ]]" >"#,
+            "10.0.1.1",
+            "10",
+        ),
         ("let n = 5; for p in [%] < show $p >", "$n + 1", "($n + 1)"),
         (
             r#"locally < run "fine" output-file="r.txt"; run "save %"; run "fine" output-file="r.txt"; run "gzip r.txt" >"#,
@@ -821,6 +826,11 @@ fn only_the_misleading_twin_draws_a_note() {
             r#"run "touch r1.x"; let n = probe "echo 'r%'"; on a < fetch "${n}.*" to "got" >"#,
             "[1]",
             "1",
+        ),
+        (
+            r#"let v = probe "echo %"; run "save [$v]""#,
+            "db-primary",
+            "0-9a-f",
         ),
         (r#"run "fine %" output-file="out""#, ">&2", "2>&1"),
         (
@@ -874,6 +884,42 @@ fn script_warns_of_a_written_value_as_a_run_does() {
                 outcome_with(&host, "x", head, &block),
                 expected,
                 "{:?}: {block}",
+                host.way
+            );
+        }
+    }
+}
+
+#[test]
+fn pipe_after_a_sourced_file_works_as_in_bash_or_warns() {
+    for host in hosts() {
+        for (library, rest) in [
+            ("A=1", "seq 2 | sort >out"),
+            ("exec 7>out; log() { echo a >&7; echo a; }", "log | sort"),
+            ("exec 8>out; log() { echo a >&8; echo a; }", "log | sort"),
+            ("exec 9>out; log() { echo a >&9; echo a; }", "log | sort"),
+            (
+                "shopt -s lastpipe; put() { echo $REPLY >out; }",
+                "seq 1 | read && put",
+            ),
+            (
+                "put() { echo ${PIPESTATUS[*]} >out; }",
+                "seq 1 | sort | sort && put",
+            ),
+            (
+                "put() { seq 1 | cat; echo ${PIPESTATUS[*]} >out; }",
+                "seq 1 | sort && put",
+            ),
+        ] {
+            host.write("lib.sh", library);
+            let code = format!(". ./lib.sh && {rest}");
+            host.finish(Command::new("bash"), &["-c", &code]);
+            let expected = host.take("out");
+            let ran = host.run(&format!("run \"{code}\""));
+            assert_eq!(
+                !told(&ran).contains("warning"),
+                host.take("out") == expected,
+                "{:?}: {library}",
                 host.way
             );
         }
