@@ -133,8 +133,9 @@ impl CommandUse {
             && command.trim_end().ends_with(['&', ';'])
             && !command.ends_with("\\;")
             && (has_arguments || rest.starts_with(['<', '>']));
+        let follows_redirection = wrappers.trim_start_matches([' ', '2']).starts_with('>');
         let leaves_wrapper = self.is_wrapped && command.contains("& ") && comes_apart(&command, true);
-        if (self.follows_assignment && is_split)
+        if ((self.follows_assignment || follows_redirection) && is_split)
             || (has_arguments && has_steps)
             || loses_rest
             || leaves_wrapper

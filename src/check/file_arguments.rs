@@ -58,11 +58,10 @@ pub(super) fn judge_file_arguments(checker: &mut Checker<'_, '_>, call: &VerbCal
 /// A measured value in the path of a `fetch` is a name, whatever pattern stands around it.
 fn note_fetched_path(checker: &mut Checker<'_, '_>, path: &Expression) {
     let Expression::Text(template) = path else { return };
-    for part in template
-        .parts
-        .iter()
-        .filter(|_| template.with_placeholder("").contains(['*', '?', '[']))
-    {
+    if !template.with_placeholder("").contains(['*', '?', '[']) {
+        return;
+    }
+    for part in &template.parts {
         if matches!(&part.node, TemplatePart::Variable(it) if checker.provenance(it) == Provenance::Measured)
         {
             let placement = checker.learned.placements.entry(part.span).or_default();

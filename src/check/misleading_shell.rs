@@ -221,8 +221,7 @@ pub(super) fn misread_value(
     let is_misread = is_tested
         || placement.is_statement
         || WANTS_TRUE.is_match(command)
-        || prints_json(command)
-        || (WANTS_OTHER_TRUTH.is_match(command) && !knows_yes(command));
+        || ((WANTS_OTHER_TRUTH.is_match(command) || prints_json(command)) && !knows_yes(command));
     (is_truth && is_misread).then_some(Misreading::BoolAsYes)
 }
 
@@ -242,7 +241,11 @@ pub(super) fn expects_true(script: &str) -> bool {
 /// Whether a `printf` puts an argument into JSON without quotes.
 pub(super) fn prints_json(command: &str) -> bool {
     static BARE: LazyRegex = LazyRegex::new(r#"": *%s(\s|\\n)*[,}]"#);
-    BARE.is_match(command) && !knows_yes(command)
+    // This stops a step, so the `no` of `--no-pager` must not turn it off, as it would with `knows_yes`.
+    BARE.is_match(command)
+        && !command
+            .split(|it: char| !it.is_alphanumeric())
+            .any(|it| it == "yes")
 }
 
 pub(super) fn misread_change(text: &str) -> Option<Misreading> {

@@ -196,7 +196,7 @@ pub(super) fn pipe_checks<'p>(
 fn sourced_state_test(statuses: u8, output: u8) -> String {
     format!(
         "! ( command true >&{statuses} || command true >&{output} || {{ [ -n \"${{BASH-}}\" ] && {{ shopt -q lastpipe || \
-         declare -f | command grep -A1 '^{{' | command grep PIPESTATUS; }}; }} ) >/dev/null 2>&1 || \
+         declare -f | command grep -A1 '^{{' | command grep '[$]{{*PIPESTATUS'; }}; }} ) >/dev/null 2>&1 || \
          command echo '{WARNING_MARK}a sourced file uses lastpipe, PIPESTATUS or descriptor {output} or {statuses}, \
          which the check of a pipe changes; begin with set -o pipefail' >&2; "
     )

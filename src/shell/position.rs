@@ -490,7 +490,8 @@ fn place_in_word(word: &Word, source: &str) -> Vec<(char, Placement)> {
                 || neighbours.iter().flatten().any(|it| matches!(it, ('/' | '*', _))),
             may_become_syntax: is_descriptor
                 || letters[..index].contains(&('{', false))
-                || matches!(neighbours[0], Some(('[' | '~', false))),
+                || neighbours[0] == Some(('[', false))
+                || letters[..index] == [('~', false)],
             ..Placement::default()
         };
         found.push((*mark, placement));

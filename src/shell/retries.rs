@@ -39,11 +39,23 @@ pub(super) fn find_unchecked_retry(whole: &StmtSeq, source: &str) -> Option<usiz
         let next = later
             .iter()
             .find(|it| has(it, &|it| fails(it) || is_test(it, source) || may_fail(it, source)));
-        let is_checked = has(statement, &|it| fails(it) || passes_failure_on(it, source))
-            || next.is_some_and(|it| is_test(it, source) || has(it, &|it| fails(it) || kills(it, source)))
-            || later
+        let is_conditional = |inner: &Stmt| {
+            later
                 .iter()
-                .any(|it| retry.is_judged_by(it, source) || (retry.leaves_on_success && fails(it)));
+                .flat_map(|it| children(it))
+                .any(|it| std::ptr::eq(it, inner))
+        };
+        let is_checked = has(statement, &|it| fails(it) || passes_failure_on(it, source))
+            || next.is_some_and(|it| {
+                is_test(it, source)
+                    || fails(it)
+                    || has(it, &|it| kills(it, source))
+                    || (has(it, &fails) && has(it, &|it| is_test(it, source)))
+            })
+            || later.iter().any(|it| {
+                retry.is_judged_by(it, source)
+                    || (retry.leaves_on_success && fails(it) && !is_conditional(it))
+            });
         if !is_checked {
             return Some(statement.span.start.offset());
         }

@@ -775,6 +775,11 @@ fn only_the_misleading_twin_draws_a_warning() {
             "10.0.1.1",
             "10",
         ),
+        (
+            r#"verb r(c: command) < run "> out $c" >; locally < r "fine %" >"#,
+            "&& fine",
+            "x",
+        ),
         ("let n = 5; for p in [%] < show $p >", "$n + 1", "($n + 1)"),
         (
             r#"locally < run "fine" output-file="r.txt"; run "save %"; run "fine" output-file="r.txt"; run "gzip r.txt" >"#,
@@ -895,6 +900,7 @@ fn pipe_after_a_sourced_file_works_as_in_bash_or_warns() {
     for host in hosts() {
         for (library, rest) in [
             ("A=1", "seq 2 | sort >out"),
+            ("A=1", "f() { seq 2 | sort >out; } && f"),
             ("exec 7>out; log() { echo a >&7; echo a; }", "log | sort"),
             ("exec 8>out; log() { echo a >&8; echo a; }", "log | sort"),
             ("exec 9>out; log() { echo a >&9; echo a; }", "log | sort"),

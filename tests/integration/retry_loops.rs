@@ -22,7 +22,8 @@ const LOOPS: [&str; 14] = [
     "die() { exit 1; }; for i in 1 2; do if ASK; then break; fi; [ $i -lt 2 ] || die; sleep 0; done",
 ];
 
-const ENDINGS: [&str; 7] = [
+const ENDINGS: [&str; 8] = [
+    "; fine || exit 1",
     "; [ -d bin ] || mkdir bin",
     "",
     " || exit 1",
