@@ -6398,7 +6398,7 @@ fn command_of_several_parts_is_no_argument_in_silence() {
         for (command, warns) in [
             ("a && b", true),
             ("a | b", true),
-            ("a 'x && y'", false),
+            ("a 'x && y'", is_shown),
             ("a > f", is_shown),
         ] {
             let runbook = format!("verb v(c: command) < run \"{place}\" >; on a < v \"{command}\" >");
