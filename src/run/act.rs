@@ -298,9 +298,10 @@ impl Executor<'_> {
             self.leave_out(context)?;
             self.check_deadline(context)?;
             let effect = act.command.kind.is_of_service().then_some(&act.settles);
-            self.compare_before_change(context, act.command.as_str(), effect)
+            self.reconciler()
+                .compare_before_change(context, act.command.as_str(), effect)
                 .await?;
-            self.pass_change(context);
+            self.opening_guards().pass_change(context);
             if self.is_dry_run() {
                 self.state.borrow_mut().held_back = true;
                 self.record(EventKind::HeldBack {
@@ -347,7 +348,7 @@ impl Executor<'_> {
             self.note_local_file(context, file);
         }
         if let Err(TransportError::Unsettled { may_run, .. }) = replied {
-            let settlement = self.settle(context, act, may_run).await;
+            let settlement = self.settler().settle(context, act, may_run).await;
             replied = self.io.transport.settle(&request, &settlement).await;
         }
         let is_assumed = replied.as_mut().is_ok_and(Outcome::take_assumed) && self.is_simulation();
@@ -424,7 +425,7 @@ impl Executor<'_> {
             self.record(EventKind::Note { place, text });
         }
         if has_left {
-            self.note_effect(context, act, judged.is_ok());
+            self.services().note_effect(context, act, judged.is_ok());
         }
         judged.map(Some)
     }
@@ -548,7 +549,7 @@ impl Executor<'_> {
     pub(super) fn check_deadline(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
         match context.deadline {
             Some(deadline) if self.now() >= deadline => {
-                Err(self.out_of_time(context, messages::time_is_over()))
+                Err(self.recovery().out_of_time(context, messages::time_is_over()))
             }
             _ => Ok(()),
         }

@@ -184,11 +184,11 @@ impl Executor<'_> {
     pub(super) async fn clean_up(&self, outcome: StepOutcome, cleanups: Cleanups) -> StepOutcome {
         let mut outcome = outcome;
         let mut cleanups = cleanups.into_inner();
-        self.add_late_returns(&mut cleanups);
+        self.recovery().add_late_returns(&mut cleanups);
         let mut restored = Vec::new();
         for cleanup in cleanups.into_iter().rev() {
             if cleanup.returns_to_pools() {
-                Box::pin(self.start_again(std::mem::take(&mut restored))).await;
+                Box::pin(self.recovery().start_again(std::mem::take(&mut restored))).await;
             }
             if self.leave_out(&cleanup.context).is_err() {
                 continue;
@@ -248,7 +248,7 @@ impl Executor<'_> {
             };
         }
         if !restored.is_empty() {
-            Box::pin(self.start_again(restored)).await;
+            Box::pin(self.recovery().start_again(restored)).await;
         }
         outcome
     }

@@ -63,7 +63,7 @@ impl Executor<'_> {
             name: name.to_owned(),
             value: shown,
         });
-        self.remember_value(context, name, &found);
+        self.opening_guards().remember_value(context, name, &found);
         *context = context.with(name, found);
         Ok(Value::text(""))
     }
@@ -156,7 +156,8 @@ impl Executor<'_> {
                 let is_own = !self.plan.program.origin(context.span).is_standard();
                 let skips = |it: &Step| matches!(it.kind, StepKind::Simple(SimpleWord::Skip, _));
                 if is_own && fails(other) && !fails(taken) {
-                    self.remember_guard(context, &as_guard(condition, &truth));
+                    self.opening_guards()
+                        .remember_guard(context, &as_guard(condition, &truth));
                 } else if is_own
                     && self.options.asks_on_failure
                     && (taken.iter().any(Step::acts) || other.iter().any(skips))

@@ -100,7 +100,7 @@ impl Executor<'_> {
             }
             self.end_reading(context);
             self.state.borrow_mut().epoch += 1;
-            let lapsed = self.find_lapsed_guards(context).await;
+            let lapsed = self.opening_guards().find_lapsed_guards(context).await;
             if lapsed.iter().all(|it| reported.contains(it)) {
                 return Some(decision);
             }

@@ -7,7 +7,7 @@ use super::overlap::NextWait;
 use super::resume::opening_values::OpeningValue;
 use super::rollout::Turn;
 use crate::diagnostic::Span;
-use crate::evaluate::Frame;
+use crate::evaluate::{ExecutionTarget, Frame};
 use crate::inventory::NodeName;
 use crate::journal::{RunFailure, RunFailureKind, StepPlace};
 use crate::plan::{ServiceTarget, Step, StepId};
@@ -194,6 +194,15 @@ impl ExecutionContext {
             frame: self.frame.with(name, value),
             ..self.clone()
         }
+    }
+
+    /// The place of a comparison on a node. Its failures are no question for `decide`.
+    pub fn comparing(&self, node: &NodeName, as_root: bool) -> ExecutionContext {
+        let mut there = self.catching();
+        there.path = self.path.comparing();
+        there.frame.place = ExecutionTarget::Node(node.clone());
+        (there.as_root, there.is_kept, there.deadline) = (as_root, false, None);
+        there
     }
 }
 

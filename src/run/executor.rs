@@ -12,9 +12,15 @@ use super::cleanup::{Cleanup, Cleanups, Due, ErrandState};
 use super::command_effects::CommandEffects;
 use super::decide::Next;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
+use super::gate::Gate;
 use super::reading::Reading;
+use super::recovery::Recovery;
 use super::resume::Resume;
+use super::resume::opening_guards::OpeningGuards;
+use super::resume::resumed::Reconciler;
+use super::resume::settle::Settler;
 use super::rollout::pace::Pace;
+use super::service::Services;
 use super::session_state::SessionState;
 use super::state::State;
 use super::step_cache::CacheCursor;
@@ -112,6 +118,30 @@ impl<'w> Executor<'w> {
             observer: None,
         }
     }
+
+    pub(super) fn gate(&self) -> Gate<'_, 'w> {
+        Gate { run: self }
+    }
+
+    pub(super) fn services(&self) -> Services<'_, 'w> {
+        Services { run: self }
+    }
+
+    pub(super) fn recovery(&self) -> Recovery<'_, 'w> {
+        Recovery { run: self }
+    }
+
+    pub(super) fn opening_guards(&self) -> OpeningGuards<'_, 'w> {
+        OpeningGuards { run: self }
+    }
+
+    pub(super) fn reconciler(&self) -> Reconciler<'_, 'w> {
+        Reconciler { run: self }
+    }
+
+    pub(super) fn settler(&self) -> Settler<'_, 'w> {
+        Settler { run: self }
+    }
 }
 
 impl Executor<'_> {
@@ -127,16 +157,16 @@ impl Executor<'_> {
         };
         self.spare_own_machine(&context)?;
         self.check_limit(&context)?;
-        self.check_before_start(&context).await?;
+        self.gate().check_before_start(&context).await?;
         let cleanups = Cleanups::default();
         let outcome = self.steps(&mut context, &self.plan.steps, &cleanups).await;
         session.keep(&self.plan.steps, &context.frame.scope, &outcome);
         let outcome = self.clean_up(outcome, cleanups).await;
         Box::pin(self.adopt_unmatched_stops(&context)).await;
-        Box::pin(self.bring_back(&context, &outcome)).await;
-        Box::pin(self.note_false_guards(&outcome)).await;
-        let value = self.ask_left_stopped(&context, outcome).await?;
-        self.check_for_crashes(&context).await?;
+        Box::pin(self.recovery().bring_back(&context, &outcome)).await;
+        Box::pin(self.opening_guards().note_false_guards(&outcome)).await;
+        let value = self.services().ask_left_stopped(&context, outcome).await?;
+        self.gate().check_for_crashes(&context).await?;
         Ok(value)
     }
 
@@ -328,10 +358,10 @@ impl Executor<'_> {
                 self.sequence(inner, body, cleanups).await
             }
             StepKind::Command(call) => self.gated_command(context, step, call).await,
-            StepKind::Service(call) => self.service(context, call).await,
+            StepKind::Service(call) => self.services().service(context, call).await,
             StepKind::Reboot(arguments) => self.reboot(context, arguments).await,
             StepKind::Losing(services, body) => self.losing(context, services, body, cleanups).await,
-            StepKind::Leave(services, why) => self.leave(context, services, why).await,
+            StepKind::Leave(services, why) => self.services().leave(context, services, why).await,
             StepKind::Manual {
                 name,
                 text,

@@ -6,10 +6,8 @@ use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::gate::comparison::Comparison;
 use super::gate::crash_watch::CrashWatch;
-use super::service::Presence;
 use crate::check::{Effect, Impact};
 use crate::inventory::NodeName;
-use crate::journal::RunFailureKind;
 use crate::library::UnitState;
 use crate::plan::{ServiceTarget, Step};
 use crate::syntax::{CommandCall, ServiceAction};
@@ -106,12 +104,15 @@ impl Executor<'_> {
                 .collect()
         };
         for one in with(Effect::starts) {
-            self.ask_needs(checks, node, &one).await?;
+            self.services().ask_needs(checks, node, &one).await?;
             // A resume sees from this probe that the start was followed up.
-            self.status(checks, node, &one).await?;
+            self.services().status(checks, node, &one).await?;
         }
-        let going = self.at_risk(checks, node, with(|it| it != Effect::Start)).await?;
-        self.guard_before_command(checks, node, &going).await?;
+        let going = self
+            .gate()
+            .at_risk(checks, node, with(|it| it != Effect::Start))
+            .await?;
+        self.gate().guard_before_command(checks, node, &going).await?;
         let is_going = |one: &ServiceTarget| going.iter().any(|it| it.is_same_service(one));
         let stopping = Vec::from_iter(with(|it| it == Effect::Stop).into_iter().filter(is_going));
         let outcome = self.command(context, step, call).await;
@@ -123,7 +124,10 @@ impl Executor<'_> {
             with(|it| matches!(it, Effect::Stop | Effect::Restart))
                 .iter()
                 .filter(|one| is_going(one))
-                .for_each(|one| self.owe_start(one, node, (context, ServiceAction::Stop), false));
+                .for_each(|one| {
+                    self.services()
+                        .owe_start(one, node, (context, ServiceAction::Stop), false)
+                });
         }
         let value = outcome?;
         if self.is_dry_run() {
@@ -131,14 +135,16 @@ impl Executor<'_> {
         }
         // A package starts its service.
         let mut interrupted = with(|it| it == Effect::Interrupt);
-        interrupted.iter().for_each(|one| self.expect_running(one, node));
+        interrupted
+            .iter()
+            .for_each(|one| self.reconciler().expect_running(one, node));
         interrupted.retain(is_going);
         match call.may_disconnect {
-            false => self.leave_losing(checks, node, interrupted).await?,
+            false => self.gate().leave_losing(checks, node, interrupted).await?,
             // The node may not answer yet, and `after start` waits for it.
             true => {
                 for one in interrupted.iter().filter(|one| !context.is_losing(one, node)) {
-                    self.after_start(checks, one).await?;
+                    self.gate().after_start(checks, one).await?;
                 }
             }
         }
@@ -146,15 +152,15 @@ impl Executor<'_> {
             .iter()
             .filter(|one| is_going(one) && !context.is_losing(one, node))
         {
-            self.return_token(node, one);
+            self.gate().return_token(node, one);
         }
         for one in &stopping {
             self.follow_stop(checks, node, one).await?;
         }
-        for one in self.in_start_order(with(Effect::starts)) {
+        for one in self.gate().in_start_order(with(Effect::starts)) {
             let is_restart = is_going(&one)
                 || (impact.effect(&one.service) == Some(Effect::Restart)
-                    && !self.tokens_of(&one).contains(node));
+                    && !self.gate().tokens_of(&one).contains(node));
             self.follow_start(checks, node, &one, is_restart, call.may_disconnect)
                 .await?;
         }
@@ -168,14 +174,15 @@ impl Executor<'_> {
         node: &NodeName,
         target: &ServiceTarget,
     ) -> Result<(), Interrupt> {
-        let status = self.status(context, node, target).await;
+        let status = self.services().status(context, node, target).await;
         let is_sure = matches!(status, Ok(Some(false)));
-        self.owe_start(target, node, (context, ServiceAction::Stop), is_sure);
+        self.services()
+            .owe_start(target, node, (context, ServiceAction::Stop), is_sure);
         status?;
         match &context.outage {
             Some(outage) => outage.stopped.borrow_mut().push((target.clone(), node.clone())),
-            None if is_sure => self.after_stop(context, node, target).await?,
-            None => self.let_notice(context, target).await?,
+            None if is_sure => self.services().after_stop(context, node, target).await?,
+            None => self.services().let_notice(context, target).await?,
         }
         Ok(())
     }
@@ -189,68 +196,19 @@ impl Executor<'_> {
         is_restart: bool,
         may_disconnect: bool,
     ) -> Result<(), Interrupt> {
-        self.expect_running(target, node);
+        self.reconciler().expect_running(target, node);
         if !is_restart {
-            let is_owed =
-                self.tokens_of(target).contains(node) || self.state.borrow().stopped.has_any_of(target, node);
+            let is_owed = self.gate().tokens_of(target).contains(node)
+                || self.state.borrow().stopped.has_any_of(target, node);
             if !is_owed
-                || !self.comes_up(context, node, target).await?
-                || self.unit_state(context, node, target).await? == UnitState::Degraded
+                || !self.services().comes_up(context, node, target).await?
+                || self.services().unit_state(context, node, target).await? == UnitState::Degraded
             {
                 return Ok(());
             }
         } else if !may_disconnect && context.starts.is_none() && !context.is_losing(target, node) {
-            self.demand_running(context, node, target).await?;
+            self.gate().demand_running(context, node, target).await?;
         }
-        self.finish_start(context, node, target).await
-    }
-
-    /// Those of the services that a command could still take down on a node.
-    pub(super) async fn at_risk(
-        &self,
-        context: &ExecutionContext,
-        node: &NodeName,
-        services: Vec<ServiceTarget>,
-    ) -> Result<Vec<ServiceTarget>, Interrupt> {
-        // Always probe the status: a resume sees from that probe that this command was guarded.
-        self.state.borrow_mut().epoch += 1;
-        let mut running = Vec::new();
-        for one in services {
-            let is_away = self.tokens_of(&one).contains(node) && !context.is_losing(&one, node);
-            let is_here = match one.service.budget {
-                Some(_) => self.group_of(&one.service).contains(node),
-                None => matches!(
-                    self.presence(context, node, &one, "stop").await?,
-                    Presence::Present
-                ),
-            };
-            if is_here && !is_away && self.status(context, node, &one).await? != Some(false) {
-                running.push(one);
-            }
-        }
-        Ok(running)
-    }
-
-    /// A refusal explains why a plain command has guards at all.
-    pub(super) async fn guard_before_command(
-        &self,
-        context: &ExecutionContext,
-        node: &NodeName,
-        services: &[ServiceTarget],
-    ) -> Result<(), Interrupt> {
-        let mut entered = self.enter_losing(context, node, services).await;
-        if let Err(Interrupt::RunFailure(failure)) = &mut entered
-            && failure.kind == RunFailureKind::Refused
-        {
-            let more = failure
-                .help
-                .take()
-                .map(|it| format!("; {it}"))
-                .unwrap_or_default();
-            failure.help = Some(format!(
-                "this command may take services down, so the guards of those services are checked{more}"
-            ));
-        }
-        entered.map(drop)
+        self.gate().finish_start(context, node, target).await
     }
 }

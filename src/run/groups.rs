@@ -45,7 +45,7 @@ impl Executor<'_> {
                 self.try_suggested(&context.at(acting.step), &target).await;
                 continue;
             }
-            let counted = self.count_members(context, &target).await?;
+            let counted = self.gate().count_members(context, &target).await?;
             let message = match &counted.blind {
                 Some(why) if acting.takes_away => messages::not_compared(&service.group, &service.name, &why),
                 Some(_) => continue,
@@ -55,7 +55,10 @@ impl Executor<'_> {
                 },
             };
             // Some systems do not list a member that a failed restart has left down.
-            let failed = self.failed_stops(&context.further("its own work")).await;
+            let failed = self
+                .opening_guards()
+                .failed_stops(&context.further("its own work"))
+                .await;
             if counted.blind.is_none()
                 && counted.named.is_within(&group)
                 && failed.iter().any(|it| it.is_same_service(&target))
@@ -90,7 +93,7 @@ impl Executor<'_> {
 
     /// Keeps the guards of a service that only a group suggests, if its members can be counted.
     async fn try_suggested(&self, context: &ExecutionContext, target: &ServiceTarget) {
-        let why = match self.count_members(context, target).await {
+        let why = match self.gate().count_members(context, target).await {
             Ok(Counted { blind: Some(why), .. }) => why,
             Ok(counted) if counted.named.is_within(&counted.down) => messages::no_member_up().to_owned(),
             Err(Interrupt::RunFailure(failure)) => failure.message,
@@ -131,5 +134,12 @@ impl Executor<'_> {
             joined: joins,
             now,
         });
+    }
+
+    /// The guarded services of a node.
+    pub(in crate::run) fn roles_of(&self, node: &NodeName) -> Vec<ServiceTarget> {
+        let services = self.plan.program.guarded_services();
+        let here = services.filter(|it| self.group_of(it).contains(node));
+        here.cloned().map(ServiceTarget::whole).collect()
     }
 }

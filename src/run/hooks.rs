@@ -1,10 +1,9 @@
-use super::execution_context::{ExecutionContext, Interrupt, Started};
-use super::executor::Executor;
-use super::overlap::NextWait;
+use super::execution_context::{ExecutionContext, Interrupt};
+use super::service::Services;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{CaughtBy, EventKind, RunFailureKind};
 use crate::plan::{Hooks, ServiceTarget, Step};
-impl Executor<'_> {
+impl Services<'_, '_> {
     /// Walks a hook: a fresh frame with `$node` and the instance.
     pub(super) async fn hook(
         &self,
@@ -35,7 +34,7 @@ impl Executor<'_> {
         inner.path = context
             .path
             .child(&format!("hooks of {action} {}", target.name()));
-        self.scoped(inner, steps).await.map(|_| ())
+        self.run.scoped(inner, steps).await.map(|_| ())
     }
 
     /// A service was stopped: its `after stop` lets the cluster notice, before anything relies on what
@@ -50,12 +49,12 @@ impl Executor<'_> {
         if context.is_losing(target, node) {
             return self.let_notice(context, target).await;
         }
-        self.state.borrow_mut().gave_up_waiting.remove(node);
+        self.run.state.borrow_mut().gave_up_waiting.remove(node);
         if let Some(hooks) = self.hooks(target) {
             self.hook(&context.awaiting_stop(), target, "stop", &hooks.after_stop)
                 .await?;
         }
-        let mut state = self.state.borrow_mut();
+        let mut state = self.run.state.borrow_mut();
         let has_held = !state.gave_up_waiting.remove(node);
         state.tokens.set_noticed(&target.key(), node, has_held);
         Ok(())
@@ -70,9 +69,9 @@ impl Executor<'_> {
         if context.outage.is_some() {
             return Ok(());
         }
-        for service in self.plan.program.all_services() {
+        for service in self.run.plan.program.all_services() {
             let target = ServiceTarget::whole(service.clone());
-            let was_stopped = self.state.borrow().known_to_run(&target.full_key(), node) == Some(false);
+            let was_stopped = self.run.state.borrow().known_to_run(&target.full_key(), node) == Some(false);
             let acts = |hooks: &Hooks| hooks.after_stop.iter().any(Step::acts);
             if context.is_losing(&target, node) && !was_stopped && !self.hooks(&target).is_some_and(acts) {
                 self.let_notice(context, &target).await?;
@@ -108,7 +107,7 @@ impl Executor<'_> {
                 ) =>
             {
                 let (place, by) = (context.place(), CaughtBy::losing());
-                self.record(EventKind::Caught {
+                self.run.record(EventKind::Caught {
                     place,
                     by,
                     failure: *failure,
@@ -131,66 +130,5 @@ impl Executor<'_> {
             .stopped
             .borrow_mut()
             .retain(|(stopped, where_)| where_ != node || !is_it(stopped));
-    }
-
-    /// A service was started: its `after start` is asked, now or at the end of the `on`.
-    pub(super) async fn finish_start(
-        &self,
-        context: &ExecutionContext,
-        node: &NodeName,
-        target: &ServiceTarget,
-    ) -> Result<(), Interrupt> {
-        self.forget_stopped(context, node, target);
-        self.rely_on(context, target, node);
-        if context.is_losing(target, node) {
-            return Ok(());
-        }
-        self.state
-            .borrow_mut()
-            .tokens
-            .hand_over(&target.key(), node, context.body());
-        if let Some(starts) = &context.starts {
-            starts.borrow_mut().push(Started {
-                context: context.clone(),
-                target: target.clone(),
-            });
-            return Ok(());
-        }
-        self.after_start(context, target).await?;
-        self.watch_for_crashes(target, node);
-        Ok(())
-    }
-
-    /// The context for an `after start` that those of `later` follow.
-    pub(super) fn before_starts_of<'t>(
-        &self,
-        context: &ExecutionContext,
-        later: impl Iterator<Item = &'t ServiceTarget>,
-    ) -> ExecutionContext {
-        let waits = later.filter_map(|one| {
-            let frame = one.frame(&context.frame.place, "start");
-            NextWait::of(self.hooks(one)?.after_start.first()?, &frame, context.as_root)
-        });
-        let mut inner = context.clone();
-        inner.next_waits.splice(..0, waits);
-        inner
-    }
-
-    /// Asks `after start`, and gives the token back once it holds.
-    pub(super) async fn after_start(
-        &self,
-        context: &ExecutionContext,
-        target: &ServiceTarget,
-    ) -> Result<(), Interrupt> {
-        let node = self.current_node(context)?;
-        if let Some(hooks) = self.hooks(target) {
-            self.hook(context, target, "start", &hooks.after_start).await?;
-        }
-        self.return_token(node, target);
-        if context.is_concurrent {
-            // Another host's reading may still show this member as down.
-            self.reading.end();
-        }
-        Ok(())
     }
 }

@@ -116,6 +116,7 @@ impl Inspector<'_> {
         action: ServiceAction,
     ) -> Option<CommandLine> {
         self.0
+            .services()
             .action_command(&context_on("", node, false), target, action)
             .await
             .ok()

@@ -1,5 +1,4 @@
 use std::rc::Rc;
-use std::sync::Arc;
 use std::time::Duration;
 
 use super::act::{Act, CompletionCheck};
@@ -15,7 +14,7 @@ use crate::evaluate::{Ask, Reply};
 use crate::inventory::{LEAVING, NodeName};
 use crate::journal::RunFailureKind;
 use crate::messages;
-use crate::plan::{REBOOT_EVERY, ServiceTarget, Step, is_take_out, leaving_verbs, order_services};
+use crate::plan::{REBOOT_EVERY, ServiceTarget, Step, is_take_out, leaving_verbs};
 use crate::syntax::{Arguments, ServiceAction};
 use crate::value::{CommandLine, Type, Value};
 
@@ -39,20 +38,21 @@ impl Executor<'_> {
             Some(implied) => {
                 let roles = implied.into_iter().filter(|it| self.group_of(it).contains(&node));
                 let roles = roles.map(ServiceTarget::whole).collect();
-                self.without_idle_guards(context, &node, roles).await?
+                self.gate().without_idle_guards(context, &node, roles).await?
             }
             None => {
-                self.service_targets(context, ServiceAction::Stop, services)
+                self.services()
+                    .service_targets(context, ServiceAction::Stop, services)
                     .await?
             }
         };
-        let target = self.present(context, "losing", &node, target).await?;
+        let target = self.services().present(context, "losing", &node, target).await?;
         // Like a `reboot`, `losing $node` checks the services of an enclosing `losing` again.
         let target: Vec<ServiceTarget> = target
             .into_iter()
             .filter(|one| services.names_whole_host() || !context.is_losing(one, &node))
             .collect();
-        let mut inner = self.enter_losing(context, &node, &target).await?;
+        let mut inner = self.gate().enter_losing(context, &node, &target).await?;
         if is_take_out(services) {
             let verbs = leaving_verbs(body).iter().map(|verb| verb.span).collect();
             Rc::make_mut(&mut inner.taken_out).push((node.clone(), verbs));
@@ -79,6 +79,7 @@ impl Executor<'_> {
         let pools = Vec::from_iter(target.iter().filter(|one| is_pool(one)).cloned());
         if !matches!(outcome, Err(Interrupt::RunFailure(_))) {
             outcome = self
+                .gate()
                 .leave_all_but(context, &node, target, &pools)
                 .await
                 .and(outcome);
@@ -101,7 +102,11 @@ impl Executor<'_> {
             context,
             cleanups,
         );
-        Box::pin(self.return_host(context, outcome, returns, (pools, is_unwell))).await
+        Box::pin(
+            self.recovery()
+                .return_host(context, outcome, returns, (pools, is_unwell)),
+        )
+        .await
     }
 
     /// `take-out` records what it owes before it makes the change.
@@ -112,125 +117,6 @@ impl Executor<'_> {
             Box::pin(errand.save(LEAVING, None)).await?;
         }
         Ok(Value::text(""))
-    }
-
-    /// Asks the guards of all services once, then takes their tokens: one critical section.
-    pub(super) async fn enter_losing(
-        &self,
-        context: &ExecutionContext,
-        node: &NodeName,
-        target: &[ServiceTarget],
-    ) -> Result<ExecutionContext, Interrupt> {
-        let section = self.enter_section(context, target).await;
-        self.take_away(context, node, target).await?;
-        drop(section);
-        let mut inner = context.clone();
-        let mut losing = (*context.losing).clone();
-        losing.extend(target.iter().map(|one| (one.key(), node.clone())));
-        inner.losing = Rc::new(losing);
-        Ok(inner)
-    }
-
-    /// At the end each service whose group the node is still in runs, and its `after start` holds.
-    pub(super) async fn leave_losing(
-        &self,
-        context: &ExecutionContext,
-        node: &NodeName,
-        target: Vec<ServiceTarget>,
-    ) -> Result<(), Interrupt> {
-        self.leave_all_but(context, node, target, &[]).await
-    }
-
-    /// The same, but the node still counts as down in `later`.
-    pub(super) async fn leave_all_but(
-        &self,
-        context: &ExecutionContext,
-        node: &NodeName,
-        mut target: Vec<ServiceTarget>,
-        later: &[ServiceTarget],
-    ) -> Result<(), Interrupt> {
-        if self.is_dry_run() {
-            return Ok(());
-        }
-        target.retain(|one| !context.is_losing(one, node));
-        let target = self.in_start_order(target);
-        let is_due = |one: &&ServiceTarget| !later.iter().any(|it| it.is_same_service(one));
-        for (index, one) in target.iter().enumerate() {
-            if !self.group_of(&one.service).contains(node) {
-                self.return_token(node, one);
-                continue;
-            }
-            let one = self.as_journaled(context, one.clone()).await;
-            self.demand_running(context, node, &one).await?;
-            self.rely_on(context, &one, node);
-            if is_due(&&one) {
-                let context = self.before_starts_of(context, target[index + 1..].iter().filter(is_due));
-                self.after_start(&context, &one).await?;
-            }
-        }
-        Ok(())
-    }
-
-    /// What is needed comes up, and is asked, first.
-    pub(super) fn in_start_order(&self, target: Vec<ServiceTarget>) -> Vec<ServiceTarget> {
-        let services = target.iter().map(|one| one.service.clone()).collect();
-        let ordered = order_services(&self.plan.program, ServiceAction::Start, services).into_iter();
-        let find = |service| {
-            target
-                .iter()
-                .find(|one| Arc::ptr_eq(&one.service, &service))
-                .cloned()
-        };
-        ordered.filter_map(find).collect()
-    }
-
-    pub(super) async fn demand_running(
-        &self,
-        context: &ExecutionContext,
-        node: &NodeName,
-        target: &ServiceTarget,
-    ) -> Result<(), Interrupt> {
-        if self.comes_up(context, node, target).await? {
-            return Ok(());
-        }
-        let message = messages::down_after_losing(&target.name(), &node);
-        let help = match self.state.borrow().stopped.has_any_of(target, node) {
-            _ if self.errand.has_begun.get() => format!("start {} on {node}", target.name()),
-            true => messages::start_inside_losing(&target.name()),
-            false => messages::start_and_resume(&target.name(), node),
-        };
-        Err(context.fail(RunFailureKind::Failed, message).with_help(help))
-    }
-
-    /// A service without a budget counts only where it runs: nothing says that every host of its group runs it.
-    pub(super) async fn without_idle_guards(
-        &self,
-        context: &ExecutionContext,
-        node: &NodeName,
-        mut roles: Vec<ServiceTarget>,
-    ) -> Result<Vec<ServiceTarget>, Interrupt> {
-        let unbudgeted = Vec::from_iter(roles.iter().filter(|it| it.service.budget.is_none()).cloned());
-        let checks = unbudgeted
-            .first()
-            .and_then(|_| self.added_checks(context, "guards without a budget"));
-        let running = match checks {
-            Some(checks) => Box::pin(self.at_risk(&checks, node, unbudgeted)).await?,
-            None => Vec::new(),
-        };
-        roles.retain(|one| one.service.budget.is_some() || running.iter().any(|it| it.is_same_service(one)));
-        Ok(roles)
-    }
-
-    /// Earlier versions ended a `losing` without its instances. A resume must replay such an end as it happened.
-    async fn as_journaled(&self, context: &ExecutionContext, target: ServiceTarget) -> ServiceTarget {
-        let Some(past) = self.resume.past().filter(|_| !target.names_all()) else {
-            return target;
-        };
-        let all = ServiceTarget::whole(target.service.clone());
-        match self.action_command(context, &all, ServiceAction::Status).await {
-            Ok(command) if past.has_sent(&context.path, command.as_str()) => all,
-            _ => target,
-        }
     }
 
     /// `reboot`: takes the node out of all its roles, and waits for a new boot id.
@@ -260,9 +146,10 @@ impl Executor<'_> {
     ) -> StepOutcome {
         let node = self.current_node(context)?.clone();
         let roles = self
+            .gate()
             .without_idle_guards(context, &node, self.roles_of(&node))
             .await?;
-        let inner = self.enter_losing(context, &node, &roles).await?;
+        let inner = self.gate().enter_losing(context, &node, &roles).await?;
         CrashWatch(self).forget(&node);
         let comparison = Comparison::of(self, step);
         if let Some(comparison) = &comparison {
@@ -283,13 +170,13 @@ impl Executor<'_> {
         if self.carry_out(&at_step, &act).await?.is_none() {
             return Ok(Value::text(""));
         }
-        self.stop_relying(None, &node);
+        self.reconciler().stop_relying(None, &node);
         // The boot may start what is stopped.
         let stopped = self.state.borrow().stopped.in_order();
         stopped
             .iter()
-            .for_each(|it| self.expect_running(&it.target, &node));
-        self.after_going_down(&inner, &node).await?;
+            .for_each(|it| self.reconciler().expect_running(&it.target, &node));
+        self.services().after_going_down(&inner, &node).await?;
         let mut progress = Progress::new(self, context, "the host is back", limit);
         loop {
             self.pause(context, REBOOT_EVERY).await;
@@ -307,11 +194,11 @@ impl Executor<'_> {
         }
         progress.end(true);
         self.state.borrow_mut().epoch += 1;
-        self.note_reboot(&node, true);
+        self.services().note_reboot(&node, true);
         if let Some(comparison) = &comparison {
             Box::pin(comparison.after_reboot()).await?;
         }
-        self.leave_losing(context, &node, roles).await?;
+        self.gate().leave_losing(context, &node, roles).await?;
         if let Some(comparison) = &comparison {
             Box::pin(comparison.end()).await?;
         }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures_util::stream::{self, StreamExt};
 
+use super::act::PROBE_LIMIT;
 use super::evaluation_cache::EvaluationCache;
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
@@ -12,7 +13,7 @@ use crate::diagnostic::Spanned;
 use crate::evaluate::{
     Ask, Context, EvaluateError, Frame, Groups, Mask, Measured, Reply, Stop, describe, error_summary,
 };
-use crate::inventory::NodeSet;
+use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{EventKind, RunFailure, RunFailureKind, RunHistory};
 use crate::messages;
 use crate::plan::SHORTEST_SECRET;
@@ -116,7 +117,7 @@ impl Executor<'_> {
     }
 
     fn round(&self, context: &ExecutionContext, replies: Vec<(Ask, Reply)>) -> Round {
-        let absent = self.absent().masks(context);
+        let absent = self.gate().absent().masks(context);
         let state = self.state.borrow();
         Round {
             groups: state.groups.clone(),
@@ -283,7 +284,7 @@ impl Executor<'_> {
         }
         // It may still answer, but nothing must rely on it; and once it is off, each probe would wait in vain.
         if let Some(node) = ask.node.as_ref().filter(|it| context.node() != Some(it))
-            && self.absent().hosts().contains(node)
+            && self.gate().absent().hosts().contains(node)
         {
             return Reply::Silent(crate::messages::taken_out(node));
         }
@@ -426,6 +427,24 @@ impl Executor<'_> {
     pub(super) fn secrets(&self) -> Rc<[Secret]> {
         let state = self.state.borrow();
         self.plan.secrets().chain(&state.secrets).cloned().collect()
+    }
+
+    pub(super) async fn probe_status(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        command: CommandLine,
+    ) -> Reply {
+        self.ask(
+            context,
+            &Ask {
+                node: Some(node.clone()),
+                command,
+                limit: PROBE_LIMIT,
+                input: None,
+            },
+        )
+        .await
     }
 }
 

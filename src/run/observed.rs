@@ -8,7 +8,6 @@ use super::act::Act;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use crate::evaluate::describe;
-use crate::inventory::NodeName;
 use crate::journal::{EventKind, RunFailureKind};
 use crate::library::Observation;
 use crate::messages;
@@ -64,6 +63,7 @@ impl Executor<'_> {
             let own_turn = unconstrained(effects.turn.lock()).await;
             self.may_take_turn(context, &statement)?;
             running = self
+                .gate()
                 .at_risk(
                     &checks,
                     node,
@@ -78,7 +78,7 @@ impl Executor<'_> {
             }
             guarded.extend(running.iter().filter(|it| is_disruptive(it)).cloned());
             if !guarded.is_empty() {
-                self.guard_before_command(&checks, node, &guarded).await?;
+                self.gate().guard_before_command(&checks, node, &guarded).await?;
             }
         }
         let arguments = services
@@ -101,26 +101,29 @@ impl Executor<'_> {
             }
             let is_launched = observation.as_ref().is_some_and(|it| it.launched.contains(&key));
             if is_launched {
-                self.expect_running(one, node);
+                self.reconciler().expect_running(one, node);
             }
             if context.is_losing(one, node) {
                 continue;
             }
-            let is_surprise = has_ended && !self.tokens_of(one).contains(node);
+            let is_surprise = has_ended && !self.gate().tokens_of(one).contains(node);
             if is_surprise {
                 self.record(EventKind::Note {
                     place: context.place(),
                     text: messages::taken_down_by_command(&one.name()),
                 });
-                self.take_token(context, node, one);
+                self.gate().take_token(context, node, one);
             }
             if is_launched && starting.is_some() {
-                self.take_token(context, node, one);
+                self.gate().take_token(context, node, one);
             }
             if has_ended && !is_launched {
-                self.owe_start(one, node, (context, ServiceAction::Stop), false);
+                self.services()
+                    .owe_start(one, node, (context, ServiceAction::Stop), false);
             }
-            if self.tokens_of(one).contains(node) && (has_ended || is_launched || guarded.iter().any(is_it)) {
+            if self.gate().tokens_of(one).contains(node)
+                && (has_ended || is_launched || guarded.iter().any(is_it))
+            {
                 changed.push((one, is_surprise));
             }
         }
@@ -129,13 +132,14 @@ impl Executor<'_> {
         }
         let value = outcome?;
         for (one, is_surprise) in changed {
-            self.await_return(
-                &context.further("after the command"),
-                one,
-                call.may_disconnect,
-                is_surprise,
-            )
-            .await?;
+            self.gate()
+                .await_return(
+                    &context.further("after the command"),
+                    one,
+                    call.may_disconnect,
+                    is_surprise,
+                )
+                .await?;
         }
         drop((turn, starting));
         Ok(value)
@@ -191,32 +195,5 @@ impl Executor<'_> {
                 .take()
                 .or((call.may_disconnect || has_failed).then(Observation::default)),
         )
-    }
-
-    /// Waits for a service that a command has restarted. One that stays stopped keeps counting as lost: a later step may start it.
-    async fn await_return(
-        &self,
-        context: &ExecutionContext,
-        target: &ServiceTarget,
-        may_be_silent: bool,
-        is_surprise: bool,
-    ) -> Result<(), Interrupt> {
-        let node: &NodeName = self.current_node(context)?;
-        let is_up = may_be_silent || self.comes_up(context, node, target).await?;
-        // The token must belong to this body, or `after start` would see the member masked.
-        self.take_token(context, node, target);
-        if let Some(hooks) = self.hooks(target).filter(|_| is_up) {
-            self.hook(context, target, "start", &hooks.after_start).await?;
-        }
-        let budget = if is_surprise {
-            self.ask_budget(context, node, target).await
-        } else {
-            Ok(())
-        };
-        if is_up {
-            self.return_token(node, target);
-            self.watch_for_crashes(target, node);
-        }
-        budget.map_err(|it| it.with_help(messages::over_budget_already(&target.name())))
     }
 }

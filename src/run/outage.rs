@@ -71,7 +71,10 @@ impl Executor<'_> {
         for (target, node) in stopped {
             let mut there = context.clone();
             there.frame.place = ExecutionTarget::Node(node.clone());
-            if !matches!(self.status(&there, &node, &target).await, Ok(Some(true))) {
+            if !matches!(
+                self.services().status(&there, &node, &target).await,
+                Ok(Some(true))
+            ) {
                 left.push(format!("{} on {node}", target.name()));
             }
         }

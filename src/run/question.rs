@@ -131,11 +131,13 @@ impl Executor<'_> {
             ),
             None => None,
         };
-        self.compare_before_change(context, name, None).await?;
-        self.pass_change(context);
+        self.reconciler()
+            .compare_before_change(context, name, None)
+            .await?;
+        self.opening_guards().pass_change(context);
         self.state.borrow_mut().is_after_manual = true;
         if let Some(node) = context.node() {
-            self.stop_relying(None, node);
+            self.reconciler().stop_relying(None, node);
         }
         let (name, node) = (name.to_owned(), context.node().cloned());
         self.question(

@@ -19,7 +19,13 @@ use crate::plan::ServiceTarget;
 use crate::shell::start_instead_of_restart;
 use crate::value::CommandLine;
 
-impl Executor<'_> {
+/// Repairs what a failure or an interruption has left half done.
+#[derive(Clone, Copy)]
+pub(super) struct Recovery<'r, 'w> {
+    pub run: &'r Executor<'w>,
+}
+
+impl Recovery<'_, '_> {
     /// Runs the `returns` of a take-out. The host counts as down in its `pools` until it serves there again.
     pub(super) async fn return_host(
         &self,
@@ -28,7 +34,7 @@ impl Executor<'_> {
         returns: Cleanups,
         (pools, is_unwell): (Vec<ServiceTarget>, bool),
     ) -> StepOutcome {
-        let node = self.current_node(context)?;
+        let node = self.run.current_node(context)?;
         let has_failed =
             |outcome: &StepOutcome| matches!(outcome, Err(Interrupt::RunFailure(_) | Interrupt::GivenUp(_)));
         if matches!(&outcome, Err(Interrupt::RunFailure(it)) if it.kind == RunFailureKind::Parked) {
@@ -38,54 +44,36 @@ impl Executor<'_> {
             // Its health check may pass, but quorate knows better.
             returns.borrow_mut().retain(|it| {
                 let stays_out = it.returns_to_pools() && it.due == Due::AfterFailure;
-                stays_out.then(|| self.settle_cleanup(it)).is_none()
+                stays_out.then(|| self.run.settle_cleanup(it)).is_none()
             });
         }
         let is_outside = |place: &StepPlace| returns.borrow().iter().all(|it| it.place != *place);
         if has_failed(&outcome) && !context.is_caught && self.owed_restores(node).iter().any(is_outside) {
-            self.late_returns.borrow_mut().extend(returns.into_inner());
-            self.late_pools.borrow_mut().push((context.clone(), pools));
+            self.run.late_returns.borrow_mut().extend(returns.into_inner());
+            self.run.late_pools.borrow_mut().push((context.clone(), pools));
             return outcome;
         }
-        let outcome = self.clean_up(outcome, returns).await;
+        let outcome = self.run.clean_up(outcome, returns).await;
         if !has_failed(&outcome) {
-            for pool in pools.iter().filter(|_| !self.is_dry_run()) {
-                self.after_start(context, pool).await?;
+            for pool in pools.iter().filter(|_| !self.run.is_dry_run()) {
+                self.run.gate().after_start(context, pool).await?;
             }
         } else if !is_unwell {
-            self.count_as_back(context, &pools).await;
+            self.run.gate().count_as_back(context, &pools).await;
         }
         outcome
     }
 
-    /// After a failure, the balancers tell whether the host has returned all the same.
-    async fn count_as_back(&self, context: &ExecutionContext, pools: &[ServiceTarget]) {
-        let Some(node) = context
-            .node()
-            .filter(|_| !self.plan.inventory.installation.is_older_run)
-        else {
-            return;
-        };
-        for pool in pools {
-            if self
-                .is_member_up(&context.further("back in its pools"), pool, node)
-                .await
-            {
-                self.return_token(node, pool);
-            }
-        }
-    }
-
     /// The `undo` blocks of `copy` that have yet to run on a host.
     fn owed_restores(&self, node: &NodeName) -> Vec<StepPlace> {
-        if self.plan.inventory.installation.is_older_run {
+        if self.run.plan.inventory.installation.is_older_run {
             return Vec::new();
         }
-        let state = self.state.borrow();
+        let state = self.run.state.borrow();
         let restores = state.owed.iter().filter(|it| {
             it.debt.kind == DebtKind::Undo
                 && it.place.node.as_ref() == Some(node)
-                && self.plan.program.origin(it.place.span) == Origin::FILES
+                && self.run.plan.program.origin(it.place.span) == Origin::FILES
         });
         restores.map(|it| it.place.clone()).collect()
     }
@@ -103,7 +91,7 @@ impl Executor<'_> {
                     .iter()
                     .all(|place| cleanups.iter().any(|it| it.place == *place))
         };
-        let due = Vec::from_iter(self.late_returns.borrow_mut().extract_if(.., is_due));
+        let due = Vec::from_iter(self.run.late_returns.borrow_mut().extract_if(.., is_due));
         cleanups.splice(..0, due);
     }
 
@@ -130,7 +118,8 @@ impl Executor<'_> {
             command: command.clone(),
             as_root: context.as_root,
         });
-        self.state
+        self.run
+            .state
             .borrow_mut()
             .restarts_after_copy
             .extend(restarts.map(Rc::new));
@@ -141,7 +130,13 @@ impl Executor<'_> {
         let mut started = Vec::new();
         for (place, context) in undone {
             let is_due = |it: &mut Rc<RestartAfterCopy>| it.restore == place;
-            let due = Vec::from_iter(self.state.borrow_mut().restarts_after_copy.extract_if(.., is_due));
+            let due = Vec::from_iter(
+                self.run
+                    .state
+                    .borrow_mut()
+                    .restarts_after_copy
+                    .extract_if(.., is_due),
+            );
             let Some(node) = context.node() else { continue };
             for restart in due {
                 if started.contains(&restart.command) {
@@ -153,14 +148,14 @@ impl Executor<'_> {
                     .further(&format!("start again {}", started.len()));
                 there.as_root = restart.as_root;
                 let outcome = match &restart.service {
-                    Some(service) => self.start(&there, node, service).await.map(drop),
+                    Some(service) => self.run.services().start(&there, node, service).await.map(drop),
                     None => {
                         let act = Act::new(format!("run {}", restart.command), restart.command.clone());
-                        self.carry_out(&there, &act).await.map(drop)
+                        self.run.carry_out(&there, &act).await.map(drop)
                     }
                 };
                 if let Err(Interrupt::RunFailure(failure)) = outcome {
-                    self.record(EventKind::Caught {
+                    self.run.record(EventKind::Caught {
                         place: there.place(),
                         by: CaughtBy::Statement("the start after `undo`".to_owned()),
                         failure: *failure,
@@ -173,15 +168,16 @@ impl Executor<'_> {
     /// The last step of a host's block: the pools of the returns that have waited.
     pub(in crate::run) async fn count_late_returns(&self, node: &NodeName) {
         let is_here = |it: &mut (ExecutionContext, Vec<ServiceTarget>)| it.0.node() == Some(node);
-        let due = Vec::from_iter(self.late_pools.borrow_mut().extract_if(.., is_here));
+        let due = Vec::from_iter(self.run.late_pools.borrow_mut().extract_if(.., is_here));
         for (context, pools) in due {
-            self.count_as_back(&context, &pools).await;
+            self.run.gate().count_as_back(&context, &pools).await;
         }
     }
 
     /// Remembers that `within` has caused a failure.
     pub(super) fn out_of_time(&self, context: &ExecutionContext, message: impl Into<String>) -> Interrupt {
-        self.timed_out
+        self.run
+            .timed_out
             .borrow_mut()
             .push((context.span, context.node().cloned()));
         context.fail(RunFailureKind::Failed, message)
@@ -191,10 +187,10 @@ impl Executor<'_> {
     pub(super) fn is_cut_short(&self, failure: &RunFailure) -> bool {
         match failure.kind {
             RunFailureKind::Interrupted | RunFailureKind::Declined => {
-                self.options.stop_requested.is_unattended()
+                self.run.options.stop_requested.is_unattended()
             }
             RunFailureKind::Failed => {
-                let timed_out = self.timed_out.borrow();
+                let timed_out = self.run.timed_out.borrow();
                 timed_out
                     .iter()
                     .any(|(at, node)| *at == failure.at && (node.is_none() || *node == failure.node))
@@ -207,29 +203,33 @@ impl Executor<'_> {
     pub(super) async fn bring_back(&self, context: &ExecutionContext, outcome: &StepOutcome) {
         let is_cut_short =
             matches!(outcome, Err(Interrupt::RunFailure(failure)) if self.is_cut_short(failure));
-        if !is_cut_short || !self.is_runbook || self.is_dry_run() || self.is_replaying() {
+        if !is_cut_short || !self.run.is_runbook || self.run.is_dry_run() || self.run.is_replaying() {
             return;
         }
-        let mut stopped = self.state.borrow().stopped.in_order();
+        let mut stopped = self.run.state.borrow().stopped.in_order();
         stopped.retain(|it| {
-            it.is_sure && !it.is_meant && !it.is_in_outage && !self.given_up.borrow().contains(&it.node)
+            it.is_sure && !it.is_meant && !it.is_in_outage && !self.run.given_up.borrow().contains(&it.node)
         });
         for one in stopped.iter().rev() {
             let mut there = context.catching();
             there.path = crate::transport::StepPath::default().bringing_back();
             there.frame.place = ExecutionTarget::Node(one.node.clone());
             (there.as_root, there.is_cleanup) = (one.as_root, true);
-            if !self.group_of(&one.target.service).contains(&one.node) || self.is_let_be(one) {
+            if !self.run.group_of(&one.target.service).contains(&one.node)
+                || self.run.services().is_let_be(one)
+            {
                 continue;
             }
             let place = there.place();
-            self.record(EventKind::Note {
+            self.run.record(EventKind::Note {
                 place: place.clone(),
                 text: messages::brought_back(&one.name),
             });
-            if let Err(Interrupt::RunFailure(failure)) = self.start(&there, &one.node, &one.target).await {
+            if let Err(Interrupt::RunFailure(failure)) =
+                self.run.services().start(&there, &one.node, &one.target).await
+            {
                 let by = CaughtBy::Statement("the end of the run".to_owned());
-                self.record(EventKind::Caught {
+                self.run.record(EventKind::Caught {
                     place,
                     by,
                     failure: *failure,

@@ -20,7 +20,7 @@ impl Executor<'_> {
         test: &Spanned<Test>,
         otherwise: Option<&Written>,
     ) -> StepOutcome {
-        self.compare_before_check(context).await?;
+        self.reconciler().compare_before_check(context).await?;
         let verdict = self.judge_or_assume(context, test).await?;
         let shown_only = self.is_dry_run() && self.has_held_back();
         let what = describe_test(&test.node);
@@ -32,11 +32,11 @@ impl Executor<'_> {
             shown_only,
         });
         if verdict.holds() {
-            self.remember_guard(context, test);
+            self.opening_guards().remember_guard(context, test);
         }
         if verdict.holds()
             || shown_only
-            || (!context.is_hook && Box::pin(self.excuse_guard(context, test)).await)
+            || (!context.is_hook && Box::pin(self.opening_guards().excuse_guard(context, test)).await)
         {
             return Ok(Value::Bool(verdict.holds()));
         }

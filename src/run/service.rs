@@ -1,10 +1,10 @@
 use std::rc::Rc;
 
-use super::act::{Act, CompletionCheck, PROBE_LIMIT};
+use super::act::{Act, CompletionCheck};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use crate::check::Need;
-use crate::evaluate::{Ask, Context, Frame, Reply};
+use crate::evaluate::{Context, Frame, Reply};
 use crate::inventory::NodeName;
 use crate::journal::{EventKind, RunFailureKind};
 use crate::library::UnitState;
@@ -20,10 +20,16 @@ pub(super) enum Presence {
     NotInstalled,
 }
 
-impl Executor<'_> {
+/// Sends the commands of services, and remembers their states.
+#[derive(Clone, Copy)]
+pub(super) struct Services<'r, 'w> {
+    pub run: &'r Executor<'w>,
+}
+
+impl<'w> Services<'_, 'w> {
     /// `stop`, `start`, `restart`, `status` on the node in hand.
     pub(super) async fn service(&self, context: &ExecutionContext, call: &ServiceCall) -> StepOutcome {
-        let node = self.current_node(context)?.clone();
+        let node = self.run.current_node(context)?.clone();
         let action = call.action.node;
         let target = self.service_targets(context, action, &call.arguments).await?;
         let target = self.present(context, action.word(), &node, target).await?;
@@ -51,7 +57,7 @@ impl Executor<'_> {
                         UnitState::Missing | UnitState::Unknown => "unknown",
                     };
                     let place = context.place();
-                    self.record(EventKind::Shown {
+                    self.run.record(EventKind::Shown {
                         place,
                         what,
                         value: value.to_owned(),
@@ -71,23 +77,24 @@ impl Executor<'_> {
     ) -> Result<Vec<ServiceTarget>, Interrupt> {
         let mut named = Vec::new();
         for word in &arguments.positional {
-            let value = self.value(context, word).await?;
+            let value = self.run.value(context, word).await?;
             let values = match value {
                 Value::List(values) => values.to_vec(),
                 single => vec![single],
             };
             for value in values {
                 if value.unsure().is_some() {
-                    self.measured(context, |evaluator, _| {
-                        evaluator.wholly_known(value.clone(), "this argument", word.span)
-                    })
-                    .await?;
+                    self.run
+                        .measured(context, |evaluator, _| {
+                            evaluator.wholly_known(value.clone(), "this argument", word.span)
+                        })
+                        .await?;
                 }
                 named.push(value);
             }
         }
         let (services, instances) =
-            ServiceTarget::split(&self.plan.program, &context.frame.module, named, false);
+            ServiceTarget::split(&self.run.plan.program, &context.frame.module, named, false);
         if services.is_empty() {
             return Err(context.fail(
                 RunFailureKind::Failed,
@@ -98,8 +105,8 @@ impl Executor<'_> {
             .iter()
             .map(|service| (&service.module, &service.name))
             .collect();
-        let ordered = self.cached((action.word(), names), || {
-            order_services(&self.plan.program, action, services.clone())
+        let ordered = self.run.cached((action.word(), names), || {
+            order_services(&self.run.plan.program, action, services.clone())
         });
         let target = ordered
             .into_iter()
@@ -137,14 +144,14 @@ impl Executor<'_> {
         target: &ServiceTarget,
         verb: &str,
     ) -> Result<Presence, Interrupt> {
-        if !self.group_of(&target.service).contains(node) {
+        if !self.run.group_of(&target.service).contains(node) {
             return Ok(Presence::NotInGroup);
         }
         let Some(test) = &target.service.optional else {
             return Ok(Presence::Present);
         };
         let command = self.service_command(context, target, test, verb).await?;
-        match self.probe_status(context, node, command).await {
+        match self.run.probe_status(context, node, command).await {
             Reply::Ran { status: 0, .. } => Ok(Presence::Present),
             Reply::Ran { status: 1, .. } => Ok(Presence::NotInstalled),
             reply => {
@@ -155,8 +162,8 @@ impl Executor<'_> {
         }
     }
 
-    pub(super) fn hooks(&self, target: &ServiceTarget) -> Option<&Hooks> {
-        self.plan.hooks.get(&target.key())
+    pub(super) fn hooks(&self, target: &ServiceTarget) -> Option<&'w Hooks> {
+        self.run.plan.hooks.get(&target.key())
     }
 
     async fn service_command(
@@ -173,11 +180,14 @@ impl Executor<'_> {
         let evaluate = |evaluator: &Context<'_>, frame: &Frame| evaluator.command_line(frame, template);
         let written = template.parts.first().map(|part| part.span);
         let inputs = (written, target, action, &context.frame.place);
-        match self.cached(inputs, || {
-            self.resolver().evaluate(&self.scope(&inner()), evaluate).ok()
+        match self.run.cached(inputs, || {
+            self.run
+                .resolver()
+                .evaluate(&self.run.scope(&inner()), evaluate)
+                .ok()
         }) {
             Some(command) => Ok(command),
-            None => Box::pin(self.measured(&inner(), evaluate)).await,
+            None => Box::pin(self.run.measured(&inner(), evaluate)).await,
         }
     }
 
@@ -188,7 +198,7 @@ impl Executor<'_> {
         target: &ServiceTarget,
         action: ServiceAction,
     ) -> Result<CommandLine, Interrupt> {
-        let (program, service) = (&self.plan.program, &target.service);
+        let (program, service) = (&self.run.plan.program, &target.service);
         let template = program.service_command(service, action.word());
         let mut command = self
             .service_command(context, target, template, action.word())
@@ -211,30 +221,12 @@ impl Executor<'_> {
         Ok(command)
     }
 
-    pub(super) async fn probe_status(
-        &self,
-        context: &ExecutionContext,
-        node: &NodeName,
-        command: CommandLine,
-    ) -> Reply {
-        self.ask(
-            context,
-            &Ask {
-                node: Some(node.clone()),
-                command,
-                limit: PROBE_LIMIT,
-                input: None,
-            },
-        )
-        .await
-    }
-
     /// Remembers what a service was last known to be doing.
     pub(super) fn record_state(&self, target: &ServiceTarget, node: &NodeName, running: bool) {
         if running {
             self.note_running(target, node);
         }
-        let mut state = self.state.borrow_mut();
+        let mut state = self.run.state.borrow_mut();
         let epoch = state.epoch;
         for one in target.one_by_one() {
             Rc::make_mut(&mut state.running).insert((one.full_key(), node.clone()), (running, epoch));
@@ -260,7 +252,7 @@ impl Executor<'_> {
                 ServiceAction::Restart => CompletionCheck::Repetition(one),
                 ServiceAction::Status => CompletionCheck::Nobody,
             };
-            self.carry_out(context, &act).await?;
+            self.run.carry_out(context, &act).await?;
         }
         Ok(())
     }
@@ -275,25 +267,25 @@ impl Executor<'_> {
         let mut running = Vec::new();
         for one in target {
             if self.status(context, node, &one).await? == Some(false) {
-                self.stop_relying(Some(&one), node);
+                self.run.reconciler().stop_relying(Some(&one), node);
                 self.pass_over(context, &one, "stop", messages::already_stopped());
             } else {
                 running.push(one);
             }
         }
-        let section = self.enter_section(context, &running).await;
+        let section = self.run.gate().enter_section(context, &running).await;
         let held: Vec<String> = running
             .iter()
-            .filter(|one| self.tokens_of(one).contains(node))
+            .filter(|one| self.run.gate().tokens_of(one).contains(node))
             .map(ServiceTarget::key)
             .collect();
-        self.take_away(context, node, &running).await?;
+        self.run.gate().take_away(context, node, &running).await?;
         for one in &running {
             let stopped = self.send_service_command(context, one, ServiceAction::Stop).await;
             if !held.contains(&one.key())
                 && matches!(&stopped, Err(interrupt) if surely_did_not_run(interrupt))
             {
-                self.return_token(node, one);
+                self.run.gate().return_token(node, one);
             }
             stopped?;
             self.record_state(one, node, false);
@@ -325,7 +317,7 @@ impl Executor<'_> {
             "losing" => format!("{why}; the steps inside that block still run"),
             _ => why.to_owned(),
         };
-        self.record(EventKind::PassedOver {
+        self.run.record(EventKind::PassedOver {
             place: context.place(),
             what,
             why,
@@ -339,7 +331,7 @@ impl Executor<'_> {
         node: &NodeName,
         target: &ServiceTarget,
     ) -> Result<(), Interrupt> {
-        if self.is_dry_run() {
+        if self.run.is_dry_run() {
             return Ok(());
         }
         let (name, status) = (&target.service.name, self.status(context, node, target).await?);
@@ -364,12 +356,12 @@ impl Executor<'_> {
     ) -> Result<(), Interrupt> {
         self.ask_needs(context, node, target).await?;
         let state = self.unit_state(context, node, target).await?;
-        let has_run = state.serves() || self.state.borrow().stopped.has(target, node);
+        let has_run = state.serves() || self.run.state.borrow().stopped.has(target, node);
         if state.runs() == Some(true) {
             self.pass_over(context, target, "start", messages::already_running());
             self.forget_stopped(context, node, target);
-            self.rely_on(context, target, node);
-            if !self.tokens_of(target).contains(node) {
+            self.run.reconciler().rely_on(context, target, node);
+            if !self.run.gate().tokens_of(target).contains(node) {
                 return Ok(());
             }
         } else {
@@ -380,7 +372,7 @@ impl Executor<'_> {
         if let Some(checks) = self.start_checks(context, node, target) {
             self.confirm_start(&checks, node, target, has_run).await?;
         }
-        self.finish_start(context, node, target).await
+        self.run.gate().finish_start(context, node, target).await
     }
 
     async fn restart(
@@ -391,7 +383,7 @@ impl Executor<'_> {
     ) -> Result<(), Interrupt> {
         self.ask_needs(context, node, target).await?;
         let checks = self.start_checks(context, node, target);
-        let mut has_run = self.state.borrow().stopped.has(target, node);
+        let mut has_run = self.run.state.borrow().stopped.has(target, node);
         if let Some(checks) = &checks {
             // A daemon that is stuck may not answer, and still needs its restart.
             has_run |= self
@@ -400,9 +392,9 @@ impl Executor<'_> {
                 .is_ok_and(UnitState::serves);
         }
         let only_target = std::slice::from_ref(target);
-        let section = self.enter_section(context, only_target).await;
-        let was_away = self.tokens_of(target).contains(node);
-        let action = match self.take_away(context, node, only_target).await {
+        let section = self.run.gate().enter_section(context, only_target).await;
+        let was_away = self.run.gate().tokens_of(target).contains(node);
+        let action = match self.run.gate().take_away(context, node, only_target).await {
             Ok(()) => ServiceAction::Restart,
             Err(refused) => {
                 let is_refused = matches!(&refused, Interrupt::RunFailure(failure) if failure.kind == RunFailureKind::Refused);
@@ -422,7 +414,7 @@ impl Executor<'_> {
         };
         let sent = self.send_service_command(context, target, action).await;
         if !was_away && matches!(&sent, Err(Interrupt::RunFailure(it)) if it.kind == RunFailureKind::Parked) {
-            self.return_token(node, target);
+            self.run.gate().return_token(node, target);
         }
         sent?;
         drop(section);
@@ -430,7 +422,7 @@ impl Executor<'_> {
         if let Some(checks) = &checks {
             self.confirm_start(checks, node, target, has_run).await?;
         }
-        self.finish_start(context, node, target).await
+        self.run.gate().finish_start(context, node, target).await
     }
 
     /// `needs X` and `needs X here`: what a service needs must be there before it starts.
@@ -440,11 +432,12 @@ impl Executor<'_> {
         node: &NodeName,
         target: &ServiceTarget,
     ) -> Result<(), Interrupt> {
-        if self.is_dry_run() && self.has_held_back() {
+        if self.run.is_dry_run() && self.run.has_held_back() {
             return Ok(());
         }
         for need in &target.service.needs {
             let Some(needed) = self
+                .run
                 .plan
                 .program
                 .service(&target.service.module, &need.service)
@@ -456,7 +449,7 @@ impl Executor<'_> {
             if let Some(missing) = self.missing(context, node, need, &needed).await? {
                 let message = messages::needs_other(&target.service.name, &need.service, &missing);
                 let help = messages::start_first(&need.service);
-                self.refuse(context, &need.service, message, Some(help))?;
+                self.run.refuse(context, &need.service, message, Some(help))?;
             }
         }
         Ok(())
@@ -473,7 +466,7 @@ impl Executor<'_> {
             let runs = self.comes_up(context, node, needed).await?;
             return Ok((!runs).then(|| messages::not_running_here(&node)));
         }
-        let Some(loss) = self.loss_now(context, needed).await? else {
+        let Some(loss) = self.run.gate().loss_now(context, needed).await? else {
             return Ok(None);
         };
         let (away, members, may) = (loss.away, loss.members, loss.may_be_away);
@@ -487,8 +480,8 @@ impl Executor<'_> {
         services: &Arguments,
         why: &crate::syntax::Written,
     ) -> StepOutcome {
-        let node = self.current_node(context)?.clone();
-        let why = self.shown(context, why).await?;
+        let node = self.run.current_node(context)?.clone();
+        let why = self.run.shown(context, why).await?;
         let target = self
             .service_targets(context, ServiceAction::Stop, services)
             .await?;
@@ -498,7 +491,7 @@ impl Executor<'_> {
             self.forget_stopped(context, &node, &one);
             self.note_left(&one, &node);
             let (place, service, why) = (context.place(), one.name(), why.clone());
-            self.record(EventKind::LeftStopped { place, service, why });
+            self.run.record(EventKind::LeftStopped { place, service, why });
         }
         Ok(Value::text(""))
     }

@@ -4,9 +4,8 @@ use std::time::Duration;
 
 use super::act::ACT_LIMIT;
 use super::execution_context::{ExecutionContext, Interrupt};
-use super::executor::Executor;
-use super::gate::crash_watch::{CRASH_LOOP, CrashWatch};
-use crate::evaluate::{ExecutionTarget, Reply};
+use super::service::Services;
+use crate::evaluate::Reply;
 use crate::inventory::NodeName;
 use crate::journal::{EventKind, RunFailureKind};
 use crate::library::UnitState;
@@ -20,7 +19,7 @@ const STARTING_EVERY: Duration = Duration::from_secs(1);
 /// How long after a boot a container may take to appear. Its engine starts it, so systemd has no job for it.
 const CONTAINER_GRACE: Duration = Duration::from_secs(60);
 
-impl Executor<'_> {
+impl Services<'_, '_> {
     /// Whether a service runs; `None` if that is unknown, or its instances differ.
     pub(super) async fn status(
         &self,
@@ -62,9 +61,9 @@ impl Executor<'_> {
         node: &NodeName,
         target: &ServiceTarget,
     ) -> Result<bool, Interrupt> {
-        let began = self.now();
+        let began = self.run.now();
         let limit = self.service_limit(target, Some(node)).unwrap_or(ACT_LIMIT);
-        let is_container = self.plan.is_container(&target.service, node);
+        let is_container = self.run.plan.is_container(&target.service, node);
         loop {
             let state = self.unit_state(context, node, target).await?;
             let patience = match state {
@@ -72,11 +71,12 @@ impl Executor<'_> {
                 _ if is_container => CONTAINER_GRACE,
                 _ => Duration::ZERO,
             };
-            if state.serves() || self.now() >= began + patience {
+            if state.serves() || self.run.now() >= began + patience {
                 return Ok(state.serves());
             }
-            let pause = self.pause(context, STARTING_EVERY);
-            self.wait_unless_interrupted(context, &target.name(), pause)
+            let pause = self.run.pause(context, STARTING_EVERY);
+            self.run
+                .wait_unless_interrupted(context, &target.name(), pause)
                 .await?;
         }
     }
@@ -88,7 +88,9 @@ impl Executor<'_> {
         node: &NodeName,
         target: &ServiceTarget,
     ) -> Option<ExecutionContext> {
-        if !self.plan.confirms_start(&target.service) || self.is_dry_run() || context.is_losing(target, node)
+        if !self.run.plan.confirms_start(&target.service)
+            || self.run.is_dry_run()
+            || context.is_losing(target, node)
         {
             return None;
         }
@@ -96,7 +98,8 @@ impl Executor<'_> {
         if StepPath::is_repair(context.path.as_str()) {
             return None;
         }
-        self.added_checks(context, &format!("start of {}", target.name()))
+        self.run
+            .added_checks(context, &format!("start of {}", target.name()))
     }
 
     /// Waits for a service that ran before its start. One that did not may simply have no `status`. A later step may
@@ -108,7 +111,7 @@ impl Executor<'_> {
         target: &ServiceTarget,
         has_run: bool,
     ) -> Result<(), Interrupt> {
-        let (name, began) = (target.name(), self.now());
+        let (name, began) = (target.name(), self.run.now());
         loop {
             let state = self.unit_state(context, node, target).await;
             let state = state.unwrap_or(UnitState::Unknown);
@@ -118,16 +121,16 @@ impl Executor<'_> {
             if !has_run || !matches!(state, UnitState::Stopped | UnitState::Changing) {
                 break;
             }
-            if self.now() >= began + STATUS_GRACE {
+            if self.run.now() >= began + STATUS_GRACE {
                 self.owe_start(target, node, (context, ServiceAction::Stop), false);
                 break;
             }
-            let pause = self.pause(context, STARTING_EVERY);
-            self.wait_unless_interrupted(context, &name, pause).await?;
-            self.check_deadline(context)?;
+            let pause = self.run.pause(context, STARTING_EVERY);
+            self.run.wait_unless_interrupted(context, &name, pause).await?;
+            self.run.check_deadline(context)?;
         }
         let (place, text) = (context.place(), messages::start_unconfirmed(&name, &node));
-        self.record(EventKind::Note { place, text });
+        self.run.record(EventKind::Note { place, text });
         Ok(())
     }
 
@@ -138,72 +141,31 @@ impl Executor<'_> {
         node: &NodeName,
         target: &ServiceTarget,
     ) -> Result<(), Interrupt> {
-        let (name, began) = (target.name(), self.now());
-        if !self.plan.confirms_stop(&target.service) || self.is_dry_run() {
+        let (name, began) = (target.name(), self.run.now());
+        if !self.run.plan.confirms_stop(&target.service) || self.run.is_dry_run() {
             return Ok(());
         }
-        let Some(checks) = self.added_checks(context, &format!("stop of {name}")) else {
+        let Some(checks) = self.run.added_checks(context, &format!("stop of {name}")) else {
             return Ok(());
         };
         while let Ok(UnitState::Running) = self.measure_unit(&checks, node, target).await {
-            if self.now() >= began + STATUS_GRACE {
+            if self.run.now() >= began + STATUS_GRACE {
                 let failure = checks.fail(RunFailureKind::Failed, messages::still_running(&name, &node));
                 return Err(failure.with_help(messages::status_may_not_tell()));
             }
-            let pause = self.pause(&checks, STARTING_EVERY);
-            self.wait_unless_interrupted(&checks, &name, pause).await?;
-            self.check_deadline(&checks)?;
-        }
-        Ok(())
-    }
-
-    pub(super) fn watch_for_crashes(&self, target: &ServiceTarget, node: &NodeName) {
-        if self.plan.watches_for_crashes(&target.service) && !self.is_dry_run() {
-            self.state
-                .borrow_mut()
-                .started
-                .push((target.clone(), node.clone()));
-        }
-    }
-
-    /// Refuses to move on to another node if a unit has crashed since this run started it. Between two crashes it can
-    /// look healthy to every guard.
-    pub(super) async fn check_for_crashes(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
-        Box::pin(CrashWatch(self).check(context)).await?;
-        let started = std::mem::take(&mut self.state.borrow_mut().started);
-        for (index, (target, node)) in started.iter().enumerate() {
-            if context.node() == Some(node) {
-                self.watch_for_crashes(target, node);
-                continue;
-            }
-            let mut there = context.further("crashes");
-            there.frame.place = ExecutionTarget::Node(node.clone());
-            // The budgets deal with a node that does not answer.
-            if let Ok(UnitState::Crashed | UnitState::Changing) = self.unit_state(&there, node, target).await
-            {
-                let (message, help) = (
-                    messages::crashes(&target.name(), node),
-                    messages::read_its_log(node),
-                );
-                let refused = self.refuse(&there, CRASH_LOOP, message, Some(help));
-                // A runbook that tolerates this failure must meet it again at the next node.
-                refused.inspect_err(|_| {
-                    self.state
-                        .borrow_mut()
-                        .started
-                        .extend_from_slice(&started[index..])
-                })?;
-            }
+            let pause = self.run.pause(&checks, STARTING_EVERY);
+            self.run.wait_unless_interrupted(&checks, &name, pause).await?;
+            self.run.check_deadline(&checks)?;
         }
         Ok(())
     }
 
     /// The time limit of a service's commands: its own, or `--timeout` if that is longer.
     pub(super) fn service_limit(&self, target: &ServiceTarget, node: Option<&NodeName>) -> Option<Duration> {
-        let settings = &self.plan.program.settings;
+        let settings = &self.run.plan.program.settings;
         let unit = settings.unit(&target.service.module, &target.service.name);
         unit.and_then(|unit| settings.start_limit(unit, node))
-            .max(self.options.timeout)
+            .max(self.run.options.timeout)
     }
 
     async fn state_of_one(
@@ -213,9 +175,9 @@ impl Executor<'_> {
         target: &ServiceTarget,
     ) -> Result<UnitState, Interrupt> {
         // The node still shows the state before the changes that a dry run skipped.
-        if self.is_dry_run()
-            && self.has_held_back()
-            && let Some(runs) = self.state.borrow().last_seen(&target.full_key(), node)
+        if self.run.is_dry_run()
+            && self.run.has_held_back()
+            && let Some(runs) = self.run.state.borrow().last_seen(&target.full_key(), node)
         {
             return Ok(if runs {
                 UnitState::Running
@@ -256,7 +218,7 @@ impl Executor<'_> {
         let command = self
             .action_command(context, target, ServiceAction::Status)
             .await?;
-        match self.probe_status(context, node, command).await {
+        match self.run.probe_status(context, node, command).await {
             Reply::Ran { status, .. } => Ok(UnitState::of_status(status)),
             Reply::Silent(why) => {
                 Err(context.fail(RunFailureKind::Unreachable, messages::unknown_state(&node, &why)))

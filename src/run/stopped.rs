@@ -5,7 +5,7 @@ use futures_util::stream::{self, StreamExt};
 
 use super::act::{Act, CompletionCheck};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
-use super::executor::Executor;
+use super::service::Services;
 use crate::check::Origin;
 use crate::diagnostic::Span;
 use crate::evaluate::ExecutionTarget;
@@ -163,16 +163,17 @@ impl Stopped {
     }
 }
 
-impl Executor<'_> {
+impl Services<'_, '_> {
     /// Remembers what an act that has left does to a service or node; `is_well`: it went well.
     pub(super) fn note_effect(&self, context: &ExecutionContext, act: &Act, is_well: bool) {
         let Some(node) = context.node() else { return };
         if act.purpose == Purpose::Act {
-            let is_upgrade = self.plan.program.origin(context.span) == Origin::PACKAGES;
-            self.state
+            let is_upgrade = self.run.plan.program.origin(context.span) == Origin::PACKAGES;
+            self.run
+                .state
                 .borrow_mut()
                 .note_change(node, &act.command, is_upgrade);
-            self.note_restart(context, act);
+            self.run.recovery().note_restart(context, act);
         }
         match &act.settles {
             CompletionCheck::Service(target, false) => {
@@ -182,7 +183,7 @@ impl Executor<'_> {
                 self.owe_start(target, node, (context, ServiceAction::Restart), false)
             }
             CompletionCheck::Service(target, true) if is_well => {
-                let mut state = self.state.borrow_mut();
+                let mut state = self.run.state.borrow_mut();
                 if state.last_seen(&target.full_key(), node) == Some(false) {
                     state.stopped.note_found(target, node);
                 }
@@ -199,10 +200,10 @@ impl Executor<'_> {
         by: (&ExecutionContext, ServiceAction),
         is_sure: bool,
     ) {
-        self.stop_relying(Some(target), node);
-        self.state.borrow_mut().is_after_manual = false;
-        self.resume.note_stop(node, target.full_key());
-        let is_new = self.state.borrow_mut().stopped.add(target, node, by, is_sure);
+        self.run.reconciler().stop_relying(Some(target), node);
+        self.run.state.borrow_mut().is_after_manual = false;
+        self.run.resume.note_stop(node, target.full_key());
+        let is_new = self.run.state.borrow_mut().stopped.add(target, node, by, is_sure);
         if !is_new {
             return;
         }
@@ -210,13 +211,13 @@ impl Executor<'_> {
             true => DebtKind::Stopped,
             false => DebtKind::MaybeStopped,
         };
-        let commands = self.start_commands(target, node, by.0.as_root);
+        let commands = self.run.start_commands(target, node, by.0.as_root);
         self.tell_debt(node, kind, target.name(), commands, false);
     }
 
     /// Remembers that a service runs.
     pub(super) fn note_running(&self, target: &ServiceTarget, node: &NodeName) {
-        let found = self.state.borrow_mut().stopped.take(target, node);
+        let found = self.run.state.borrow_mut().stopped.take(target, node);
         for one in found.iter().filter(|one| !one.is_meant) {
             self.tell_debt(node, DebtKind::Stopped, one.name.clone(), Vec::new(), true);
         }
@@ -224,7 +225,7 @@ impl Executor<'_> {
 
     /// Remembers that a service may stay stopped.
     pub(super) fn note_left(&self, target: &ServiceTarget, node: &NodeName) {
-        let found = self.state.borrow_mut().stopped.take(target, node);
+        let found = self.run.state.borrow_mut().stopped.take(target, node);
         for one in found {
             self.tell_debt(node, DebtKind::Stopped, one.name.clone(), Vec::new(), true);
             let key = (one.node.clone(), one.target.full_key());
@@ -232,7 +233,7 @@ impl Executor<'_> {
                 is_meant: true,
                 ..one
             };
-            Rc::make_mut(&mut self.state.borrow_mut().stopped.all).insert(key, meant);
+            Rc::make_mut(&mut self.run.state.borrow_mut().stopped.all).insert(key, meant);
         }
     }
 
@@ -249,9 +250,9 @@ impl Executor<'_> {
             return;
         }
         // A boot may have started what was stopped; nobody has looked yet.
-        let stopped = self.state.borrow_mut().stopped.doubt(node);
+        let stopped = self.run.state.borrow_mut().stopped.doubt(node);
         for one in stopped {
-            let commands = self.start_commands(&one.target, node, one.as_root);
+            let commands = self.run.start_commands(&one.target, node, one.as_root);
             self.tell_debt(node, DebtKind::MaybeStopped, one.name, commands, false);
         }
     }
@@ -265,7 +266,7 @@ impl Executor<'_> {
         is_settled: bool,
     ) {
         let debt = Debt { kind, what, commands };
-        self.record(EventKind::Owes {
+        self.run.record(EventKind::Owes {
             place: StepPlace::of_node(node.clone()),
             debt,
             is_settled,
@@ -280,24 +281,24 @@ impl Executor<'_> {
         context: &ExecutionContext,
         outcome: StepOutcome,
     ) -> StepOutcome {
-        if !self.is_runbook || self.is_dry_run() {
+        if !self.run.is_runbook || self.run.is_dry_run() {
             return outcome;
         }
-        let mut stopped = self.state.borrow().stopped.in_order();
+        let mut stopped = self.run.state.borrow().stopped.in_order();
         // What a restart has left is told, but nobody knows whether it ran before.
         stopped.retain(|one| !one.is_meant && !one.is_restart);
         if matches!(outcome, Err(Interrupt::RunFailure(_))) {
             stopped.iter().for_each(|one| _ = self.is_let_be(one));
             return outcome;
         }
-        let Some(step) = self.plan.acting().map(|acting| acting.step) else {
+        let Some(step) = self.run.plan.acting().map(|acting| acting.step) else {
             return outcome;
         };
         let mut asked = stream::iter(stopped)
             .map(|one| async move {
                 let mut there = context.further("the end of the runbook").at(step);
                 there.frame.place = ExecutionTarget::Node(one.node.clone());
-                let has_role = self.group_of(&one.target.service).contains(&one.node);
+                let has_role = self.run.group_of(&one.target.service).contains(&one.node);
                 // Its status clears it where it runs.
                 let runs = has_role
                     && self
@@ -306,7 +307,7 @@ impl Executor<'_> {
                         .is_ok_and(|runs| runs == Some(true));
                 (one, has_role && !runs)
             })
-            .buffered(self.fan_out());
+            .buffered(self.run.fan_out());
         let mut left = Vec::new();
         while let Some((one, is_down)) = asked.next().await {
             match is_down {
@@ -338,10 +339,10 @@ impl Executor<'_> {
 
     /// Whether an override says that a service may stay stopped.
     pub(super) fn is_let_be(&self, one: &StoppedService) -> bool {
-        let allowed = self.overrides().find(LEFT_STOPPED, Some(&one.node));
+        let allowed = self.run.overrides().find(LEFT_STOPPED, Some(&one.node));
         let Some(allowed) = allowed else { return false };
         self.note_left(&one.target, &one.node);
-        self.record(EventKind::LeftStopped {
+        self.run.record(EventKind::LeftStopped {
             place: StepPlace::of_node(one.node.clone()),
             service: one.name.clone(),
             why: allowed.why.clone(),

@@ -36,7 +36,7 @@ impl Executor<'_> {
             return Ok(Value::text(""));
         }
         // Only `put-back` returns a host that `take-out` has taken out.
-        let is_absent = |node| self.absent().hosts().contains(node);
+        let is_absent = |node| self.gate().absent().hosts().contains(node);
         if is_called_by_name(&verb.name) && context.node().is_some_and(is_absent) {
             return Ok(Value::text(""));
         }
@@ -153,12 +153,12 @@ impl Executor<'_> {
             self.change_group(&membership.group, host, true);
         }
         let roles = self.roles_in(&membership.group);
-        let section = self.enter_section(context, &roles).await;
+        let section = self.gate().enter_section(context, &roles).await;
         for role in roles {
             if !membership.joins && !context.is_losing(&role, host) {
-                self.ask_budget(&there, host, &role).await?;
+                self.gate().ask_budget(&there, host, &role).await?;
             }
-            self.take_token(&there, host, &role);
+            self.gate().take_token(&there, host, &role);
         }
         drop(section);
         Ok(())
@@ -178,11 +178,11 @@ impl Executor<'_> {
         for role in self.roles_in(&membership.group) {
             if membership.joins && !self.is_dry_run() {
                 // Starting it inside the verb may have given the token back already.
-                if self.tokens_of(&role).contains(host) {
-                    self.after_start(&there, &role).await?;
+                if self.gate().tokens_of(&role).contains(host) {
+                    self.gate().after_start(&there, &role).await?;
                 }
             } else {
-                self.return_token(host, &role);
+                self.gate().return_token(host, &role);
             }
         }
         Ok(())

@@ -54,8 +54,8 @@ impl Executor<'_> {
         };
         let every = self.interval(context, every.as_ref()).await?;
         let what = describe_test(&test.node);
-        self.compare_before_check(context).await?;
-        if self.awaits_stop_in_vain(context) {
+        self.reconciler().compare_before_check(context).await?;
+        if self.reconciler().awaits_stop_in_vain(context) {
             return Ok(Value::text(""));
         }
         // A runbook's own check may take seconds, and the next step must not rely on what was measured before it.
@@ -92,7 +92,7 @@ impl Executor<'_> {
         let (mut last_said, mut said_at) = (None, began);
         let mut blind_since = None;
         loop {
-            self.compare_before_check(context).await?;
+            self.reconciler().compare_before_check(context).await?;
             let verdict = self
                 .wait_unless_interrupted(context, &what, self.judge_or_assume(context, test))
                 .await??;
@@ -296,7 +296,7 @@ impl Executor<'_> {
         };
         Err(
             match context.deadline.is_some_and(|deadline| self.now() >= deadline) {
-                true => self.out_of_time(context, message),
+                true => self.recovery().out_of_time(context, message),
                 false => context.fail(RunFailureKind::Failed, message),
             },
         )

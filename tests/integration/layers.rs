@@ -89,11 +89,24 @@ fn types_spread_over_few_files() {
     let listed: BTreeMap<&str, usize> = listed
         .map(|(name, most)| (name, most.parse().expect("a number")))
         .collect();
-    let wide = files.iter().filter(|(_, files)| files.len() > 5);
+    let wide = files
+        .iter()
+        .filter(|(name, files)| files.len() > 5 && *name != "Executor");
     assert_eq!(
         BTreeMap::from_iter(wide.map(|(name, files)| (name.as_str(), files.len()))),
         listed
     );
+}
+
+/// Each kind of step adds to the executor, so its files say little. A part with state of its own must be a type.
+#[test]
+fn executor_has_few_methods() {
+    let block = Regex::new(r"(?ms)^impl(?:<[^>]*>)? Executor<[^>]*> \{$.*?^\}").expect("it is a pattern");
+    let method = Regex::new(r"(?m)^    (pub\S*( crate::\S+)? )?(async )?fn ").expect("it is a pattern");
+    let code = product_code();
+    let blocks = code.values().flat_map(|text| block.find_iter(text));
+    let count: usize = blocks.map(|it| method.find_iter(it.as_str()).count()).sum();
+    assert!((100..=200).contains(&count), "{count}");
 }
 
 #[test]

@@ -94,7 +94,7 @@ impl<'c, 'w> HostErrand<'c, 'w> {
         let first = run.plan.implied_services(services).unwrap_or_default();
         let is_first = |role: &&ServiceTarget| first.iter().any(|it| it.span == role.service.span);
         let first = Vec::from_iter(roles.iter().filter(is_first).cloned());
-        let inner = run.enter_losing(context, node, &first).await?;
+        let inner = run.gate().enter_losing(context, node, &first).await?;
         if answers {
             run.sequence(inner.clone(), verbs, &run.errand.cleanups).await?;
         }
@@ -113,7 +113,7 @@ impl<'c, 'w> HostErrand<'c, 'w> {
         }
         // The guards of a leader hold only after its hand-over.
         if !verbs.is_empty() {
-            run.enter_losing(&inner, node, &roles).await?;
+            run.gate().enter_losing(&inner, node, &roles).await?;
         }
         let needs_reading = answers && self.returns()?.before.is_none();
         if let Some(comparison) = Comparison::of(run, context).filter(|_| needs_reading) {
@@ -128,17 +128,20 @@ impl<'c, 'w> HostErrand<'c, 'w> {
     async fn roles_in_service(&self, answers: bool, was_out: bool) -> Result<Vec<ServiceTarget>, Interrupt> {
         let (run, context, node) = (self.run, self.context, &self.node);
         if answers {
-            let roles = run.present(context, "losing", node, run.roles_of(node)).await?;
-            return run.at_risk(context, node, roles).await;
+            let roles = run
+                .services()
+                .present(context, "losing", node, run.roles_of(node))
+                .await?;
+            return run.gate().at_risk(context, node, roles).await;
         }
         let mut roles = Vec::new();
         for role in run.roles_of(node) {
-            let counted = run.count_members(context, &role).await?;
+            let counted = run.gate().count_members(context, &role).await?;
             if counted.blind.is_some() || !counted.down.contains(node) {
                 roles.push(role);
             } else if !was_out {
                 // Some systems are asked through ssh, so they show such a host as down too.
-                run.ask_budget(context, node, &role).await?;
+                run.gate().ask_budget(context, node, &role).await?;
             }
         }
         Ok(roles)
@@ -231,12 +234,17 @@ impl<'c, 'w> HostErrand<'c, 'w> {
             run.state.borrow_mut().baselines.insert(node.clone(), baseline);
             comparison.after_reboot().await?;
         }
-        let roles = run.without_idle_guards(context, node, run.roles_of(node)).await?;
-        let roles = run.present(context, "losing", node, roles).await?;
-        roles.iter().for_each(|it| run.take_token(context, node, it));
+        let roles = run
+            .gate()
+            .without_idle_guards(context, node, run.roles_of(node))
+            .await?;
+        let roles = run.services().present(context, "losing", node, roles).await?;
+        roles
+            .iter()
+            .for_each(|it| run.gate().take_token(context, node, it));
         let is_pool = |role: &&ServiceTarget| run.plan.program.is_pool_membership(&role.service);
         let pools = Vec::from_iter(roles.iter().filter(is_pool).cloned());
-        run.leave_all_but(context, node, roles, &pools).await?;
+        run.gate().leave_all_but(context, node, roles, &pools).await?;
         if let Some(comparison) = &comparison {
             comparison.end().await?;
         }
@@ -244,7 +252,8 @@ impl<'c, 'w> HostErrand<'c, 'w> {
         for (there, block) in owed {
             run.owe(&there, block.steps, block.due, &cleanups);
         }
-        run.return_host(context, Ok(Value::text("")), cleanups, (pools, false))
+        run.recovery()
+            .return_host(context, Ok(Value::text("")), cleanups, (pools, false))
             .await
     }
 

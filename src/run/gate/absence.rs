@@ -25,7 +25,7 @@ impl Absent<'_, '_> {
 
     /// These hosts, and those of the run's own tokens.
     pub fn with_tokens(&self, target: &ServiceTarget) -> NodeSet {
-        let (hosts, tokens) = (self.hosts(), self.0.tokens_of(target));
+        let (hosts, tokens) = (self.hosts(), self.0.gate().tokens_of(target));
         match hosts.is_empty() {
             true => tokens,
             false => tokens.union(&hosts.intersection(&self.0.group_of(&target.service))),
@@ -38,10 +38,14 @@ impl Absent<'_, '_> {
         let is_own = |node: &NodeName| context.node() == Some(node) && self.is_overridden(node);
         for node in self.hosts().iter().filter(|it| !is_own(it)) {
             let facts = self.0.roles_of(node).into_iter();
-            masks.extend(facts.filter_map(|it| self.0.members_fact(&it)).map(|fact| Mask {
-                fact: fact.into(),
-                node: node.clone(),
-            }));
+            masks.extend(
+                facts
+                    .filter_map(|it| self.0.gate().members_fact(&it))
+                    .map(|fact| Mask {
+                        fact: fact.into(),
+                        node: node.clone(),
+                    }),
+            );
         }
         masks
     }

@@ -216,7 +216,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
         self.end().await?;
         let roles = self.run.roles_of(self.node).into_iter();
         let mut pools = roles.filter(|it| self.run.plan.program.is_pool_membership(&it.service));
-        match pools.any(|it| self.run.tokens_of(&it).contains(self.node)) {
+        match pools.any(|it| self.run.gate().tokens_of(&it).contains(self.node)) {
             true => Err(self.context.fail(
                 RunFailureKind::Failed,
                 format!("{} is well again, but still out of its pools", self.node),

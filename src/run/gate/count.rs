@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::Gate;
 use super::overrides::budget_name;
 use crate::check::Members;
 use crate::check::conventions::VOTES;
@@ -13,14 +14,13 @@ use crate::journal::EventKind;
 use crate::messages;
 use crate::plan::{ServiceTarget, describe_test, domain_of};
 use crate::run::execution_context::{ExecutionContext, Interrupt};
-use crate::run::executor::Executor;
 use crate::syntax::Test;
 use crate::value::{Truth, Value, write_duration};
 
 /// How often a guard is looked at that must hold for some time, at least.
 const LOOK_EVERY: Duration = Duration::from_secs(5);
 
-impl Executor<'_> {
+impl Gate<'_, '_> {
     /// Asks whether a token is free for `node`; if not, refuses with the sum.
     pub(in crate::run) async fn ask_budget(
         &self,
@@ -31,7 +31,7 @@ impl Executor<'_> {
         let Some(budget) = &target.service.budget else {
             return Ok(());
         };
-        if !self.options.has_tokens() || (self.is_dry_run() && self.has_held_back()) {
+        if !self.run.options.has_tokens() || (self.run.is_dry_run() && self.run.has_held_back()) {
             return Ok(());
         }
         let (loss, counted) = self.count_loss(context, budget, target, Some(node)).await?;
@@ -52,7 +52,8 @@ impl Executor<'_> {
             }
             None => messages::start_missing().to_owned(),
         };
-        self.refuse(context, &budget_name(&target.service), message, Some(help))
+        self.run
+            .refuse(context, &budget_name(&target.service), message, Some(help))
     }
 
     /// Whether the cluster itself shows a member as up.
@@ -122,7 +123,7 @@ impl Executor<'_> {
         };
         let counted = match self.count_members(context, target).await {
             Ok(counted) if counted.blind.is_none() => counted,
-            _ => Counted::of_group(self.group_of(&target.service)),
+            _ => Counted::of_group(self.run.group_of(&target.service)),
         };
         Ok(!self.loss(&budget.node, target, &counted, Some(node)).is_allowed())
     }
@@ -135,7 +136,7 @@ impl Executor<'_> {
         losing: Option<&NodeName>,
     ) -> Loss {
         let key = target.key();
-        let replaced = self.state.borrow().tokens.replaced(&key);
+        let replaced = self.run.state.borrow().tokens.replaced(&key);
         let mut away = self
             .absent()
             .with_tokens(target)
@@ -156,7 +157,7 @@ impl Executor<'_> {
 
     fn domain(&self, budget: &Budget, node: &NodeName) -> String {
         match budget {
-            Budget::Domains(_, variable) => domain_of(&self.plan.inventory, node, variable),
+            Budget::Domains(_, variable) => domain_of(&self.run.plan.inventory, node, variable),
             _ => node.to_string(),
         }
     }
@@ -167,20 +168,24 @@ impl Executor<'_> {
         context: &ExecutionContext,
         target: &ServiceTarget,
     ) -> Result<Counted, Interrupt> {
-        let group = self.group_of(&target.service);
+        let group = self.run.group_of(&target.service);
         let Some(members) = &target.service.members else {
             return Ok(Counted::of_group(group));
         };
-        let mut inner = self.watching(&context.fresh(&target.service.module), &members.rows);
+        let mut inner = self
+            .run
+            .watching(&context.fresh(&target.service.module), &members.rows);
         inner.is_deciding = true;
-        let counted = self.measured_with_cache(&inner, (members.rows.span, &group), |evaluator, frame| {
-            count_members(evaluator, frame, members, group.clone())
-        });
+        let counted =
+            self.run
+                .measured_with_cache(&inner, (members.rows.span, &group), |evaluator, frame| {
+                    count_members(evaluator, frame, members, group.clone())
+                });
         let counted = counted.await;
         if !inner.replies.is_some_and(|it| it.has_assumed.get()) {
             return counted;
         }
-        let down = self.assume_members(&target.service.name, &members.rows);
+        let down = self.run.assume_members(&target.service.name, &members.rows);
         Ok(Counted {
             named: group.clone(),
             rows: (group.len(), group.difference(&down).len()),
@@ -202,7 +207,7 @@ impl Executor<'_> {
             return Ok(false);
         };
         let key = target.key();
-        let mut noticed = self.state.borrow().tokens.noticed(&key);
+        let mut noticed = self.run.state.borrow().tokens.noticed(&key);
         if noticed.is_empty() {
             return Ok(false);
         }
@@ -216,7 +221,7 @@ impl Executor<'_> {
         }
         for node in noticed {
             self.return_token(&node, target);
-            self.state.borrow_mut().tokens.mark_replaced(&key, node);
+            self.run.state.borrow_mut().tokens.mark_replaced(&key, node);
         }
         Ok(true)
     }
@@ -230,16 +235,17 @@ impl Executor<'_> {
         target: &ServiceTarget,
     ) -> Result<bool, Interrupt> {
         let needed = match &target.service.until_holding {
-            Some(holding) => self.duration(context, holding).await?,
+            Some(holding) => self.run.duration(context, holding).await?,
             None => Duration::ZERO,
         };
         let (mut window, mut began) = (Holding::default(), None);
         let what = format!("{} holding {}", describe_test(&test.node), write_duration(needed));
         loop {
             let verdict = self
-                .wait_unless_interrupted(context, &what, self.judge(context, test))
+                .run
+                .wait_unless_interrupted(context, &what, self.run.judge(context, test))
                 .await??;
-            let now = self.now();
+            let now = self.run.now();
             let waited = now.saturating_sub(*began.get_or_insert(now));
             let place = context.place();
             let held = match window.look(&verdict, now, needed) {
@@ -247,7 +253,7 @@ impl Executor<'_> {
                 Look::HoldsFor(held) if held >= waited => held,
                 look => {
                     if !waited.is_zero() {
-                        self.record(EventKind::Waited {
+                        self.run.record(EventKind::Waited {
                             place,
                             what,
                             came: look == Look::Enough,
@@ -259,7 +265,7 @@ impl Executor<'_> {
                 }
             };
             if waited.is_zero() {
-                self.record(EventKind::Waiting {
+                self.run.record(EventKind::Waiting {
                     place,
                     what: what.clone(),
                     reason: format!(
@@ -271,10 +277,12 @@ impl Executor<'_> {
                     limit: needed,
                 });
             }
-            self.check_interrupt(context)?;
-            self.check_deadline(context)?;
-            let pause = self.pause(context, LOOK_EVERY.min(needed.saturating_sub(held)));
-            self.wait_unless_interrupted(context, &what, pause).await?;
+            self.run.check_interrupt(context)?;
+            self.run.check_deadline(context)?;
+            let pause = self
+                .run
+                .pause(context, LOOK_EVERY.min(needed.saturating_sub(held)));
+            self.run.wait_unless_interrupted(context, &what, pause).await?;
         }
     }
 
@@ -289,7 +297,7 @@ impl Executor<'_> {
             return Ok(None);
         }
         let mut inner = context.clone();
-        inner.bodies = self.state.borrow().tokens.holders();
+        inner.bodies = self.run.state.borrow().tokens.holders();
         let counted = self.count_members(&inner, target).await?;
         let missing = self.tokens_of(target).difference(&counted.named);
         Ok(Some(match counted.blind {

@@ -84,7 +84,7 @@ impl CrashWatch<'_, '_> {
             return Ok(());
         }
         let looks = stream::iter(&due).map(async |(node, watched)| {
-            let there = Executor::comparing(context, node, false);
+            let there = context.comparing(node, false);
             let reply = run.probe_status(&there, node, command(&watched.crashes)).await;
             (there, reply)
         });

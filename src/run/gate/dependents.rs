@@ -5,6 +5,7 @@ use std::sync::Arc;
 use futures_util::stream::{self, StreamExt};
 use tokio::task::unconstrained;
 
+use super::Gate;
 use crate::check::ServiceDefinition;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::{NodeName, NodeSet};
@@ -12,10 +13,9 @@ use crate::journal::RunFailureKind;
 use crate::messages;
 use crate::plan::ServiceTarget;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
-use crate::run::executor::Executor;
 use crate::run::service::Presence;
 
-impl Executor<'_> {
+impl Gate<'_, '_> {
     /// Refuses if a running service still needs this one: on the same node always, elsewhere only beyond the
     /// budget.
     ///
@@ -27,18 +27,18 @@ impl Executor<'_> {
         target: &ServiceTarget,
         together: &[ServiceTarget],
     ) -> Result<(), Interrupt> {
-        if self.is_dry_run() && self.has_held_back() {
+        if self.run.is_dry_run() && self.run.has_held_back() {
             return Ok(());
         }
         // Outside an outage the budget has been asked already, so what needs the role in the
         // cluster still has it; a service without a budget is missed at once.
         let may_be_missed = target.service.budget.is_none() || context.outage.is_some();
-        for dependent in self.plan.program.all_services() {
+        for dependent in self.run.plan.program.all_services() {
             let goes_too = together
                 .iter()
                 .any(|other| Arc::ptr_eq(&other.service, dependent));
             for need in &dependent.needs {
-                let needed = self.plan.program.service(&dependent.module, &need.service);
+                let needed = self.run.plan.program.service(&dependent.module, &need.service);
                 if !needed.is_some_and(|service| Arc::ptr_eq(service, &target.service))
                     || !(need.on_same_node || may_be_missed)
                 {
@@ -47,7 +47,7 @@ impl Executor<'_> {
                 let mut nodes = if need.on_same_node {
                     std::iter::once(node.clone()).collect()
                 } else {
-                    self.group_of(dependent)
+                    self.run.group_of(dependent)
                 };
                 if goes_too {
                     nodes.remove(node);
@@ -58,7 +58,7 @@ impl Executor<'_> {
                 if need.on_same_node || self.is_beyond(context, node, target).await? {
                     let message = messages::still_needed(&dependent.name, &running, &target.service.name);
                     let help = messages::stop_there_first(&dependent.name);
-                    self.refuse(context, &dependent.name, message, Some(help))?;
+                    self.run.refuse(context, &dependent.name, message, Some(help))?;
                 }
             }
         }
@@ -73,11 +73,11 @@ impl Executor<'_> {
         service: &Arc<ServiceDefinition>,
         nodes: &NodeSet,
     ) -> Result<Option<NodeName>, Interrupt> {
-        let _one_at_a_time = unconstrained(self.dependents_lock.lock()).await;
+        let _one_at_a_time = unconstrained(self.run.dependents_lock.lock()).await;
         let target = ServiceTarget::whole(service.clone());
         let mut unknown = Vec::new();
         for node in nodes.iter() {
-            match self.state.borrow().known_to_run(&target.full_key(), node) {
+            match self.run.state.borrow().known_to_run(&target.full_key(), node) {
                 Some(true) => return Ok(Some(node.clone())),
                 Some(false) => {}
                 None => unknown.push(node.clone()),
@@ -91,7 +91,7 @@ impl Executor<'_> {
                     (node, runs)
                 }
             })
-            .buffered(self.fan_out());
+            .buffered(self.run.fan_out());
         let mut running = None;
         while let Some((node, runs)) = asked.next().await {
             if runs {
@@ -104,8 +104,13 @@ impl Executor<'_> {
     async fn runs_there(&self, context: &ExecutionContext, node: &NodeName, target: ServiceTarget) -> bool {
         let mut there = context.clone();
         there.frame.place = ExecutionTarget::Node(node.clone());
-        let runs = match self.presence(&there, node, &target, "status").await {
-            Ok(Presence::Present) => self.status(&there, node, &target).await,
+        let runs = match self
+            .run
+            .services()
+            .presence(&there, node, &target, "status")
+            .await
+        {
+            Ok(Presence::Present) => self.run.services().status(&there, node, &target).await,
             Ok(_) => Ok(Some(false)),
             Err(interrupt) => Err(interrupt),
         };
@@ -118,7 +123,7 @@ impl Executor<'_> {
                 !matches!(interrupt, Interrupt::RunFailure(failure) if failure.kind == RunFailureKind::Unreachable)
             }
         };
-        self.record_state(&target, node, runs);
+        self.run.services().record_state(&target, node, runs);
         runs
     }
 }

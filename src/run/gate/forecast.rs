@@ -72,7 +72,7 @@ impl<'a, 'w> Forecast<'a, 'w> {
 
     /// The first check that would refuse. `own` is the caller's; it comes before the guards, which cost further probes.
     pub fn obstacle(&self, node: &NodeName, departure: &Departure<'_>, own: impl FnOnce() -> Found) -> Found {
-        let absence = self.executor.absent().obstacle(node);
+        let absence = self.executor.gate().absent().obstacle(node);
         if absence.is_some() && !self.overrides.allows(TAKEN_OUT, Some(node)) {
             return Ok(absence);
         }
@@ -132,11 +132,14 @@ impl<'a, 'w> Forecast<'a, 'w> {
             return Ok(None);
         };
         let counted = self.members(role)?;
-        let loss = self.executor.loss(&budget.node, role, &counted, Some(node));
+        let loss = self
+            .executor
+            .gate()
+            .loss(&budget.node, role, &counted, Some(node));
         if loss.is_allowed() {
             return Ok(None);
         }
-        let held = self.executor.tokens_of(role);
+        let held = self.executor.gate().tokens_of(role);
         let why = counted.refusal(&budget.node, node, &service.name, &held, &loss);
         let summary = budget_summary(&budget.node, service, &counted);
         Ok(self.refuse(node, budget_name(service), why, summary))
@@ -145,7 +148,7 @@ impl<'a, 'w> Forecast<'a, 'w> {
     fn check_before_stop(&self, node: &NodeName, role: &ServiceTarget) -> Found {
         let away = self.away.intersection(&self.executor.group_of(&role.service));
         let frame = role.frame(&ExecutionTarget::Node(node.clone()), "stop");
-        let frame = frame.losing_also(&away.union(&self.executor.absent().with_tokens(role)));
+        let frame = frame.losing_also(&away.union(&self.executor.gate().absent().with_tokens(role)));
         let mut is_whole = true;
         let found = self.check_block(node, frame, &role.service.before_stop, &mut |_| {
             is_whole = false;

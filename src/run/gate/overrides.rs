@@ -1,5 +1,6 @@
 //! Refusals, and the overrides that lift them. An override lifts the one check that it names.
 
+use super::Gate;
 use crate::check::ServiceDefinition;
 use crate::inventory::NodeName;
 use crate::journal::{EventKind, RunFailureKind};
@@ -90,7 +91,9 @@ impl Executor<'_> {
             None => interrupt,
         })
     }
+}
 
+impl Gate<'_, '_> {
     /// Adds to the refusal of a stop which of its guards would refuse as well: whoever overrides one has to override all.
     pub(super) async fn name_other_refusals(
         &self,
@@ -101,7 +104,7 @@ impl Executor<'_> {
         let Interrupt::RunFailure(failure) = &refused else {
             return refused;
         };
-        if failure.kind != RunFailureKind::Refused || self.options.overrides.is_empty() {
+        if failure.kind != RunFailureKind::Refused || self.run.options.overrides.is_empty() {
             return refused;
         }
         let mut inner = context.clone();
@@ -114,8 +117,9 @@ impl Executor<'_> {
             let Test::Guard(call) = &test.node else { continue };
             let name = &call.name.node;
             let is_overridden =
-                Overrides(&self.options.overrides).allows(&name_of(&test.node), context.node());
+                Overrides(&self.run.options.overrides).allows(&name_of(&test.node), context.node());
             let holds = self
+                .run
                 .judge(&inner, test)
                 .await
                 .is_ok_and(|verdict| verdict.holds());

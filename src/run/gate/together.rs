@@ -35,7 +35,7 @@ pub(in crate::run) async fn check_together(
         let roles = services
             .iter()
             .filter(|it| run.group_of(&it.service).contains(node));
-        let roles = run.at_risk(&there, node, roles.cloned().collect()).await?;
+        let roles = run.gate().at_risk(&there, node, roles.cloned().collect()).await?;
         Ok::<_, Interrupt>((node, there, roles))
     });
     let hosts: Vec<_> = stream::iter(running)

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
+use super::Gate;
 use crate::evaluate::Mask;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::EventKind;
 use crate::plan::ServiceTarget;
 use crate::run::execution_context::{BodyId, ExecutionContext};
-use crate::run::executor::Executor;
 
 /// Services are named `module.name`.
 #[derive(Debug, Clone, Default)]
@@ -117,10 +117,10 @@ impl Token {
     }
 }
 
-impl Executor<'_> {
+impl Gate<'_, '_> {
     /// The members whose tokens this run holds.
     pub(in crate::run) fn tokens_of(&self, target: &ServiceTarget) -> NodeSet {
-        let (key, state) = (target.key(), self.state.borrow());
+        let (key, state) = (target.key(), self.run.state.borrow());
         let own = state.tokens.all().filter(|(service, _)| *service == key);
         own.map(|(_, node)| node.clone()).collect()
     }
@@ -132,8 +132,8 @@ impl Executor<'_> {
         target: &ServiceTarget,
     ) {
         let is_counted = target.service.budget.is_some()
-            || (target.service.is_guarded() && !self.plan.inventory.installation.is_older_run);
-        if !self.options.has_tokens() || !is_counted || self.is_dry_run() {
+            || (target.service.is_guarded() && !self.run.plan.inventory.installation.is_older_run);
+        if !self.run.options.has_tokens() || !is_counted || self.run.is_dry_run() {
             return;
         }
         let token = Token {
@@ -144,9 +144,14 @@ impl Executor<'_> {
             is_noticed: false,
         };
         // The record of `take-out` outlasts the run, so its summary must not list the host as left behind.
-        if self.state.borrow_mut().tokens.take(token) && self.options.stop_requested.errand.get().is_none() {
-            let (away, members) = (self.tokens_of(target).len(), self.group_of(&target.service).len());
-            self.record(EventKind::TokenTaken {
+        if self.run.state.borrow_mut().tokens.take(token)
+            && self.run.options.stop_requested.errand.get().is_none()
+        {
+            let (away, members) = (
+                self.tokens_of(target).len(),
+                self.run.group_of(&target.service).len(),
+            );
+            self.run.record(EventKind::TokenTaken {
                 service: target.service.name.clone(),
                 node: node.clone(),
                 sum: format!("{away} of {members} members down"),
@@ -155,16 +160,16 @@ impl Executor<'_> {
     }
 
     pub(in crate::run) fn return_token(&self, node: &NodeName, target: &ServiceTarget) {
-        if self.state.borrow_mut().tokens.give_back(&target.key(), node) {
+        if self.run.state.borrow_mut().tokens.give_back(&target.key(), node) {
             let (service, node) = (target.service.name.clone(), node.clone());
-            self.record(EventKind::TokenReturned { service, node });
+            self.run.record(EventKind::TokenReturned { service, node });
         }
     }
 
     /// The fact that lists the members of a service, as `module.name`.
     pub(in crate::run) fn members_fact(&self, target: &ServiceTarget) -> Option<String> {
         let members = target.service.members.as_ref()?;
-        let known = self.plan.program.fact(&target.service.module, &members.fact);
+        let known = self.run.plan.program.fact(&target.service.module, &members.fact);
         Some(known.map_or_else(String::new, |fact| fact.qualified_name()))
     }
 }

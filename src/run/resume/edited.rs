@@ -39,7 +39,7 @@ impl Executor<'_> {
             if !self.resume.replay.is_some_and(|it| it.has_stop_left(node)) {
                 continue;
             }
-            let there = Self::comparing(context, node, context.as_root);
+            let there = context.comparing(node, context.as_root);
             for service in self
                 .plan
                 .program
@@ -49,6 +49,7 @@ impl Executor<'_> {
             {
                 let target = ServiceTarget::whole(service.clone());
                 if !self
+                    .services()
                     .measure_unit(&there, node, &target)
                     .await
                     .is_ok_and(|it| it.serves())
@@ -63,7 +64,8 @@ impl Executor<'_> {
     /// They are still the run's to start, so its summary lists them, and it does not end well.
     pub(in crate::run) async fn adopt_unmatched_stops(&self, context: &ExecutionContext) {
         for (there, node, target) in self.unmatched_stops(context).await {
-            self.owe_start(&target, &node, (&there, ServiceAction::Stop), true);
+            self.services()
+                .owe_start(&target, &node, (&there, ServiceAction::Stop), true);
         }
     }
 

@@ -101,15 +101,15 @@ impl Executor<'_> {
         // Outside the body, which is over, so that a resume measures this again until a change relies on it.
         there.path = context.path.parent().child(&format!("skipped {node}"));
         there.frame.place = ExecutionTarget::Node(node.clone());
-        self.stop_relying(None, node);
+        self.reconciler().stop_relying(None, node);
         self.state.borrow_mut().started.retain(|(_, at)| at != node);
         for role in self.roles_of(node) {
-            if self.tokens_of(&role).contains(node)
-                && matches!(self.status(&there, node, &role).await, Ok(Some(true)))
+            if self.gate().tokens_of(&role).contains(node)
+                && matches!(self.services().status(&there, node, &role).await, Ok(Some(true)))
             {
-                self.take_token(&there, node, &role);
+                self.gate().take_token(&there, node, &role);
                 // If it fails, the member keeps its token.
-                let _ = self.after_start(&there, &role).await;
+                let _ = self.gate().after_start(&there, &role).await;
             }
         }
     }
@@ -122,18 +122,19 @@ impl Executor<'_> {
             .iter()
             .flat_map(|past| past.aftermath.left_out.keys())
         {
-            let there = Self::comparing(context, node, context.as_root);
+            let there = context.comparing(node, context.as_root);
             for role in self
                 .roles_of(node)
                 .iter()
                 .filter(|it| it.service.budget.is_some() && it.service.members.is_none())
             {
                 if !self
+                    .services()
                     .measure_unit(&there, node, role)
                     .await
                     .is_ok_and(|it| it.serves())
                 {
-                    self.count_as_down(&there, node, role);
+                    self.reconciler().count_as_down(&there, node, role);
                 }
             }
         }

@@ -3,7 +3,8 @@
 mod edited;
 pub(super) mod journaled;
 pub(super) mod left_out;
-mod opening_guards;
+mod newer_checks;
+pub(super) mod opening_guards;
 pub(super) mod opening_values;
 mod recent_guards;
 pub(super) mod repeated;

@@ -39,46 +39,54 @@ struct Measurement {
     facts: Vec<String>,
 }
 
-impl Executor<'_> {
+/// Remembers the guards that the work relies on, and measures them again.
+#[derive(Clone, Copy)]
+pub(in crate::run) struct OpeningGuards<'r, 'w> {
+    pub run: &'r Executor<'w>,
+}
+
+impl OpeningGuards<'_, '_> {
     /// Whether the walk has yet to pass the first change of this host's block, or else of the run.
     fn is_opening(&self, context: &ExecutionContext) -> bool {
-        if self.resume.past.is_none() || context.is_caught || context.is_hook || context.is_cleanup {
+        if self.run.resume.past.is_none() || context.is_caught || context.is_hook || context.is_cleanup {
             return false;
         }
-        let state = self.state.borrow();
+        let state = self.run.state.borrow();
         let Some(body) = &context.turn.changing_body else {
             return !state.has_changed;
         };
         // The verbs of a standard module guard their own steps.
-        !state.changed_bodies.contains(body) && !self.plan.program.origin(context.span).is_standard()
+        !state.changed_bodies.contains(body) && !self.run.plan.program.origin(context.span).is_standard()
     }
 
     /// Whether a resume stands between the last finished change of a block and its own first one.
     fn opens_the_rest(&self, context: &ExecutionContext) -> bool {
-        let (Some(past), Some(replay)) = (self.resume.past(), self.resume.replay()) else {
+        let (Some(past), Some(replay)) = (self.run.resume.past(), self.run.resume.replay()) else {
             return false;
         };
         if context.is_caught || context.is_hook || context.is_cleanup {
             return false;
         }
-        !self.plan.program.origin(context.span).is_standard()
+        !self.run.plan.program.origin(context.span).is_standard()
             && past.is_resumed()
-            && !self.resume.comparison.has_changed.get()
+            && !self.run.resume.comparison.has_changed.get()
             && !replay.has_changes_left(&context.turn.changing_body.clone().unwrap_or_default())
     }
 
     pub(in crate::run) fn pass_change(&self, context: &ExecutionContext) {
-        let mut state = self.state.borrow_mut();
+        let mut state = self.run.state.borrow_mut();
         state.has_changed = true;
-        if self.resume.past.is_some() {
+        if self.run.resume.past.is_some() {
             state.changed_bodies.extend(context.path.bodies());
         }
     }
 
     /// Drops the guards of a host's block that a resume will not continue.
     pub(in crate::run) fn end_opening(&self, body: &StepPath, has_ended_well: bool) {
-        let Some(past) = self.resume.past() else { return };
-        let mut state = self.state.borrow_mut();
+        let Some(past) = self.run.resume.past() else {
+            return;
+        };
+        let mut state = self.run.state.borrow_mut();
         state.changed_bodies.remove(body);
         let is_its = |guard: &OpeningGuard| guard.body() == Some(body);
         if (has_ended_well || past.is_over(body)) && state.opening_guards.iter().any(is_its) {
@@ -94,17 +102,17 @@ impl Executor<'_> {
                 step: context.step,
                 frame: context.frame.clone(),
                 body: context.turn.changing_body.clone(),
-                is_replayed: self.is_replaying(),
+                is_replayed: self.run.is_replaying(),
                 is_after_changes,
                 previous,
             }))
         };
-        if self.options.asks_on_failure {
+        if self.run.options.asks_on_failure {
             context.recent_value = link(context, true, context.recent_value.clone());
         }
         let is_after_changes = !self.is_opening(context);
         if (!is_after_changes || self.opens_the_rest(context))
-            && self.resume.past().is_some_and(|past| past.is_stored)
+            && self.run.resume.past().is_some_and(|past| past.is_stored)
         {
             context.opening_value = link(context, is_after_changes, context.opening_value.clone());
         }
@@ -113,7 +121,7 @@ impl Executor<'_> {
     /// The `let` statements that are measured again for a guard. Those of the whole run say how things were before the
     /// first host, so a later host's guard keeps their values.
     fn definitions_of<'a>(&'a self, guard: &'a OpeningGuard) -> Vec<Definition<'a>> {
-        if self.is_noted(guard, VALUES_CHANGED_AT_THE_END) && !self.options.asks_on_failure {
+        if self.is_noted(guard, VALUES_CHANGED_AT_THE_END) && !self.run.options.asks_on_failure {
             return Vec::new();
         }
         let counts = |value: &OpeningValue| {
@@ -121,7 +129,7 @@ impl Executor<'_> {
                 && (guard.is_before_all_changes || value.body.as_ref() == guard.body())
         };
         find_definitions(
-            self.plan,
+            self.run.plan,
             guard.context.opening_value.as_deref(),
             &guard.test,
             counts,
@@ -129,8 +137,8 @@ impl Executor<'_> {
     }
 
     pub(in crate::run) fn remember_guard(&self, context: &ExecutionContext, test: &Spanned<Test>) {
-        if self.options.asks_on_failure {
-            self.resume.recent_guards.add(context, test);
+        if self.run.options.asks_on_failure {
+            self.run.resume.recent_guards.add(context, test);
         }
         let is_after_changes = !self.is_opening(context);
         if is_after_changes && !self.opens_the_rest(context) {
@@ -139,21 +147,21 @@ impl Executor<'_> {
         let mut guard = OpeningGuard {
             context: context.clone(),
             test: test.clone(),
-            is_replayed: self.is_replaying() && !is_after_changes,
+            is_replayed: self.run.is_replaying() && !is_after_changes,
             is_after_changes,
-            is_before_all_changes: !self.state.borrow().has_changed,
+            is_before_all_changes: !self.run.state.borrow().has_changed,
         };
         guard.is_replayed |= self.definitions_of(&guard).iter().any(Definition::is_replayed);
         // Its own probes have just been asked again.
         if is_after_changes && !guard.is_replayed {
             return;
         }
-        Rc::make_mut(&mut self.state.borrow_mut().opening_guards).push(guard);
+        Rc::make_mut(&mut self.run.state.borrow_mut().opening_guards).push(guard);
     }
 
     pub(super) async fn compare_opening_guards(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
-        let is_first = !self.resume.comparison.has_measured_guards.replace(true);
-        let postponed = &self.resume.comparison.postponed_guards;
+        let is_first = !self.run.resume.comparison.has_measured_guards.replace(true);
+        let postponed = &self.run.resume.comparison.postponed_guards;
         if !is_first && (postponed.borrow().is_empty() || !self.has_moved_on(context)) {
             return Ok(());
         }
@@ -164,7 +172,7 @@ impl Executor<'_> {
             let (what, verdict) = (describe_test(&guard.test.node), &measured.verdict);
             if verdict.holds() {
                 let (place, holds, reason) = (there.place(), Some(true), verdict.reason.clone());
-                self.record(EventKind::Asked {
+                self.run.record(EventKind::Asked {
                     place,
                     what,
                     holds,
@@ -181,14 +189,14 @@ impl Executor<'_> {
                 .borrow_mut()
                 .extend(down.as_ref().map(|_| guard.context.path.clone()));
             // Whatever has failed the step may have broken the host's guard, too. Only a person can tell.
-            let asks = guard.body().is_some() && self.options.asks_on_failure;
+            let asks = guard.body().is_some() && self.run.options.asks_on_failure;
             let is_noted = is_first && !asks && self.is_noted(&guard, FALSE_AT_THE_END);
             let noted = || is_noted.then(|| "the guard was already false when the run stopped".to_owned());
             if let Some(why) = down
                 .or_else(noted)
                 .or_else(|| self.explain_by_progress(context, &measured))
             {
-                self.record(EventKind::PassedOver {
+                self.run.record(EventKind::PassedOver {
                     place: there.place(),
                     what: excused(&what),
                     why,
@@ -205,7 +213,7 @@ impl Executor<'_> {
                 refusal(&what, verdict)
             );
             let (place, holds, reason) = (there.place(), verdict.truth.known(), verdict.reason.clone());
-            self.record(EventKind::Asked {
+            self.run.record(EventKind::Asked {
                 place,
                 what,
                 holds,
@@ -222,7 +230,7 @@ impl Executor<'_> {
                 question: "Continuing is safe only if this run's own changes are the sole cause. Continue?",
                 effect: "if this run's own changes are the sole cause",
             };
-            self.ask_about(&there, difference).await?;
+            self.run.reconciler().ask_about(&there, difference).await?;
         }
         Ok(())
     }
@@ -232,8 +240,8 @@ impl Executor<'_> {
         if context.is_hook || context.is_cleanup {
             return Vec::new();
         }
-        let mut guards = self.resume.recent_guards.before(context);
-        let opening = Rc::clone(&self.state.borrow().opening_guards);
+        let mut guards = self.run.resume.recent_guards.before(context);
+        let opening = Rc::clone(&self.run.state.borrow().opening_guards);
         for guard in opening.iter().filter(|it| it.covers(&context.path)) {
             if !guards.iter().any(|it| it.context.path == guard.context.path) {
                 guards.push(guard.clone());
@@ -266,13 +274,13 @@ impl Executor<'_> {
         let is_own = match failure.kind {
             RunFailureKind::Parked | RunFailureKind::Interrupted | RunFailureKind::Declined => true,
             RunFailureKind::Locked => return,
-            _ => !self.state.borrow().stopped.in_order().is_empty(),
+            _ => !self.run.state.borrow().stopped.in_order().is_empty(),
         };
-        let comparison = &self.resume.comparison;
-        let is_stored = self.resume.past.as_ref().is_some_and(|past| past.is_stored);
+        let comparison = &self.run.resume.comparison;
+        let is_stored = self.run.resume.past.as_ref().is_some_and(|past| past.is_stored);
         if !(is_stored && comparison.has_changed.get())
             || comparison.difference.borrow().is_some()
-            || self.is_dry_run()
+            || self.run.is_dry_run()
         {
             return;
         }
@@ -285,7 +293,7 @@ impl Executor<'_> {
         let is_wanted = |guard: &OpeningGuard| {
             !guard.is_after_changes
                 // Anything may have happened while the question about the failure waited.
-                && (self.decided.get().is_none() || !is_of_the_work(guard))
+                && (self.run.decided.get().is_none() || !is_of_the_work(guard))
                 && (!guard.is_replayed || comparison.has_measured_guards.get())
                 && (is_own || (!is_silent && is_of_the_work(guard)))
         };
@@ -301,7 +309,7 @@ impl Executor<'_> {
                 continue;
             };
             let what = describe_test(&guard.test.node);
-            self.record(EventKind::Note {
+            self.run.record(EventKind::Note {
                 place: guard.context.further(note).place(),
                 text: format!(
                     "`{what}` no longer holds; a resume may assume that this run's own changes are the cause"
@@ -317,6 +325,7 @@ impl Executor<'_> {
         test: &Spanned<Test>,
     ) -> bool {
         let Some(past) = self
+            .run
             .resume
             .past
             .as_ref()
@@ -339,7 +348,7 @@ impl Executor<'_> {
                     excused(&describe_test(&test.node)),
                     format!("this run has left {} down", target.name()),
                 );
-                self.record(EventKind::PassedOver {
+                self.run.record(EventKind::PassedOver {
                     place: there.place(),
                     what,
                     why,
@@ -354,12 +363,14 @@ impl Executor<'_> {
     pub(in crate::run) async fn failed_stops(&self, context: &ExecutionContext) -> Vec<ServiceTarget> {
         let mut down = Vec::new();
         for (name, node) in self
+            .run
             .resume
             .past
             .iter()
             .flat_map(|past| &past.aftermath.ever_doubted)
         {
             for service in self
+                .run
                 .plan
                 .program
                 .all_services()
@@ -369,10 +380,10 @@ impl Executor<'_> {
                 let target = ServiceTarget::whole(service.clone());
                 let mut there = context.clone();
                 there.frame.place = crate::evaluate::ExecutionTarget::Node(node.clone());
-                let is_reached = self.state.borrow().stopped.has_any_of(&target, node);
+                let is_reached = self.run.state.borrow().stopped.has_any_of(&target, node);
                 if !is_reached
                     && matches!(
-                        self.measure_unit(&there, node, &target).await,
+                        self.run.services().measure_unit(&there, node, &target).await,
                         Ok(UnitState::Stopped | UnitState::Changing)
                     )
                 {
@@ -387,7 +398,7 @@ impl Executor<'_> {
         &self,
         is_wanted: impl Fn(&OpeningGuard) -> bool,
     ) -> Vec<(OpeningGuard, ExecutionContext, Measurement)> {
-        let guards = Rc::clone(&self.state.borrow().opening_guards);
+        let guards = Rc::clone(&self.run.state.borrow().opening_guards);
         self.measure_each(guards.iter().filter(|it| is_wanted(it))).await
     }
 
@@ -399,12 +410,12 @@ impl Executor<'_> {
             let mut there = guard.context.clone();
             (there.path, there.is_kept) = (there.path.comparing(), false);
             // The member that the next step takes down has its token already, and must not count as down.
-            there.bodies = self.state.borrow().tokens.holders();
+            there.bodies = self.run.state.borrow().tokens.holders();
             let definitions = self.definitions_of(guard);
             let measured = self.measure_guard(&there, &guard.test, &definitions).await;
             (guard.clone(), there, measured)
         });
-        let mut measured: Vec<_> = measured.buffered(self.fan_out()).collect().await;
+        let mut measured: Vec<_> = measured.buffered(self.run.fan_out()).collect().await;
         measured.retain(|(.., it)| it.has_probed);
         measured
     }
@@ -416,7 +427,7 @@ impl Executor<'_> {
         definitions: &[Definition<'_>],
     ) -> Measurement {
         let (rounds, facts) = (Cell::new(0), RefCell::new(Vec::new()));
-        let judged = self.measured(context, |evaluator, frame| {
+        let judged = self.run.measured(context, |evaluator, frame| {
             rounds.set(rounds.get() + 1);
             let verdict = evaluator.judge(&measure_again(evaluator, definitions, frame)?, test);
             let keys = evaluator.measured.facts().into_iter();
@@ -438,9 +449,10 @@ impl Executor<'_> {
 
     fn explain_by_own_service(&self, guard: &OpeningGuard, measured: &Measurement) -> Option<String> {
         // The journal has no debt yet for a stop whose outcome this resume has settled.
-        let stopped = self.state.borrow().stopped.in_order().into_iter();
+        let stopped = self.run.state.borrow().stopped.in_order().into_iter();
         let stopped = stopped.map(|it| (it.target.service.name.clone(), it.node));
         let (name, node) = self
+            .run
             .resume
             .past
             .as_ref()?
@@ -449,7 +461,7 @@ impl Executor<'_> {
             .cloned()
             .chain(stopped)
             .find(|(name, _)| {
-                let mut services = self.plan.program.all_services().into_iter();
+                let mut services = self.run.plan.program.all_services().into_iter();
                 services
                     .any(|it| it.name == *name && self.is_about(&guard.context, &guard.test, measured, it))
             })?;
@@ -458,7 +470,8 @@ impl Executor<'_> {
 
     fn is_noted(&self, guard: &OpeningGuard, note: &str) -> bool {
         let teller = (guard.context.path.child(note), guard.context.node().cloned());
-        self.resume
+        self.run
+            .resume
             .past()
             .is_some_and(|past| past.count_told(&teller) > 0)
     }
@@ -466,7 +479,7 @@ impl Executor<'_> {
     /// The guards of the standard modules describe a cluster at rest. `context` is the next change.
     fn explain_by_progress(&self, context: &ExecutionContext, measured: &Measurement) -> Option<String> {
         let is_standard = |name: &String| {
-            let (program, fact) = (&self.plan.program, self.plan.program.fact("", name));
+            let (program, fact) = (&self.run.plan.program, self.run.plan.program.fact("", name));
             fact.is_some_and(|it| program.origin(it.span).is_standard())
         };
         let is_about_a_system = !measured.facts.is_empty() && measured.facts.iter().all(is_standard);
@@ -476,11 +489,12 @@ impl Executor<'_> {
 
     /// Whether the next change is the first on a host of the run's only block, and the run owes nothing.
     fn is_between_hosts(&self, context: &ExecutionContext) -> bool {
-        let (Some(past), Some(body)) = (&self.resume.past, context.path.bodies().next()) else {
+        let (Some(past), Some(body)) = (&self.run.resume.past, context.path.bodies().next()) else {
             return false;
         };
         let block = body.parent();
         let owes = self
+            .run
             .state
             .borrow()
             .owed
@@ -495,7 +509,7 @@ impl Executor<'_> {
 
     /// Whether the hosts that the interruption had left down are back, and the same block has come to another host.
     fn has_moved_on(&self, context: &ExecutionContext) -> bool {
-        let (Some(past), Some(body)) = (&self.resume.past, context.path.bodies().next()) else {
+        let (Some(past), Some(body)) = (&self.run.resume.past, context.path.bodies().next()) else {
             return false;
         };
         let is_sibling = |node: &NodeName| {
@@ -507,9 +521,9 @@ impl Executor<'_> {
 
     /// Whether the run has nothing down, except what this body is about to take down.
     fn has_all_back(&self, body: &StepPath) -> bool {
-        let state = self.state.borrow();
+        let state = self.run.state.borrow();
         let is_own = |node: &NodeName| body.node() == Some(node.as_str());
-        let mut down = self.resume.past.iter().flat_map(|past| past.aftermath.down());
+        let mut down = self.run.resume.past.iter().flat_map(|past| past.aftermath.down());
         state.stopped.in_order().is_empty()
             && state.tokens.all().all(|(_, node)| is_own(node))
             && !down.any(|(_, node)| is_own(node))
@@ -523,7 +537,7 @@ impl Executor<'_> {
         measured: &Measurement,
         service: &ServiceDefinition,
     ) -> bool {
-        let program = &self.plan.program;
+        let program = &self.run.plan.program;
         let members = service
             .members
             .as_ref()
@@ -540,7 +554,7 @@ impl Executor<'_> {
         let Some(guard @ (module, name, at)) = guard_of(&context.frame.module, &test.node) else {
             return false;
         };
-        let hooks = self.plan.hooks.get(&crate::plan::service_key(service));
+        let hooks = self.run.plan.hooks.get(&crate::plan::service_key(service));
         let is_awaited = hooks.into_iter().flat_map(|it| steps_within(&it.after_start)).any(|step| {
             matches!(&step.kind, StepKind::Require(test, _) | StepKind::Wait { test, .. } if guard_of(&service.module, &test.node) == Some(guard))
         });

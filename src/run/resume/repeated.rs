@@ -283,8 +283,8 @@ impl<'e> RepeatedBlock<'e, '_> {
         };
         let mut there = context.catching();
         (there.path, there.deadline) = (context.path.comparing(), None);
-        let asked = Box::pin(self.0.ask_about(&there, difference)).await;
-        self.0.park_at_difference(asked.map(drop))
+        let asked = Box::pin(self.0.reconciler().ask_about(&there, difference)).await;
+        self.0.reconciler().park_at_difference(asked.map(drop))
     }
 }
 

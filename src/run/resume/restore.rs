@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use futures_util::stream::{self, StreamExt};
 
+use super::resumed::Reconciler;
 use super::resumed::{Consent, Difference};
 use super::state_comparison::{OUT_OF_ORDER, START_AGAIN, STATE_DIFFERS, STOP_AGAIN};
 use crate::inventory::NodeName;
@@ -12,12 +13,11 @@ use crate::library::UnitState;
 use crate::plan::ServiceTarget;
 use crate::run::act::CompletionCheck;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
-use crate::run::executor::Executor;
 use crate::run::stopped::StoppedService;
 use crate::syntax::ServiceAction;
 use crate::transport::StepPath;
 
-impl Executor<'_> {
+impl Reconciler<'_, '_> {
     /// Measures the services that the run has started, except the one that the next step starts anyway.
     pub(super) async fn compare_running(
         &self,
@@ -25,32 +25,32 @@ impl Executor<'_> {
         starts: Option<&ServiceTarget>,
     ) -> Result<(), Interrupt> {
         // Before an inserted step, the walk has yet to learn what later steps have stopped.
-        if self.resume.replay.is_some_and(|it| it.is_inserting())
-            || self.resume.comparison.has_measured_running.replace(true)
+        if self.run.resume.replay.is_some_and(|it| it.is_inserting())
+            || self.run.resume.comparison.has_measured_running.replace(true)
         {
             return Ok(());
         }
-        self.count_left_out(context).await;
-        for (there, node, target) in self.unmatched_stops(context).await {
+        self.run.count_left_out(context).await;
+        for (there, node, target) in self.run.unmatched_stops(context).await {
             self.count_as_down(&there, &node, &target);
         }
-        let relied_on = Rc::clone(&self.state.borrow().relied_on);
+        let relied_on = Rc::clone(&self.run.state.borrow().relied_on);
         let wanted = relied_on.iter().filter(|((node, _), (target, _))| {
             let is_next =
                 context.node() == Some(node) && starts.is_some_and(|it| it.full_key() == target.full_key());
-            !is_next && !self.is_left_out_host(node) && self.group_of(&target.service).contains(node)
+            !is_next && !self.run.is_left_out_host(node) && self.run.group_of(&target.service).contains(node)
         });
         let measured = stream::iter(wanted).map(async |((node, _), (target, as_root))| {
-            let there = Self::comparing(context, node, *as_root);
+            let there = context.comparing(node, *as_root);
             (
-                self.unit_state(&there, node, target).await.ok(),
+                self.run.services().unit_state(&there, node, target).await.ok(),
                 there,
                 node,
                 target,
             )
         });
         let mut stopped = Vec::new();
-        for (state, there, node, target) in measured.buffered(self.fan_out()).collect::<Vec<_>>().await {
+        for (state, there, node, target) in measured.buffered(self.run.fan_out()).collect::<Vec<_>>().await {
             let text = match state {
                 Some(UnitState::Stopped) => format!(
                     "{} is stopped on {node}, although this run started it",
@@ -62,7 +62,7 @@ impl Executor<'_> {
                     target.name()
                 ),
             };
-            self.record(EventKind::Note {
+            self.run.record(EventKind::Note {
                 place: there.place(),
                 text: text.clone(),
             });
@@ -88,6 +88,7 @@ impl Executor<'_> {
         let step = there.path.parent();
         let is_awaited = there.is_hook && step.node() == Some(node.as_str());
         let has_held = self
+            .run
             .resume
             .past
             .as_ref()
@@ -106,23 +107,25 @@ impl Executor<'_> {
                 return Ok(());
             }
         }
-        self.ask_needs(there, node, target).await?;
+        self.run.services().ask_needs(there, node, target).await?;
         // Or the run would take it for a service that it has found stopped, and may leave so.
-        self.record_state(target, node, true);
-        self.send_service_command(there, target, ServiceAction::Start)
+        self.run.services().record_state(target, node, true);
+        self.run
+            .services()
+            .send_service_command(there, target, ServiceAction::Start)
             .await?;
         // A run that holds the token is about to check `after start` itself.
-        match is_awaited || self.tokens_of(target).contains(node) || there.outage.is_some() {
+        match is_awaited || self.run.gate().tokens_of(target).contains(node) || there.outage.is_some() {
             true => Ok(()),
-            false => self.after_start(there, target).await,
+            false => self.run.gate().after_start(there, target).await,
         }
     }
 
     /// A budget without `members` sees only what this run counts as down.
     pub(super) fn count_as_down(&self, there: &ExecutionContext, node: &NodeName, target: &ServiceTarget) {
-        if target.service.members.is_none() && !self.tokens_of(target).contains(node) {
-            self.take_token(there, node, target);
-            self.resume.comparison.has_added_tokens.set(true);
+        if target.service.members.is_none() && !self.run.gate().tokens_of(target).contains(node) {
+            self.run.gate().take_token(there, node, target);
+            self.run.resume.comparison.has_added_tokens.set(true);
         }
     }
 
@@ -133,18 +136,21 @@ impl Executor<'_> {
         effect: Option<&CompletionCheck>,
     ) -> Result<(), Interrupt> {
         let is_start = matches!(effect, Some(CompletionCheck::Service(_, true)));
-        let applies = self.resume.comparison.has_added_tokens.get() && context.outage.is_none() && !is_start;
+        let applies =
+            self.run.resume.comparison.has_added_tokens.get() && context.outage.is_none() && !is_start;
         let Some(node) = context.node().filter(|_| applies) else {
             return Ok(());
         };
-        for role in self.roles_of(node) {
+        for role in self.run.roles_of(node) {
             let is_down =
-                self.state.borrow().stopped.has_any_of(&role, node) || self.has_left_down(&role, node);
-            if self.tokens_of(&role).contains(node) && !is_down {
+                self.run.state.borrow().stopped.has_any_of(&role, node) || self.has_left_down(&role, node);
+            if self.run.gate().tokens_of(&role).contains(node) && !is_down {
                 let refused = self
-                    .ask_budget(&Self::comparing(context, node, context.as_root), node, &role)
+                    .run
+                    .gate()
+                    .ask_budget(&context.comparing(node, context.as_root), node, &role)
                     .await;
-                refused.inspect_err(|_| self.return_token(node, &role))?;
+                refused.inspect_err(|_| self.run.gate().return_token(node, &role))?;
             }
         }
         Ok(())
@@ -152,7 +158,7 @@ impl Executor<'_> {
 
     /// An inserted step was written for the time before the later steps stopped a service on its host.
     pub(super) async fn compare_inserted_step(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
-        let (Some(past), Some(node)) = (&self.resume.past, context.node()) else {
+        let (Some(past), Some(node)) = (&self.run.resume.past, context.node()) else {
             return Ok(());
         };
         let is_repeated = past.aftermath.begun_anew.iter().any(|it| context.path.is_in(it));
@@ -161,12 +167,12 @@ impl Executor<'_> {
             .changes()
             .any(|(path, at)| at.is_some_and(|it| it == node.as_str()) && takes_down(path))
             || past.aftermath.down().any(|(_, at)| at == node);
-        if is_repeated || !was_down || self.resume.comparison.out_of_order.borrow().contains(node) {
+        if is_repeated || !was_down || self.run.resume.comparison.out_of_order.borrow().contains(node) {
             return Ok(());
         }
-        let there = Self::comparing(context, node, context.as_root);
+        let there = context.comparing(node, context.as_root);
         let mut stopped = Vec::new();
-        for service in self.plan.program.all_services() {
+        for service in self.run.plan.program.all_services() {
             let target = ServiceTarget::whole(service.clone());
             let is_named = past.aftermath.down().any(|(name, _)| *name == service.name)
                 || past.changes().any(|(path, _)| {
@@ -176,6 +182,7 @@ impl Executor<'_> {
                             .any(|it| it.rsplit('.').next() == Some(&service.name))
                 });
             let is_expected = self
+                .run
                 .state
                 .borrow()
                 .stopped
@@ -184,8 +191,10 @@ impl Executor<'_> {
                 .any(|it| it.node == *node && it.target.is_same_service(&target));
             if is_named
                 && !is_expected
-                && self.group_of(service).contains(node)
+                && self.run.group_of(service).contains(node)
                 && !self
+                    .run
+                    .services()
                     .measure_unit(&there, node, &target)
                     .await
                     .is_ok_and(|it| it.serves())
@@ -206,9 +215,10 @@ impl Executor<'_> {
             question: "Run the step anyway?",
             effect: "if the step does not need the service",
         };
-        self.ask_about(&Self::comparing(context, node, context.as_root), difference)
+        self.ask_about(&context.comparing(node, context.as_root), difference)
             .await?;
-        self.resume
+        self.run
+            .resume
             .comparison
             .out_of_order
             .borrow_mut()
@@ -219,9 +229,10 @@ impl Executor<'_> {
     /// Whether this is the `after stop` of a service that runs by an override, so that the cluster will never notice a stop.
     pub(in crate::run) fn awaits_stop_in_vain(&self, context: &ExecutionContext) -> bool {
         let Some((replay, past)) = self
+            .run
             .resume
             .replay
-            .zip(self.resume.past.as_ref())
+            .zip(self.run.resume.past.as_ref())
             .filter(|_| context.awaits_stop)
         else {
             return false;
@@ -229,7 +240,7 @@ impl Executor<'_> {
         match replay.is_live() {
             true => context
                 .node()
-                .is_some_and(|node| self.resume.comparison.left_running.borrow().contains(node)),
+                .is_some_and(|node| self.run.resume.comparison.left_running.borrow().contains(node)),
             false => {
                 past.aftermath
                     .overridden
@@ -241,11 +252,11 @@ impl Executor<'_> {
     }
 
     pub(super) fn next_stopped(&self) -> Option<StoppedService> {
-        let settled = self.resume.comparison.settled.borrow();
-        let mut stopped = self.state.borrow().stopped.in_order().into_iter();
+        let settled = self.run.resume.comparison.settled.borrow();
+        let mut stopped = self.run.state.borrow().stopped.in_order().into_iter();
         stopped.find(|it| {
             it.is_sure
-                && !self.is_left_out_host(&it.node)
+                && !self.run.is_left_out_host(&it.node)
                 && !settled.contains(&(it.node.clone(), it.target.full_key()))
         })
     }
@@ -257,9 +268,9 @@ impl Executor<'_> {
         progress: Progress,
     ) -> Result<(), Interrupt> {
         let (name, node) = (&one.name, &one.node);
-        let there = Self::comparing(context, node, one.as_root);
+        let there = context.comparing(node, one.as_root);
         // A host may be switched off for the work.
-        let state = self.measure_unit(&there, node, &one.target).await;
+        let state = self.run.services().measure_unit(&there, node, &one.target).await;
         if !matches!(
             state,
             Ok(UnitState::Running | UnitState::Crashed | UnitState::Changing)
@@ -271,7 +282,7 @@ impl Executor<'_> {
             let help = format!(
                 "the edited runbook has a new step ahead of steps that this node has already completed; restore the previous runbook, or start a new run; to continue without stopping the service, pass --override {STATE_DIFFERS}=\"why\""
             );
-            return self.refuse(&there, STATE_DIFFERS, found, Some(help));
+            return self.run.refuse(&there, STATE_DIFFERS, found, Some(help));
         }
         let difference = Difference {
             found,
@@ -280,27 +291,35 @@ impl Executor<'_> {
             question: "While running, the service may have changed files that this run had worked on. Stop the service again and continue?",
             effect: "to stop the service again, as the next step requires (the service's guards still apply)",
         };
-        self.record_state(&one.target, node, true);
+        self.run.services().record_state(&one.target, node, true);
         let consent = self.ask_about(&there, difference).await;
         if consent.is_err() {
             // The summary must not list others as stopped that run, too.
-            let others = self.state.borrow().stopped.in_order();
+            let others = self.run.state.borrow().stopped.in_order();
             for other in others {
-                let there = Self::comparing(context, &other.node, other.as_root);
-                let _ = self.status(&there, &other.node, &other.target).await;
+                let there = context.comparing(&other.node, other.as_root);
+                let _ = self
+                    .run
+                    .services()
+                    .status(&there, &other.node, &other.target)
+                    .await;
             }
         }
         if consent? == Consent::Overridden {
-            self.resume
+            self.run
+                .resume
                 .comparison
                 .left_running
                 .borrow_mut()
                 .insert(node.clone());
             return Ok(());
         }
-        self.stop(&there, node, vec![one.target.clone()]).await?;
+        self.run
+            .services()
+            .stop(&there, node, vec![one.target.clone()])
+            .await?;
         if one.is_meant {
-            self.note_left(&one.target, node);
+            self.run.services().note_left(&one.target, node);
         }
         Ok(())
     }

@@ -4,7 +4,6 @@ use std::rc::Rc;
 
 use tokio::task::unconstrained;
 
-use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
 use crate::journal::{Progress, RunFailureKind};
 use crate::plan::ServiceTarget;
@@ -33,12 +32,18 @@ pub(in crate::run) enum Consent {
     Overridden,
 }
 
-impl Executor<'_> {
+/// Brings the journal and the cluster into agreement.
+#[derive(Clone, Copy)]
+pub(in crate::run) struct Reconciler<'r, 'w> {
+    pub run: &'r Executor<'w>,
+}
+
+impl Reconciler<'_, '_> {
     /// Notes that a command of the runbook may have started a service, so that it is no surprise if it runs.
     pub(in crate::run) fn expect_running(&self, target: &ServiceTarget, node: &NodeName) {
-        let stopped = self.state.borrow().stopped.in_order().into_iter();
+        let stopped = self.run.state.borrow().stopped.in_order().into_iter();
         let started = stopped.filter(|it| it.node == *node && it.target.is_same_service(target));
-        let mut settled = self.resume.comparison.settled.borrow_mut();
+        let mut settled = self.run.resume.comparison.settled.borrow_mut();
         settled.extend(started.map(|it| (it.node, it.target.full_key())));
     }
 
@@ -49,8 +54,8 @@ impl Executor<'_> {
         target: &ServiceTarget,
         node: &NodeName,
     ) {
-        if self.resume.past.is_some() {
-            let mut state = self.state.borrow_mut();
+        if self.run.resume.past.is_some() {
+            let mut state = self.run.state.borrow_mut();
             Rc::make_mut(&mut state.relied_on).insert(
                 (node.clone(), target.full_key()),
                 (target.clone(), context.as_root),
@@ -60,7 +65,7 @@ impl Executor<'_> {
 
     /// Notes that the runbook takes a service down, or with `None` that it may take down the whole node.
     pub(in crate::run) fn stop_relying(&self, target: Option<&ServiceTarget>, node: &NodeName) {
-        let mut state = self.state.borrow_mut();
+        let mut state = self.run.state.borrow_mut();
         let here = state
             .relied_on
             .range((node.clone(), String::new())..)
@@ -79,8 +84,9 @@ impl Executor<'_> {
         words: &str,
         effect: Option<&CompletionCheck>,
     ) -> Result<(), Interrupt> {
-        let comparison = &self.resume.comparison;
+        let comparison = &self.run.resume.comparison;
         let Some(replay) = self
+            .run
             .resume
             .replay
             .filter(|_| !StepPath::is_repair(context.path.as_str()))
@@ -96,6 +102,7 @@ impl Executor<'_> {
         }
         if comparison.is_due.get() {
             let is_on_finished_host = self
+                .run
                 .resume
                 .past()
                 .is_some_and(|it| it.is_on_finished_host(&context.path));
@@ -119,7 +126,7 @@ impl Executor<'_> {
                 None
             };
             if let Some(found) = found {
-                let asked = Box::pin(self.ask_about_repeating(context, self.masked(found))).await;
+                let asked = Box::pin(self.ask_about_repeating(context, self.run.masked(found))).await;
                 self.park_at_difference(asked)?;
             }
             let compared = Box::pin(self.compare(context, effect, progress)).await;
@@ -146,7 +153,7 @@ impl Executor<'_> {
                 .fail(RunFailureKind::Parked, found)
                 .with_help(help.to_owned())
         };
-        self.question(&there, question).await.map_err(refuse)
+        self.run.question(&there, question).await.map_err(refuse)
     }
 
     /// A guard or a wait that expects a service in another state would only fail, or run out of time.
@@ -154,8 +161,9 @@ impl Executor<'_> {
         &self,
         context: &ExecutionContext,
     ) -> Result<(), Interrupt> {
-        let is_due = self.resume.comparison.is_due.get() && !StepPath::is_repair(context.path.as_str());
+        let is_due = self.run.resume.comparison.is_due.get() && !StepPath::is_repair(context.path.as_str());
         let Some(replay) = self
+            .run
             .resume
             .replay
             .filter(|it| is_due && !it.is_inserting() && (it.is_live() || it.is_exhausted()))
@@ -165,12 +173,12 @@ impl Executor<'_> {
         replay.go_live(&context.path).await;
         let compared = Box::pin(async {
             {
-                let _turn = unconstrained(self.resume.comparison.measuring.lock()).await;
+                let _turn = unconstrained(self.run.resume.comparison.measuring.lock()).await;
                 self.compare_running(context, None).await?;
             }
             // Only `after stop` is sure not to hold the critical section.
             let may_stop = !context.is_hook || context.awaits_stop;
-            let is_sure = !self.state.borrow().is_after_manual;
+            let is_sure = !self.run.state.borrow().is_after_manual;
             match may_stop && is_sure {
                 true => self.compare_stopped(context, Progress::Live).await,
                 false => Ok(()),
@@ -184,7 +192,7 @@ impl Executor<'_> {
         &self,
         compared: Result<(), Interrupt>,
     ) -> Result<(), Interrupt> {
-        let mut difference = self.resume.comparison.difference.borrow_mut();
+        let mut difference = self.run.resume.comparison.difference.borrow_mut();
         if let Err(Interrupt::RunFailure(mut failure)) = compared {
             failure.kind = RunFailureKind::Parked;
             difference.get_or_insert(*failure);
@@ -207,7 +215,7 @@ impl Executor<'_> {
             _ => None,
         };
         {
-            let _turn = unconstrained(self.resume.comparison.measuring.lock()).await;
+            let _turn = unconstrained(self.run.resume.comparison.measuring.lock()).await;
             self.park_at_difference(Ok(()))?;
             self.compare_running(context, starts).await?;
             // No guard of the runbook may keep the run from bringing back what it has taken down.
@@ -215,7 +223,7 @@ impl Executor<'_> {
                 .zip(context.node())
                 .is_some_and(|(target, node)| self.has_left_down(target, node));
             if !is_repair && !context.is_cleanup {
-                self.compare_opening_guards(context).await?;
+                self.run.opening_guards().compare_opening_guards(context).await?;
             }
             if progress == Progress::Behind {
                 self.compare_inserted_step(context).await?;
@@ -235,11 +243,12 @@ impl Executor<'_> {
     }
 
     async fn compare_stopped(&self, context: &ExecutionContext, progress: Progress) -> Result<(), Interrupt> {
-        let _turn = unconstrained(self.resume.comparison.stopping.lock()).await;
+        let _turn = unconstrained(self.run.resume.comparison.stopping.lock()).await;
         self.park_at_difference(Ok(()))?;
         while let Some(one) = self.next_stopped() {
             self.restore_stop(context, &one, progress).await?;
-            self.resume
+            self.run
+                .resume
                 .comparison
                 .settled
                 .borrow_mut()
@@ -250,21 +259,8 @@ impl Executor<'_> {
 
     /// Whether the run had left a service down when it was interrupted.
     pub(super) fn has_left_down(&self, target: &ServiceTarget, node: &NodeName) -> bool {
-        let mut down = self.resume.past.iter().flat_map(|past| past.aftermath.down());
+        let mut down = self.run.resume.past.iter().flat_map(|past| past.aftermath.down());
         down.any(|(service, at)| *service == target.service.name && at == node)
-    }
-
-    /// The place of a comparison on a node. Its failures are no question for `decide`.
-    pub(in crate::run) fn comparing(
-        context: &ExecutionContext,
-        node: &NodeName,
-        as_root: bool,
-    ) -> ExecutionContext {
-        let mut there = context.catching();
-        there.path = context.path.comparing();
-        there.frame.place = ExecutionTarget::Node(node.clone());
-        (there.as_root, there.is_kept, there.deadline) = (as_root, false, None);
-        there
     }
 
     /// Shows a difference and fails, unless a person allows the run to continue.
@@ -280,7 +276,7 @@ impl Executor<'_> {
             question,
             effect,
         } = difference;
-        let Err(refused) = self.refuse(there, finding, found.clone(), None) else {
+        let Err(refused) = self.run.refuse(there, finding, found.clone(), None) else {
             return Ok(Consent::Overridden);
         };
         let question = Question {
@@ -291,7 +287,7 @@ impl Executor<'_> {
             rehearsed_as: None,
             path: there.path.clone(),
         };
-        match self.question(there, question).await {
+        match self.run.question(there, question).await {
             Ok(()) => Ok(Consent::Answered),
             Err(_) => Err(refused.with_help(format!(
                 "resume with --answer {name}=yes {effect}; to continue from the current state, pass --override {finding}=\"why\""

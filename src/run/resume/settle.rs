@@ -16,7 +16,13 @@ const LOOK_EVERY: Duration = Duration::from_secs(2);
 /// What such looks wait for, in a report.
 const OUTCOME: &str = "the outcome of the command";
 
-impl Executor<'_> {
+/// Finds out whether an interrupted command was done.
+#[derive(Clone, Copy)]
+pub(in crate::run) struct Settler<'r, 'w> {
+    pub run: &'r Executor<'w>,
+}
+
+impl Settler<'_, '_> {
     /// Finds out whether an act was done: by its own probe, or from a person.
     pub(in crate::run) async fn settle(
         &self,
@@ -26,10 +32,10 @@ impl Executor<'_> {
     ) -> Settlement {
         let mut there = context.clone();
         there.path = context.path.settling();
-        self.io.transport.begin_settling(&there.path).await;
+        self.run.io.transport.begin_settling(&there.path).await;
         // A dry run looks once.
-        let end = self.now()
-            + if self.options.dry_run {
+        let end = self.run.now()
+            + if self.run.options.dry_run {
                 Duration::ZERO
             } else {
                 may_run
@@ -59,7 +65,7 @@ impl Executor<'_> {
                 },
             );
         }
-        if self.options.dry_run {
+        if self.run.options.dry_run {
             let by = "a dry run assumes that it was not done".to_owned();
             return Settlement {
                 is_done: Some(false),
@@ -79,19 +85,21 @@ impl Executor<'_> {
         end: Duration,
         look: impl AsyncFn() -> (Option<bool>, String),
     ) -> (Option<bool>, String) {
-        let patience = self.plan.inventory.installation.reboot_limit();
+        let patience = self.run.plan.inventory.installation.reboot_limit();
         let mut silent_since = None;
-        let mut progress = Progress::new(self, context, OUTCOME, end.saturating_sub(self.now()));
+        let mut progress = Progress::new(self.run, context, OUTCOME, end.saturating_sub(self.run.now()));
         loop {
             let (is_done, why) = look().await;
-            let now = self.now();
+            let now = self.run.now();
             silent_since = is_done.is_none().then(|| silent_since.unwrap_or(now));
             if is_done == Some(true) || now >= end || silent_since.is_some_and(|it| now >= it + patience) {
                 progress.end(is_done == Some(true));
                 return (is_done, why);
             }
             progress.report(why);
-            self.pause(context, LOOK_EVERY.min(end.saturating_sub(now))).await;
+            self.run
+                .pause(context, LOOK_EVERY.min(end.saturating_sub(now)))
+                .await;
         }
     }
 
@@ -102,7 +110,7 @@ impl Executor<'_> {
         (target, should_run): (&ServiceTarget, bool),
     ) -> (Option<bool>, String) {
         let name = target.name();
-        match self.status(context, node, target).await {
+        match self.run.services().status(context, node, target).await {
             Ok(Some(true)) => (Some(should_run), format!("{name} is running on {node}")),
             Ok(Some(false)) => (Some(!should_run), format!("{name} is stopped on {node}")),
             Ok(None) => (
@@ -115,6 +123,7 @@ impl Executor<'_> {
 
     async fn ask_guard(&self, context: &ExecutionContext, test: &Spanned<Test>) -> (Option<bool>, String) {
         match self
+            .run
             .measured(context, |evaluator, frame| evaluator.judge(frame, test))
             .await
         {
@@ -146,24 +155,24 @@ impl Executor<'_> {
         let Some(node) = context.node().cloned() else {
             return (None, String::new());
         };
-        let last_look = if self.options.dry_run {
+        let last_look = if self.run.options.dry_run {
             end
         } else {
-            self.now() + self.plan.inventory.installation.reboot_limit()
+            self.run.now() + self.run.plan.inventory.installation.reboot_limit()
         };
-        let limit = end.max(last_look).saturating_sub(self.now());
-        let mut progress = Progress::new(self, context, OUTCOME, limit);
+        let limit = end.max(last_look).saturating_sub(self.run.now());
+        let mut progress = Progress::new(self.run, context, OUTCOME, limit);
         loop {
             progress.report(format!("{node} has not shown a new boot id"));
-            match self.boot_id(context, &node).await {
+            match self.run.boot_id(context, &node).await {
                 Ok(now) if now != before => return (Some(true), format!("{node} has a new boot id")),
-                Ok(_) if self.now() >= end => {
+                Ok(_) if self.run.now() >= end => {
                     return (Some(false), format!("{node} still has the same boot id"));
                 }
-                Err(why) if self.now() >= last_look => {
+                Err(why) if self.run.now() >= last_look => {
                     return (None, format!("the boot id of {node} cannot be read: {why}"));
                 }
-                Ok(_) | Err(_) => self.pause(context, REBOOT_EVERY).await,
+                Ok(_) | Err(_) => self.run.pause(context, REBOOT_EVERY).await,
             }
         }
     }
@@ -177,16 +186,16 @@ impl Executor<'_> {
         (why, end): (&str, Duration),
     ) -> Settlement {
         let (is_done, by) = loop {
-            let left = end.saturating_sub(self.now());
+            let left = end.saturating_sub(self.run.now());
             let question = Question {
                 kind: QuestionKind::Unsettled,
                 name: format!("done-{}", context.step.0 + 1),
-                text: self.masked(describe_unsettled(act, why, left)),
+                text: self.run.masked(describe_unsettled(act, why, left)),
                 node: context.node().cloned(),
                 rehearsed_as: None,
                 path: context.path.clone(),
             };
-            match self.io.person.ask(&question).await {
+            match self.run.io.person.ask(&question).await {
                 Answer::Yes => break (Some(true), "the operator says that it was done"),
                 Answer::No if left.is_zero() => {
                     break (Some(false), "the operator says that it was not done");
@@ -219,13 +228,13 @@ impl Executor<'_> {
 
     /// Waits for a time of the run; whether it has come before somebody wanted the run to stop.
     async fn wait_until(&self, context: &ExecutionContext, end: Duration) -> bool {
-        let mut progress = Progress::new(self, context, OUTCOME, end.saturating_sub(self.now()));
-        while self.now() < end && !self.options.stop_requested.is_made() {
+        let mut progress = Progress::new(self.run, context, OUTCOME, end.saturating_sub(self.run.now()));
+        while self.run.now() < end && !self.run.options.stop_requested.is_made() {
             progress.report("it may still be running".to_owned());
-            let left = end.saturating_sub(self.now());
-            self.pause(context, LOOK_EVERY.min(left)).await;
+            let left = end.saturating_sub(self.run.now());
+            self.run.pause(context, LOOK_EVERY.min(left)).await;
         }
-        self.now() >= end
+        self.run.now() >= end
     }
 }
 

@@ -291,7 +291,11 @@ impl Executor<'_> {
             };
             let mut budget = role.service.budget.iter();
             !away.iter().any(|it| group.contains(it))
-                || budget.all(|it| self.loss(&it.node, role, &counted, Some(node)).is_allowed())
+                || budget.all(|it| {
+                    self.gate()
+                        .loss(&it.node, role, &counted, Some(node))
+                        .is_allowed()
+                })
         })
     }
 
@@ -299,7 +303,7 @@ impl Executor<'_> {
     fn masks_of(&self, fleet: &Fleet, away: &NodeSet) -> Vec<Mask> {
         let mut masks = Vec::new();
         for (role, group) in &fleet.roles {
-            let Some(fact) = self.members_fact(role).map(Rc::<str>::from) else {
+            let Some(fact) = self.gate().members_fact(role).map(Rc::<str>::from) else {
                 continue;
             };
             let members = away.iter().filter(|node| group.contains(node));

@@ -262,7 +262,7 @@ impl Executor<'_> {
             .collect();
         let mut hooks: FuturesUnordered<_> = started
             .iter()
-            .map(|(context, target)| self.after_start(context, target))
+            .map(async |(context, target)| self.gate().after_start(context, target).await)
             .collect();
         let mut failures = Vec::new();
         while let Some(asked) = hooks.next().await {

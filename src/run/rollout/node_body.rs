@@ -73,7 +73,7 @@ impl Executor<'_> {
             outcome = Box::pin(comparison.end_block()).await.and(outcome);
         }
         if outcome.is_err() {
-            Box::pin(self.count_late_returns(&node)).await;
+            Box::pin(self.recovery().count_late_returns(&node)).await;
         }
         if is_left_out && outcome.is_err() {
             outcome = Err(Interrupt::GivenUp(LEFT_OUT.to_owned()));
@@ -85,7 +85,7 @@ impl Executor<'_> {
                 Some(self.now().saturating_sub(began.max(self.io.clock.resumed_at()))),
             ),
             Err(Interrupt::Skipped(_)) => self.count_end(context, &node, None),
-            Err(Interrupt::RunFailure(failure)) if self.is_cut_short(failure) => {}
+            Err(Interrupt::RunFailure(failure)) if self.recovery().is_cut_short(failure) => {}
             Err(Interrupt::RunFailure(_)) => self.given_up.borrow_mut().insert(node.clone()),
             Err(Interrupt::GivenUp(_)) => {
                 self.given_up.borrow_mut().insert(node.clone());
@@ -108,7 +108,7 @@ impl Executor<'_> {
                 )
             }
         };
-        self.end_opening(&path, outcome.is_ok());
+        self.opening_guards().end_opening(&path, outcome.is_ok());
         self.record(EventKind::NodeEnded {
             step: context.step,
             node,

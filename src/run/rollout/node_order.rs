@@ -190,7 +190,7 @@ impl Executor<'_> {
             return Ok(());
         }
         replay.go_live(&context.path).await;
-        let mut there = Self::comparing(context, node, context.as_root);
+        let mut there = context.comparing(node, context.as_root);
         there.frame.module = self.plan.program.module.as_str().into();
         for fact in facts.take() {
             // A cluster whose member is down may have no leader, and that member is none.
@@ -212,7 +212,8 @@ impl Executor<'_> {
                 ),
                 effect: "to finish this host first, or move its role to another host before you resume",
             };
-            self.park_at_difference(self.ask_about(&there, difference).await.map(drop))?;
+            self.reconciler()
+                .park_at_difference(self.reconciler().ask_about(&there, difference).await.map(drop))?;
         }
         Ok(())
     }

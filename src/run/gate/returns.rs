@@ -1,0 +1,223 @@
+//! The way back: when a member that this run has taken down counts as up again.
+
+use std::sync::Arc;
+
+use super::Gate;
+use crate::inventory::NodeName;
+use crate::journal::RunFailureKind;
+use crate::messages;
+use crate::plan::{ServiceTarget, order_services};
+use crate::run::execution_context::{ExecutionContext, Interrupt, Started};
+use crate::run::overlap::NextWait;
+use crate::syntax::ServiceAction;
+
+impl Gate<'_, '_> {
+    /// A service was started: its `after start` is asked, now or at the end of the `on`.
+    pub(in crate::run) async fn finish_start(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+    ) -> Result<(), Interrupt> {
+        self.run.services().forget_stopped(context, node, target);
+        self.run.reconciler().rely_on(context, target, node);
+        if context.is_losing(target, node) {
+            return Ok(());
+        }
+        self.run
+            .state
+            .borrow_mut()
+            .tokens
+            .hand_over(&target.key(), node, context.body());
+        if let Some(starts) = &context.starts {
+            starts.borrow_mut().push(Started {
+                context: context.clone(),
+                target: target.clone(),
+            });
+            return Ok(());
+        }
+        self.after_start(context, target).await?;
+        self.watch_for_crashes(target, node);
+        Ok(())
+    }
+
+    /// The context for an `after start` that those of `later` follow.
+    pub(in crate::run) fn before_starts_of<'t>(
+        &self,
+        context: &ExecutionContext,
+        later: impl Iterator<Item = &'t ServiceTarget>,
+    ) -> ExecutionContext {
+        let waits = later.filter_map(|one| {
+            let frame = one.frame(&context.frame.place, "start");
+            NextWait::of(
+                self.run.services().hooks(one)?.after_start.first()?,
+                &frame,
+                context.as_root,
+            )
+        });
+        let mut inner = context.clone();
+        inner.next_waits.splice(..0, waits);
+        inner
+    }
+
+    /// Asks `after start`, and gives the token back once it holds.
+    pub(in crate::run) async fn after_start(
+        &self,
+        context: &ExecutionContext,
+        target: &ServiceTarget,
+    ) -> Result<(), Interrupt> {
+        let node = self.run.current_node(context)?;
+        if let Some(hooks) = self.run.services().hooks(target) {
+            self.run
+                .services()
+                .hook(context, target, "start", &hooks.after_start)
+                .await?;
+        }
+        self.return_token(node, target);
+        if context.is_concurrent {
+            // Another host's reading may still show this member as down.
+            self.run.reading.end();
+        }
+        Ok(())
+    }
+
+    /// At the end each service whose group the node is still in runs, and its `after start` holds.
+    pub(in crate::run) async fn leave_losing(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: Vec<ServiceTarget>,
+    ) -> Result<(), Interrupt> {
+        self.leave_all_but(context, node, target, &[]).await
+    }
+
+    /// The same, but the node still counts as down in `later`.
+    pub(in crate::run) async fn leave_all_but(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        mut target: Vec<ServiceTarget>,
+        later: &[ServiceTarget],
+    ) -> Result<(), Interrupt> {
+        if self.run.is_dry_run() {
+            return Ok(());
+        }
+        target.retain(|one| !context.is_losing(one, node));
+        let target = self.in_start_order(target);
+        let is_due = |one: &&ServiceTarget| !later.iter().any(|it| it.is_same_service(one));
+        for (index, one) in target.iter().enumerate() {
+            if !self.run.group_of(&one.service).contains(node) {
+                self.return_token(node, one);
+                continue;
+            }
+            let one = self.as_journaled(context, one.clone()).await;
+            self.demand_running(context, node, &one).await?;
+            self.run.reconciler().rely_on(context, &one, node);
+            if is_due(&&one) {
+                let context = self.before_starts_of(context, target[index + 1..].iter().filter(is_due));
+                self.after_start(&context, &one).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// What is needed comes up, and is asked, first.
+    pub(in crate::run) fn in_start_order(&self, target: Vec<ServiceTarget>) -> Vec<ServiceTarget> {
+        let services = target.iter().map(|one| one.service.clone()).collect();
+        let ordered = order_services(&self.run.plan.program, ServiceAction::Start, services).into_iter();
+        let find = |service| {
+            target
+                .iter()
+                .find(|one| Arc::ptr_eq(&one.service, &service))
+                .cloned()
+        };
+        ordered.filter_map(find).collect()
+    }
+
+    pub(in crate::run) async fn demand_running(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+    ) -> Result<(), Interrupt> {
+        if self.run.services().comes_up(context, node, target).await? {
+            return Ok(());
+        }
+        let message = messages::down_after_losing(&target.name(), &node);
+        let help = match self.run.state.borrow().stopped.has_any_of(target, node) {
+            _ if self.run.errand.has_begun.get() => format!("start {} on {node}", target.name()),
+            true => messages::start_inside_losing(&target.name()),
+            false => messages::start_and_resume(&target.name(), node),
+        };
+        Err(context.fail(RunFailureKind::Failed, message).with_help(help))
+    }
+
+    /// Earlier versions ended a `losing` without its instances. A resume must replay such an end as it happened.
+    pub(in crate::run) async fn as_journaled(
+        &self,
+        context: &ExecutionContext,
+        target: ServiceTarget,
+    ) -> ServiceTarget {
+        let Some(past) = self.run.resume.past().filter(|_| !target.names_all()) else {
+            return target;
+        };
+        let all = ServiceTarget::whole(target.service.clone());
+        match self
+            .run
+            .services()
+            .action_command(context, &all, ServiceAction::Status)
+            .await
+        {
+            Ok(command) if past.has_sent(&context.path, command.as_str()) => all,
+            _ => target,
+        }
+    }
+
+    /// Waits for a service that a command has restarted. One that stays stopped keeps counting as lost: a later step may start it.
+    pub(in crate::run) async fn await_return(
+        &self,
+        context: &ExecutionContext,
+        target: &ServiceTarget,
+        may_be_silent: bool,
+        is_surprise: bool,
+    ) -> Result<(), Interrupt> {
+        let node: &NodeName = self.run.current_node(context)?;
+        let is_up = may_be_silent || self.run.services().comes_up(context, node, target).await?;
+        // The token must belong to this body, or `after start` would see the member masked.
+        self.take_token(context, node, target);
+        if let Some(hooks) = self.run.services().hooks(target).filter(|_| is_up) {
+            self.run
+                .services()
+                .hook(context, target, "start", &hooks.after_start)
+                .await?;
+        }
+        let budget = if is_surprise {
+            self.ask_budget(context, node, target).await
+        } else {
+            Ok(())
+        };
+        if is_up {
+            self.return_token(node, target);
+            self.watch_for_crashes(target, node);
+        }
+        budget.map_err(|it| it.with_help(messages::over_budget_already(&target.name())))
+    }
+
+    /// After a failure, the balancers tell whether the host has returned all the same.
+    pub(in crate::run) async fn count_as_back(&self, context: &ExecutionContext, pools: &[ServiceTarget]) {
+        let Some(node) = context
+            .node()
+            .filter(|_| !self.run.plan.inventory.installation.is_older_run)
+        else {
+            return;
+        };
+        for pool in pools {
+            if self
+                .is_member_up(&context.further("back in its pools"), pool, node)
+                .await
+            {
+                self.return_token(node, pool);
+            }
+        }
+    }
+}
